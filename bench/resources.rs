@@ -9,9 +9,9 @@ use portcullis_tests::{
     Playground, PlaygroundOptions, memory, processor_time, question_named, wait_for, workspace_root,
 };
 
-/// The issue's bound on a node's memory with the OFAC list.
+/// The limit on a node's memory with the OFAC list.
 const MEMORY_MAX: u64 = 300 << 20;
-/// The issue's bound on an idle node with six groups: a share of one processor, in percent.
+/// The limit on an idle node with six groups, in percent of one CPU.
 const IDLE_PERCENT_MAX: f64 = 3.0;
 const IDLE_WINDOW: Duration = Duration::from_secs(10);
 const QUESTIONS: usize = 200;
@@ -23,7 +23,7 @@ async fn a_node_with_the_ofac_list_keeps_within_its_memory() {
         println!("skipped: {} has no sdn.csv", ofac.display());
         return;
     };
-    // Names from all over the list, as it stands there: questions that find something touch the most.
+    // Use names from all over the list, unchanged: queries that match touch the most memory.
     let list = String::from_utf8_lossy(&list).into_owned();
     let names: Vec<&str> = list.lines().filter_map(|line| line.split('"').nth(1)).collect();
     let names: Vec<&str> = names.iter().step_by((names.len() / QUESTIONS).max(1)).take(QUESTIONS).copied().collect();
@@ -66,7 +66,7 @@ async fn an_idle_node_of_six_groups_hardly_uses_a_processor() {
         let used = nodes.iter().zip(before).map(|(node, before)| processor_time(node.pid) - before);
         used.map(|used| used.as_secs_f64() / window.as_secs_f64() * 100.0).collect()
     };
-    // What follows a start, such as the storage engine's own tidying, ends by itself.
+    // Startup work, such as the storage engine's compactions, ends by itself.
     wait_for("the nodes are at rest", Duration::from_secs(60), || {
         percent(Duration::from_secs(2)).iter().all(|percent| *percent < IDLE_PERCENT_MAX).then_some(())
     });

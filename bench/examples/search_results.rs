@@ -28,7 +28,7 @@ use search::{
     WordTeller, explain, sentence,
 };
 
-/// As the node has it.
+/// The same allocator as the node's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,8 +1,8 @@
-//! `portcullis-lookup`: how fast names are found among many, on one core: build time, size, memory, and how long a lookup takes for
-//! who is listed, who is listed with a typing error, who is not, and the worst that we know to ask.
+//! `portcullis-lookup` measures name lookup in a large index on one core: build time, size, memory, and the latency for
+//! listed names, listed names with a typo, unlisted names, and the worst known queries.
 //!
-//! A lookup is what a node does for a question: prepare it, find the candidates that the asker may see, score them. Opening
-//! and preparing records, which a node keeps, is not measured.
+//! A lookup is a node's work for a query: prepare it, find the candidates visible to the caller, and score them.
+//! Decrypting and preparing records is not measured, since a node caches the result.
 
 use std::cmp::Reverse;
 use std::collections::HashMap;
@@ -25,13 +25,13 @@ use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 use search::{Best, Index, IndexChange, Place, PreparedQuery, PreparedRecord, Scorer, Sought, Tables};
 use serde::Serialize;
 
-/// As the node has it.
+/// The same allocator as the node's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Records of one commit.
 const COMMIT: usize = 20_000;
-/// Questions of frequent words alone, of many words, of short ones, and of 64 letters.
+/// Worst-case queries: only frequent words, many words, short words, and 64 letters.
 const WORST: [&str; 6] = [
     "Mohammed Ali Hassan Ahmed",
     "Kim Lee Park",
@@ -89,7 +89,7 @@ enum Failure {
     Labels(#[from] model::base::error::Invalid),
 }
 
-/// What was measured of one kind of question, in microseconds.
+/// The measurements for one kind of query, in microseconds.
 #[derive(Debug, Serialize)]
 struct Measured {
     kind: &'static str,
@@ -97,31 +97,31 @@ struct Measured {
     p50: u64,
     p99: u64,
     p999: u64,
-    /// Candidates that were scored, in the mean.
+    /// The mean number of candidates scored.
     candidates: usize,
-    /// Of who is listed: in how many cases the record was among the first ten.
+    /// For listed names, how often the record was among the first ten.
     found: Option<usize>,
 }
 
 #[derive(Debug, Serialize)]
 struct Report {
     records: usize,
-    /// None where the index was there.
+    /// None if the index already existed.
     build_seconds: Option<f64>,
     index_bytes: u64,
-    /// Of the whole process after its lookups, tables and names included, where the system tells. Its growth would say too little: the
-    /// index takes the room that reading the names has left free.
+    /// The memory of the whole process after its lookups, including tables and names, if the system reports it. Its
+    /// growth would understate the index, which reuses memory freed after reading the names.
     memory_bytes: Option<u64>,
     segments: usize,
     kinds: Vec<Measured>,
     at_once: AtOnce,
 }
 
-/// What several threads did at once, in microseconds. A thread that has no core waits, and its question with it.
+/// The measurements for concurrent threads, in microseconds. Latency includes waiting for a core.
 #[derive(Debug, Serialize)]
 struct AtOnce {
     clients: usize,
-    /// Questions answered a second by all of them, with the preparing of records.
+    /// Queries per second of all threads together, including record preparation.
     per_second: u64,
     p50: u64,
     p99: u64,
@@ -173,7 +173,7 @@ fn table(report: &Report) -> String {
     text
 }
 
-/// The names to list, and as many of people who are not listed as there are questions.
+/// The names to list, and one unlisted name for each query.
 fn names(args: &Args) -> Result<(Vec<String>, Vec<String>), Failure> {
     let need = args.records + args.questions;
     let mut all: Vec<String> = match &args.names {
@@ -192,7 +192,7 @@ fn names(args: &Args) -> Result<(Vec<String>, Vec<String>), Failure> {
             generator::people(&config).filter_map(|subject| Some(subject.lookout.names.first()?.full.clone())).collect()
         }
     };
-    // Every so-manieth is not listed, so that a sorted file is no matter.
+    // Hold out names at regular intervals, so that a sorted file causes no bias.
     let every = all.len() / args.questions.max(1);
     let mut strangers = Vec::new();
     let mut at = 0;
@@ -208,7 +208,7 @@ fn names(args: &Args) -> Result<(Vec<String>, Vec<String>), Failure> {
     Ok((all, strangers))
 }
 
-/// Names with the last word of another one, as often as one likes: words stay as frequent as they are.
+/// An endless stream of names, each with the last word of another. Word frequencies are preserved.
 fn recombined(names: &[String]) -> impl Iterator<Item = String> {
     let other = |round: usize, at: usize| &names[(at + round * 611_953 + 1) % names.len()];
     (1..).flat_map(move |round| {
@@ -253,7 +253,7 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let records: HashMap<RecordId, &str> = listed.iter().enumerate().map(|(at, name)| (id_of(at), &**name)).collect();
     let index = Index::open(Place::Directory(place.clone()), tables.clone())?;
     let begun = Instant::now();
-    // An index says which names it was built of by what it covers.
+    // The index's covered position identifies the names that it was built from.
     let of_these = BuildHasherDefault::<DefaultHasher>::new().hash_one((&listed, args.owners));
     let is_built = index.covered() == of_these;
     if !is_built {
@@ -312,7 +312,7 @@ fn run(args: &Args) -> Result<Report, Failure> {
     })
 }
 
-/// A question: a name, and who is meant by it.
+/// A query: a name, and the record that it should find.
 type Question = (String, Option<RecordId>);
 
 fn dump(path: &Path, listed: &[String], questions: &[(&str, Vec<Question>)]) -> std::io::Result<()> {
@@ -348,7 +348,7 @@ fn size(place: &Path) -> Result<u64, Failure> {
     Ok(bytes)
 }
 
-/// Bytes of this process that are in memory.
+/// The resident memory of this process, in bytes.
 fn resident() -> Option<u64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let kibibytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
@@ -365,7 +365,7 @@ struct Matcher<'a> {
 impl Matcher<'_> {
     fn measure(&self, kind: &'static str, questions: Vec<Question>) -> Result<Measured, Failure> {
         let (mut took, mut candidates, mut found, mut listed) = (Vec::new(), 0, 0, false);
-        // Once without a clock: pages of the index come into memory.
+        // An untimed pass loads the index's pages into memory.
         for (name, _) in questions.iter().take(50) {
             self.lookup(name)?;
         }
@@ -388,7 +388,7 @@ impl Matcher<'_> {
         })
     }
 
-    /// Asks all questions by so many threads at once, each its share.
+    /// Runs all queries, divided among this many concurrent threads.
     fn measure_at_once(&self, clients: usize, questions: &[Question]) -> Result<AtOnce, Failure> {
         let begun = Instant::now();
         let took = std::thread::scope(|scope| {
@@ -409,7 +409,8 @@ impl Matcher<'_> {
         Ok(AtOnce { clients, per_second, p50: share(&took, 0.5), p99: share(&took, 0.99) })
     }
 
-    /// Microseconds, candidates, and the ten best; without the preparing of records, which a node keeps.
+    /// Returns the microseconds, the candidate count and the ten best. Excludes record preparation, which a node
+    /// caches.
     fn lookup(&self, name: &str) -> Result<(u64, usize, Vec<RecordId>), Failure> {
         let query = Query { name: Some(name.to_string()), threshold: THRESHOLD_DEFAULT, limit: 10, ..Query::default() };
         let begun = Instant::now();
@@ -440,7 +441,7 @@ impl Matcher<'_> {
     }
 }
 
-/// The value that such a share of sorted ones does not exceed.
+/// A quantile of sorted values.
 fn share(sorted: &[u64], share: f64) -> u64 {
     sorted.get(((sorted.len() as f64 * share) as usize).min(sorted.len().saturating_sub(1))).copied().unwrap_or(0)
 }

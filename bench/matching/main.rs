@@ -1,5 +1,5 @@
-//! Asks the queries that `prepare.py` made against its lists with the product's own index and score, and writes the answers
-//! as the other matchers do (`peers/common.py`), so that `report.py` can set them side by side.
+//! Runs the queries from `prepare.py` against its lists with the product's index and scorer, and writes the answers in
+//! the other matchers' format (`peers/common.py`), so that `report.py` can compare them.
 
 mod referrals;
 
@@ -20,13 +20,13 @@ use model::screening::screen::{Query, Score};
 use search::{Index, IndexChange, Place, PreparedQuery, PreparedRecord, Scored, Scorer, Sought, Tables, birth};
 use serde::{Deserialize, Serialize};
 
-/// As the node has it.
+/// The same allocator as the node's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Best records that an answer names.
 const BEST: usize = 10;
-/// Rows of features for an innocent; and for the kind of question whose rank is fitted, too.
+/// The number of feature rows for an unlisted person, and for the kind of query whose rank is fitted.
 const RIVALS: usize = 6;
 const RANKED: &str = "real-alias";
 const RIVALS_RANKED: usize = 50;
@@ -187,7 +187,7 @@ impl<'a> Matcher<'a> {
         let index = Index::open(Place::Memory, tables.clone())?;
         let mut records = HashMap::with_capacity(listed.len());
         let mut changes = Vec::new();
-        // Everybody's: matchers are compared, and not who may see what.
+        // Visible to everyone: this compares matchers, not access control.
         let owner = AgencyId::new("MEASURED")?;
         let labels = Labels { dataset: Dataset::Tecs, owner, visibility: Visibility::LevelOne };
         for (number, record) in listed.iter().enumerate() {
@@ -203,8 +203,8 @@ impl<'a> Matcher<'a> {
         Ok(Self { tables, index, records })
     }
 
-    /// A row for the true record of a question and for those that may score highest, by name alone and with all: the question,
-    /// whether this is its answer, then numbers (see `features`), under a row of headings.
+    /// Writes a header, and then rows for each query's true record and its strongest candidates, scored by name alone
+    /// and with all fields. A row has the query, whether the record is the true one, and the `features`.
     fn write_features(&self, queries: &[Asked], path: &Path) -> Result<(), Failure> {
         let failed = |error| Failure::File(path.to_path_buf(), error);
         let (mut file, mut headed) = (BufWriter::new(File::create(path).map_err(failed)?), false);
@@ -248,13 +248,14 @@ impl<'a> Matcher<'a> {
         Ok(Answer { id: &asked.id, name, full, truth })
     }
 
-    /// The best records, and rank and score of the true one: as many records score at least as high.
+    /// The best records, and the true record's rank and score. Its rank is the number of records that score at least as
+    /// high.
     fn best(&self, query: &Query, truth: Option<&str>) -> Result<(Best<'_>, (usize, f64)), Failure> {
         let prepared = PreparedQuery::new(query, &self.tables);
         let (mut found, mut scorer) = (Vec::new(), Scorer::new(query, &prepared, &self.tables));
         let (mut best, mut own) = (search::Best::new(BEST), truth.map(|_| Score::default()));
         for candidate in self.index.candidates(&prepared, Sought::All)? {
-            // Whoever may score as high as the true record is scored for its rank.
+            // To find the true record's rank, score every candidate that could reach its score.
             if !best.may_take(candidate) && own.is_none_or(|own| candidate.most < own) {
                 break;
             }
@@ -279,7 +280,7 @@ impl<'a> Matcher<'a> {
     }
 }
 
-/// What a name speaks with, by the names that `train/fit.py` knows. Bits are hundredths.
+/// The features of a name match, named as in `train/fit.py`. Bits are in hundredths.
 fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[(&'static str, i64); 28]> {
     let name = scored.name.as_ref()?;
     let (laid, copy) = (&name.alignment, name.copy);

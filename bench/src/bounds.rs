@@ -1,4 +1,5 @@
-//! What bounds the figures: the work that an operation cost the cluster, from two samples around it.
+//! The work that an operation costs the cluster, computed from samples before and after. It explains the figures'
+//! limits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,19 +32,19 @@ pub struct NodeWork {
     pub waiters_per_fsync: Option<f64>,
     pub cpu_seconds: f64,
     pub cpu_seconds_per_1000: Option<f64>,
-    /// Most that was seen during the measurement.
+    /// The peak during the measurement.
     pub resident_mb: f64,
 }
 
-/// The work of the cluster. A figure that there is no count for is none.
+/// The work of the cluster. A figure is None if its count is missing.
 #[derive(Debug, Serialize)]
 pub struct Bounds {
     pub nodes: Vec<NodeWork>,
-    /// Of all nodes together; one write needs two at least, unless it shares them.
+    /// Summed over all nodes. A write needs at least two, unless it shares them with others.
     pub fsyncs_per_operation: Option<f64>,
     pub waiters_per_fsync: Option<f64>,
     pub fsync_ms: Option<f64>,
-    /// Entries that each replica applied, by group; what the outbox brings along included.
+    /// The entries that each replica applied, including those from the outbox.
     pub entries_per_operation: Option<f64>,
     pub entries_by_group: BTreeMap<String, f64>,
     pub apply_batch_ms: Option<f64>,
@@ -54,7 +55,7 @@ pub struct Bounds {
     pub outbox_per_operation: Option<f64>,
     /// Events of answers in one entry of the audit log.
     pub events_per_audit_entry: Option<f64>,
-    /// The same where events come by the outbox: messages delivered in one entry of the audit log.
+    /// The same for events from the outbox: messages delivered per audit log entry.
     pub delivered_per_audit_entry: Option<f64>,
     /// Records that a query scored, and that it read from storage.
     pub candidates_per_query: Option<f64>,
@@ -68,7 +69,7 @@ fn ratio(of: f64, to: f64) -> Option<f64> {
 }
 
 impl Bounds {
-    /// The work between two samples, for this many operations; `nodes` has each node's id and most resident bytes.
+    /// The work between two samples, for this many operations. `nodes` has each node's id and peak resident bytes.
     pub fn between(before: &Sample, after: &Sample, operations: u64, nodes: &[(u64, u64)]) -> Self {
         let operations = operations as f64;
         let sum = |name: &str| after.sum(name) - before.sum(name);

@@ -25,7 +25,7 @@ pub struct Certificates {
     dir: PathBuf,
     issuer: Issuer<'static, KeyPair>,
     key: KeyPair,
-    /// Those of the sample user whose key it is.
+    /// The files of the sample user who owns the key.
     files: channel::Files,
 }
 

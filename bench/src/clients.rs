@@ -1,4 +1,4 @@
-//! The clients: each has connections of its own, and they begin at different nodes.
+//! The clients. Each has its own connections, and they start at different nodes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,15 +15,15 @@ use model::base::time::{Clock, Entropy, UnixMillis};
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 
-/// Between two looks at certificates: longer than a measurement.
+/// The certificate reload interval, which is longer than any measurement.
 const LOOK_EVERY: Duration = Duration::from_secs(600);
 
-/// A client of an officer that begins at the node of a number, counted round.
+/// An officer's client that starts at the node with this number, modulo the node count.
 pub fn client(cluster: &Cluster, number: usize) -> Result<Client, BenchError> {
     client_as(cluster, number, ("officer", "primary"))
 }
 
-/// A client of who looks after the cluster.
+/// An administrator's client.
 pub fn administrator(cluster: &Cluster) -> Result<Client, BenchError> {
     client_as(cluster, 0, ("administrator", "administration"))
 }
@@ -32,7 +32,7 @@ fn client_as(cluster: &Cluster, number: usize, who: (&str, &str)) -> Result<Clie
     client_within(cluster, number, who, Duration::from_millis(DEADLINE_DEFAULT_MS))
 }
 
-/// A client of one of the people, for a purpose, with the deadline of its calls.
+/// A sample user's client, for a purpose and with a call deadline.
 pub fn client_within(
     cluster: &Cluster,
     number: usize,
@@ -42,7 +42,7 @@ pub fn client_within(
     connect(cluster, (cluster.endpoints(), number), who, deadline)
 }
 
-/// A client of one of the people that knows these nodes alone.
+/// A sample user's client that knows only these nodes.
 pub fn client_at(cluster: &Cluster, endpoints: Vec<String>, who: (&str, &str)) -> Result<Client, BenchError> {
     connect(cluster, (endpoints, 0), who, Duration::from_millis(DEADLINE_DEFAULT_MS))
 }
@@ -62,19 +62,19 @@ fn connect(
     config.acknowledges = Some(to_hex(&banner_digest()));
     let signing_key = cluster.context().with_file_name("signing").join(format!("{user}.key"));
     config.signing_key = std::fs::read_to_string(signing_key).ok().and_then(|text| SignerKey::parse(text.trim()).ok());
-    // All clients are processes of one person, who has one session.
+    // All clients act as processes of one user, and share that user's session.
     let sessions = SessionFile::beside(cluster.context(), "CBP", user);
     Ok(Client::connect_with(config, network(files)?, Arc::new(WallClock), entropy, Arc::new(sessions))?)
 }
 
-/// The network of whoever shows these files.
+/// A network that presents these certificate files.
 pub fn network(files: channel::Files) -> Result<Arc<dyn Network>, BenchError> {
     let settings = Settings { files, look_every: LOOK_EVERY, clock: Arc::new(WallClock) };
     let network = Secured::over(Arc::new(Tcp), settings).map_err(|error| BenchError::Cluster(error.to_string()))?;
     Ok(Arc::new(network))
 }
 
-/// A client of somebody for log-ons alone: its sessions are its own, and it begins none by itself.
+/// A client for measuring log-ons. It shares no session, and never starts one by itself.
 pub fn log_on_client(
     cluster: &Cluster,
     number: usize,
@@ -116,8 +116,8 @@ impl Clock for WallClock {
     }
 }
 
-/// The system's randomness, but for the first draw: by that a client chooses the node where it begins, and chance would
-/// spread a few clients unevenly.
+/// System randomness, except for the first draw. A client uses that to choose its first node, and chance would spread a
+/// few clients unevenly.
 struct Placed {
     first: u8,
     placed: AtomicBool,

@@ -1,4 +1,5 @@
-//! A cluster: `portcullis playground` on a directory, with real node processes. However a measurement ends, none stays.
+//! A cluster: `portcullis playground` on a directory, with real node processes. They are stopped however the
+//! measurement ends.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -23,9 +24,9 @@ const READY_MAX: Duration = Duration::from_secs(1_200);
 const RESTART_MAX: Duration = Duration::from_secs(120);
 /// Longest graceful stop; after it, processes are killed.
 const STOP_MAX: Duration = Duration::from_secs(30);
-/// Between two looks at a file or a process.
+/// The polling interval for a file or a process.
 const LOOK: Duration = Duration::from_millis(50);
-/// Bytes of the playground's remarks that an error shows.
+/// How many bytes of the playground's output an error shows.
 const REMARKS_SHOWN: usize = 2_000;
 
 /// A node, as the ready file names it.
@@ -57,10 +58,10 @@ struct Layout {
     cluster_id: ClusterId,
 }
 
-/// Who is let in, and how much each may ask.
+/// How the cluster authenticates and rate-limits its users.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Manner {
-    /// By certificate, at a thousand times the usual rates: one officer stands for all.
+    /// By certificate, at a thousand times the usual rates, so that one officer can represent all.
     Playground,
     /// The same, and each node keeps backups.
     BackedUp,
@@ -68,7 +69,7 @@ pub enum Manner {
     Portal,
     /// By certificate, at the usual rates.
     UsualRates,
-    /// Anybody: there are no certificates, and so there is no gate.
+    /// No certificates, and so no authentication.
     PlainText,
 }
 
@@ -109,7 +110,7 @@ impl Cluster {
         records_groups: u16,
         manner: Manner,
     ) -> Result<Self, BenchError> {
-        // A cluster that was there before would bring its own records, and the figures would be of something else.
+        // An existing cluster would have its own records, which would distort the figures.
         std::fs::create_dir(dir).map_err(|error| BenchError::path(dir, error))?;
         let size = [format!("--nodes={nodes}"), format!("--records-groups={records_groups}")];
         Self::launch(program, dir, &size, manner).await
@@ -186,7 +187,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// The end of what the playground said.
+    /// The end of the playground's output.
     fn said(&self) -> String {
         let text = std::fs::read_to_string(remarks(&self.dir)).unwrap_or_default();
         let from = text.char_indices().rev().nth(REMARKS_SHOWN).map_or(0, |(at, _)| at);
@@ -245,7 +246,7 @@ impl Cluster {
         &self.context
     }
 
-    /// What one of the playground's people shows, and whom he believes; none in plain text.
+    /// A sample user's certificate, key and trusted CA; None in plain text.
     pub fn files(&self, user: &str) -> Option<channel::Files> {
         (self.manner != Manner::PlainText).then(|| self.files_of(&format!("user-{user}")))
     }
@@ -261,12 +262,12 @@ impl Cluster {
         }
     }
 
-    /// Where its authority lies.
+    /// The directory of its certificate authority.
     pub fn pki(&self) -> PathBuf {
         self.dir.join("pki")
     }
 
-    /// The number of the cluster, and the key that its members have.
+    /// The cluster's id and its members' keyring.
     pub fn secrets(&self) -> Result<(ClusterId, Keyring), BenchError> {
         let read = |name: &str| {
             let path = self.dir.join(name);
@@ -297,7 +298,7 @@ impl Cluster {
         parse(&what, &String::from_utf8_lossy(&output.stdout))
     }
 
-    /// Kills a node: kill -9, no goodbye.
+    /// Kills a node with SIGKILL.
     pub fn kill(&self, node: &Node) {
         send(node.pid, Signal::Kill);
     }
@@ -318,7 +319,7 @@ impl Cluster {
         until_serving(node.ok_or_else(|| BenchError::Cluster(format!("there is no node {id}")))?, until).await
     }
 
-    /// Ends all processes, first by asking.
+    /// Stops all processes, gracefully if possible.
     fn end(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) {
             send(self.child.id(), Signal::Interrupt);
@@ -327,8 +328,8 @@ impl Cluster {
                 std::thread::sleep(LOOK);
             }
         }
-        // What follows is for a playground that hung or was killed. Its nodes end by themselves when it is gone, since they
-        // hang on its pipe; whoever does not is killed too.
+        // The rest handles a playground that hung or was killed. Its nodes exit when its pipe closes; any that do not
+        // are killed too.
         let _ = self.child.kill();
         let _ = self.child.wait();
         let until = Instant::now() + STOP_MAX;

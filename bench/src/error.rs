@@ -1,8 +1,8 @@
-//! Why a measurement cannot be made. That a call failed under load is a figure and not an error.
+//! Errors that prevent a measurement. A call that fails under load is a result, not an error.
 
 use std::path::Path;
 
-/// Why it ended.
+/// Why a measurement ended early.
 #[derive(Debug, thiserror::Error)]
 pub enum BenchError {
     #[error("{place}: {source}")]
@@ -24,12 +24,12 @@ pub enum BenchError {
 }
 
 impl BenchError {
-    /// An error of the system at a path.
+    /// An I/O error at a path.
     pub fn path(path: &Path, source: std::io::Error) -> Self {
         Self::Io { place: path.display().to_string(), source }
     }
 
-    /// Something that does not read as it should.
+    /// Input that cannot be parsed.
     pub fn read(place: impl Into<String>, reason: impl ToString) -> Self {
         Self::Read { place: place.into(), reason: reason.to_string() }
     }

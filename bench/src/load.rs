@@ -1,4 +1,4 @@
-//! Clients in closed loops: each asks, waits for the answer and asks again.
+//! Closed-loop load: each client sends a request, waits for the answer, and sends the next.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,11 +19,11 @@ use crate::process::memory;
 use crate::sample::Sample;
 use crate::work::{Answer, Kind, Supply};
 
-/// Between two looks at the nodes' memory.
+/// The sampling interval for the nodes' memory.
 const LOOK: Duration = Duration::from_millis(500);
 /// Significant digits of latencies, which are counted in microseconds.
 const DIGITS: u8 = 3;
-/// The longest latency that is told from longer ones: beyond any deadline.
+/// The histogram's upper bound, which exceeds every deadline.
 const LATENCY_MAX: Duration = Duration::from_secs(300);
 
 const WARM_UP: u8 = 0;
@@ -57,18 +57,18 @@ pub struct Load {
     /// Answered within the measured time.
     pub operations: u64,
     pub per_second: f64,
-    /// Of operations that began in the measured time, to their end.
+    /// For operations that began in the measured time, until they ended.
     pub latency_ms: Latency,
     pub errors: u64,
-    /// Of calls that failed, which are not among the latencies.
+    /// The slowest failed call. Failed calls are not included in the latencies.
     pub slowest_error_ms: f64,
     /// Errors by code, with the text of the first; those of the warm-up too.
     pub error_kinds: BTreeMap<String, (u64, String)>,
-    /// Of the questions about listed travellers, the share whose answer held the right entry.
+    /// The share of queries for listed travellers whose answer had the right entry.
     pub listed_found: Option<f64>,
     /// The further share that was [`Answer::Flagged`].
     pub listed_flagged: Option<f64>,
-    /// Of the questions about unlisted travellers, the share with a hit. Possible matches do not count.
+    /// The share of queries for unlisted travellers with a hit. Possible matches do not count.
     pub unlisted_hit: Option<f64>,
     pub bounds: Bounds,
 }
@@ -79,7 +79,7 @@ pub fn latencies() -> Result<Histogram<u64>, BenchError> {
         .map_err(|error| BenchError::read("histogram", error))
 }
 
-/// What one client counted, and then all together.
+/// The counts of one client, or their sum.
 struct Count {
     histogram: Histogram<u64>,
     operations: u64,
@@ -208,8 +208,8 @@ async fn one_client(
                 continue;
             }
         };
-        // A slow operation that ends after the measured time belongs to its latencies all the same, or the slowest would be
-        // left out; it does not belong to its rate.
+        // An operation that ends after the measured time counts towards latency, or the slowest would be missed. It
+        // does not count towards the rate.
         if began_in == MEASURING {
             count.histogram.saturating_record(u64::try_from(took.as_micros()).unwrap_or(u64::MAX));
             if let Answer::Listed(found) = answer {
@@ -228,7 +228,7 @@ async fn one_client(
     Ok(count)
 }
 
-/// Waits, and returns the most memory that each node was seen with.
+/// Waits, and returns each node's peak memory.
 async fn watch_memory(cluster: &Cluster, until: Instant) -> Result<Vec<u64>, BenchError> {
     let mut most = vec![0; cluster.nodes().len()];
     loop {

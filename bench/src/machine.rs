@@ -1,4 +1,4 @@
-//! The header of a report: on what, with what and how it was measured.
+//! The header of a report: the machine, software and settings of the measurement.
 
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -24,20 +24,20 @@ pub struct Header {
     pub cores: usize,
     pub memory_mb: u64,
     pub kernel: String,
-    /// Load averages when the run began: a machine that was busy before shows.
+    /// The load averages at the start of the run, which reveal a busy machine.
     pub load_before: String,
     pub data_dir: PathBuf,
     pub file_system: String,
     pub device: String,
     pub disk: DiskProbe,
-    /// What the measured node says of itself.
+    /// The version that the measured node reports.
     pub version: String,
     pub compiler: &'static str,
     pub libraries: &'static str,
     pub settings: Settings,
 }
 
-/// The disk by itself: appends of 4 KiB, each with its own fdatasync, nobody else at work.
+/// The raw disk: appends of 4 KiB, each with its own fdatasync, without other load.
 #[derive(Debug, Serialize)]
 pub struct DiskProbe {
     pub fdatasync_p50_ms: f64,
@@ -100,7 +100,7 @@ impl Header {
         })
     }
 
-    /// For people.
+    /// Formats it as text.
     pub fn to_text(&self) -> String {
         let Self { processor, cores, memory_mb, kernel, load_before, data_dir, file_system, device, .. } = self;
         let Self { disk, version, compiler, libraries, settings, .. } = self;
@@ -164,7 +164,7 @@ fn file_system_of(path: &Path, mounts: &str) -> (String, String) {
         let Some(point) = mount.split(' ').nth(4).map(|point| point.replace("\\040", " ")) else { continue };
         let mut source = source.split(' ');
         let (Some(kind), Some(device)) = (source.next(), source.next()) else { continue };
-        // Of two mounts at one place the later one is seen.
+        // A later mount hides an earlier one at the same path.
         if path.starts_with(&point) && best.as_ref().is_none_or(|(length, ..)| point.len() >= *length) {
             best = Some((point.len(), kind.to_string(), device.to_string()));
         }

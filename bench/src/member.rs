@@ -1,4 +1,5 @@
-//! A member of the measured cluster: it asks who leads the audit log for entries and for read barriers, as every node does.
+//! Acts as a member of the measured cluster: requests entries and read barriers from the audit log's leader, as nodes
+//! do.
 
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ use crate::error::BenchError;
 pub const AUDIT_LOG: GroupId = GroupId::Audit(0);
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
-/// A node as the leader of the audit log hears it.
+/// A node's client of the audit log's leader.
 #[derive(Clone)]
 pub struct Member {
     leader: PeerClient<Channel>,
@@ -28,7 +29,7 @@ pub struct Member {
 }
 
 impl Member {
-    /// Speaks for a node, by its certificate and the key of the cluster.
+    /// Acts as a node, using its certificate and the cluster's key.
     pub fn new(cluster: &Cluster, node: &Node, leader: &Node) -> Result<Self, BenchError> {
         let (id, keyring) = cluster.secrets()?;
         let route = peer::Route {
@@ -50,7 +51,7 @@ impl Member {
         Ok(Self { leader, entry: peer::ProposeRequest { route: Some(route), envelope: envelope.into() } })
     }
 
-    /// Has the leader make sure of its quorum, as it does before a linearizable read.
+    /// Has the leader confirm its quorum, as it does before a linearizable read.
     pub async fn passes_the_barrier(&self) -> Result<(), BenchError> {
         let route = self.entry.route.clone().map(|route| peer::Route { clock_ms: WallClock.now().0, ..route });
         let reply = self.leader.clone().read_index(peer::ReadIndexRequest { route }).await;
@@ -58,8 +59,8 @@ impl Member {
         fault.map_or(Ok(()), |fault| Err(BenchError::read("the barrier", format!("{fault:?}"))))
     }
 
-    /// Has an entry made that carries no event: it goes the whole way of those that do, and the audit's tree stays as
-    /// it is.
+    /// Proposes an entry without events. It takes the same path as one with events, but leaves the audit tree
+    /// unchanged.
     pub async fn makes_an_entry(&self) -> Result<(), BenchError> {
         let reply = self.leader.clone().propose(self.entry.clone()).await;
         let reply = reply.map_err(|status| BenchError::read("an entry without events", status))?.into_inner();

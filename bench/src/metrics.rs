@@ -1,4 +1,4 @@
-//! A node's /metrics, read over HTTP and taken apart.
+//! Fetches and parses a node's /metrics.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use prometheus_parse::{Labels, Value};
 
 use crate::error::BenchError;
 
-/// A node answers within this time, or the measurement is worth nothing.
+/// A node must answer within this time, or the measurement is invalid.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Bytes of an answer.
 const BYTES_MAX: u64 = 16 * 1024 * 1024;

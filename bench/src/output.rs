@@ -13,7 +13,7 @@ use crate::error::BenchError;
 pub struct Output(pub Form);
 
 impl Output {
-    /// A piece of the report for people; the document has it later.
+    /// Prints part of the text report. In JSON mode the final document has it instead.
     pub fn text(self, text: &str) -> Result<(), BenchError> {
         match self.0 {
             Form::Text => line(text),
@@ -21,7 +21,7 @@ impl Output {
         }
     }
 
-    /// The whole report for machines; people have seen it already.
+    /// Prints the whole report as JSON. In text mode it has been printed already.
     pub fn document(self, value: &impl Serialize) -> Result<(), BenchError> {
         match self.0 {
             Form::Text => Ok(()),
@@ -38,7 +38,7 @@ fn line(text: &str) -> Result<(), BenchError> {
     })
 }
 
-/// A remark for whoever watches. That nobody may be there to read it is no error.
+/// Prints a progress note. Write errors are ignored.
 pub fn note(text: impl std::fmt::Display) {
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
@@ -72,7 +72,7 @@ pub fn table<const N: usize>(title: &str, head: [&str; N], rows: &[[String; N]])
     format!("\n{title}\n{}", table.trim_fmt().trim_end())
 }
 
-/// A figure with as many digits as it deserves.
+/// Formats a figure with a precision that suits its size.
 pub fn figure(value: f64) -> String {
     match value.abs() {
         size if size >= 100.0 => format!("{value:.0}"),
@@ -81,7 +81,7 @@ pub fn figure(value: f64) -> String {
     }
 }
 
-/// A figure that there may be none of.
+/// Formats an optional figure.
 pub fn figure_or_none(value: Option<f64>) -> String {
     value.map_or_else(|| "-".to_string(), figure)
 }

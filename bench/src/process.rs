@@ -11,7 +11,7 @@ const KIB: u64 = 1024;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Memory {
     pub resident: u64,
-    /// The part that belongs to no file: mapped index files may be dropped, this may not.
+    /// The part that no file backs. Unlike mapped index files, it cannot be evicted.
     pub anonymous: u64,
     pub peak: u64,
 }
@@ -34,7 +34,7 @@ pub fn memory(pid: u32) -> Result<Memory, BenchError> {
     Ok(Memory { resident: field("VmRSS")?, anonymous: field("RssAnon")?, peak: field("VmHWM")? })
 }
 
-/// Whether a process runs that has a path on its command line; one that ended and was not waited for does not.
+/// Whether a process is running with this path on its command line. A zombie is not.
 pub fn runs_on(pid: u32, path: &Path) -> bool {
     let state = read(pid, "stat").ok().and_then(|stat| after_name(&stat)?.chars().next());
     let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
@@ -47,7 +47,7 @@ fn read(pid: u32, file: &str) -> Result<String, BenchError> {
     std::fs::read_to_string(&path).map_err(|source| BenchError::Io { place: path, source })
 }
 
-/// What follows the name, which may hold anything.
+/// The fields after the process name, which may contain any character.
 fn after_name(stat: &str) -> Option<&str> {
     stat.rsplit_once(") ").map(|(_, rest)| rest)
 }

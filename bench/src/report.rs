@@ -1,4 +1,4 @@
-//! All that a run found out.
+//! The results of a run.
 
 use std::collections::BTreeMap;
 

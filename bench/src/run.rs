@@ -26,7 +26,7 @@ use crate::{load, tables};
 
 /// Records groups of the measured cluster.
 pub const RECORDS_GROUPS: u16 = 2;
-/// Questions to the nodes in turn before their memory is looked at.
+/// The number of queries sent to the nodes in turn before their memory is measured.
 const ASKED_BEFORE_MEMORY: usize = 1_500;
 /// Records groups of the cluster at rest: with directory and audit log, six groups.
 const IDLE_RECORDS_GROUPS: u16 = 4;
@@ -167,7 +167,7 @@ impl Run<'_> {
         self.lists(&cluster, "OFAC SDN", "ofac-sdn", list).await
     }
 
-    /// A list goes in; what that took and what the nodes hold then.
+    /// Imports a list, and measures the time and the nodes' memory afterwards.
     async fn lists(&mut self, cluster: &Cluster, name: &str, format: &str, list: &Path) -> Result<(), BenchError> {
         let twice = ["first time", "second time"];
         let times = if self.args.wants(Phase::Import) { &twice[..] } else { &twice[..1] };
@@ -177,7 +177,7 @@ impl Run<'_> {
         self.report.import.extend(imports);
         settle(cluster).await?;
         if self.args.wants(Phase::Memory) {
-            // A node that answers holds more than one that has only taken a list in.
+            // A node that has answered queries uses more memory than one that has only imported.
             note(format!("asking {ASKED_BEFORE_MEMORY} questions"));
             for number in 0..ASKED_BEFORE_MEMORY {
                 let client = client(cluster, number)?;
@@ -446,13 +446,13 @@ fn program(args: &Args) -> Result<PathBuf, BenchError> {
     Err(BenchError::Cluster(text))
 }
 
-/// Where clusters live, and what removes a temporary one.
+/// The directory for clusters, and the guard that removes it if it is temporary.
 fn directory(args: &Args) -> Result<(PathBuf, Option<TempDir>), BenchError> {
     if let Some(dir) = &args.data_dir {
         std::fs::create_dir_all(dir).map_err(|error| BenchError::path(dir, error))?;
         return Ok((dir.clone(), None));
     }
-    // Not below TMPDIR, which may be memory: beside the program there is the disk that it was built on.
+    // Avoid TMPDIR, which may be in memory. The program's own directory is on the disk that it was built on.
     let place = args.keep.clone().map_or_else(beside, Ok)?;
     std::fs::create_dir_all(&place).map_err(|error| BenchError::path(&place, error))?;
     let made = tempfile::Builder::new().prefix("bench-").tempdir_in(&place);

@@ -19,7 +19,7 @@ pub struct NodeSample {
 pub struct Sample {
     /// In the order of the cluster's nodes.
     pub nodes: Vec<NodeSample>,
-    /// Of this process: on a small machine the clients cost their share.
+    /// This process's CPU time. On a small machine the clients' share matters.
     pub own_cpu_seconds: f64,
 }
 

@@ -1,4 +1,4 @@
-//! Waits until the cluster has done what earlier work left behind, so that each measurement pays for its own.
+//! Waits until the cluster has finished earlier background work, so that it does not distort the next measurement.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ const WITHOUT_POINTERS: &str = "portcullis_pointers_missing_groups";
 const INTERVAL: Duration = Duration::from_millis(200);
 /// The longest wait for an index that does not grow.
 const STALL_MAX: Duration = Duration::from_secs(120);
-/// Nothing may have moved for so long.
+/// There must be no progress for this long.
 const QUIET: Duration = Duration::from_millis(1_200);
 /// All nodes of a small cluster together use less than this at rest.
 const RESTING_CORES: f64 = 0.3;
@@ -28,11 +28,11 @@ const UPKEEP_CORES: f64 = 0.8;
 const UPKEEP_LOOKS: u32 = 3;
 /// How long a node waits before it commits its index.
 pub const INDEX_COMMIT_DELAY: Duration = Duration::from_secs(5);
-/// It is measured then even so, and said.
+/// After this time the measurement proceeds anyway, with a note.
 const MAX: Duration = Duration::from_secs(60);
 
-/// Waits until neither logs nor search indexes move. (The index's lag in entries is no sign: entries without a record in them
-/// stay uncovered.)
+/// Waits until neither logs nor search indexes advance. The index's lag cannot be used for this, since entries without
+/// a record stay uncovered.
 pub async fn settle(cluster: &Cluster) -> Result<(), BenchError> {
     let until = Instant::now() + MAX;
     let mut seen = None;

@@ -24,7 +24,7 @@ pub fn send(pid: u32, signal: Signal) {
         Signal::Stop => libc::SIGSTOP,
         Signal::Continue => libc::SIGCONT,
     };
-    // 0 and 1 would mean others than the process that was started.
+    // 0 and 1 would signal other processes than the one that was started.
     if let Ok(pid) = libc::pid_t::try_from(pid)
         && pid > 1
     {
@@ -33,7 +33,7 @@ pub fn send(pid: u32, signal: Signal) {
     }
 }
 
-/// Lets the process end when this one does, however that happens, and keeps the terminal's Ctrl-C from it.
+/// Makes the child exit when this process does, for whatever reason, and shields it from the terminal's Ctrl-C.
 #[allow(unsafe_code, reason = "prctl(2) has no safe form in std")]
 pub fn bind_to_us(command: &mut Command) {
     command.process_group(0);

@@ -1,5 +1,5 @@
-//! What a client does: questions about travellers of whom half are listed, and new lookouts. All follow from the seed, so
-//! that two runs ask the same.
+//! The clients' work: queries about travellers, half of whom are listed, and new lookouts. All derive from the seed, so
+//! that two runs send the same requests.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,7 +10,7 @@ use serde::Serialize;
 
 /// Added to the seed of the list: new lookouts are of people who are not on it.
 const NEW_PEOPLE: u64 = 0x6e65_7700;
-/// Travellers that lie between two clients, so that they do not ask the same at the same time.
+/// The offset between two clients' travellers, so that they do not send the same query at once.
 const STRIDE: usize = 7;
 
 /// A kind of operation.
@@ -41,13 +41,13 @@ pub struct Supply {
     next: AtomicU64,
 }
 
-/// One operation, made ready before its time is taken.
+/// One operation, prepared before timing starts.
 pub enum Operation<'a> {
     Write(Box<v1::CreateLookoutRequest>),
     Screen(Box<v1::ScreenRequest>, &'a Traveller),
 }
 
-/// What an answer was, beyond being one.
+/// The classification of an answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
     Done,
@@ -76,7 +76,7 @@ impl Supply {
         &self.travellers
     }
 
-    /// How the travellers come to be written as they are, with their number.
+    /// The number of travellers for each name variation.
     pub fn mix(&self) -> BTreeMap<&'static str, usize> {
         let mut mix = BTreeMap::new();
         for traveller in &self.travellers {
@@ -114,7 +114,7 @@ impl Supply {
 }
 
 impl Operation<'_> {
-    /// Carries it out. A partial answer is an error here: its figures would be of less work.
+    /// Runs the operation. A partial answer is an error here, since it would measure less work.
     pub async fn run(self, client: &Client) -> Result<Answer, (String, String)> {
         let failed = |error: ClientError| (error.code.clone(), error.to_string());
         match self {

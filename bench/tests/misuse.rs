@@ -1,5 +1,5 @@
-//! T01: the built-in rules of misuse over a generated month of use, with the scorer that screenings have. Prints in each run what was
-//! found of what was planted, and what was found where there was nothing.
+//! T01: runs the built-in misuse rules over a generated month, with the screening scorer. Each run prints the detection
+//! rate for planted misuse, and the false findings.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -18,7 +18,7 @@ use model::base::ids::{RecordId, UserId};
 use model::keys::seal::Sealed;
 use search::{Acquaintance, Tables, alike};
 
-/// The rules as internal affairs would have them: the built-in ones, who is famous, and when the stations are open.
+/// The rules as internal affairs would configure them: the built-in ones, the famous people, and the stations' hours.
 fn rules(month: &Month) -> Rules {
     let protected = |one: &Someone| Protected {
         names: vec![one.name.full()],
@@ -55,7 +55,7 @@ fn personal(month: &Month, who: usize) -> Personal {
     }
 }
 
-/// Who is near an officer: himself and his own, who works with him, who is protected.
+/// The people whom an officer must not look up: the officer, relatives, colleagues and protected people.
 fn near(month: &Month, rules: &Rules, who: usize) -> Vec<Near> {
     let mut near = own(&personal(month, who));
     let of = |at: usize| Arc::new(Person::holder(&personal(month, at)));
@@ -105,7 +105,7 @@ fn findings(month: &Month, log: &[StoredLeaf], rules: &Rules, who: usize) -> Vec
     found
 }
 
-/// The rule that must find a planted question; a harvest is found as a whole.
+/// The rule that must detect a planted query. A harvest is detected as a whole.
 fn rule_of(why: Why) -> Option<(Rule, bool)> {
     Some(match why {
         Why::Duty | Why::Namesake => return None,
@@ -134,7 +134,7 @@ fn t01_a_month_of_use_who_asks_about_himself_is_always_found_and_kin_and_vips_ne
     let (mut planted, mut found) = (Deeds::new(), Deeds::new());
     // With an example of each.
     let mut for_nothing: BTreeMap<(Rule, Why), (usize, String)> = BTreeMap::new();
-    // A harvest is one deed: named by officer and day.
+    // A harvest counts once, identified by officer and day.
     let deed = |index: u64| {
         let one = &month.uses[index as usize];
         let whole = rule_of(one.why).is_some_and(|(_, whole)| whole);
@@ -176,9 +176,9 @@ fn t01_a_month_of_use_who_asks_about_himself_is_always_found_and_kin_and_vips_ne
     for ((rule, why), (times, example)) in &for_nothing {
         let _ = writeln!(told, "    {times} by {rule} where it was {why:?}, such as: {example}");
     }
-    // Past the capture of tests that pass: the figures belong to every run.
+    // Bypass the test harness's output capture, so that passing runs print the figures too.
     std::io::stderr().lock().write_all(told.as_bytes()).expect("stderr");
-    // Whoever reads findings must not drown in them: one in two hundred questions at most.
+    // Reviewers must not be swamped: allow at most one false finding in two hundred queries.
     if false_findings * 200 > month.uses.len() {
         wrong.push(format!("{false_findings} findings for nothing"));
     }

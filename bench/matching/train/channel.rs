@@ -1,5 +1,5 @@
-//! Pairs of runs of letters that stand for each other, by expectation-maximisation: every division of every pair of equal
-//! names into pairs of runs counts as far as it is likely.
+//! Learns corresponding runs of letters by expectation-maximisation: each segmentation of a pair of equal names into
+//! pairs of runs is weighted by its probability.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,16 +10,16 @@ use crate::frequency::{Counts, bits};
 use crate::labelled::Pair;
 
 const ROUNDS: usize = 14;
-/// The rounds after which pairs of names that are likelier to be there by chance are left out.
+/// The rounds after which name pairs that are more likely coincidental are dropped.
 const SIFT_AFTER: [usize; 2] = [4, 9];
-/// By how much they must be likelier together, in nats a letter.
+/// The required gain in likelihood over chance, in nats per letter.
 const SIFT: f64 = 1.1;
 const EXAMPLES_MAX: usize = 160_000;
-/// A pair of runs must explain so much of so many names.
+/// The minimum support of a pair of runs: its expected count, and the number of names.
 const COUNT_MIN: f64 = 1.0;
-/// What the pairs of a class of Latin words count together beside one word and its forms in another script.
+/// The total weight of a Latin class's pairs, relative to one word with its forms in another script.
 const PAIRS: f64 = 4.0;
-/// What longer pairs must gain: without it whole words are learned by heart.
+/// A penalty on longer pairs. Without it, whole words would be memorised.
 const DISCOUNT: f64 = 0.2;
 
 struct Example {
@@ -30,7 +30,7 @@ struct Example {
     steps: Vec<(u32, u32, u32)>,
 }
 
-/// Longest runs: of Latin letters, of the other's.
+/// The longest runs of Latin letters and of the other script's letters.
 fn reach(script: Script) -> (usize, usize) {
     match script {
         Script::Latin => (2, 2),
@@ -50,7 +50,8 @@ fn examples(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pai
         let seen: Vec<f64> = class.latin.iter().map(|word| counts.seen(word) + 0.3).collect();
         let total: f64 = seen.iter().sum();
         let roots: f64 = seen.iter().map(|seen| seen.sqrt()).sum();
-        // A character has many readings, of which those of names known everywhere count; elsewhere a rule is a rule.
+        // A character has many readings, so favour those of widely known names. In other scripts all names count
+        // equally.
         let known = (class.latin.len() + class.native.len()) as f64;
         let weight = if learned_by_heart(script) { known } else { 1.0 + total.log2().max(0.0) };
         let others: Vec<&str> = match script {
@@ -59,7 +60,7 @@ fn examples(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pai
         };
         for (word, seen) in class.latin.iter().zip(&seen) {
             for other in &others {
-                // What is written the same teaches nothing of how it is written otherwise.
+                // Identical spellings teach nothing about variants.
                 if other == word {
                     continue;
                 }
@@ -120,7 +121,7 @@ pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pa
     drop(ids);
     let size = |pair: &(String, String)| pair.0.len() + pair.1.chars().count();
     let mut chance: Vec<f64> = pairs.iter().map(|pair| 2f64.powf(-2.5 * size(pair) as f64)).collect();
-    // A letter is likelier itself, which saves a few rounds.
+    // Start with a bias towards identical letters, which saves a few rounds.
     if script == Script::Latin {
         for (pair, chance) in pairs.iter().zip(&mut chance) {
             *chance *= if pair.0 == pair.1 { 1_000.0 } else { 1.0 };
@@ -161,7 +162,7 @@ pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pa
     rows
 }
 
-/// For each cell of an example's lattice, how likely it is to get there; the last is its likelihood.
+/// The forward probability of each cell of an example's lattice. The last is the example's likelihood.
 fn forward(example: &Example, chance: &[f64]) -> Vec<f64> {
     let mut before = vec![0.0; (example.latin.len() + 1) * (example.other.len() + 1)];
     before[0] = 1.0;
@@ -175,7 +176,7 @@ fn likelihood(example: &Example, chance: &[f64]) -> f64 {
     forward(example, chance).pop().unwrap_or_default()
 }
 
-/// Adds how far each pair explains an example.
+/// Adds each pair's expected count in an example.
 fn expect(example: &Example, chance: &[f64], seen: &mut [f64]) {
     let before = forward(example, chance);
     let last = before.len() - 1;

@@ -1,4 +1,4 @@
-//! How rare words are among people, and letters in words.
+//! The frequencies of words among people's names, and of letters in words.
 
 use std::collections::BTreeMap;
 
@@ -6,19 +6,19 @@ use search::script::Script;
 
 use crate::Equals;
 
-/// Words of the table: seen so often, and rarer than this they are told by their letters.
+/// The minimum count of a word in the table. Rarer words are estimated from their letters.
 const SEEN_MIN: f64 = 2.5;
-/// Native words are in the table from so many of a million names on.
+/// The minimum frequency of a native word in the table, per million names.
 const NATIVE_MIN: f64 = 4.0;
-/// Words of a class: seen so often, and so many at most.
+/// The minimum count of a word in a class, and the maximum number of words.
 const VARIANT_MIN: f64 = 4.0;
 const VARIANTS_MAX: usize = 60;
-/// Classes of which the words of other scripts are kept are seen so often, and a word has such a share of its script's.
+/// The minimum count of a class whose non-Latin words are kept, and a word's minimum share within its script.
 const NATIVE_CLASS_MIN: f64 = 40.0;
 const NATIVE_SHARE_MIN: f64 = 0.05;
 const UNSEEN_SHARE: f64 = 0.03;
 
-/// What a row says and what it costs.
+/// Each row's text and cost.
 pub type Rows = Vec<(String, u16)>;
 
 /// Weighted counts of words.
@@ -29,7 +29,8 @@ pub struct Counts {
 }
 
 impl Counts {
-    /// Counts people's words. A nationality counts with the root of its people, so that the many do not drown the few.
+    /// Counts the words of names. A nationality is weighted by the root of its size, so that large ones do not drown
+    /// out small ones.
     pub fn of(people: &[(&str, Vec<String>)]) -> Self {
         let mut by_nationality: BTreeMap<&str, f64> = BTreeMap::new();
         for (nationality, _) in people {
@@ -99,9 +100,9 @@ impl Counts {
             let seen: Vec<(&String, f64)> = class.latin.iter().map(|word| (word, self.seen(word))).collect();
             let known: Vec<&(&String, f64)> = seen.iter().filter(|(_, seen)| *seen >= VARIANT_MIN).collect();
             let total: f64 = seen.iter().map(|(_, seen)| seen + 0.5).sum();
-            // Names that many bear are known in other scripts too; how the others are written the channel tells.
+            // Common names are listed in other scripts too; the channel model covers the rest.
             let native = if total >= NATIVE_CLASS_MIN { self.native_forms(class) } else { Vec::new() };
-            // Halves of a name and whole families of words stand together in the largest.
+            // The largest classes mix halves of names with whole families of words.
             if known.is_empty() || known.len() + native.len() < 2 || known.len() > VARIANTS_MAX {
                 continue;
             }
@@ -127,7 +128,8 @@ impl Counts {
         shown.collect()
     }
 
-    /// Runs of one, two and three letters over distinct words, by how often each ends as it does.
+    /// The costs of runs of one, two and three letters over distinct words, by the frequency of the last letter in its
+    /// context.
     fn letters(&self) -> Rows {
         let mut runs: BTreeMap<String, f64> = BTreeMap::new();
         let mut firsts: BTreeMap<String, f64> = BTreeMap::new();

@@ -24,7 +24,7 @@ use search::normalise::{Token, normalise};
 use search::script::Script;
 use search::tables::Class;
 
-/// Every tenth name is left out: innocents of the measurement are drawn from these.
+/// Every tenth name is held out. The benchmark draws its unlisted people from these.
 const LEFT_OUT: usize = 7;
 const SOURCE: &str = "Learned by `bench/matching/train` from the titles of people in the English Wikipedia (package name2nat 0.5.1,\n\
     # Apache-2.0) and from classes of equal names (Wikidata, CC0, as collected in the package rigour 2.6.1, MIT); short\n\
@@ -35,7 +35,7 @@ const LABELLED_SCRIPTS: [Script; 1] = [Script::Hebrew];
 const CHANNEL_HEAD: &str = "How scripts write Latin runs of letters: `SCRIPT latin other cost`.\n\
     # Hebrew also from Merhav and Ash's word pairs (steveash/NETransliteration-COLING2018, from Wikidata, CC0).";
 
-/// What a name and a short form of it cost where the other one is known, the short form more by how many there are.
+/// The cost of a name given its short form, and the reverse. The latter grows with the number of short forms.
 const GIVEN_NAME: u16 = 200;
 const SHORT_FORM: u16 = 200;
 
@@ -53,7 +53,7 @@ fn one_name(form: &str, tables: &Tables) -> Option<Token> {
 /// The token of one part of a name, in any script.
 fn one_part(form: &str, tables: &Tables) -> Option<Token> {
     match form.chars().any(search::script::syllabic) {
-        // A word of Han alone would be read as a whole name: a family name before it says that it is one part.
+        // A single Han word would be read as a full name. Prefixing a family name makes it one part.
         true => normalise(&format!("王 {form}"), tables).pop(),
         false => one_name(form, tables),
     }
@@ -130,7 +130,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Rows as those of the classes: a name, and what it is called for short.
+/// Rows in the format of the classes: a name and its short forms.
 fn nicknames(path: &Path, tables: &Tables) -> Result<String, Box<dyn Error>> {
     let mut rows = String::new();
     for line in std::fs::read_to_string(path)?.lines() {

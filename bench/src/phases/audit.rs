@@ -1,8 +1,7 @@
-//! `audit`: what the way of an answer through the audit costs. Of one client alone the time, question by question: how
-//! long a node works on it, how long the answer then waits for its event, and beside it an entry without events, which
-//! is one round to a quorum. Of many the processors: calls that are events are asked by the clock as often as screens
-//! were answered, and so are calls like them that are none; what the first cost more than the second is the audit's
-//! share of a screen.
+//! `audit`: the cost of auditing an answer. With one client, it measures each query's latency: the node's work, the
+//! wait for the event, and for comparison an entry without events, which is one round trip to a quorum. With many
+//! clients, it measures CPU: audited calls are sent at the rate at which screens were answered, and so are similar
+//! unaudited calls. The difference is the audit's share of a screen.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -36,24 +35,24 @@ const ENTRIES: &str = "portcullis_audit_entries_total";
 #[derive(Debug, Serialize)]
 pub struct Alone {
     pub screens: u64,
-    /// At the node that was asked, from the request to its answer.
+    /// At the queried node, from the request to its answer.
     pub audited_ms: Latency,
-    /// What is left of that without the wait for the event: a screen that nobody audits.
+    /// The same without the wait for the event, which is the time of an unaudited screen.
     pub bare_ms: Latency,
     /// The part in which the answer waits for its durable event.
     pub event_ms: Latency,
-    /// The entry without events, as that node would have it made by the leader of the log.
+    /// The time for that node to commit an entry without events through the log's leader.
     pub round_ms: Latency,
-    /// Of all logs, without the entries that were asked for by themselves.
+    /// Over all logs, excluding the entries without events that the benchmark proposed.
     pub entries_per_screen: Option<f64>,
     pub fsync_ms: Option<f64>,
 }
 
-/// Calls that were asked by the clock.
+/// Calls sent at a fixed rate.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Paced {
     pub per_second: f64,
-    /// Processor time of all nodes for one.
+    /// The CPU time of all nodes per call.
     pub cpu_ms: f64,
     pub events_per_entry: f64,
 }
@@ -66,7 +65,7 @@ pub struct Audited {
     pub screens: Paced,
     pub with_event: Paced,
     pub without_event: Paced,
-    /// Of a screen's processor time, what its event costs.
+    /// The event's share of a screen's CPU time.
     pub share_percent: f64,
     pub errors: u64,
 }
@@ -114,7 +113,7 @@ async fn alone(cluster: &Cluster, supply: &Supply, (warm_up, time): (Duration, D
     let led = |node: &NodeSample| leads(node).contains(&log);
     let leader = Sample::of(cluster).await?.nodes.iter().position(led);
     let leader = leader.ok_or_else(|| BenchError::Cluster(format!("{log} has no leader")))?;
-    // Like most nodes, the one that is asked does not lead the log.
+    // Like most nodes, the queried one does not lead the log.
     let asked = (leader + 1) % nodes.len();
     let member = Member::new(cluster, &nodes[asked], &nodes[leader])?;
     let askers = (client(cluster, asked)?, member);
@@ -141,8 +140,8 @@ async fn alone(cluster: &Cluster, supply: &Supply, (warm_up, time): (Duration, D
     })
 }
 
-/// Asks a question and has an entry made, again and again. What each took: the answer, the same without its event, the
-/// event, the entry.
+/// Alternates queries with empty entries. Returns the latencies of the answer, the answer without its event, the event,
+/// and the entry.
 async fn in_turn(
     node: &Node,
     (officer, member): &(Client, Member),
@@ -152,7 +151,7 @@ async fn in_turn(
     let mut took = [latencies()?, latencies()?, latencies()?, latencies()?];
     let (begun, mut before) = (Instant::now(), Served::by(node).await?);
     for turn in 0.. {
-        // At least once, so that connections and sessions are there.
+        // Run at least one turn, so that connections and sessions exist.
         if turn > 0 && begun.elapsed() >= time {
             break;
         }
@@ -188,14 +187,15 @@ impl Served {
         Ok(Self { screens: (of_screens(&count), of_screens(&sum)), events })
     }
 
-    /// Seconds of the one screen since then, and of them those that it waited for its event. None: that was not all.
+    /// The seconds of the single screen since `before`, and those spent waiting for its event. None if there was other
+    /// work.
     fn one_since(&self, before: &Self) -> Option<(f64, f64)> {
         let one = |now: (f64, f64), then: (f64, f64)| (now.0 - then.0 == 1.0).then_some(now.1 - then.1);
         one(self.screens, before.screens).zip(one(self.events, before.events))
     }
 }
 
-/// Has clients make so many calls a second together.
+/// Has the clients make calls at this total rate.
 async fn paced<W, Done>(cluster: &Cluster, (per_second, time): (f64, Duration), call: W) -> Result<Paced, BenchError>
 where
     W: Fn(Client) -> Done + Copy + Send + 'static,
@@ -207,7 +207,7 @@ where
     let (before, begun) = (Sample::of(cluster).await?, Instant::now());
     let _window = measuring("audit-paced");
     for number in 0..CLIENTS {
-        // Whoever reads the audit may make both kinds of calls.
+        // An auditor may make both kinds of calls.
         let client = client_within(cluster, usize::from(number), ("auditor", "audit"), DEADLINE)?;
         let first = tokio::time::Instant::now() + between * u32::from(number) / u32::from(CLIENTS);
         clients.spawn(async move {

@@ -22,7 +22,7 @@ use crate::settle::settle;
 #[derive(Debug, Serialize)]
 pub struct Measured {
     passport: String,
-    /// Of its chip. More than one is an error.
+    /// The distinct results of its chip check. More than one is an error.
     results: BTreeSet<String>,
     pairs: u64,
     pub errors: u64,

@@ -1,5 +1,6 @@
-//! `etcd`: the same writes and linearizable reads of one record, of this cluster and of three nodes of etcd, in turn. etcd has its defaults: it
-//! is asked in plain text, by nobody in particular, and keeps no evidence. Ours has TLS, the gate, sealing, an index, and an event for each call.
+//! `etcd`: runs the same writes and linearizable single-record reads on this cluster and on three etcd nodes in turn.
+//! etcd has its defaults: plain text, no authentication and no audit. Ours has TLS, access control, encryption, an
+//! index, and an audit event for each call.
 
 use std::net::TcpListener;
 use std::path::Path;
@@ -34,7 +35,7 @@ const DEADLINE: Duration = Duration::from_secs(10);
 const READ: usize = 256;
 /// Clients that write them.
 const WRITERS: usize = 16;
-/// Records of one list, and how many go together: into a batch of ours, and into a transaction of etcd, which takes no more.
+/// The records in one list, in one of our batches, and in one etcd transaction, which is etcd's limit.
 const LIST: (usize, usize, usize) = (1_024, 256, 128);
 /// Clients that send lists.
 const FEEDERS: u16 = 2;
@@ -62,12 +63,12 @@ struct Put {
     pair: Option<Pair>,
 }
 
-/// What matters of its answers.
+/// The relevant fields of its responses.
 #[derive(Clone, PartialEq, Message)]
 struct Told {
     #[prost(message, optional, tag = "1")]
     header: Option<Header>,
-    /// Of a range how many keys it has, and of the status who leads.
+    /// A range's key count, or the leader in a status.
     #[prost(uint64, tag = "4")]
     number: u64,
 }
@@ -90,12 +91,12 @@ pub enum Work {
     List,
 }
 
-/// What one of the two did.
+/// The results of one system.
 #[derive(Debug, Serialize)]
 pub struct Side {
     pub per_second: f64,
     pub latency_ms: Latency,
-    /// Of its three nodes together.
+    /// Summed over its three nodes.
     pub processor_ms_each: f64,
     pub client_processor_ms_each: f64,
 }
@@ -106,7 +107,7 @@ pub struct Beside {
     pub work: Work,
     pub clients: u16,
     pub ours: Side,
-    /// Attempts that found no place at one of our nodes, and were made again later.
+    /// Attempts that our nodes refused as overloaded, and that were retried.
     pub refused: f64,
     pub etcd: Side,
 }
@@ -115,7 +116,7 @@ pub struct Beside {
 #[derive(Clone)]
 enum Asker {
     Ours(Client, Box<Member>),
-    /// At some node, and at the leader.
+    /// Connections to some node and to the leader.
     Etcd(Channel, Channel),
 }
 
@@ -128,7 +129,7 @@ fn new_key() -> Result<String, BenchError> {
 }
 
 impl Asker {
-    /// Stores a new lookout, and says under which key.
+    /// Stores a new lookout, and returns its key.
     async fn write(&self, supply: &Supply) -> Result<String, BenchError> {
         let lookout = supply.lookout();
         match self {
@@ -205,7 +206,7 @@ fn connect(address: &str) -> Result<Channel, BenchError> {
     proto::transport::channel(Arc::new(Tcp), address, None, DEADLINE).map_err(failed)
 }
 
-/// The node of etcd that leads, as soon as one does.
+/// Waits for etcd's leader, and returns its address.
 async fn leading(addresses: &[String]) -> Result<&String, BenchError> {
     let begun = Instant::now();
     for address in addresses.iter().cycle().take_while(|_| begun.elapsed() < START_MAX) {
@@ -217,7 +218,7 @@ async fn leading(addresses: &[String]) -> Result<&String, BenchError> {
     Err(failed("none of its nodes leads"))
 }
 
-/// Starts so many nodes of etcd, which end with what is returned; and says their addresses.
+/// Starts etcd nodes. Returns their processes, which end when dropped, and their addresses.
 fn start(program: &Path, dir: &Path, nodes: usize) -> Result<(Vec<Child>, Vec<String>), BenchError> {
     let free =
         (0..nodes * 2).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>().map_err(failed)?;
@@ -248,7 +249,7 @@ struct Contender {
     keys: Arc<Vec<String>>,
 }
 
-/// What the turns of one have counted.
+/// The totals of one system's turns.
 struct Count {
     took: Histogram<u64>,
     seconds: f64,
@@ -257,7 +258,7 @@ struct Count {
 }
 
 impl Contender {
-    /// When it has what is to be read.
+    /// Writes the records that will be read.
     async fn ready(askers: Vec<Asker>, pids: Vec<u32>, supply: &Supply) -> Result<Self, BenchError> {
         let mut keys = Vec::new();
         while keys.len() < READ {
@@ -271,7 +272,7 @@ impl Contender {
         self.pids.iter().map(|pid| cpu_seconds(*pid)).sum()
     }
 
-    /// Closed loops for a time. A call that fails ends the measurement: the two would not have done the same.
+    /// Runs closed loops for a time. A failed call ends the measurement, since the two systems' work would then differ.
     async fn turn(
         &self,
         supply: &Arc<Supply>,
@@ -364,7 +365,7 @@ impl<'a> Comparison<'a> {
         (warm_up, time): (Duration, Duration),
     ) -> Result<Beside, BenchError> {
         let turn = async |who: &Contender, window: Option<&str>| {
-            // Ours indexes after it has answered, which is not to be etcd's burden.
+            // Our nodes index after answering. Wait for that, so that it does not slow etcd's turn.
             if matches!(work, Work::Write | Work::List) {
                 settle(self.cluster).await?;
             }
@@ -401,7 +402,7 @@ pub async fn measure(
     Ok(measured)
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(measured: &[Beside]) -> String {
     let row = |Beside { work, clients, ours, refused, etcd }: &Beside| {
         let [rate, theirs, times, p99, their_p99, each, their_each] = [

@@ -1,4 +1,5 @@
-//! `failover`: the leader of records-0 is killed by kill -9 while clients write, again and again; and as often it is asked to hand over.
+//! `failover`: repeatedly kills the leader of records-0 with SIGKILL while clients write, and transfers its leadership
+//! the same number of times.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -20,7 +21,7 @@ use crate::work::Supply;
 pub const GROUP: GroupId = GroupId::Records(0);
 /// Writes go on for this long before the kill.
 const BEFORE: Duration = Duration::from_millis(500);
-/// Without a write acknowledged for so long, the cluster did not recover.
+/// The cluster has failed to recover if no write is acknowledged for this long.
 const RECOVERY_MAX: Duration = Duration::from_secs(60);
 
 /// One kill.
@@ -29,7 +30,7 @@ pub struct Kill {
     pub node: u64,
     /// From the kill to the first acknowledgement of a write that began after it, of any client.
     pub first_seconds: f64,
-    /// The same of the last client: one of them stuck with the node that died.
+    /// The same for the last client to recover. One client was connected to the killed node.
     pub all_seconds: f64,
     pub errors: u64,
 }
@@ -43,7 +44,7 @@ pub struct Failover {
     pub first_max_seconds: f64,
     pub all_median_seconds: f64,
     pub all_max_seconds: f64,
-    /// Of each planned hand-over, the longest that one write took meanwhile.
+    /// For each planned leadership transfer, the slowest write during it.
     pub hand_over_seconds: Vec<f64>,
     pub errors: u64,
     /// Text of the first error, if there was one.
@@ -93,7 +94,7 @@ pub fn median_and_max(mut values: Vec<f64>) -> (f64, f64) {
     ((low + high) / 2.0, values.last().copied().unwrap_or(0.0))
 }
 
-/// The node that leads a group; asked until there is one.
+/// Polls until a group has a leader, and returns it.
 pub async fn leader(cluster: &Cluster, name: &str) -> Result<u64, BenchError> {
     let until = Instant::now() + RECOVERY_MAX;
     let client = administrator(cluster)?;
@@ -110,10 +111,10 @@ pub async fn leader(cluster: &Cluster, name: &str) -> Result<u64, BenchError> {
     }
 }
 
-/// Has the lead handed to a node while a client writes, and says how long his slowest write took.
+/// Transfers leadership to a node while a client writes, and returns the time of the slowest write.
 async fn hand_over(cluster: &Cluster, supply: &Supply, slots: &SlotMap, to: u64) -> Result<Duration, BenchError> {
     let (writer, operator, handed) = (client(cluster, 0)?, administrator(cluster)?, OnceLock::new());
-    // Their connections and sessions are no part of it.
+    // Set up connections and sessions outside the measurement.
     writer.create_lookout(to_group(&writer, supply, slots)).await?;
     operator.status().await?;
     let transfer = async {
@@ -152,7 +153,7 @@ async fn one(
     }
     tokio::time::sleep(BEFORE).await;
     cluster.kill(node);
-    // The only one to set it.
+    // Nothing else sets it, so this cannot fail.
     let _ = killed.set(Instant::now());
     let mut seconds = Vec::new();
     let mut errors = 0;
@@ -212,7 +213,7 @@ pub fn to_group(client: &Client, supply: &Supply, slots: &SlotMap) -> v1::Create
     }
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(failover: &Failover) -> String {
     let rows = [
         (format!("first of {} clients", failover.clients), failover.first_median_seconds, failover.first_max_seconds),

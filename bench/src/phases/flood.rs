@@ -1,6 +1,6 @@
-//! `flood`: one user asks as often as this machine can send and keeps to no hint, while another asks as much as a
-//! person does (threat T07). How long the other one waits, before and meanwhile; how long a suspension takes then;
-//! whether every answer has its event.
+//! `flood`: one user sends as fast as this machine can and ignores retry hints, while another queries at a human rate
+//! (threat T07). Measures the second user's latency before and during the flood, how long a suspension takes during it,
+//! and whether every answer has its event.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -27,15 +27,15 @@ use crate::sample::Sample;
 use crate::settle::settle;
 use crate::work::Supply;
 
-/// Questions a second of who keeps to his rate: at each of three nodes half of what one person may ask.
+/// The well-behaved user's queries per second: half of one user's limit at each of three nodes.
 const OTHERS: f64 = 30.0;
-/// Connections of the flood to each node, and its requests on each at a time. A refusal is held back 100 ms, so all of
-/// them together can be 60,000 requests a second.
+/// The flood's connections to each node, and its concurrent requests on each. A refusal is delayed by 100 ms, so
+/// together they can reach 60,000 requests per second.
 const CONNECTIONS: usize = 10;
 const AT_ONCE: usize = 200;
-/// Whoever floods waits for each answer, however late.
+/// The flood waits for each answer, however late.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// After a connection that failed: what no node heard is no request.
+/// The pause after a failed connection. A request that reached no node is not counted.
 const UNHEARD_PAUSE: Duration = Duration::from_millis(100);
 const UNHEARD: &str = "unheard";
 
@@ -44,16 +44,16 @@ const UNHEARD: &str = "unheard";
 pub struct Flood {
     /// Requests of the flood that nodes answered or refused in a second, while the other user asked.
     pub per_second: f64,
-    /// What came of all its requests.
+    /// The outcomes of all its requests.
     pub came_of: BTreeMap<String, u64>,
     /// The other user, alone and beside the flood.
     pub before: Loaded,
     pub beside: Loaded,
     pub times_p99: f64,
-    /// Processors that the nodes used meanwhile, and those that this program used, most of it to send.
+    /// The CPUs that the nodes used meanwhile, and those that this program used, mostly for sending.
     pub processors_of_nodes: f64,
     pub processors_of_senders: f64,
-    /// From the command that suspends to the refusal at the last node, the flood going on.
+    /// From the suspend command to the last node's refusal, during the flood.
     pub revoked_seconds: f64,
     pub answers: usize,
     pub answers_without_event: usize,
@@ -100,22 +100,21 @@ pub async fn measure(
     })
 }
 
-/// What came of requests.
+/// The outcomes of requests.
 #[derive(Default)]
 struct Flooded {
     receipts: BTreeSet<String>,
     came_of: BTreeMap<String, u64>,
 }
 
-/// What those who send share with who watches.
+/// The state that the senders share with the observer.
 #[derive(Default)]
 struct Shared {
     over: AtomicBool,
     heard: AtomicU64,
 }
 
-/// A flood that goes on until it is ended or dropped. It has a runtime of its own, so that who sends does not hold up
-/// who measures.
+/// A flood that runs until it is ended or dropped. It has its own runtime, so that sending does not delay measuring.
 struct Flooding {
     shared: Arc<Shared>,
     senders: JoinHandle<Result<Flooded, BenchError>>,
@@ -123,7 +122,7 @@ struct Flooding {
 
 impl Flooding {
     async fn begin(cluster: &Cluster) -> Result<Self, BenchError> {
-        // He logs on as everybody does, and then leaves our client library aside.
+        // The flooding user logs on normally, and then bypasses the client library.
         client(cluster, 0)?.who_am_i().await?;
         let session = SessionFile::beside(cluster.context(), "CBP", "officer").load();
         let session = session.map_err(|error| BenchError::read("the session", error))?.unwrap_or_default();

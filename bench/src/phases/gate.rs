@@ -1,5 +1,6 @@
-//! `gate`: what the gate and TLS add to a screening. Two clusters with the same list, one as it is run and one in plain text without a
-//! gate, are asked the same question in turn, so that whatever else the machine does falls on both.
+//! `gate`: the cost of access control and TLS for a screening. Two clusters have the same list: one is configured
+//! normally, and one uses plain text without authentication. They get the same query in turn, so that other load on the
+//! machine affects both.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ use crate::phases::import;
 use crate::settle::settle;
 use crate::work::{Kind, Supply};
 
-/// Screenings of both, and how many times those of the first take.
+/// The screenings of both clusters, and the ratio of their times.
 #[derive(Debug, Serialize)]
 pub struct Gate {
     pub kind: Kind,
@@ -29,7 +30,7 @@ pub struct Gate {
     pub times_p99: f64,
 }
 
-/// Asks both in turn, after both have taken the list in.
+/// Imports the list into both, and then queries them in turn.
 pub async fn measure(
     (gated, ungated): (&Cluster, &Cluster),
     list: &Path,
@@ -56,7 +57,7 @@ async fn in_turn(clients: &[Client; 2], supply: &Arc<Supply>, kind: Kind, time: 
     let mut turn = 0;
     // At least once, so that there is something to divide.
     while turn == 0 || begun.elapsed() < time {
-        // Who is first changes, so that neither is always the one after the other.
+        // Alternate the order, so that neither always comes second.
         for at in if turn % 2 == 0 { [0, 1] } else { [1, 0] } {
             let operation = supply.operation(kind, 0, turn);
             let asked = Instant::now();

@@ -9,7 +9,7 @@ use crate::error::BenchError;
 use crate::output::{figure, measuring, table};
 use crate::sample::Sample;
 
-/// How long is watched.
+/// The length of the measurement.
 const TIME: Duration = Duration::from_secs(10);
 
 /// One node at rest.
@@ -23,7 +23,7 @@ pub struct Idle {
     pub fsyncs: f64,
 }
 
-/// Watches a cluster of which nobody wants anything.
+/// Measures a cluster that gets no requests.
 pub async fn measure(cluster: &Cluster, groups: usize) -> Result<Vec<Idle>, BenchError> {
     let before = Sample::of(cluster).await?;
     let (begun, _window) = (Instant::now(), measuring("idle"));
@@ -44,7 +44,7 @@ pub async fn measure(cluster: &Cluster, groups: usize) -> Result<Vec<Idle>, Benc
     Ok(idle.collect())
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(idle: &[Idle]) -> String {
     let rows: Vec<_> = idle
         .iter()

@@ -1,4 +1,4 @@
-//! `import`: a list goes in twice through the command line; the second time nothing changes.
+//! `import`: imports a list twice through the command line. The second import changes nothing.
 
 use std::path::Path;
 
@@ -64,7 +64,7 @@ pub async fn times(
     Ok(imports)
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(imports: &[Import]) -> String {
     let rows: Vec<_> = imports
         .iter()

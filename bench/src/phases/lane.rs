@@ -1,5 +1,5 @@
-//! `lane`: a generated border is loaded by the bulk commands, and then its own cars, families and passengers come again,
-//! by the clock. Each answer is a whole one: lookouts, how documents stand, crossings, and its event.
+//! `lane`: loads a generated border with the bulk commands, and then inspects the same cars, families and passengers at
+//! a fixed rate. Each answer is complete: lookouts, document status, crossings, and an audit event.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -33,13 +33,13 @@ const WEEK_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
 #[derive(Debug, Serialize)]
 pub struct Lane {
     loads: Vec<Loaded>,
-    /// Of one node, in the mean; files that checkpoints share count once.
+    /// The mean per node. Files that checkpoints share count once.
     disk_mb: f64,
     rates: Vec<Rate>,
     memory: Vec<Memory>,
 }
 
-/// What a bulk command says of itself.
+/// The summary that a bulk command prints.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Loaded {
     source: String,
@@ -63,10 +63,10 @@ impl Loaded {
 pub struct Rate {
     per_second: u32,
     pub answered: u64,
-    /// Calls that failed, or were not answered as a whole.
+    /// Calls that failed or got a partial answer.
     pub errors: u64,
     travellers: usize,
-    /// Those whose answer had a crossing of theirs.
+    /// Travellers whose answer included one of their crossings.
     with_history: usize,
     /// From when each call was due.
     pub latency_ms: Latency,
@@ -85,7 +85,7 @@ impl Lane {
 pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Lane, BenchError> {
     let border = Border::new(BorderConfig { seed: args.seed, people: args.persons as usize, days: 1 });
     let loads = load_all(cluster, dir, border, args.crossings).await?;
-    // From all over the day, and none twice as long as there are enough.
+    // Spread the calls over the day, and repeat none while there are enough.
     let needed = args.rates.iter().map(|rate| u64::from(*rate) * (args.warm_up + args.seconds)).sum::<u64>() as usize;
     let every = (border.calls().count() / needed).max(1);
     let calls = shuffled_calls(border, every);
@@ -109,7 +109,7 @@ pub fn shuffled_calls(border: Border, every: usize) -> Vec<v1::InspectRequest> {
     calls.into_iter().map(|(_, call)| call).collect()
 }
 
-/// Brings in its lookouts, documents and persons, and their crossings of so many weeks.
+/// Imports the border's lookouts, documents and persons, and this many weeks of their crossings.
 pub async fn load_all(cluster: &Cluster, dir: &Path, border: Border, weeks: u32) -> Result<Vec<Loaded>, BenchError> {
     std::fs::create_dir_all(dir).map_err(|error| BenchError::path(dir, error))?;
     let file = dir.join("load.ndjson");
@@ -153,7 +153,7 @@ pub async fn load(
     Ok(loaded)
 }
 
-/// When they are at the lane.
+/// The time of a call.
 pub fn time_of(call: &Crossing) -> UnixMillis {
     UnixMillis::read("at", &call.at).unwrap_or(UnixMillis(0))
 }
@@ -177,7 +177,7 @@ pub fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Va
     row
 }
 
-/// What the lane asks.
+/// The inspection request of a call.
 pub fn question(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
     let message =
         |Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }| v1::Traveller {
@@ -194,7 +194,7 @@ pub fn question(Crossing { lane, direction, mode, travellers, plate, conveyance,
     v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, ..Default::default() }
 }
 
-/// Sends inspections by the clock.
+/// Sends inspections at a fixed rate.
 pub async fn at_rate(
     lanes: &[Client],
     calls: impl Iterator<Item = v1::InspectRequest>,

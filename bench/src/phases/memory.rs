@@ -28,7 +28,7 @@ pub fn of(cluster: &Cluster, list: &str) -> Result<Vec<Memory>, BenchError> {
     cluster.nodes().iter().map(one).collect()
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(memory: &[Memory]) -> String {
     let rows: Vec<_> = memory
         .iter()

@@ -1,7 +1,8 @@
-//! `overload`: what a cluster does with ten times its normal load. Capacity first, by clients in closed loops; then a fifth of
-//! it, and ten times that, in open loops: questions come by the clock, whether those before them were answered or not, and
-//! times count from when each should have come. At last what the lane alone asked of the ten times: no admission makes it quicker
-//! than that. All this for several shares of the lane, on which the outcome depends most.
+//! `overload`: the cluster under ten times its normal load. Closed loops first measure the capacity. Open loops then
+//! send a fifth of it, and ten times that: queries are sent on schedule, whether or not earlier ones were answered, and
+//! latency counts from the scheduled time. Finally the lane's part of the overload is sent alone, which is the best
+//! that admission control could achieve. All this is repeated for several shares of lane traffic, since the outcome
+//! depends most on that.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -23,25 +24,25 @@ use crate::sample::Sample;
 use crate::settle::settle;
 use crate::work::{Kind, Operation, Supply};
 
-/// Clients that find out what the cluster can do.
+/// The closed-loop clients that measure the capacity.
 const CLOSED: u16 = 64;
 /// Clients that share the questions of an open loop.
 const OPEN: usize = 24;
-/// The share of the capacity that is normal load, and how many times that is asked then.
+/// The normal load as a share of the capacity, and the overload as a multiple of that.
 const NORMAL: f64 = 0.2;
 const TIMES: f64 = 10.0;
-/// Where fewer of ten questions are the lane's, the normal load lasts longer, until the lane has asked as much.
+/// If fewer than this many of ten queries are the lane's, the normal load lasts longer, to get as many lane samples.
 const NORMAL_TENTHS: f64 = 4.0;
-/// Whoever asks waits so long, with all that the client library repeats.
+/// The callers' deadline, including the client library's retries.
 const DEADLINE: Duration = Duration::from_secs(2);
-/// The lane and nobody else.
+/// Only lane traffic.
 pub const LANE: &[(&str, usize)] = &[("primary", 1)];
 const REFUSED: &str = "portcullis_admission_refused_total";
-/// Between two questions of who is suspended, at each node.
+/// The interval between the suspended user's queries at each node.
 const PROBE: Duration = Duration::from_millis(20);
 const REVOCATION_MAX: Duration = Duration::from_secs(30);
 
-/// What came of the questions of one kind.
+/// The outcomes of the queries of one kind.
 #[derive(Debug, Serialize)]
 pub struct Asked {
     pub who: &'static str,
@@ -58,14 +59,14 @@ pub struct Loaded {
     pub per_second_asked: f64,
     pub per_second_answered: f64,
     pub asked: Vec<Asked>,
-    /// Attempts that nodes told to come later, by priority.
+    /// Attempts that nodes refused with "retry after", by priority.
     pub refused: BTreeMap<String, f64>,
     /// Mean wait of an answer for its event.
     pub audit_wait_ms: f64,
 }
 
 impl Loaded {
-    /// Of the first kind, in milliseconds.
+    /// The p99 latency of the first kind, in milliseconds.
     pub fn p99(&self) -> f64 {
         self.asked.first().map_or(0.0, |first| first.latency_ms.p99)
     }
@@ -74,11 +75,11 @@ impl Loaded {
 /// One mix of questions, at both loads.
 #[derive(Debug, Serialize)]
 pub struct Mixed {
-    /// Of ten questions, those at primary.
+    /// How many of ten queries are primary queries.
     pub lane_tenths: usize,
     pub normal: Loaded,
     pub over: Loaded,
-    /// What primary asks under the overload, and nobody else.
+    /// Only the primary queries of the overload.
     pub alone: Loaded,
     pub times_p99_primary: f64,
     /// The same against primary alone.
@@ -90,7 +91,7 @@ pub struct Mixed {
 pub struct Overload {
     pub capacity_per_second: f64,
     pub mixes: Vec<Mixed>,
-    /// Under the overload of the last mix, from the command that suspends to the refusal at the last node.
+    /// From the suspend command to the last node's refusal, under the overload of the last mix.
     pub revoked_seconds: f64,
     pub answers: usize,
     pub answers_without_event: usize,
@@ -132,7 +133,7 @@ pub async fn measure(
         let normal = load(&mix, capacity * NORMAL, longer, false).await?;
         note("now ten times that");
         let over = load(&mix, capacity * NORMAL * TIMES, time, number + 1 == shares.len()).await?;
-        // After the overload, so that this meets a cluster that has seen nothing like it.
+        // This comes after the overload, so that the overload hits a cluster that has seen no such load yet.
         note("what primary asked of it, and nobody else");
         let alone = load(LANE, capacity * NORMAL * TIMES * f64::from(tenths) / 10.0, time, false).await?;
         let (times_p99_primary, times_p99_alone) = (over.p99() / normal.p99(), over.p99() / alone.p99());
@@ -148,7 +149,7 @@ pub async fn measure(
     })
 }
 
-/// Clients of one user, for each kind of question, and how many of all are of that kind.
+/// One user's clients for each kind of query, and each kind's share.
 pub struct Askers {
     mix: Vec<(&'static str, usize)>,
     clients: Vec<Vec<Client>>,
@@ -173,7 +174,7 @@ impl Askers {
                 .collect();
             clients.push(own?);
         }
-        // At every node: who is refused goes on to the next one.
+        // Connect to every node, since a refused client moves on to the next.
         for client in clients.iter().flatten().flat_map(|client| client.per_endpoint(DEADLINE)) {
             ask(&client, supply, 0).await.map_err(|(code, text)| BenchError::Cluster(format!("{code}: {text}")))?;
         }
@@ -181,7 +182,7 @@ impl Askers {
     }
 }
 
-/// Questions that come by the clock.
+/// Sends queries at a fixed rate.
 pub async fn open_loop(
     cluster: &Cluster,
     supply: &Arc<Supply>,
@@ -251,7 +252,7 @@ fn audit_waits(sample: &Sample) -> (f64, f64) {
     (sample.sum("portcullis_audit_release_seconds_sum"), sample.sum("portcullis_audit_release_seconds_count"))
 }
 
-/// A question; its receipt, or why there is none.
+/// Sends a query, and returns its receipt or its error.
 async fn ask(client: &Client, supply: &Supply, number: usize) -> Result<String, (String, String)> {
     let Operation::Screen(question, _) = supply.operation(Kind::Local, 0, number) else {
         return Err(("internal".to_string(), "is no question".to_string()));
@@ -286,14 +287,14 @@ pub async fn revocation(cluster: &Cluster) -> Result<Duration, BenchError> {
     Ok(refused.into_iter().max().unwrap_or_default())
 }
 
-/// Who reads the audit log, with the deadline of his calls, and the index of the next event.
+/// An auditor's client with this deadline, and the index of the next event.
 pub async fn audit_from_now(cluster: &Cluster, deadline: Duration) -> Result<(Client, u64), BenchError> {
     let auditor = client_within(cluster, 0, ("auditor", "audit"), deadline)?;
     let newest = auditor.checkpoint(v1::CheckpointRequest::default()).await?;
     Ok((auditor, newest.first + newest.size))
 }
 
-/// How many receipts the audit log has no event of.
+/// The number of receipts without an event in the audit log.
 pub async fn without_event(
     auditor: &Client,
     mut from: u64,
@@ -315,7 +316,7 @@ pub async fn without_event(
     Ok(receipts.len())
 }
 
-/// Codes with their numbers.
+/// Formats error codes with their counts.
 pub fn by_code(counts: &BTreeMap<String, u64>) -> String {
     let counts: Vec<String> = counts.iter().map(|(code, count)| format!("{code} {count}")).collect();
     if counts.is_empty() { "-".to_string() } else { counts.join(", ") }

@@ -1,5 +1,6 @@
-//! `people`: what a directory of so many accounts costs: how fast they are asked for, what each node holds then, and what a question
-//! takes beside them. The accounts are all of one agency: a control officer keeps those of his own, and the cluster has one.
+//! `people`: the cost of a directory with many accounts: the rate of account requests, each node's size afterwards, and
+//! the latency of queries. All accounts belong to one agency, because a control officer manages only their own agency's
+//! accounts and the cluster has one such officer.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -21,7 +22,7 @@ use crate::work::{Kind, Supply};
 
 /// Agencies beside the cluster's own.
 const AGENCIES: u32 = 1_000;
-/// Clients that ask for accounts.
+/// The clients that request accounts.
 const CLIENTS: usize = 64;
 const DEADLINE: Duration = Duration::from_secs(30);
 
@@ -38,7 +39,7 @@ pub struct People {
     pub latency_ms_after: Latency,
 }
 
-/// Makes agencies and asks for accounts.
+/// Creates agencies and requests accounts.
 pub async fn measure(
     (cluster, list): (&Cluster, &Path),
     supply: &Arc<Supply>,
@@ -103,7 +104,7 @@ fn agency_of(number: u32) -> String {
     format!("AGENCY-{number}")
 }
 
-/// Has clients of one person do something for each number: each client takes every so many-th.
+/// Runs the work for each number, spread round-robin over one user's clients.
 async fn spread<W, Done>(cluster: &Cluster, user: &'static str, count: u32, work: W) -> Result<(), BenchError>
 where
     W: Fn(client::Client, u32) -> Done + Copy + Send + 'static,

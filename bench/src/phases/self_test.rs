@@ -104,7 +104,7 @@ async fn inspect(cluster: &Cluster, args: &Args) -> Result<Rate, BenchError> {
     at_rate(&lanes, &mut calls, rate, args.seconds).await
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(measured: &SelfTest) -> String {
     let SelfTest { lookouts, records_per_second, busy_percent, change_seconds, lanes } = measured;
     let hours = f64::from(*lookouts) / records_per_second / 3_600.0;

@@ -1,8 +1,8 @@
-//! `sign-on`: how many people log on in a second, as at the change of a shift or after an outage. Each client logs on and at once on
-//! again; a session of before ends as sessions do when there are too many.
+//! `sign-on`: log-ons per second, as at a shift change or after an outage. Each client logs on repeatedly; older
+//! sessions are evicted as usual when there are too many.
 //!
-//! By password, each tries a wrong one for a user that does not exist: a node hashes and records it as any other, and no code is
-//! waited for, of which there is one in half a minute.
+//! The password test sends a wrong password for a nonexistent user. A node hashes and records it like any other, and
+//! there is no need to wait for a one-time code, which changes only every 30 seconds.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,18 +22,18 @@ use crate::error::BenchError;
 use crate::load::{Latency, latencies};
 use crate::output::{figure, measuring, table};
 
-/// Those of a playground's people who log on.
+/// The playground's users who log on.
 const PEOPLE: [&str; 6] = ["officer", "supervisor", "registrar", "privacy-officer", "custodian", "policy-officer"];
 
 const WARM_UP: u8 = 0;
 const MEASURING: u8 = 1;
 const OVER: u8 = 2;
 
-/// How somebody logs on.
+/// The log-on method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Way {
-    /// By certificate, on a connection that stands.
+    /// By certificate, on an established connection.
     Certificate,
     /// By certificate, with a connection and so a handshake for each.
     Connection,

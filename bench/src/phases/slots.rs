@@ -15,7 +15,8 @@ use crate::load::{Latency, latencies};
 use crate::output::{figure, measuring, note, table};
 use crate::work::{Answer, Kind, Supply};
 
-/// Who work, each with the milliseconds between the beginnings of two calls at one screen a second. They differ, so that calls meet now and then.
+/// The clients, each with the milliseconds between its calls at one screen per second. The intervals differ, so that
+/// calls sometimes overlap.
 const CLIENTS: [(Kind, u64); 5] = [
     (Kind::Local, 3_880),
     (Kind::Local, 3_960),
@@ -23,10 +24,11 @@ const CLIENTS: [(Kind, u64); 5] = [
     (Kind::Linearizable, 4_120),
     (Kind::Write, 10_000),
 ];
-/// Questions of each, which he asks again and again, so that answers can be compared.
+/// The number of queries per client. They are repeated, so that answers can be compared.
 const QUESTIONS: usize = 100;
-/// The least warm-up. Indexes and stores still merge what was loaded, and a p99 that held their work would flatter the move.
-/// At the least load, of ten screens a second, it is time enough to ask every question.
+/// The minimum warm-up. Indexes and stores are still merging the loaded data, and a baseline p99 that included that
+/// work would flatter the move. Even at the lowest load, ten screens per second, this is long enough to send every
+/// query.
 const SETTLING: Duration = Duration::from_secs(60);
 
 /// One span of time.
@@ -44,7 +46,7 @@ pub struct Span {
     pub missed: u64,
 }
 
-/// By client and question, whether it found who was listed.
+/// By client and query, whether it found the listed traveller.
 type Found = BTreeMap<(usize, usize), bool>;
 
 /// Before, during and after a move of all slots at a rate, under so many screens a second.
@@ -91,7 +93,7 @@ async fn span(
         while let Some(due) = over.run_until_cancelled(pace.tick()).await {
             let question = done.len() % QUESTIONS;
             let told = supply.operation(*kind, number, question).run(&client).await;
-            // From when it was due: one that is late makes those behind it late.
+            // Measure from the due time, since a late call delays those behind it.
             done.push((*kind, (number, question), due.elapsed(), told));
         }
         Ok::<_, BenchError>(done)
@@ -128,7 +130,7 @@ async fn span(
     })
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(spans: &[Span]) -> String {
     let row = |Span { name, seconds, questions, question_ms, writes, write_ms, errors, missed }: &Span| {
         let [seconds, p50, p99, write_p99, write_max] =

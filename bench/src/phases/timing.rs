@@ -1,6 +1,7 @@
-//! `timing`: whether the time of an answer tells of what is hidden (threat T03). At the desk somebody asks in pairs for a name that
-//! stands in level 4 records of others alone and for one that stands nowhere, in an order by chance. Names come in fixed pairs, and what
-//! is judged is the mean difference of each pair: questions for the same names again and again say nothing new of other names.
+//! `timing`: whether response time reveals hidden records (threat T03). A user sends pairs of subject queries in random
+//! order: one for a name that occurs only in others' level 4 records, and one for a name that occurs nowhere. The pairs
+//! are fixed, and the test uses each pair's mean difference, since repeating a query says nothing new about other
+//! names.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -21,7 +22,7 @@ use crate::work::Supply;
 const NAMES: usize = 200;
 const RESAMPLES: usize = 2_000;
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Of the numbers drawn here.
+/// The domain of this phase's random numbers.
 const DOMAIN: u64 = 0x7469_6d65;
 
 /// What was measured.
@@ -31,14 +32,16 @@ pub struct Timing {
     pub pairs_of_names: usize,
     pub median_hidden_ms: f64,
     pub median_absent_ms: f64,
-    /// Median over the pairs of names of hidden less absent, and between what it lies by 95 of 100 resamples.
+    /// The median over all pairs of the hidden time minus the absent time, and its 95% bootstrap interval.
     pub difference_us: f64,
     pub difference_us_between: (f64, f64),
-    /// Wilcoxon's signed-rank statistic in standard deviations: beyond 1.96 either way the two are told apart at 5 %.
+    /// Wilcoxon's signed-rank statistic in standard deviations. Beyond 1.96 either way, the difference is significant
+    /// at 5%.
     pub signed_rank_z: f64,
 }
 
-/// Measures on a cluster of its own. At the lane nothing is hidden of who is looked for, so it is measured at the desk alone.
+/// Measures on a separate cluster. Only subject queries are measured, since a lane does not hide that someone is
+/// listed.
 pub async fn measure(
     cluster: &Cluster,
     list: &Path,
@@ -164,7 +167,7 @@ mod tests {
 
     #[test]
     fn what_differs_is_told_apart_and_what_does_not_is_not() {
-        // Names of which each has a difference of its own, by chance, and noise about it.
+        // Each pair of names has its own random difference, with noise around it.
         let drawn = |set: u64, slower: f64| -> Vec<Vec<(f64, f64)>> {
             let mut rng = Rng::new(1, DOMAIN, set);
             let one = |rng: &mut Rng| {
@@ -173,7 +176,7 @@ mod tests {
             };
             (0..NAMES).map(|_| one(&mut rng)).collect()
         };
-        // What does not differ is taken for different once in twenty times.
+        // One test in twenty is a false positive.
         let beyond = |set: &u64| judged(&drawn(*set, 0.0), &mut Rng::new(2, DOMAIN, 0)).signed_rank_z.abs() > 1.96;
         let told_apart = (0..60).filter(beyond).count();
         assert!(told_apart <= 8, "{told_apart} of 60");

@@ -1,4 +1,4 @@
-//! How many primaries a second the machine carries, what each costs whom, and what that comes to at the rate that is designed for.
+//! The machine's maximum rate of primary queries, their cost per node, and the resulting cost at the design rate.
 
 use std::time::{Duration, Instant};
 
@@ -22,18 +22,19 @@ const DESIGNED_FOR: f64 = 2_000.0;
 /// A node is to be half idle at that rate.
 const RESERVE: f64 = 2.0;
 
-/// Of primaries, each with the crossings that it records.
+/// The capacity for primary queries, each with the crossings that it records.
 #[derive(Debug, Serialize)]
 pub struct Ceiling {
     pub per_second: f64,
-    /// Processor time of one at every node, which stores its event and crossings: that of the port's node, which is asked nothing meanwhile.
+    /// The CPU time that every node spends to store a query's event and crossings. Measured at the port's node, which
+    /// gets no queries meanwhile.
     everywhere_ms: f64,
-    /// What the node that answers, and the leaders, take beyond that.
+    /// The additional CPU time of the answering node and the leaders.
     answer_ms: f64,
 }
 
 impl Ceiling {
-    /// By clients in closed loops at the nodes inland.
+    /// Measures with closed-loop clients at the inland nodes.
     pub async fn measure(cluster: &Cluster, port: &Port, calls: &[Call], args: &Args) -> Result<Self, BenchError> {
         note(format!("the ceiling, by {CLIENTS} clients"));
         let lanes = (0..CLIENTS).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
@@ -42,7 +43,7 @@ impl Ceiling {
             let loops = lanes.iter().enumerate().map(async |(number, lane)| {
                 let mut done = 0;
                 while Instant::now() < end {
-                    // From all over the day.
+                    // Spread the calls over the whole day.
                     let asked = question(calls[(done * CLIENTS + number) * 7_919 % calls.len()].crossing.clone());
                     let answer = lane.inspect(asked.clone()).await?;
                     lane.dispose(as_advised(asked, &answer)).await?;
@@ -67,12 +68,12 @@ impl Ceiling {
         })
     }
 
-    /// Cores of each of so many nodes, of which one is lost.
+    /// The cores that each node needs in a cluster of this size, if one node is lost.
     fn cores(&self, nodes: u8) -> f64 {
         (DESIGNED_FOR * (self.everywhere_ms + self.answer_ms / f64::from(nodes - 1)) / 1e3 * RESERVE).ceil()
     }
 
-    /// With the rule for sizing.
+    /// Formats it as text, with the sizing rule.
     pub fn to_text(&self) -> String {
         let [per_second, everywhere, answer] = [self.per_second, self.everywhere_ms, self.answer_ms].map(figure);
         let title = format!(

@@ -1,4 +1,4 @@
-//! What is done to the cluster during the day, and when.
+//! The faults injected during the day, and their times.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -13,9 +13,9 @@ use crate::output::note;
 use crate::phases::failover::leader;
 use crate::sys::{Signal, send};
 
-/// A node that was killed stays away for so long.
+/// How long a killed node stays down.
 const DOWN: Duration = Duration::from_secs(5);
-/// What is due so soon after the end of a fault is still counted as its cost.
+/// Calls due within this time after a fault still count towards that fault.
 const AFTERMATH: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy)]
@@ -27,7 +27,7 @@ enum Fault {
     Restart,
 }
 
-/// By the hour of the day. What can be planned is at night, but for the backup; what cannot is at the peaks.
+/// By hour of the day. Planned work is at night, except for the backup; failures are at the peaks.
 const SCHEDULE: [(u32, &str, Fault); 7] = [
     (1, "slots move", Fault::Move),
     (6, "audit leader killed", Fault::Kill("audit-0")),
@@ -38,10 +38,10 @@ const SCHEDULE: [(u32, &str, Fault); 7] = [
     (20, "rolling restart", Fault::Restart),
 ];
 
-/// A fault, and from when to when in the day it may have been felt.
+/// A fault, and the span in which it may have affected calls.
 pub type Happened = (&'static str, Range<Duration>);
 
-/// Each at its hour, or when the one before is over.
+/// Injects each fault at its hour, or when the previous one is over.
 pub async fn happen(
     cluster: &mut Cluster,
     port: &Port,

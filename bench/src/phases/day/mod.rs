@@ -1,5 +1,5 @@
-//! `day`: the generated border's day, its hours shortened and its calls so many that the busiest hour asks a third of what the machine can answer.
-//! Three nodes inland and one at a port serve it, while `faults.rs` does to them what happens in a year.
+//! `day`: replays the generated border's day in compressed time, scaled so that the busiest hour uses a third of the
+//! machine's capacity. Three inland nodes and one port node serve it, while `faults.rs` injects a year's faults.
 
 mod ceiling;
 mod faults;
@@ -32,9 +32,9 @@ use tally::{Done, Tally, Who};
 
 /// Clients that share the calls inland.
 const LANES: usize = 24;
-/// Of so many calls one is at the port.
+/// One call in this many is at the port.
 const PORT_SHARE: usize = 10;
-/// The ceiling is so many times the busiest hour.
+/// The ratio of the capacity to the busiest hour's rate.
 const HEADROOM: f64 = 3.0;
 /// Between two new lookouts.
 const LOOKOUT_EVERY: Duration = Duration::from_millis(500);
@@ -47,7 +47,7 @@ pub struct Day {
     ceiling: Ceiling,
     #[serde(flatten)]
     tally: Tally,
-    /// Calls about somebody who is looked for under the very name that he shows, and those of them that referred nobody.
+    /// Calls for a traveller listed under exactly the presented name, and those of them that referred nobody.
     wanted: usize,
     missed: usize,
     answers_without_event: usize,
@@ -102,8 +102,8 @@ pub async fn measure(cluster: &mut Cluster, dir: &Path, supply: &Supply, args: &
     })
 }
 
-/// When which call is due, by the times of all as parts of a day, so that its busiest hour has so many a second. Where that is more than there
-/// are, each comes several times, up to the time of the next.
+/// Schedules the calls, given their times as fractions of a day, so that the busiest hour has `peak` calls per second.
+/// If there are too few, each is repeated until the time of the next.
 fn schedule(times: &[f64], length: Duration, peak: f64) -> Vec<(Duration, usize)> {
     let in_hour = |hour: u32| times.iter().filter(|time| (*time * 24.0) as u32 == hour).count();
     let each = peak * length.as_secs_f64() / 24.0 / (0..24).map(in_hour).max().unwrap_or(1).max(1) as f64;
@@ -115,7 +115,7 @@ fn schedule(times: &[f64], length: Duration, peak: f64) -> Vec<(Duration, usize)
     (0..).map_while(due).collect()
 }
 
-/// What matters here of the answer at a lane.
+/// The relevant parts of a lane's answer.
 #[derive(Debug)]
 struct Answer {
     receipt: String,

@@ -7,12 +7,12 @@ use super::tally::Done;
 
 /// Points of a line: one for each ten minutes of the day.
 const STEPS: u32 = 144;
-/// Of the plot: left, top, width, height.
+/// The plot's left, top, width and height.
 const FRAME: (f64, f64, f64, f64) = (70.0, 50.0, 864.0, 320.0);
 /// From 1 ms to 10 s.
 const DECADES: u32 = 4;
 
-/// Of a day so long.
+/// Draws a day of this length.
 pub fn draw(done: &[Done], faults: &[Happened], day: Duration) -> String {
     let (left, top, width, height) = FRAME;
     let (right, bottom, step) = (left + width, top + height, day / STEPS);

@@ -14,13 +14,13 @@ use crate::error::BenchError;
 use crate::sys::bind_to_us;
 
 const LINE: &str = include_str!("../../../../scripts/port-line");
-/// Where the other nodes reach it, and where its lanes do.
+/// Its address for the other nodes, and that for its lanes.
 const HOSTS: [&str; 2] = ["10.77.0.2", "10.78.0.2"];
 const WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// It runs until this is dropped.
 pub struct Port {
-    /// Knows no other node.
+    /// A client that knows no other node.
     pub lane: Client,
     operator: Client,
     node: Child,
@@ -83,12 +83,12 @@ impl Port {
         Ok(port)
     }
 
-    /// Of its node.
+    /// The process id of its node.
     pub fn pid(&self) -> u32 {
         self.node.id().unwrap_or_default()
     }
 
-    /// Cuts its line for a time, and waits until it has handed over what it did meanwhile.
+    /// Cuts its link for a time, and waits until it has uploaded its spooled events.
     pub async fn cut_for(&self, time: Duration) -> Result<(), BenchError> {
         line("cut", &self.namespace).await?;
         tokio::time::sleep(time).await;

@@ -1,4 +1,4 @@
-//! The calls of a day, counted by who made them, by the minute, and by the fault that they met.
+//! The calls of a day, counted by caller, by minute and by fault.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::phases::overload::by_code;
 /// The objective of an answer at a lane.
 const OBJECTIVE: Duration = Duration::from_millis(150);
 
-/// Whose call it is.
+/// The origin of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Who {
     Inland,
@@ -32,33 +32,33 @@ pub struct Done {
     pub due: Duration,
     /// From when it was due.
     pub took: Duration,
-    /// None: it was a write. The error is a code.
+    /// None for a write. The error is a code.
     pub answer: Result<Option<Answer>, String>,
 }
 
 impl Done {
-    /// One that ends now, in a day that began then.
+    /// A call that ends now, in a day that started at `begun`.
     pub fn now(who: Who, (begun, due): (Instant, Duration), answer: Result<Option<Answer>, String>) -> Self {
         Self { who, due, took: begun.elapsed().saturating_sub(due), answer }
     }
 
-    /// Whether it asked at a lane.
+    /// Whether it was a lane's query.
     pub fn is_primary(&self) -> bool {
         matches!(self.who, Who::Inland | Who::Port)
     }
 }
 
-/// Some of the calls.
+/// The statistics of a subset of the calls.
 #[derive(Debug, Serialize)]
 struct Row {
     name: String,
     calls: usize,
-    /// By code: those without a whole answer within the client's deadline.
+    /// By code, the calls without a complete answer within the client's deadline.
     failed: BTreeMap<String, u64>,
     /// Those that took longer than the objective.
     slow: usize,
     by_an_island: usize,
-    /// Of all, also of those that failed.
+    /// Includes failed calls.
     latency_ms: Latency,
 }
 
@@ -95,7 +95,7 @@ impl Row {
     }
 }
 
-/// All of them; by minute and fault the primaries alone.
+/// The statistics of all calls. The rows by minute and by fault count only primary queries.
 #[derive(Debug, Serialize)]
 pub struct Tally {
     callers: Vec<Row>,
@@ -104,7 +104,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Of a day so long.
+    /// Counts the calls of a day of this length.
     pub fn of(done: &[Done], faults: &[Happened], day: Duration) -> Result<Self, BenchError> {
         let callers = [
             (Who::Inland, "primaries inland"),

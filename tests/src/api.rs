@@ -1,4 +1,4 @@
-//! The client library, connected, and the shortest messages that tests send through it.
+//! Connected clients, and minimal requests for tests to send through them.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -14,12 +14,12 @@ use model::base::time::{Clock, UnixMillis};
 
 use crate::system::{SystemClock, SystemEntropy};
 
-/// A client of endpoints that shows this certificate, with the deadline of every call.
+/// A client of these endpoints that presents this certificate, with a deadline for each call.
 pub fn client_of(endpoints: Vec<String>, files: Files, deadline: Duration) -> Client {
     client_as(("officer", "primary"), endpoints, files, deadline)
 }
 
-/// The same as another of a playground's people. All clients of one person share one session, as his processes do.
+/// The same for another playground user. All clients of one user share a session, as that user's processes do.
 pub fn client_as((user, purpose): (&str, &str), endpoints: Vec<String>, files: Files, deadline: Duration) -> Client {
     let mut config = Config::new(endpoints, user, "CBP", "2404", purpose);
     config.deadline = deadline;
@@ -32,7 +32,7 @@ pub fn client_as((user, purpose): (&str, &str), endpoints: Vec<String>, files: F
     let network = Secured::over(Arc::new(Tcp), settings).expect("certificates");
     let (clock, entropy) = (Arc::new(SystemClock), Arc::new(SystemEntropy));
     let client = Client::connect_with(config, Arc::new(network), clock, entropy, Arc::new(sessions));
-    // A test names the nodes that it means.
+    // Tests choose their nodes explicitly.
     client.expect("a configuration").with_discovery(Discovery::Off)
 }
 
@@ -57,7 +57,7 @@ pub fn wanted(name: &str, document: &str) -> v1::Lookout {
     }
 }
 
-/// A time that is longer away than any test takes, and within the bound of overrides.
+/// A time beyond the end of any test, but within the maximum term of an override.
 pub fn a_year_from_now() -> String {
     UnixMillis(SystemClock.now().0 + 365 * 24 * 60 * 60 * 1000).rfc3339_seconds()
 }
@@ -68,17 +68,17 @@ pub fn days_from_now(days: i64) -> String {
         .to_string()
 }
 
-/// A question about a name.
+/// A query for a name.
 pub fn question_named(name: &str, freshness: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { name: name.into(), ..question(freshness) }
 }
 
-/// A question about nothing yet.
+/// An empty query.
 pub fn question(freshness: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { freshness: freshness.into(), limit: 20, ..v1::ScreenRequest::default() }
 }
 
-/// Receipts of which the audit log has no event.
+/// The receipts that have no event in the audit log.
 pub async fn without_event(client: &Client, receipts: &BTreeSet<String>) -> Vec<String> {
     let (mut logged, mut from) = (BTreeSet::new(), 0);
     loop {

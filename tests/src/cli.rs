@@ -10,10 +10,10 @@ use serde_json::Value;
 use crate::process::{binary, reap};
 use crate::{Context, MovedClock, wait_for};
 
-/// Longer than any command takes; what takes longer hangs.
+/// A command that takes longer than this counts as hanging.
 const COMMAND_MAX: Duration = Duration::from_secs(90);
 
-/// How to run commands: with which context.
+/// Runs commands with a given context.
 #[derive(Debug, Clone, Default)]
 pub struct Cli {
     context: Option<PathBuf>,
@@ -30,8 +30,8 @@ pub struct Ran {
     pub code: Option<i32>,
     pub stdout: String,
     pub stderr: String,
-    /// Bytes of memory that it held at most. A child begins as a copy of its parent, so what the tests' own process held
-    /// counts, too: a bound that is kept is kept, whatever the tests hold.
+    /// Its peak memory in bytes. A child starts as a copy of its parent, so this includes the test process's memory and
+    /// can only overstate the command's own.
     pub peak_memory: u64,
     pub took: Duration,
 }
@@ -52,7 +52,7 @@ impl Cli {
         Context::read(self.context.as_ref().expect("a context"))
     }
 
-    /// Commands that run by another clock, if there is one.
+    /// Runs commands on another clock, if one is given.
     pub(crate) fn by(self, clock: Option<MovedClock>) -> Self {
         Self { clock, ..self }
     }
@@ -66,7 +66,7 @@ impl Cli {
         self.run_with(arguments, Stdio::null())
     }
 
-    /// The same with something to read.
+    /// The same with standard input.
     #[allow(clippy::zombie_processes, reason = "`reap` waits for it, and clippy cannot see that")]
     pub fn run_with(&self, arguments: &[&str], input: Stdio) -> Ran {
         let dir = tempfile::tempdir().expect("a directory");
@@ -109,21 +109,21 @@ impl Cli {
 }
 
 impl Ran {
-    /// Must have succeeded.
+    /// Asserts that it succeeded.
     #[track_caller]
     pub fn ok(self) -> Self {
         assert_eq!(self.code, Some(0), "{}", self.report());
         self
     }
 
-    /// Must have failed with an exit code and say each of these on stderr; must not have panicked.
+    /// Asserts that it failed with this exit code, printed each of these on stderr, and did not panic.
     #[track_caller]
     pub fn fails(self, code: i32, parts: &[&str]) -> Self {
         assert_eq!(self.code, Some(code), "{}", self.report());
         self.says(parts)
     }
 
-    /// Must say each of these on stderr.
+    /// Asserts that it printed each of these on stderr.
     #[track_caller]
     pub fn says(self, parts: &[&str]) -> Self {
         for part in parts {

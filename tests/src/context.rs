@@ -29,7 +29,7 @@ impl Context {
         copy
     }
 
-    /// The certificate that it shows, and whom it believes.
+    /// Its certificate, key and trusted CA.
     pub fn files(&self) -> channel::Files {
         let path = |field: &str| PathBuf::from(self.value["tls"][field].as_str().expect("a path"));
         channel::Files {

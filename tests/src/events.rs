@@ -1,4 +1,4 @@
-//! What clients hold against what the audit log holds: events that are missing, doubled or in another order are named.
+//! Compares clients' receipts with the audit log, and reports missing, duplicate and reordered events.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +14,13 @@ pub struct Events {
     /// The last numbers within sessions and ports.
     numbers: BTreeMap<(&'static str, String), u64>,
     next: u64,
-    /// Events that stand in two leaves: a proposal whose outcome was lost is repeated.
+    /// Events that are logged twice, because a proposal with a lost outcome is repeated.
     pub twice: usize,
     pub wrong: Vec<String>,
 }
 
 impl Events {
-    /// Reads what has come to the log since it was last read.
+    /// Reads the events appended since the last call.
     pub async fn read_on(&mut self, auditor: &Client) {
         loop {
             let message = v1::ReadAuditRequest { from: Some(self.next), limit: 1_000, ..Default::default() };
@@ -50,7 +50,7 @@ impl Events {
         }
         self.at.insert(event.receipt.clone(), event.index);
         match self.first.get(&event.id) {
-            // Parts of one change, and steps that a request left in several groups, are no answers.
+            // The parts of one change, and the steps of one request in several groups, are not answers.
             Some(first) if !event.answer_sha256.is_empty() && !first.answer_sha256.is_empty() => {
                 self.twice += 1;
                 if as_asked(first) != as_asked(&event) {
@@ -63,7 +63,7 @@ impl Events {
         }
     }
 
-    /// What is wrong with the receipts of somebody who asked one question after the other.
+    /// The problems with the receipts of a caller who sent queries sequentially.
     pub fn missed(&self, receipts: &[String]) -> Vec<String> {
         let (mut wrong, mut last) = (Vec::new(), None);
         for receipt in receipts {
@@ -82,7 +82,7 @@ impl Events {
     }
 }
 
-/// An event without what the log gives it.
+/// An event without the fields that the log assigns.
 fn as_asked(event: &v1::AuditEvent) -> v1::AuditEvent {
     v1::AuditEvent {
         index: 0,
@@ -133,7 +133,7 @@ mod tests {
         assert!(whole.missed(&receipts(&[2, 2])).len() == 1, "one answer for two questions");
         assert!(whole.missed(&receipts(&[2, 9]))[0].contains("has no event"));
 
-        // Whoever takes an event away numbers the rest anew, and cannot number sessions and ports anew as well.
+        // An attacker who deletes an event can renumber the log, but not the sequences of sessions and ports.
         let renumbered = |mut events: Vec<v1::AuditEvent>| {
             (0..).zip(&mut events).for_each(|(at, event)| event.index = at);
             read(events)
@@ -148,7 +148,7 @@ mod tests {
         doubled.insert(4, doubled[3].clone());
         assert!(!renumbered(doubled).wrong.is_empty());
 
-        // What the log itself took in twice is counted, and must be the same event.
+        // An event that the log itself stored twice is counted, and both copies must be identical.
         let mut again = log();
         let copy = v1::AuditEvent {
             index: 8,

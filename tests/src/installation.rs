@@ -41,7 +41,7 @@ impl Installation {
         installation
     }
 
-    /// Runs that `init`, whatever comes of it.
+    /// Runs that `init`, without asserting success.
     pub fn try_init(&self, flags: &[&str]) -> Ran {
         self.run(&[["init", "--admin", ADMINISTRATORS[0], "--admin", ADMINISTRATORS[1]].as_slice(), flags].concat())
     }

@@ -1,9 +1,9 @@
 //! The harness of the black-box tests: a cluster of real processes on this machine, the command line as users call it,
 //! and the client library.
 //!
-//! Assumes that the binaries are built (`cargo build` of the workspace) and says so where they are not. Leaves
-//! to each test what must hold. Nothing here sleeps to let something happen: [`wait_for`] polls a condition and ends. Only a
-//! disk that forgets takes its time, as disks do.
+//! The binaries must be built first (`cargo build` of the workspace); the harness reports missing ones. Assertions are
+//! left to each test. Nothing here sleeps to wait for an event: [`wait_for`] polls a condition with a deadline. Only
+//! the simulated disk has deliberate delays.
 
 #![allow(clippy::print_stdout, reason = "the output of tests, shown where they fail")]
 

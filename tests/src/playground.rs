@@ -24,7 +24,7 @@ const STOP_MAX: Duration = Duration::from_secs(30);
 const DROP_MAX: Duration = Duration::from_secs(3);
 /// A process that was killed is gone by then.
 const KILL_MAX: Duration = Duration::from_secs(10);
-/// A disk that makes no changes any more is not waited for.
+/// The longest wait for a disk to reach its planned power cut.
 const POWER_OFF_MAX: Duration = Duration::from_secs(2);
 /// Deadline of the clients' calls.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -38,13 +38,13 @@ pub struct PlaygroundOptions {
     pub node_program: Option<PathBuf>,
     /// Nodes whose process ends are started again by the playground itself.
     pub restart: bool,
-    /// Times the usual rates of users; 1 is as in production.
+    /// A multiplier of the users' usual rate limits; 1 is as in production.
     pub rate_factor: Option<u32>,
-    /// Each node's directory lies on a disk of its own that forgets what was not synced when its power is cut.
+    /// Each node's directory is on its own disk, which loses unsynced data when its power is cut.
     pub forgetful: bool,
     /// Each node keeps backups.
     pub backups: bool,
-    /// By which all its processes run, and its command line.
+    /// The clock of all its processes and of its command line.
     pub clock: Option<MovedClock>,
     /// Environment variables of the playground, which its nodes inherit.
     pub env: Vec<(&'static str, &'static str)>,
@@ -85,7 +85,8 @@ struct Ready {
 pub struct Playground {
     options: PlaygroundOptions,
     child: Option<Child>,
-    /// Of each node in order, or none. Before the directory that they are mounted in, so that they are dropped first.
+    /// One per node in order, or none. Declared before the directory that they are mounted in, so that they are dropped
+    /// first.
     disks: Vec<Disk>,
     temp: TempDir,
     ports: PortBlock,
@@ -124,7 +125,7 @@ impl Playground {
         playground
     }
 
-    /// Starts the playground that was stopped or killed, on what it left.
+    /// Restarts a stopped or killed playground on its existing data.
     pub fn start_again(&mut self) {
         self.start_with_flags(&[]);
     }
@@ -192,7 +193,7 @@ impl Playground {
         String::from_utf8_lossy(&std::fs::read(self.node_dir(id).join("log")).expect("a log")).into_owned()
     }
 
-    /// What the playground said.
+    /// The playground's output.
     pub fn said(&self) -> String {
         std::fs::read_to_string(self.path("playground.log")).unwrap_or_default()
     }
@@ -265,12 +266,12 @@ impl Playground {
         client_of(self.context().endpoints(), self.context().files(), DEADLINE)
     }
 
-    /// A client of who reads the audit log.
+    /// An auditor's client.
     pub fn auditor(&self) -> Client {
         self.client_as("auditor", "audit")
     }
 
-    /// A client of who looks after the cluster.
+    /// An administrator's client.
     pub fn administrator(&self) -> Client {
         self.client_as("administrator", "administration")
     }
@@ -285,7 +286,7 @@ impl Playground {
         client_of(vec![self.node(id).grpc], self.context().files(), DEADLINE)
     }
 
-    /// Starts a further node with these flags, and says its address once it answers. It is no member yet.
+    /// Starts another node with these flags, and returns its address once it answers. It is not a member yet.
     pub fn add_node(&self, id: u64, flags: &[&str]) -> String {
         let added = self.cli().json(&[&["playground", "add-node", &id.to_string()], flags].concat());
         assert_eq!((&added["id"], &added["pid"]), (&Value::from(id), &Value::from(self.node(id).pid)));
@@ -316,7 +317,7 @@ impl Playground {
         wait_for("the killed node is gone", KILL_MAX, || (!runs(node.pid)).then_some(()));
     }
 
-    /// Stops a node in order, with SIGTERM; it stays down.
+    /// Stops a node gracefully with SIGTERM. It stays down.
     pub fn stop_node(&self, id: u64) {
         let node = self.node(id);
         send(node.pid, Signal::Terminate);
@@ -328,13 +329,13 @@ impl Playground {
         &self.disks[id as usize - 1]
     }
 
-    /// Cuts a node's power after so many more changes on its disk, or when it makes no more, and puts the power back; the
-    /// node stays down.
+    /// Cuts a node's power after this many more disk changes, or once it stops making any, and then restores the power.
+    /// The node stays down.
     pub fn cut_power(&self, id: u64, changes: u64, survives: Survives, rng: &mut Rng) {
         let pid = self.node(id).pid;
         self.goes_off(id, changes);
         self.kill(id);
-        // It reads the node's log once more and says so: then nobody uses the disk any longer.
+        // The playground reads the node's log once more before it reports the exit. After that, the disk is unused.
         let ended = format!("node {id} (pid {pid}) ended");
         wait_for("the playground hears of it", KILL_MAX, || self.said().contains(&ended).then_some(()));
         self.disk(id).power_on(survives, rng);
@@ -358,7 +359,7 @@ impl Playground {
     /// Starts a node again that was killed; the ready file must know the new process.
     pub fn restart(&self, id: u64) {
         let id_text = id.to_string();
-        // The playground hears of the end of a process a moment after it.
+        // The playground notices a process's exit with a short delay.
         let ran = wait_for("the node is started again", KILL_MAX, || {
             let ran = self.cli().run(&["playground", "restart-node", &id_text]);
             (!ran.stderr.contains("is running")).then_some(ran)
@@ -379,7 +380,7 @@ impl Playground {
         get(&self.node(id).http, path)
     }
 
-    /// The node that leads a group, as soon as one does that runs.
+    /// Waits until a running node leads the group, and returns it.
     pub fn leader_of(&self, group: &str) -> u64 {
         wait_for(&format!("{group} has a leader that runs"), START_MAX, || {
             let status = self.cli().json(&["cluster", "status"]);
@@ -388,13 +389,13 @@ impl Playground {
         })
     }
 
-    /// How a group stands at a node.
+    /// A group's status at a node.
     pub fn group_at(&self, id: u64, group: &str) -> Value {
         group_of(&self.cli_of(id).json(&["cluster", "status"]), group)
     }
 
-    /// Waits until every node has applied all that any of them has of the records: what a local question finds is then the
-    /// same everywhere. Whoever writes meanwhile waits in vain.
+    /// Waits until every node has applied all record changes that any node has, so that local queries agree everywhere.
+    /// Concurrent writes can make it time out.
     pub fn caught_up(&self) {
         self.every_node_has("applied");
     }
@@ -419,7 +420,7 @@ impl Playground {
         });
     }
 
-    /// Stops the playground as Ctrl-C does: it must end well, and none of its processes may stay.
+    /// Stops the playground as Ctrl-C does. It must exit successfully and leave no process.
     pub fn stop(&mut self) {
         let mut child = self.child.take().expect("a playground that runs");
         send(child.id(), Signal::Interrupt);
@@ -429,11 +430,11 @@ impl Playground {
         assert!(!self.ready_file().exists(), "the ready file stayed");
     }
 
-    /// Kills every process at once, as a power cut of all machines would, but for what the kernel holds.
+    /// Kills every process at once, like a power cut of all machines except that the kernel's cache survives.
     pub fn kill_all(&mut self) {
         let mut child = self.child.take().expect("a playground that runs");
         let nodes = self.nodes();
-        // The nodes first: they would stop in order when the playground is gone.
+        // Kill the nodes first, or they would stop gracefully when the playground exits.
         nodes.iter().for_each(|node| send(node.pid, Signal::Kill));
         send(child.id(), Signal::Kill);
         self.disks.iter().for_each(Disk::let_go);
@@ -447,14 +448,14 @@ impl Playground {
 
 impl Drop for Playground {
     fn drop(&mut self) {
-        // Nobody looks at this end, and one in order takes two seconds; a test that is about it calls `stop`.
+        // A graceful stop takes two seconds and is not checked here. Tests of it call `stop`.
         if let Some(mut child) = self.child.take() {
             let _ = child.kill();
             let _ = child.wait();
         }
         let left = processes_on(&self.data_dir());
         left.iter().for_each(|pid| send(*pid, Signal::Kill));
-        // Their disks are unmounted next, which takes that nobody uses them.
+        // The disks are unmounted next, which requires that they are unused.
         self.disks.iter().for_each(Disk::let_go);
         polled(DROP_MAX, || left.iter().all(|pid| !runs(*pid)).then_some(()));
         if std::thread::panicking() {
@@ -465,7 +466,7 @@ impl Drop for Playground {
 }
 
 impl Playground {
-    /// The last lines of each node's log, for whoever looks into a failure.
+    /// Prints the last lines of each node's log, to help diagnose a failure.
     fn report_logs(&self) {
         for id in 1..=self.options.nodes + 1 {
             let Ok(text) = std::fs::read(self.node_dir(id).join("log")) else { continue };
@@ -508,7 +509,7 @@ pub fn files_below(dir: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Copies a directory, as somebody would who makes a copy of a stopped node.
+/// Copies a directory, as an operator would copy a stopped node.
 pub fn copy_dir(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("a directory");
     for entry in std::fs::read_dir(from).expect("a directory") {

@@ -1,4 +1,4 @@
-//! Programs and processes: where the binaries are, signals, who is still alive, free ports.
+//! Programs and processes: binary paths, signals, liveness and free ports.
 
 use std::io::Write;
 use std::net::{Ipv4Addr, TcpListener};
@@ -47,8 +47,8 @@ pub(crate) fn send(pid: u32, signal: Signal) {
     unsafe { libc::kill(pid, number) };
 }
 
-/// Whether any thread of a process runs; one that ended and was not waited for does not. The first thread may have ended
-/// while others still hold the process's files and ports.
+/// Whether any thread of a process is running; a zombie is not. The main thread may have exited while others still hold
+/// the process's files and ports.
 pub(crate) fn runs(pid: u32) -> bool {
     let Ok(threads) = std::fs::read_dir(format!("/proc/{pid}/task")) else { return false };
     threads.flatten().any(|thread| {
@@ -71,8 +71,8 @@ pub(crate) fn processes_on(path: &Path) -> Vec<u32> {
     .collect()
 }
 
-/// How a child ended and the bytes of memory that it held at most, if it has ended; it is reaped then, and nobody may wait
-/// for it again. The kernel counts, so that a peak between two looks is not missed.
+/// A child's exit status and peak memory in bytes, if it has exited. This reaps it, so it must not be waited for again.
+/// The kernel tracks the peak, so none is missed between polls.
 #[allow(unsafe_code, reason = "wait4(2) has no form in std that tells what was used")]
 pub(crate) fn reap(child: &Child) -> Option<(ExitStatus, u64)> {
     let pid = libc::pid_t::try_from(child.id()).expect("a process id");
@@ -86,7 +86,7 @@ pub(crate) fn reap(child: &Child) -> Option<(ExitStatus, u64)> {
     (ended == pid).then(|| (ExitStatus::from_raw(status), kibibytes * 1024))
 }
 
-/// Bytes of memory that a process holds now, and held at most.
+/// A process's current and peak memory, in bytes.
 pub fn memory(pid: u32) -> (u64, u64) {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).expect("a process");
     let bytes = |name: &str| {
@@ -96,7 +96,7 @@ pub fn memory(pid: u32) -> (u64, u64) {
     (bytes("VmRSS:"), bytes("VmHWM:"))
 }
 
-/// Time that a process has spent on processors. By its clock: /proc counts in steps of 10 ms, of which an idle node takes few.
+/// A process's CPU time, from its CPU clock. /proc counts in steps of 10 ms, which is too coarse for an idle node.
 #[allow(unsafe_code, reason = "the clocks of other processes have no form in std")]
 pub fn processor_time(pid: u32) -> Duration {
     let (mut clock, mut time) = (0, libc::timespec { tv_sec: 0, tv_nsec: 0 });
@@ -128,7 +128,7 @@ impl Program {
         Self { child, log: log.to_path_buf() }
     }
 
-    /// What it said.
+    /// Its output.
     pub fn said(&self) -> String {
         std::fs::read_to_string(&self.log).expect("a log")
     }
@@ -167,15 +167,15 @@ pub fn program_with_flags(dir: &Path, flags: &str) -> PathBuf {
     path
 }
 
-/// A port that nobody listens on now and that is given out once. It lies below those of playgrounds and of outgoing connections,
-/// either of which could take it before its program listens.
+/// A free port that is handed out only once. It is below the ranges of playgrounds and of outgoing connections, either
+/// of which could take it before its program listens.
 pub fn free_port() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(12_500);
     let mut ports = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed)).take_while(|&port| port < 15_000);
     ports.find(|&port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()).expect("a free port")
 }
 
-/// Makes a library of C that a process can load before all others.
+/// Compiles a C library for `LD_PRELOAD`.
 pub(crate) fn compile_library(text: &str, library: &Path) {
     let source = library.with_extension("c");
     std::fs::write(&source, text).expect("writes");

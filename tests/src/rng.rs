@@ -1,10 +1,10 @@
-//! Choices that follow from a seed which is printed, so that a run can be had again.
+//! Random choices from a printed seed, so that a run can be reproduced.
 
 use model::base::time::Clock;
 
 use crate::system::SystemClock;
 
-/// Names the seed of a run.
+/// The environment variable that sets the seed.
 const SEED: &str = "PORTCULLIS_TEST_SEED";
 
 /// The seed of this run: from the environment, or new; it is printed.

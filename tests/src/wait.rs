@@ -11,7 +11,7 @@ pub fn measured(name: &str, took: Duration) {
     println!("\nmeasured {name} {:.3}", took.as_secs_f64());
 }
 
-/// Looks until there is something, and returns it; panics with what was waited for when the time is over.
+/// Polls until there is a value, and returns it. Panics with `what` on timeout.
 #[track_caller]
 pub fn wait_for<T>(what: &str, within: Duration, look: impl FnMut() -> Option<T>) -> T {
     match polled(within, look) {
@@ -20,7 +20,7 @@ pub fn wait_for<T>(what: &str, within: Duration, look: impl FnMut() -> Option<T>
     }
 }
 
-/// Looks until there is something or the time is over.
+/// Polls until there is a value or the time is up.
 pub fn polled<T>(within: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let started = Instant::now();
     loop {

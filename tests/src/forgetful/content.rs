@@ -1,4 +1,4 @@
-//! What a file holds: as it reads now, as the disk has it for certain, and the changes between the two.
+//! A file's content: its current bytes, its durable bytes, and the changes between the two.
 
 use std::collections::VecDeque;
 
@@ -30,7 +30,7 @@ fn put(to: &mut Vec<u8>, at: usize, bytes: &[u8]) {
 pub struct Content {
     now: Vec<u8>,
     durable: Vec<u8>,
-    /// In order, each with its number in the whole file system.
+    /// In order, each with its file-system-wide change number.
     unsynced: VecDeque<(u64, Change)>,
 }
 
@@ -40,7 +40,7 @@ impl Content {
         self.now.len()
     }
 
-    /// Bytes as they are now; fewer, or none, at the end.
+    /// Reads the current bytes; fewer or none at the end of the file.
     pub fn read(&self, at: usize, count: usize) -> &[u8] {
         let at = at.min(self.now.len());
         let end = at.saturating_add(count).min(self.now.len());
@@ -73,7 +73,8 @@ impl Content {
         self.unsynced.iter().map(|(number, _)| *number)
     }
 
-    /// Forgets the changes from a number on; of that one, if it is a write, as many bytes stay as `torn` makes of its length.
+    /// Discards the changes from number `from` on. If that change is a write, `torn` maps its length to the bytes that
+    /// survive.
     pub fn forget(&mut self, from: u64, torn: impl FnOnce(usize) -> usize) {
         for (number, change) in std::mem::take(&mut self.unsynced) {
             match change {

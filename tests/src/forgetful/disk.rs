@@ -1,4 +1,4 @@
-//! A disk as a test holds it: mounted on a directory, cut off from its power, switched on again.
+//! A test's handle to a disk, which it can mount, power off and power on again.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -18,8 +18,8 @@ pub struct Disk {
     mounted: Mutex<Option<BackgroundSession>>,
 }
 
-/// Whether there can be such disks here. Where not, it says so, past what catches the output of tests: what is skipped must
-/// be seen and counted.
+/// Whether such disks are available here. If not, prints a notice that bypasses the test output capture, so that
+/// skipped tests are seen and counted.
 pub fn forgetful_disks() -> bool {
     let directory = tempfile::tempdir().expect("a directory");
     let Err(error) = Disk::mount(directory.path()) else { return true };
@@ -31,21 +31,21 @@ pub fn forgetful_disks() -> bool {
 }
 
 impl Disk {
-    /// An empty disk, mounted on a directory that is there.
+    /// Mounts an empty disk on an existing directory.
     pub fn mount(directory: &Path) -> io::Result<Self> {
         let shared = Arc::new(Mutex::new(State::new()));
         let mounted = Mutex::new(Some(serve(directory, &shared)?));
         Ok(Self { directory: directory.to_path_buf(), shared, mounted })
     }
 
-    /// The power goes off by itself after so many more changes of bytes, lengths and names.
+    /// Cuts the power after this many more changes of bytes, lengths or names.
     pub fn power_off_after(&self, changes: u64) {
         let mut state = locked(&self.shared);
         state.off_at = Some(state.tree.changes() + changes);
         state.changed();
     }
 
-    /// The power goes off: nothing becomes durable any more, and syncs are not answered.
+    /// Cuts the power: nothing becomes durable any more, and syncs block.
     pub fn power_off(&self) {
         locked(&self.shared).power_off();
     }
@@ -55,7 +55,8 @@ impl Disk {
         locked(&self.shared).power != Power::On
     }
 
-    /// Ends what waits for a disk without power, so that processes which were killed can end. No matter to others.
+    /// Releases the calls that block on a disk without power, so that killed processes can exit. Has no effect on other
+    /// disks.
     pub fn let_go(&self) {
         let mut state = locked(&self.shared);
         if state.power != Power::On {
@@ -68,8 +69,8 @@ impl Disk {
         locked(&self.shared).lies = true;
     }
 
-    /// Forgets what was not synced when the power went off, but for what survives, and is there again. Nobody may use the
-    /// disk; the kernel forgets with it.
+    /// Restores power and discards the unsynced changes, except those that `survives` keeps. The disk must not be in
+    /// use; the kernel's cache is dropped too.
     pub fn power_on(&self, survives: Survives, rng: &mut Rng) {
         // A process that another test is starting holds copies of our descriptors until it calls exec.
         wait_for("the disk's files are closed", Duration::from_secs(10), || {

@@ -1,7 +1,7 @@
-//! What the kernel asks of the file system, by FUSE.
+//! The file system's FUSE interface.
 //!
-//! The kernel writes through: each `write(2)` comes here before it returns, so that nothing unsynced hides in its cache. A
-//! sync takes its time, one after the other, and covers what was written before it was asked for.
+//! The kernel writes through: each `write(2)` arrives here before it returns, so no unsynced data hides in its cache.
+//! Syncs take time, run sequentially, and cover the writes made before they were requested.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -18,32 +18,33 @@ use fuser::{
 
 use super::tree::{Body, ROOT, Tree};
 
-/// How long a sync takes at least: a quick disk's time. While it lasts a cut can find what nobody may rely on yet.
+/// The minimum duration of a sync, as on a fast disk. A power cut in that time can expose code that relies on data too
+/// early.
 const SYNC_TAKES: Duration = Duration::from_millis(1);
-/// How long the kernel may rely on an answer. Nobody but the kernel changes anything while it is mounted.
+/// How long the kernel may cache a reply. Only the kernel changes anything while the disk is mounted.
 const VALID: Duration = Duration::from_secs(3_600);
 /// Bytes of one write at most.
 const WRITE_BYTES_MAX: u32 = 1024 * 1024;
-/// Bytes of a block, for those who ask.
+/// The reported block size.
 const BLOCK: u32 = 4_096;
 
 /// Whether the disk has power.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Power {
     On,
-    /// The change of this number was the last one before the cut. Syncs wait: nobody may hear of them any more.
+    /// The number of the last change before the cut. Syncs block, since none may succeed any more.
     Off(u64),
 }
 
-/// The file system and what a test did to it.
+/// The file system and its injected faults.
 pub struct State {
     pub tree: Tree,
     pub power: Power,
-    /// The power goes off with the change of this number.
+    /// The power is cut at the change with this number.
     pub off_at: Option<u64>,
     /// Syncs succeed and make nothing durable.
     pub lies: bool,
-    /// The processes are killed: syncs that wait are answered, since a process ends only then.
+    /// The processes have been killed. Blocked syncs are answered, since a process cannot exit before that.
     pub let_go: bool,
     waiting: Vec<ReplyEmpty>,
 }
@@ -53,7 +54,7 @@ impl State {
         Self { tree: Tree::new(), power: Power::On, off_at: None, lies: false, let_go: false, waiting: Vec::new() }
     }
 
-    /// Takes the power off when it is time, after every change.
+    /// Called after every change; cuts the power when that is due.
     pub fn changed(&mut self) {
         if self.off_at.is_some_and(|last| self.tree.changes() >= last) {
             self.power_off();
@@ -68,7 +69,7 @@ impl State {
         }
     }
 
-    /// Answers the syncs that wait, now and later. Whoever asked was killed and does not see the answer.
+    /// Answers blocked syncs, now and later. Their callers were killed and never see the reply.
     pub fn let_go(&mut self) {
         self.let_go = true;
         self.waiting.drain(..).for_each(|reply| reply.error(Errno::EIO));
@@ -88,12 +89,12 @@ impl State {
 /// The state, shared by the mount and the test.
 pub type Shared = Arc<Mutex<State>>;
 
-/// The state, whatever became of others that held it.
+/// Locks the state, ignoring poisoning.
 pub fn locked(shared: &Shared) -> MutexGuard<'_, State> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A sync that was asked for.
+/// A pending sync.
 struct Sync {
     inode: u64,
     /// The number of the last change that it covers.
@@ -101,7 +102,7 @@ struct Sync {
     reply: ReplyEmpty,
 }
 
-/// What was in a directory when somebody began to read it: name, number, kind.
+/// A directory's entries when a listing began: name, inode number and kind.
 type Listing = Arc<Vec<(OsString, u64, FileType)>>;
 
 /// The file system, mounted.
@@ -117,7 +118,7 @@ impl Served {
     pub fn new(shared: Shared) -> Self {
         let (syncs, asked) = mpsc::channel::<Sync>();
         let state = shared.clone();
-        // Ends with the sender.
+        // The thread ends when the sender is dropped.
         std::thread::spawn(move || {
             for sync in asked {
                 std::thread::sleep(SYNC_TAKES);
@@ -139,7 +140,7 @@ impl Served {
         FileHandle(self.next_handle.fetch_add(1, Ordering::Relaxed))
     }
 
-    /// Makes a change and returns what came of it.
+    /// Makes a change and returns its result.
     fn change<T>(&self, change: impl FnOnce(&mut Tree) -> Result<T, Errno>) -> Result<T, Errno> {
         let mut state = self.state();
         let changed = change(&mut state.tree);
@@ -384,7 +385,7 @@ impl Filesystem for Served {
         reply: ReplyEmpty,
     ) {
         let allocated = match mode {
-            // Room is set aside, and nothing that could be read changes.
+            // This only reserves space, and changes nothing readable.
             libc::FALLOC_FL_KEEP_SIZE => Ok(()),
             0 => self.change(|tree| {
                 let end = place(at.saturating_add(length))?;
@@ -415,7 +416,7 @@ impl Filesystem for Served {
         offset: u64,
         mut reply: ReplyDirectory,
     ) {
-        // A listing stays as it was when it was begun: whoever removes names while he reads them misses none.
+        // A listing is a snapshot, so that a reader who removes entries meanwhile misses none.
         let begun = self.listings().get(&handle.0).filter(|_| offset > 0).cloned();
         let listing = match begun.map_or_else(|| self.list(directory.0), Ok) {
             Ok(listing) => listing,
@@ -443,11 +444,11 @@ impl Filesystem for Served {
     }
 
     fn statfs(&self, _request: &Request, _inode: INodeNo, reply: ReplyStatfs) {
-        // Room for everybody: 64 GiB, and as many files as there are blocks.
+        // Report ample space: 64 GiB, and as many files as blocks.
         let blocks = (64 << 30) / u64::from(BLOCK);
         reply.statfs(blocks, blocks, blocks, blocks, blocks, BLOCK, 255, BLOCK);
     }
 }
 
-/// The root must be what FUSE takes for it.
+/// FUSE requires the root to be inode 1.
 const _: () = assert!(ROOT == 1);

@@ -1,4 +1,4 @@
-//! The file system without a kernel: inodes, names as they are now and as the disk has them, and the cut.
+//! The in-memory file system: inodes, their current and durable names, and power cuts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -12,9 +12,10 @@ use crate::Rng;
 
 /// The root directory's number, as FUSE has it.
 pub const ROOT: u64 = 1;
-/// Changes after which inodes are looked for that nobody can reach any more.
+/// The number of changes between sweeps for unreachable inodes.
 const SWEEP_EVERY: u64 = 4_096;
-/// Half of all cuts forget no more than so many of the last changes: the others are old, of files that nobody ever syncs.
+/// Half of all cuts discard at most this many of the latest changes. Older unsynced changes belong to files that are
+/// never synced.
 const RECENT: usize = 32;
 
 /// A name in a directory.
@@ -33,7 +34,7 @@ pub struct Inode {
     pub permissions: u16,
     pub owner: (u32, u32),
     pub modified: SystemTime,
-    /// Names that it has now.
+    /// Its current link count.
     pub names: u32,
     /// References that the kernel holds, such as those of open files.
     references: u64,
@@ -46,7 +47,7 @@ struct NameChange {
     sets: Vec<(Place, Option<u64>)>,
 }
 
-/// All of it.
+/// The whole file system.
 pub struct Tree {
     inodes: BTreeMap<u64, Inode>,
     /// Changes of names that are not durable, in order.
@@ -109,7 +110,7 @@ impl Tree {
         }
     }
 
-    /// What a name stands for.
+    /// The inode of a name.
     pub fn lookup(&self, directory: u64, name: &OsStr) -> Result<u64, Errno> {
         self.names(directory)?.get(name).copied().ok_or(Errno::ENOENT)
     }
@@ -145,14 +146,14 @@ impl Tree {
         Ok(())
     }
 
-    /// Takes a name away; a directory must be empty.
+    /// Removes a name. A directory must be empty.
     pub fn remove(&mut self, directory: u64, name: &OsStr) -> Result<(), Errno> {
         self.refuse_full(self.lookup(directory, name)?)?;
         self.set_names(vec![((directory, name.to_os_string()), None)]);
         Ok(())
     }
 
-    /// Gives what has a name another one, in place of what had that.
+    /// Renames an entry, replacing any existing target.
     pub fn rename(&mut self, from: (u64, &OsStr), to: (u64, &OsStr)) -> Result<(), Errno> {
         let moved = self.lookup(from.0, from.1)?;
         match self.lookup(to.0, to.1) {
@@ -219,14 +220,14 @@ impl Tree {
         self.change_content(file, |content, number| content.set_len(number, length))
     }
 
-    /// Makes durable what was changed in a file, or of the names in a directory, up to the change of a number.
+    /// Makes the changes to a file, or to a directory's names, durable up to change number `last`.
     pub fn sync(&mut self, number: u64, last: u64) -> Result<(), Errno> {
         if let Body::File(content) = &mut self.inode_mut(number)?.body {
             content.sync(last);
             return Ok(());
         }
-        // A change of names needs those before it that concern the same names: of a rename from another directory, what gave
-        // the file its name there.
+        // A name change depends on earlier changes of the same names. For a rename from another directory, that
+        // includes the change which created the source name.
         let mut needed: BTreeSet<&Place> = BTreeSet::new();
         let mut durable = BTreeSet::new();
         for change in self.unsynced.iter().rev().filter(|change| change.number <= last) {
@@ -247,7 +248,8 @@ impl Tree {
         }
     }
 
-    /// Forgets what was not synced, but for what survives of the changes up to a number. The kernel must hold nothing.
+    /// Discards unsynced changes, except those up to number `last` that `survives` keeps. The kernel must hold no
+    /// references.
     pub fn cut(&mut self, last: u64, survives: Survives, rng: &mut Rng) {
         let of_names: Vec<u64> = self.unsynced.iter().map(|change| change.number).collect();
         let mut all = of_names.clone();
@@ -279,7 +281,7 @@ impl Tree {
                 Body::Directory { now, durable } => now.clone_from(durable),
                 Body::File(content) => {
                     let moment = moments[number];
-                    // What came after the cut was never on its way to the disk.
+                    // Changes after the cut never reached the disk.
                     content.forget(moment, |length| if moment <= last { rng.below(length + 1) } else { 0 });
                 }
             }
@@ -321,7 +323,7 @@ impl Tree {
     }
 }
 
-/// Sets a name now or durably, and returns what it stood for. A directory that is gone has none.
+/// Sets a current or durable name, and returns its previous inode. A removed directory has no names.
 fn assign(inodes: &mut BTreeMap<u64, Inode>, place: &Place, target: Option<u64>, durably: bool) -> Option<u64> {
     let (directory, name) = place;
     let Body::Directory { now, durable } = &mut inodes.get_mut(directory)?.body else { return None };

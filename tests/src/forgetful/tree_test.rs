@@ -1,4 +1,4 @@
-//! The file system without a kernel: that it forgets, what it keeps, and what chance may leave.
+//! Tests of the in-memory file system: what it discards, what it keeps, and what may survive by chance.
 
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
@@ -10,7 +10,7 @@ fn name(text: &str) -> &OsStr {
     OsStr::new(text)
 }
 
-/// A tree with a file that holds bytes, and nothing of it durable but what a test makes so.
+/// A tree with one file that has content. Nothing is durable until a test syncs it.
 struct Bench {
     tree: Tree,
     rng: Rng,
@@ -215,8 +215,8 @@ fn names_that_are_taken_missing_or_full_are_refused_as_posix_says() {
     assert_eq!(code(bench.tree.lookup(file, name("inner")).map(drop)), libc::ENOTDIR);
 }
 
-/// What survives by chance is always something that was there at some moment since the last sync, and everything of the kind
-/// does come about.
+/// Whatever survives by chance is a state that existed at some time since the last sync, and every such state does
+/// occur.
 #[test]
 fn what_survives_by_chance_is_a_beginning_of_what_was_not_synced() {
     for survives in [Survives::Before, Survives::Apart] {

@@ -1,10 +1,10 @@
-//! A machine that a test makes ill under a process that runs, whose program knows nothing of it.
+//! Injects hardware faults under a running process, without the program's cooperation.
 
 use tempfile::TempDir;
 
 use crate::process::compile_library;
 
-/// It is well at first.
+/// A machine that is healthy at first.
 pub struct IllMachine(TempDir);
 
 impl Default for IllMachine {
@@ -16,25 +16,25 @@ impl Default for IllMachine {
 }
 
 impl IllMachine {
-    /// Words of a shell that have the next program of a script run on it.
+    /// The shell words that make the next program of a script run on this machine.
     pub fn exported(&self) -> String {
         format!("export LD_PRELOAD='{0}/machine.so' ILL_MACHINE='{0}'", self.0.path().display())
     }
 
-    /// From now on the device hangs that has the files with this in their path.
+    /// From now on, access to files with this text in their path hangs.
     pub fn hang(&self, part: &str) {
         std::fs::write(self.0.path().join("hangs"), part).expect("writes");
     }
 
-    /// From now on it says that it has so much memory.
+    /// From now on, the machine reports this much memory.
     pub fn shrink_memory(&self, mebibytes: u64) {
         std::fs::write(self.0.path().join("meminfo"), format!("MemTotal: {} kB\n", mebibytes * 1024)).expect("writes");
     }
 
-    /// It is well again.
+    /// Removes all injected faults.
     pub fn mend(&self) {
         for ailment in ["hangs", "meminfo"] {
-            // It need not have had each.
+            // Not every fault was necessarily injected.
             let _ = std::fs::remove_file(self.0.path().join(ailment));
         }
     }

@@ -1,4 +1,5 @@
-//! A wall clock that a test sets, for all processes that it starts: years pass in a moment, and nobody's program knows of it.
+//! A wall clock that a test sets for all processes that it starts. Years can pass instantly, without the programs'
+//! cooperation.
 
 use std::fs::OpenOptions;
 use std::os::unix::fs::FileExt;
@@ -19,7 +20,7 @@ const SOURCE: &str = include_str!("clock.c");
 pub struct MovedClock(Arc<TempDir>);
 
 impl MovedClock {
-    /// A clock that shows this time now, as RFC 3339 writes it, and goes on from there.
+    /// A clock that starts at this RFC 3339 time and runs on from there.
     pub fn at(time: &str) -> Self {
         let clock = Self(Arc::new(tempfile::tempdir().expect("a directory")));
         compile_library(SOURCE, &clock.library());
@@ -40,18 +41,18 @@ impl MovedClock {
     }
 
     fn write(&self, offset: u64, seconds: i64) {
-        // In place: the file is mapped, and must never be shorter than what is read of it.
+        // Write in place: the file is mapped, and must never be shorter than the mapped range.
         let mut file = OpenOptions::new();
         let file = file.create(true).truncate(false).write(true).open(self.path("ahead")).expect("a file");
         file.write_all_at(&seconds.to_ne_bytes(), offset).expect("writes");
     }
 
-    /// Has a process, and those that it starts, run by this clock.
+    /// Makes a process and its children use this clock.
     pub(crate) fn run(&self, command: &mut Command) {
         command.env("LD_PRELOAD", self.library()).env("MOVED_CLOCK", self.path("ahead"));
     }
 
-    /// The same as words of a shell, for one program of a script.
+    /// The same as shell words, for one program of a script.
     pub fn exported(&self) -> String {
         format!("export LD_PRELOAD='{}' MOVED_CLOCK='{}'", self.library().display(), self.path("ahead").display())
     }

@@ -1,4 +1,5 @@
-//! The gate, between real processes: who may do and see what, who is told what, and how soon what was taken away is gone.
+//! Access control between real processes: permissions, visibility, error messages, and how fast revocations take
+//! effect.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +11,7 @@ use serde_json::{Value, json};
 
 const SOON: Duration = Duration::from_secs(20);
 
-/// One of the people, who asks one node alone and for another purpose.
+/// A user who queries one node only, for a given purpose.
 fn at_node(playground: &Playground, user: &str, node: u64, purpose: &str) -> Cli {
     let own = Context::read(&playground.path(&format!("data/context-{user}.json")));
     let own = own.with(&format!("{user}-{purpose}-{node}"), "endpoints", Value::from(vec![playground.node(node).grpc]));
@@ -37,18 +38,18 @@ fn r15_r18_one_question_lawfully_gives_two_people_two_answers_and_the_lane_knows
     let ids = |answer: Value| -> Vec<String> {
         answer["hits"].as_array().unwrap().iter().map(|hit| hit["id"].as_str().unwrap().to_string()).collect()
     };
-    // At the desk: each sees what is his to see, and nothing says that there is more.
+    // In a subject query, each user sees only their visible records, with no hint that there are more.
     let own = ids(at_node(&playground, "supervisor", 1, "secondary").json(&asked));
     assert_eq!(own, [id.clone(), shared.clone()]);
     let others = ids(at_node(&playground, "officer", 2, "secondary").json(&asked));
     assert_eq!(others, [shared]);
-    // At the lane: the action and who it is, and no more.
+    // A lane sees only the action and the subject's identity.
     let lane = at_node(&playground, "officer", 3, "primary").json(&asked);
     let hit = lane["hits"].as_array().unwrap().iter().find(|hit| hit["id"] == id.as_str()).expect("on primary").clone();
     assert_eq!((&hit["name"], &hit["action"]), (&json!("Ambrose Fennimore"), &json!("refer")));
     assert!(!hit.to_string().contains("for access"), "{hit}");
-    // By its id it reads as what is not there, also in the clear part of the event; the auditor, whom the record names,
-    // reads why.
+    // By id it looks like a missing record, also in the event's plaintext part. The auditor, whom the record names, can
+    // read the reason.
     let officer = playground.cli_as("officer");
     let hidden = officer.run(&["lookout", "get", &id]);
     let missing = id.replace(&id[..8], "00000000");
@@ -64,7 +65,7 @@ fn r15_r18_one_question_lawfully_gives_two_people_two_answers_and_the_lane_knows
     assert!(text(&id).ends_with("L4 (R18)"), "{refused:?}");
 }
 
-/// How much of it was for what is hidden would show in its time.
+/// Otherwise the response time would reveal the work spent on hidden records.
 #[test]
 fn t03_an_answer_at_the_desk_leaves_at_a_tick() {
     let playground = Playground::start();
@@ -82,19 +83,19 @@ fn t03_an_answer_at_the_desk_leaves_at_a_tick() {
     );
 }
 
-/// Whoever could set a deadline within a tick would learn by it when the work was done.
+/// Otherwise a deadline within a tick would reveal when the work was done.
 #[tokio::test(flavor = "multi_thread")]
 async fn t03_nobody_is_answered_at_the_desk_before_the_first_tick_however_short_his_deadline() {
     let playground = Playground::start();
     let (endpoint, files) = (vec![playground.node(2).grpc], playground.context().files());
     let desk = |deadline| client_as(("officer", "secondary"), endpoint.clone(), files.clone(), deadline);
     desk(SOON).screen(question_named("Ambrose Fennimore", "local")).await.unwrap();
-    // It has the session of the other; connected at its first question, it asks again and again.
+    // It shares the other client's session, connects on its first query, and then repeats it.
     let hurried = desk(Duration::from_millis(22));
     for _ in 0..40 {
         let begun = std::time::Instant::now();
         let answer = hurried.screen(question_named("Ambrose Fennimore", "local")).await;
-        // On a busy machine his own timer comes late, and he may still be there at the tick.
+        // On a busy machine the caller's timer fires late, so it may still be waiting at the tick.
         assert!(answer.is_err() || begun.elapsed() >= Duration::from_millis(25), "answered within 25 ms");
     }
 }
@@ -106,7 +107,7 @@ fn r09_r11_r14_each_does_his_duty_and_nothing_else_and_is_told_which_rule_says_s
     refuses(playground.cli_as("officer").run(&["audit", "tail"]), "R11 FUNC");
     refuses(playground.cli_as("auditor").run(&["screen", "--name", "Nobody Inparticular"]), "R09 DUTY");
     refuses(playground.cli_as("administrator").run(&["lookout", "list"]), "R09 DUTY");
-    // Another station than one's own: no session begins there, and one from elsewhere is none there.
+    // At a station other than the user's own, no session can start, and an existing one is not valid.
     let elsewhere = playground.context().with("elsewhere", "port", json!("9999"));
     refuses(Cli::with_context(&elsewhere.path).run(&["screen", "--name", "Nobody Inparticular"]), "R14 STATION");
     for code in ["FUNC", "DUTY", "STATION"] {
@@ -153,12 +154,12 @@ fn t10_a_stolen_handle_is_good_on_no_other_certificate_and_after_no_end_of_its_s
         named.find(|path| path.file_name().unwrap().to_string_lossy().starts_with(user)).unwrap()
     };
     let stolen = std::fs::read_to_string(file("officer")).unwrap();
-    // Whoever shows it with his own certificate has no session by it: the command begins one of his own, or asks for it.
+    // With another user's certificate the handle gives no session: the command starts that user's own, or asks for one.
     std::fs::write(file("supervisor"), &stolen).unwrap();
     let thief = Context::read(&playground.path("data/context-supervisor.json"));
     let thief = Cli::with_context(&thief.with("thief", "acknowledges", json!(null)).path);
     thief.run(&["screen", "--name", "Nobody Inparticular"]).fails(7, &["session-needed"]);
-    // Ended by somebody whose duty it is, it is good on no node.
+    // Once an authorised user ends it, no node accepts it.
     playground.cli_as("auditor").run(&["session", "end", "officer"]).ok();
     for node in 1..=3 {
         let own = playground.context().with("kept", "acknowledges", json!(null));
@@ -210,7 +211,7 @@ fn r23_repeated_attempts_at_what_is_not_ones_own_suspend_wherever_they_are_made(
 fn r12_t18_a_transaction_opens_a_function_until_it_is_closed() {
     let playground = Playground::start();
     let supervisor = playground.cli_as("supervisor");
-    // The supervisor holds no list-import; for an assignment he may.
+    // The supervisor lacks list-import, but may use it for an assignment.
     let list = playground.path("list.csv");
     std::fs::write(&list, "ref,name\n1,Bartholomew Quill\n").unwrap();
     let import = ["import", "--format", "csv", &*list.to_string_lossy()].map(str::to_string);

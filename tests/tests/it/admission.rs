@@ -1,4 +1,4 @@
-//! How much each may ask, between real processes: whoever asks too much hurts himself alone.
+//! Rate limits between real processes: a caller who exceeds them slows nobody else.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -11,12 +11,12 @@ use portcullis_tests::{
 };
 
 const SOON: Duration = Duration::from_secs(30);
-/// By when what was taken away is gone on every node.
+/// The time within which a revocation takes effect on every node.
 const REVOKED: Duration = Duration::from_secs(2);
 /// One call of the flood: a refusal is held back 100 ms, and its hint is as long, so that each call is one attempt.
 const FLOOD_DEADLINE: Duration = Duration::from_millis(180);
 const FLOOD_TASKS: usize = 32;
-/// Questions of somebody else before the flood and during it.
+/// The number of another user's queries before the flood, and during it.
 const QUESTIONS: usize = 20;
 /// The longest that one of them may take, retries included.
 const ANSWERED: Duration = Duration::from_secs(10);
@@ -25,7 +25,7 @@ fn with_rates() -> Playground {
     Playground::start_with(PlaygroundOptions { rate_factor: Some(1), ..Default::default() })
 }
 
-/// What came of the flood.
+/// The outcome of the flood.
 #[derive(Default)]
 struct Flooded {
     receipts: BTreeSet<String>,
@@ -80,7 +80,7 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
     let suspend = || playground.cli_as("control-officer").run(&["suspend", "officer", "--cause", "sco"]).ok();
     tokio::task::block_in_place(suspend);
     let suspended = Instant::now();
-    // The flood goes on, and must not be answered any more; whoever keeps to his rate still is.
+    // The flood continues and must now be refused, while a user within the rate limit is still answered.
     tokio::time::timeout(2 * REVOKED, std::future::pending::<()>()).await.unwrap_err();
     asks(&other, &mut receipts).await;
     over.store(true, Ordering::Relaxed);
@@ -102,7 +102,7 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
     let allowed = 3 * (u64::from(rate.burst) + u64::from(rate.per_second) * (took.as_secs() + 1));
     assert!((answered as u64) <= allowed && refused > answered as u64, "{answered} answered, {allowed} allowed");
 
-    // Every answer has its event, and the flood is not one for each refusal, but is not forgotten either.
+    // Every answer has its event. The flood is recorded too, but not with one event per refusal.
     let auditor = playground.auditor();
     assert_eq!(without_event(&auditor, &receipts).await, [""; 0], "answers without an event");
     let cli = playground.cli_as("auditor");
@@ -124,7 +124,7 @@ fn refused_at(playground: &Playground, node: u64) -> u64 {
 #[ignore = "long: scripts/test --full"]
 fn t07_limits_slow_a_batch_and_never_break_it_off() {
     let playground = with_rates();
-    // Half as much again as may be asked at once, which takes its time at the rate of rows.
+    // One and a half times the burst limit, so that the row rate applies.
     let rows = model::base::limits::BATCH_RATE.burst * 3 / 2;
     let path = playground.text_path("travellers.csv");
     let lines: String = (0..rows).map(|row| format!("Traveller Number {row}\n")).collect();
@@ -136,7 +136,8 @@ fn t07_limits_slow_a_batch_and_never_break_it_off() {
     playground.cli().run(&["screen", "--name", "Nobody Inparticular"]).ok();
 }
 
-/// What is beyond a rate is one event in ten seconds, and denials are told in batches: a stop must cost neither.
+/// Rate-limit refusals are summarised in one event every ten seconds, and denials are reported in batches. A stop must
+/// lose neither.
 #[tokio::test(flavor = "multi_thread")]
 async fn t07_r23_a_node_that_stops_writes_down_first_what_calls_left_to_be_written() {
     let playground = with_rates();

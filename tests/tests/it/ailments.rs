@@ -1,4 +1,4 @@
-//! A disk that is nearly full stops what can wait before it stops a node.
+//! A nearly full disk stops low-priority work before it stops a node.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ fn with_one_disk_nearly_full_lists_are_refused_and_lanes_and_lookouts_go_on() {
     let dir = tempfile::tempdir().unwrap();
     let full = dir.path().join("full");
     std::fs::write(&full, "").unwrap();
-    // Node 3 is to keep more free than any disk has.
+    // Node 3 gets a reserve larger than any disk.
     let flags = format!("$([ \"$2\" = 3 ] && [ -e '{}' ] && echo --disk-reserve 4000000000)", full.display());
     let node_program = Some(program_with_flags(dir.path(), &flags));
     let playground = Playground::start_with(PlaygroundOptions { node_program, ..PlaygroundOptions::default() });

@@ -1,4 +1,4 @@
-//! A case before others: the events that a question to the audit finds with their proofs, and what an officer was shown.
+//! Evidence for third parties: the events that an audit search finds, with their proofs, and what an officer was shown.
 
 use std::time::Duration;
 
@@ -33,10 +33,10 @@ fn f61_the_events_of_a_question_verify_offline_and_no_byte_of_them_changes_unsee
     let next = written["next"].as_u64().unwrap().to_string();
     let last = search(&["--out", &rest, "--from", &next]);
     assert_eq!((&last["events"], &last["next"]), (&json!(2), &Value::Null), "{last}");
-    // What is there is not asked for again, and nothing is put beside it.
+    // A finished export is not fetched again, and nothing is added to it.
     cli.run(&["audit", "search", "--user", "officer", "--out", &out]).fails(2, &["--out", "complete search export"]);
 
-    // What broke off goes on where it was.
+    // An interrupted export resumes.
     let whole = files_below(&playground.path("rest"));
     let events: Vec<_> = whole.iter().filter(|path| path.ends_with("event.tlog-proof")).collect();
     for gone in [playground.path("rest/manifest.json"), playground.path("rest/manifest.sha256")] {
@@ -56,7 +56,7 @@ fn f61_the_events_of_a_question_verify_offline_and_no_byte_of_them_changes_unsee
         assert_eq!(verified["logs"][0]["signed"]["witnesses"].as_array().unwrap().len(), 2, "{verified}");
         no_byte_changes_unseen(std::path::Path::new(dir), verify);
     }
-    // Each event convinces by itself.
+    // Each event can be verified on its own.
     let one = |file: &str| files_below(&playground.path("case")).into_iter().find(|path| path.ends_with(file)).unwrap();
     let [proof, event] = ["event.tlog-proof", "event.cbor"].map(|file| one(file).to_string_lossy().into_owned());
     let proven = Cli::new().json(&["audit", "verify", "--proof", &proof, "--event", &event, "--policy", &policy]);
@@ -82,7 +82,7 @@ fn what_an_officer_was_shown_at_a_lane_in_a_minute_is_built_again_after_the_reco
     assert!(at_the_lane("officer").contains(&shown), "by port, minute and user");
     assert_eq!(at_the_lane("supervisor"), [json!(null); 0]);
 
-    // Asking is an event, and nobody may but who reads the audit.
+    // The request is itself an event, and only auditors may make it.
     let reads = wait_for("the question is in the log", Duration::from_secs(10), || {
         let events = cli.run(&["audit", "search", "--record", &id, "--kind", "audit-read"]).ok().lines();
         (!events.is_empty()).then_some(events)

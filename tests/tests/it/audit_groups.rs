@@ -1,4 +1,4 @@
-//! A region is given an audit log of its own while it serves. Whoever reads events finds them in whichever log, and no lane stops when one
+//! A region gets its own audit log while it serves. Readers find events in either log, and no lane stops when one log
 //! is lost (decision 64).
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -105,7 +105,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
     let of_before = client.list_disclosures(v1::ListDisclosuresRequest { from_added: Vec::new(), ..message }).await;
     assert!(of_before.unwrap_err().to_string().contains("several audit groups"));
 
-    // Neither log has four of his subjects, and he is found out once.
+    // Neither log alone has four of the officer's subjects, and there is exactly one finding.
     let [rules, position] = ["rules.json", "position"].map(|name| playground.text_path(name));
     std::fs::write(&rules, r#"{"fishing": {"minutes": 1440, "at_the_lane": 4}}"#).unwrap();
     let fishing = ["audit", "findings", "--rules", &rules, "--rule", "fishing", "--resume", &position];
@@ -114,7 +114,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
     assert_eq!(each(&first, "user"), ["officer"]);
     assert_eq!(findings(&[]), [json!(null); 0]);
 
-    // An auditor needs to know no group.
+    // An auditor need not know the groups.
     let events = auditor.run(&["audit", "search", "--kind", "inspect"]).ok().lines();
     assert_eq!(
         (each(&events, "receipt"), events.iter().map(log_of).collect()),
@@ -131,12 +131,12 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
     assert_eq!(verified.iter().map(log_of).collect::<Vec<_>>(), ["audit-0", "audit-1"]);
     assert!(verified.iter().all(|log| log["signed"]["witnesses"][0].is_string()), "{verified:?}");
     auditor.json(&["audit", "prove", "--receipt", receipt, "--out", &out]);
-    // But where it is of one log, none is taken for all.
+    // Commands that work on one log do not pick one silently.
     for command in [&["export", "--out", &out][..], &["shown", "--index", "0"], &["search", "--from", "0"]] {
         auditor.run(&[&["audit"], command].concat()).fails(2, &["--group", "audit-0, audit-1"]);
     }
 
-    // Receipts are held against the log that they name, online and in an export.
+    // Receipts are checked against the log that they name, online and in an export.
     let of_west = playground.text_path("data/context-node-4.json.receipts");
     let checked = auditor.json(&["audit", "verify", "--receipts", &of_west]);
     assert_eq!((&checked["missing"], &checked["elsewhere"]), (&json!([]), &json!(0)), "{checked}");

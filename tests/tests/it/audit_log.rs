@@ -1,4 +1,4 @@
-//! The audit log: every question, answer, refusal and change stands in it, and no stored byte changes unseen.
+//! The audit log records every query, answer, refusal and change, and any change to a stored byte is detected.
 
 use std::io::Write;
 use std::path::Path;
@@ -63,7 +63,7 @@ fn questions_answers_refusals_and_changes_are_events_with_who_and_what() {
     });
 }
 
-/// What a refused request was about stands in its event, or nobody could tell what was tried.
+/// A refusal's event records what was requested; otherwise nobody could tell what was attempted.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_refusal_names_what_was_asked_for() {
@@ -149,7 +149,7 @@ fn every_step_of_an_import_is_an_event_also_where_nothing_changed() {
     }
 }
 
-/// An end that is refused is a step, too, and its event says of which list.
+/// A refused final step is a step too, and its event names the list.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_step_of_an_import_is_an_event_that_names_its_list() {
     let playground = Playground::start();
@@ -175,7 +175,7 @@ fn the_log_verifies_only_grows_and_leaves_no_answer_without_its_event() {
     let second = cli.json(&["audit", "verify"]);
     assert_eq!(second["consistent_with"], json!({ "size": first["size"], "root": first["root"] }));
     assert!(second["size"].as_u64() > first["size"].as_u64());
-    // A memory of another log than this one cannot be extended to it.
+    // A remembered checkpoint of another log is not consistent with this one.
     let remembered = playground.path("data/context.json.checkpoints");
     let text = std::fs::read_to_string(&remembered).unwrap();
     let root = second["root"].as_str().unwrap();
@@ -200,7 +200,8 @@ fn an_export_verifies_offline_and_no_byte_of_it_changes_unseen() {
     no_byte_changes_unseen(&out, verify);
 }
 
-/// The command line keeps the receipt of each answer, and the log is held to it: by proofs, in an export, in a stopped node's directory.
+/// The command line keeps each answer's receipt and checks the log against it: by proofs, in an export, and in a
+/// stopped node's directory.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
@@ -223,7 +224,7 @@ fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
     cli.json(&["audit", "export", "--out", &out]);
     assert!(holds(&cli.json(&["audit", "verify", "--receipts", "--dir", &out])));
 
-    // An answer of long ago that the log knows nothing of.
+    // The receipt of an old answer that is not in the log.
     let (time, receipt) = ("1999-12-31T12:00:00Z", "0a".repeat(32));
     let mut file = std::fs::OpenOptions::new().append(true).open(&kept).unwrap();
     writeln!(file, "{}", json!({ "time": time, "call": "Screening.Screen", "receipt": receipt })).unwrap();

@@ -1,4 +1,4 @@
-//! Questions to the audit, and the report of what one person did (F60, F61).
+//! Audit searches, and the report of one user's activity (F60, F61).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,7 +12,7 @@ fn search(cli: &Cli, question: &[&str]) -> Vec<Value> {
     cli.run(&[&["audit", "search"], question].concat()).ok().lines()
 }
 
-/// The events of a question by kind, in their order.
+/// The kinds of a search's events, in order.
 fn kinds(events: &[Value]) -> Vec<&str> {
     events.iter().map(|event| event["kind"].as_str().unwrap()).collect()
 }
@@ -48,7 +48,7 @@ fn f61_what_a_person_did_and_who_did_something_to_a_record_is_found_and_reported
     found.sort_unstable();
     assert_eq!(found, ["create", "query", "query", "record-view"], "who changed, found and looked at it");
 
-    // By name whatever its order and writing, by number likewise.
+    // Names are found in any word order and spelling, and so are numbers.
     let named = search(&cli, &["--name", "BRANDYWINE,  isolde"]);
     assert_eq!(named.iter().filter(|event| event["kind"] == "query").count(), 1);
     assert_eq!(kinds(&search(&cli, &["--number", "Z 771", "--kind", "query"])), ["query"]);
@@ -125,7 +125,8 @@ fn f61_what_a_person_did_and_who_did_something_to_a_record_is_found_and_reported
     ] {
         cli.run(&[&["audit", "search"], question].concat()).fails(2, &[part]);
     }
-    // What a record that the auditor may not see is about, no name tells him: he meets the change by its time alone, without its words.
+    // A name search reveals nothing about a record hidden from the auditor, who finds the change only by its time,
+    // without its content.
     let hidden = ["lookout", "create", "--name", "Silvana Marchetti", "--level", "3", "--label", "C:CBP/task-force"];
     let hidden = playground.cli_as("supervisor").json(&[&hidden[..], &["--action", "refer", "--reason", "r"]].concat());
     let hidden = hidden["id"].as_str().unwrap();
@@ -134,7 +135,7 @@ fn f61_what_a_person_did_and_who_did_something_to_a_record_is_found_and_reported
     assert!(!change["terms"].to_string().contains("Silvana"), "{change}");
     assert_eq!(kinds(&search(&cli, &["--name", "Silvana Marchetti"])), ["audit-read"; 0]);
 
-    // Whoever may not read the audit asks it nothing, and that is an event as well.
+    // A user who may not read the audit log is refused, and that is an event too.
     playground.cli_as("officer").run(&["audit", "search", "--user", "auditor"]).fails(7, &["FUNC"]);
     assert!(
         search(&cli, &["--kind", "audit-read", "--verdict", "refused"]).iter().any(|event| event["user"] == "officer")

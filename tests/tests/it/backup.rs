@@ -1,5 +1,5 @@
-//! A cluster is made anew of its backups, or of what a minority has left, by two who sign for what may be lost; and is never taken for the old
-//! one.
+//! A cluster is restored from its backups or from a surviving minority, with two people signing for the possible loss.
+//! It is never mistaken for the old cluster.
 
 use std::process::{Command, Output};
 use std::sync::Arc;
@@ -67,7 +67,7 @@ fn wait_for_backup_of(playground: &Playground, node: u64) {
 /// A restore onto nodes from 11 on.
 pub struct Restore<'a> {
     pub playground: &'a Playground,
-    /// What tells its files from those of another.
+    /// Distinguishes its files from those of other restores.
     pub name: &'a str,
     pub from: &'a str,
     pub addresses: Vec<String>,
@@ -104,7 +104,7 @@ impl Restore<'_> {
         )
     }
 
-    /// Starts a node, and says where it tells whether it is ready.
+    /// Starts a node, and returns it with the address of its readiness probe.
     pub fn node(&self, id: u64, address: &str, more: &[&str]) -> (Program, String) {
         let (path, http, id) = (|name: &str| self.playground.text_path(name), local(), id.to_string());
         if !self.playground.path(&format!("data/pki/node-{id}.pem")).exists() {
@@ -138,7 +138,8 @@ impl Restore<'_> {
         (Program::spawn(self.playground.command("portcullis-node").args(words), &log), http)
     }
 
-    /// Has two sign, makes all nodes and starts them. Returns them, and a command line that believes the new log's key alone.
+    /// Has two people sign, then creates and starts all nodes. Returns them, and a command line that trusts only the
+    /// new log's key.
     fn carried_out(&self) -> (Vec<Program>, Cli) {
         ["administrator", "auditor"].into_iter().for_each(|user| self.signed_by(user));
         let made = (11..).zip(&self.addresses).map(|(id, _)| serde_json::from_str(&done(self.apply(id))).unwrap());

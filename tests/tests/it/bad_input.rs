@@ -42,7 +42,7 @@ impl Fixture {
         path
     }
 
-    /// Through every node: it answers, and what was there is there.
+    /// Checks that every node still answers and has the original data.
     fn still_answers(&self) {
         for node in 1..=3 {
             let cli = self.playground.cli_of(node);
@@ -194,7 +194,7 @@ fn wrong_flags_are_named_before_anything_is_sent() {
     fixture.still_answers();
 }
 
-/// What the command line would have refused reaches the nodes from elsewhere; they refuse it by themselves.
+/// Other clients can send what the command line would refuse, so the nodes must refuse it themselves.
 #[tokio::test(flavor = "multi_thread")]
 async fn wrong_fields_are_refused_by_the_nodes_with_field_and_reason() {
     let fixture = Fixture::new();

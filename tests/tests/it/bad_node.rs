@@ -38,8 +38,8 @@ impl Start {
         }
     }
 
-    /// A certificate for this node and cluster, by the authority that the playground's nodes believe: what is refused is
-    /// refused by more than its authority.
+    /// A certificate for this node and cluster from the CA that the playground trusts, so that a refusal must have
+    /// another cause than the CA.
     fn certificates(&self, playground: &Playground) -> PathBuf {
         let dir = playground.path(&format!("pki-{}-{}", self.cluster, self.node));
         if !dir.exists() {
@@ -76,7 +76,7 @@ impl Start {
         Program::start("portcullis-node", &arguments, &playground.path(log))
     }
 
-    /// Must end by itself with an exit code and say each of these.
+    /// Asserts that the node exits by itself with this code and prints each of these.
     fn fails(&self, playground: &Playground, code: i32, parts: &[&str]) {
         let mut node = self.run(playground, "refused.log");
         let status = node.ended(ENDS_WITHIN);
@@ -105,11 +105,11 @@ fn a_peer_of_another_cluster_is_refused_and_changes_nothing() {
     let playground = Playground::start();
     serves(&playground);
     let mut start = Start::of(&playground, 1, &playground.path("stranger"));
-    // Node 1 of a cluster that it takes nodes 2 and 3 of this one for.
+    // Node 1 of another cluster, configured with this cluster's nodes 2 and 3 as its peers.
     start.cluster = "0123456789abcdef0123456789abcdef".into();
     start.members = format!("1={},2={},3={}", start.listen, playground.node(2).grpc, playground.node(3).grpc);
     let mut stranger = start.run(&playground, "stranger.log");
-    // It asks both again and again, and meets no node of its own cluster: their certificates name another.
+    // It keeps contacting both, and finds no node of its own cluster: their certificates name a different one.
     wait_for("the stranger has asked its peers to confirm its data directory", Duration::from_secs(30), || {
         let (status, metrics) = get(&start.http, "/metrics");
         (status == 200 && metric(&metrics, "portcullis_peer_calls_total", &["attest", "failed"])? >= 6.0).then_some(())

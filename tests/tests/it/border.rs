@@ -1,4 +1,4 @@
-//! A day at the border: a small one, generated, through a cluster of real processes, judged by its truth.
+//! A small generated day at the border, replayed on real processes and checked against its ground truth.
 
 use portcullis_tests::{Cli, Playground};
 use serde_json::{Value, json};
@@ -17,7 +17,7 @@ fn whoever_is_looked_for_is_stopped_on_a_small_day() {
     let to_stop = count(&manifest, "to_stop");
     assert!(to_stop > 20, "{manifest}");
 
-    // A cluster that was told of nobody stops nobody.
+    // A cluster without lookouts stops nobody.
     let ran = cli.run(&["replay", &border, "--no-load"]).fails(1, &["listed travellers or vehicles were missed"]);
     let figures = ran.json();
     assert_eq!((count(&figures, "missed"), &figures["found_share"]), (to_stop, &json!(0.0)), "{figures}");

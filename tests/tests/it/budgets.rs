@@ -1,5 +1,5 @@
-//! Budgets of distinct records between real processes (T02): bots with one account and with several ask all nodes at once for
-//! whatever there is, and see what their budgets hold; an officer beside them is answered, and somebody hears of it.
+//! Quotas of distinct records between real processes (T02). Bots with one or several accounts query all nodes at once
+//! for everything, and see only what their quotas allow. An officer is still answered, and the incident is reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -20,7 +20,7 @@ fn put_budgets(playground: &Playground, budgets: Value) {
     std::fs::write(&path, budgets.to_string()).unwrap();
     let policy_officer = playground.cli_as("policy-officer");
     policy_officer.run(&["policy", "budgets", "--set", &path.to_string_lossy()]).ok();
-    // The other nodes hear of it within two seconds, or decide nothing.
+    // The other nodes learn of it within two seconds, or stop authorising requests.
     wait_for("every node has the budgets", SOON, || {
         let versions = (1..=3).map(|node| {
             let own = json!([playground.node(node).grpc]);
@@ -38,20 +38,20 @@ fn with_a_list() -> (Playground, Vec<String>) {
     let lists = generate_lists(&playground.path("lists"), LISTED, 7);
     playground.cli().run(&["import", "--format", "csv", &lists.file("list.csv")]).ok();
     playground.caught_up();
-    // From the file: a list that somebody reads is charged to him as well.
+    // Read the names from the file, since listing records would count against a quota too.
     let rows = lists.lines("list.ndjson").into_iter().map(|row| serde_json::from_str::<Value>(&row).unwrap());
     let names: Vec<String> = rows.filter_map(|row| Some(row["name"].as_str()?.to_string())).take(100).collect();
     assert_eq!(names.len(), 100);
     (playground, names)
 }
 
-/// Somebody at the desk, who asks one node.
+/// A client for subject queries at one node.
 fn at_the_desk(playground: &Playground, user: &str, node: u64) -> Client {
     let files = Context::read(&playground.path(&format!("data/context-{user}.json"))).files();
     client_as((user, "desk"), vec![playground.node(node).grpc], files, Duration::from_secs(10))
 }
 
-/// Whatever is a little like a name.
+/// A query for anything that slightly resembles a name.
 fn anybody_like(name: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { name: name.into(), threshold: Some(0.05), limit: LIMIT, ..Default::default() }
 }
@@ -117,7 +117,7 @@ async fn t02_bots_with_one_and_with_several_accounts_harvest_their_budget_throug
     let spent: f64 = (1..=3).map(|node| spent_at(&playground, node)).sum();
     assert!(spent >= 1.0, "a metric alarms as well");
 
-    // Its friends have budgets of their own, and the agency's together; an officer who does his work beside them is answered.
+    // Further bots have their own quotas and share the agency's. An officer doing normal work is still answered.
     let officer = at_the_desk(&playground, "supervisor", 2);
     let works = async {
         for name in &names[..3] {

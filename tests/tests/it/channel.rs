@@ -1,4 +1,4 @@
-//! Mutual TLS between real processes: whose certificate is not believed reaches nothing, and whose was revoked stays no longer.
+//! Mutual TLS between real processes: an untrusted certificate gets no access, and a revoked one loses it.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -89,7 +89,7 @@ fn who_asks_is_whom_the_certificate_names_and_the_attempt_to_be_another_is_evide
     let refused: Vec<_> = events.iter().filter(|event| event["code"] == "other-identity").collect();
     assert!(refused.len() >= 2, "{events:?}");
     assert!(refused.iter().all(|event| event["user"] == "supervisor" && event["verdict"] == "refused"), "{refused:?}");
-    // Who is nobody is summed up, by where he came from.
+    // Unidentified callers are summarised by source address.
     let summed_up = wait_for("who is nobody is evidence as well", SOON, || {
         let events = playground.cli_as("auditor").run(&["audit", "search", "--kind", "unidentified"]).ok().lines();
         events.into_iter().next()
@@ -129,7 +129,7 @@ fn t15_a_node_runs_with_its_own_certificate_and_nobody_elses() {
         ]
     };
     ends(start(&[], "without.log"), &["--tls-certificate", "portcullis pki"]);
-    // It joins by another node's certificate, and is refused as soon as it says who it is.
+    // It joins with another node's certificate, and is refused as soon as it identifies itself.
     let mut thief = start(&tls("node-2"), "thief.log");
     let status = thief.ended(SOON);
     let said = thief.said();

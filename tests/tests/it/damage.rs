@@ -11,7 +11,7 @@ const ENDS_WITHIN: Duration = Duration::from_secs(15);
 const REMEDY: &str = "portcullis cluster readmit";
 const RESTART: &str = "restart the node, which then rebuilds this store";
 
-/// Every file at or below a path but those that say what happened, with its content.
+/// The content of every file at or below a path, except diagnostic files.
 fn content(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = BTreeMap::new();
     if dir.is_file() {
@@ -43,7 +43,7 @@ fn flip(path: &Path, at: impl Fn(usize) -> usize) {
     std::fs::write(path, bytes).unwrap();
 }
 
-/// A stopped cluster with data in log and state, of which node 1 is damaged again and again.
+/// A stopped cluster with data in log and state, whose node 1 is damaged repeatedly.
 struct Patient {
     playground: Playground,
     dir: PathBuf,
@@ -90,7 +90,8 @@ impl Patient {
         }
     }
 
-    /// Damages node 1, starts the cluster and expects node 1 to end; `names` is said, and nothing below `untouched` changes.
+    /// Damages node 1, starts the cluster, and expects node 1 to exit, print `names`, and change nothing below
+    /// `untouched`.
     fn is_refused(&mut self, what: &str, names: &str, untouched: &Path, damage: impl FnOnce(&Self)) {
         println!("{what}");
         self.restore();
@@ -98,7 +99,7 @@ impl Patient {
         let before = content(untouched);
         self.playground.start_again();
         self.ends(what, [names, REMEDY], 1);
-        // A second start must not take what the first one left for new.
+        // A second start must not mistake what the first one left for a new directory.
         self.playground.restart(1);
         self.ends(what, [names, REMEDY], 2);
         std::fs::remove_file(self.dir.join("DAMAGED")).expect("the directory is marked");
@@ -143,7 +144,7 @@ impl Patient {
     }
 }
 
-/// Files of which one has more, fewer or other bytes.
+/// The files that differ between the two.
 fn differences(before: &BTreeMap<PathBuf, Vec<u8>>, after: &BTreeMap<PathBuf, Vec<u8>>) -> Vec<PathBuf> {
     let all = before.keys().chain(after.keys().filter(|path| !before.contains_key(*path)));
     all.filter(|path| before.get(*path) != after.get(*path)).cloned().collect()
@@ -160,7 +161,7 @@ fn damage_in_the_log_or_its_identity_stops_the_node() {
         let identity = std::fs::read_to_string(patient.dir.join("NODE.json")).unwrap();
         std::fs::write(patient.dir.join("NODE.json"), identity.replace("records-1", "records-0")).unwrap();
     });
-    // Taken for a new node it would vote again where it has voted.
+    // If it were treated as a new node, it could vote twice in a term.
     patient.is_refused("an identity that is gone", "NODE.json", &dir, |patient| {
         std::fs::remove_file(patient.dir.join("NODE.json")).unwrap();
     });
@@ -264,20 +265,20 @@ fn a_state_that_does_not_open_is_set_aside_and_rebuilt() {
     });
 }
 
-/// Where a file holds something, as often as it does.
+/// Every offset at which `what` occurs.
 fn places(bytes: &[u8], what: &[u8]) -> Vec<usize> {
     bytes.windows(what.len()).enumerate().filter(|(_, window)| *window == what).map(|(at, _)| at).collect()
 }
 
-/// A damaged block is met by who reads it: whoever asked gets no wrong answer, and the node stops.
+/// A damaged block is detected when it is read: the caller gets no wrong answer, and the node stops.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
     let mut patient = Patient::new();
     let file = largest(&patient.state(), ".sst");
     let bytes = std::fs::read(&file).unwrap();
-    // Of what names a record, its own row is the first in order of keys. The first bytes of a key may be shared with the
-    // key before it, so the rest of the id is looked for.
+    // A record's own row sorts first among the keys with its id. Keys are prefix-compressed, so search for the rest of
+    // the id.
     let row = |id: &String| places(&bytes, &id_bytes(id)[6..]).first().copied();
     let mut rows: Vec<usize> = patient.ids.iter().filter_map(row).collect();
     rows.sort_unstable();
@@ -317,13 +318,13 @@ fn id_bytes(id: &str) -> Vec<u8> {
     (0..id.len()).step_by(2).map(|at| u8::from_str_radix(&id[at..at + 2], 16).unwrap()).collect()
 }
 
-/// The audit log is proven for each replica by itself: the damaged one is named or has stopped, the others verify.
+/// Each replica's audit log is verified separately: the damaged one is reported or has stopped, and the others verify.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() {
     let mut patient = Patient::new();
     let file = largest(&patient.dir.join("groups/audit-0/state-1"), ".sst");
-    // Who asked stands in each leaf, and nowhere else.
+    // The caller's name occurs in each leaf and nowhere else.
     let leaves = places(&std::fs::read(&file).unwrap(), b"officer");
     assert!(leaves.len() > 20, "{} leaves are in {}", leaves.len(), file.display());
     for (what, at) in [("the first leaf", 0), ("a leaf in the middle", leaves.len() / 2)] {
@@ -351,7 +352,7 @@ fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() 
     }
 }
 
-/// The index is derived: what is wrong with it costs time, never an answer.
+/// The index is derived data, so damage to it costs time but never changes an answer.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_damaged_search_index_is_built_again() {

@@ -1,5 +1,5 @@
-//! The accounting of disclosures between real processes: what a partner agency's officer is shown is entered by itself, a case opens a
-//! record once, and the person concerned can have the account.
+//! The accounting of disclosures between real processes: what a partner agency's officer is shown is recorded
+//! automatically, a case opens a record once, and the person concerned can get the accounting.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ fn signing_key(playground: &Playground, user: &str) -> String {
     playground.text_path(&format!("data/signing/{user}.key"))
 }
 
-/// A certificate, a signing key that is on nobody's record yet, and a context of one's own.
+/// A certificate, an unregistered signing key, and a context for a user.
 pub(crate) fn context(playground: &Playground, user: &str, agency: &str) -> Cli {
     let pki = playground.text_path("data/pki");
     Cli::new().run(&["pki", "issue", &pki, "user", user]).ok();
@@ -33,7 +33,7 @@ pub(crate) fn context(playground: &Playground, user: &str, agency: &str) -> Cli 
     Cli::with_context(&own.with(user, "signing_key", json!(key)).path)
 }
 
-/// An account in standing.
+/// An eligible account.
 pub(crate) fn account(playground: &Playground, user: &str, agency: &str, category: &str, control_officer: &str) {
     let asks = playground.cli_as("control-officer");
     let of = ["--agency", agency, "--category", category, "--control-officer", control_officer];
@@ -48,12 +48,12 @@ pub(crate) fn account(playground: &Playground, user: &str, agency: &str, categor
     registrar.run(&["user", "approve", user]).ok();
 }
 
-/// An officer of an agency outside the department, under an agreement: he views records and asks for them.
+/// An officer of an outside agency, who may view and request records under an agreement.
 pub(crate) fn partner(playground: &Playground) -> Cli {
     partner_who(playground, "subject-query")
 }
 
-/// The same who views records and has one more function.
+/// The same, with viewing and one other function.
 pub(crate) fn partner_who(playground: &Playground, also: &str) -> Cli {
     let person = |user: &str| playground.cli_as(user);
     person("registrar")
@@ -77,7 +77,7 @@ pub(crate) fn partner_who(playground: &Playground, also: &str) -> Cli {
     person("privacy-officer").run(&["agreement", "review", "PARTNER", "moa-1"]).ok();
     person("custodian").run(&["agreement", "approve", "PARTNER", "moa-1"]).ok();
 
-    // Who keeps its accounts may assign there by the word of two.
+    // The administrator of its accounts may assign functions there once two people approve.
     account(playground, "keeper", "CBP", "control-officer", "control-officer-2");
     let role = ["role", "put", "keeping", "--function", "record-view", "--function", also];
     person("policy-officer").run(&role).ok();
@@ -134,12 +134,12 @@ fn r25_r28_what_leaves_the_department_is_accounted_for_and_a_case_is_good_once()
     ] {
         assert_eq!(found[0][field], expected, "{field}: {}", found[0]);
     }
-    // The entry is the event: whoever proves the one has proven the other.
+    // The entry is the audit event, so a proof of one proves the other.
     let event = playground.cli_as("auditor").json(&["audit", "tail", "--receipt", viewed.as_str().unwrap()]);
     assert_eq!((&event["index"], &event["user"]), (&found[0]["index"], &json!("agent")));
     let read = playground.cli_as("auditor").json(&["audit", "search", "--record", &id, "--kind", "disclosure-view"]);
     assert_eq!(read["user"], "privacy-officer", "who read its entries was told whose record it is");
-    // The accounting is for who holds the function, and tells the person concerned of no officer.
+    // The accounting requires its function, and names no officer to the person concerned.
     officer.run(&["disclosure", "list"]).fails(7, &["R11 FUNC"]);
     let told = privacy.run(&["disclosure", "account", &id]).ok().lines();
     assert_eq!((told.len(), &told[0]["to"]), (2, &json!({"name": null, "agency": "PARTNER", "address": null})));
@@ -164,7 +164,7 @@ fn r25_r28_what_leaves_the_department_is_accounted_for_and_a_case_is_good_once()
     assert_eq!(again["record"]["version"], 1);
     assert_eq!(again["record"]["lookout"]["reason"], "warrant 17");
 
-    // What was told by word is entered by hand.
+    // An oral disclosure is entered by hand.
     let spoken = ["--purpose", "a warrant", "--nature", "that he is wanted", "--condition", "law-enforcement"];
     officer.json(&[&["disclosure", "record", &id], &TO[..], &spoken[..]].concat());
     let all = wait_for("the events of both are in the log", WITHIN, || {
@@ -173,14 +173,14 @@ fn r25_r28_what_leaves_the_department_is_accounted_for_and_a_case_is_good_once()
     let origins: Vec<&Value> = all.iter().map(|entry| &entry["origin"]).collect();
     assert_eq!(origins, ["automatic", "automatic", "case", "by-hand"]);
     assert_eq!(all[2]["given_by"], "officer");
-    // The Act excepts what is asked for by who enforces the law.
+    // The Act exempts law enforcement requests.
     assert_eq!(privacy.run(&["disclosure", "account", &id]).ok().lines().len(), 3);
     let report = privacy.json(&["disclosure", "report", "--agency", "partner"]);
     assert_eq!((&report["disclosures"], &report["records"]), (&json!(2), &json!(1)));
     let csv = privacy.run(&["disclosure", "list", "--record", &id, "--csv"]).ok().stdout;
     assert!(csv.starts_with("\"disclosed_at\",\"to_name\"") && csv.lines().count() == 5, "{csv}");
 
-    // Kept for everybody, it has what the department's own people see as well.
+    // With the scope set to everybody, it also records the department's own users.
     privacy.run(&["disclosure", "scope", "--everybody", "true"]).ok();
     let own = wait_for("every node has heard of it", WITHIN, || {
         officer.json(&["lookout", "get", &id]);
@@ -188,7 +188,7 @@ fn r25_r28_what_leaves_the_department_is_accounted_for_and_a_case_is_good_once()
     });
     assert_eq!((&own["condition"], &own["to"]["agency"]), (&json!("need-to-know"), &json!("CBP")));
 
-    // What every lane sees of a hidden lookout, its action and whom it is about, is no view of the record.
+    // A lane's minimal view of a hidden lookout (its action and subject) does not count as viewing the record.
     let supervisor = playground.cli_as("supervisor");
     let hidden = ["--reason", "sealed", "--level", "4", "--label", "U:privacy-officer"];
     let created = [&["lookout", "create", "--name", "Isolde Brandywine", "--action", "refer"], &hidden[..]].concat();

@@ -1,5 +1,5 @@
-//! An operator finds out what is wrong: faults are planted in real nodes, and `doctor` names each. That each is found alone, and the bounds
-//! of its rules, are tested on reports, in `cli/src/watch/doctor_test.rs`.
+//! Diagnosis: faults are injected into real nodes, and `doctor` names each. Single faults and the rules' thresholds are
+//! tested on reports, in `cli/src/watch/doctor_test.rs`.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ fn finds(cli: &Cli, flags: &[&str], planted: &[&str]) -> Value {
     })
 }
 
-/// A playground whose nodes begin with these lines, each with his number; they lie in a directory.
+/// A playground whose nodes first run these lines, each given with its node's number. The lines are stored in `dir`.
 fn planted(dir: &Path, lines: &[(u64, &str)], options: PlaygroundOptions) -> Playground {
     lines.iter().for_each(|(node, lines)| std::fs::write(dir.join(node.to_string()), lines).unwrap());
     Playground::start_with(PlaygroundOptions { node_program: Some(plantable(dir)), ..options })
@@ -99,7 +99,7 @@ fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_m
 #[ignore = "long: scripts/test --full"]
 fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
     let dir = tempfile::tempdir().unwrap();
-    // Whoever leads the audit log has a witness that nobody runs.
+    // The audit log's leader is configured with a witness that is not running.
     let key =
         model::audit::note::SignerKey::new("away.example", model::audit::note::SignatureKind::Cosignature, &[3; 32])
             .unwrap();

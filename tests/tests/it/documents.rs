@@ -1,5 +1,5 @@
-//! Documents, plates and registrations: found as people misread them, warned about where they are wrong, and asked from the
-//! machine readable zone of a document; from the state and from the index alike.
+//! Documents, plates and registrations: matching despite misreadings, warnings about invalid numbers, and queries from
+//! a machine-readable zone, both from the state and from the index.
 
 use client::{ErrorKind, v1};
 use portcullis_tests::{Playground, question};
@@ -48,7 +48,7 @@ fn an_expired_and_stolen_passport_under_a_clean_name_is_said_before_anything_els
             assert_eq!(check(&answer, "expiry")["note"], "expired on 2012-04-15");
         }
     }
-    // Without a lookout the document is judged all the same, and what was asked is in the log.
+    // Without a lookout the document is still checked, and the query is logged.
     playground.cli().json(&["lookout", "remove", &id]);
     let answer = playground.cli().json(&["screen", "--mrz", ZONE, "--freshness", "linearizable"]);
     assert_eq!((&answer["hits"], texts(&answer).len()), (&json!([]), 1));
@@ -77,7 +77,7 @@ async fn a_hostile_zone_is_refused_and_an_unreadable_one_costs_nobody_the_rest()
     let check = &answer.document_checks[0];
     assert_eq!((check.field.as_str(), check.result.as_str()), ("mrz", "unreadable"));
     assert!(answer.warnings[0].text.starts_with("was not screened"), "{answer:?}");
-    // Given by hand and otherwise in the zone: as given, and said.
+    // If a typed field contradicts the zone, the typed value is used and the conflict is reported.
     let (mrz, name) = (ZONE.to_string(), "Olga Stjernholm".to_string());
     let asked = v1::ScreenRequest { mrz, name, birth_date: "1980".into(), ..question("linearizable") };
     let warned: Vec<String> =

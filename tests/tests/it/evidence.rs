@@ -1,5 +1,5 @@
-//! The evidence as outsiders hold it: checkpoints that the log signs and witnesses cosign, proofs of one event, and what happens to a
-//! cluster that was turned back to an old backup.
+//! Evidence held by outsiders: checkpoints that the log signs and witnesses cosign, proofs of single events, and a
+//! cluster that was rolled back to an old backup.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 const WITHIN: Duration = Duration::from_secs(30);
 
-/// Asks so many questions.
+/// Sends this many queries.
 async fn ask(playground: &Playground, questions: usize) {
     let client = playground.client();
     for _ in 0..questions {
@@ -78,7 +78,7 @@ async fn one_event_is_proven_to_whoever_has_its_files_and_the_keys() {
             (&shown["ok"], &shown["index"], &shown["event"]["user"]),
             (&json!(true), &json!(index), &json!("officer"))
         );
-        // As the format says it, and not only as this program reads it.
+        // Check it by the format's specification, not only with this program's reader.
         let read = Proof::parse(&std::fs::read(&proof).unwrap()).unwrap();
         assert_eq!(read.verify(&std::fs::read(&leaf).unwrap(), &trust).unwrap().cosigned.len(), 2);
         let mut bytes = std::fs::read(&leaf).unwrap();
@@ -88,7 +88,7 @@ async fn one_event_is_proven_to_whoever_has_its_files_and_the_keys() {
         assert_eq!(altered.fails(6, &["is not at"]).json()["ok"], false);
     }
     alone.run(&["audit", "verify", "--proof", "p", "--event", "e"]).fails(2, &["--policy"]);
-    // What says nothing of anybody is served to whoever monitors the log.
+    // Data without personal information is served to log monitors.
     let shown = checkpoint(&playground)["witnessed"]["note"].as_str().unwrap().to_string();
     let log = shown.lines().next().unwrap().splitn(3, '/').last().unwrap().to_string();
     let (code, note) = playground.http(1, &format!("/audit/{log}/checkpoint"));
@@ -117,7 +117,7 @@ async fn the_copied_directory_of_a_node_verifies_and_an_altered_table_of_it_is_f
     let before = portcullis_tests::files_below(&copy);
     verify().ok();
     assert_eq!(portcullis_tests::files_below(&copy), before, "a copy stays what it was");
-    // Every table of the state, a byte of it each: what an event is stored in may be any of them.
+    // Alter one byte in each of the state's tables, since any of them may hold an event.
     let state = portcullis_tests::files_below(&copy.join("groups/audit-0"));
     let tables = state.iter().filter(|path| path.extension().is_some_and(|ending| ending == "sst"));
     let mut found = 0;
@@ -136,8 +136,8 @@ async fn the_copied_directory_of_a_node_verifies_and_an_altered_table_of_it_is_f
     portcullis_tests::Cli::new().run(&["audit", "verify", "--node-dir", "/nowhere"]).fails(1, &["NODE.json"]);
 }
 
-/// T14: all nodes come back on an old backup. Nothing that they then say of the log is signed: not while it is shorter than what the
-/// witnesses saw, and not when it has grown past that with another history.
+/// T14: all nodes restart from an old backup. None of their later checkpoints is signed, whether the log is shorter
+/// than what the witnesses saw or has outgrown it with a different history.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn t14_a_cluster_turned_back_to_an_old_backup_signs_nothing_more() {

@@ -1,4 +1,4 @@
-//! Why a record came up for a question, and why another one did not: word by word, and as an event of its own.
+//! Explains word by word why a record matched a query or did not. Each explanation is audited.
 
 use client::v1;
 use portcullis_tests::{Playground, wanted};
@@ -47,7 +47,7 @@ async fn a_hit_is_explained_word_by_word() {
     let met = words(&told["explanation"]);
     assert_eq!(met[0], word("Гончаренко", "Honcharenko", "transliteration"), "{met:?}");
 
-    // It stands in the audit log as what it is.
+    // The audit log records it as an explanation.
     let receipt = told["audit"]["receipt"].as_str().unwrap();
     let event = cli.json(&["audit", "tail", "--receipt", receipt]);
     assert_eq!((&event["kind"], &event["verdict"]), (&json!("explain"), &json!("answered")));
@@ -70,7 +70,7 @@ async fn a_miss_is_explained() {
     assert_eq!(far["reason"], "no word of the question has a key in common with a word of the record");
     assert_eq!(far["words"][0], json!({ "asked": "Peter", "found": null, "bits": 0 }));
 
-    // Half of the name is something, and with the record's date of birth it would be more.
+    // Half of the name scores something, and would score more with the record's date of birth.
     let part = ["Ottokar", "Lindwurm", "--threshold", "0.9"];
     let below = explain(&part, &record);
     assert!(["below-threshold", "no-candidate"].contains(&below["outcome"].as_str().unwrap()), "{below}");
@@ -81,7 +81,7 @@ async fn a_miss_is_explained() {
     let dated = explain(&[part.as_slice(), &["--dob", "1970-03-04"]].concat(), &record);
     assert_eq!((&dated["score"], dated["outcome"] == "found"), (&supposed["score"], supposed["found"] == true));
 
-    // As many others as were asked for score more.
+    // Enough other records score higher to fill the limit.
     let other = create(&playground, "Ottokar Pfefferkorn", "1970-03-04").await;
     let found = |id: &str| explain(&["Ottokar", "Pfefferkorn", "--limit", "1", "--freshness", "linearizable"], id);
     let mut outcomes = [&record, &other].map(|id| found(id)["outcome"].as_str().unwrap().to_string());

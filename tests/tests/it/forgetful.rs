@@ -1,4 +1,4 @@
-//! The disk that forgets, used through the kernel: what the power-cut tests rest on.
+//! Tests the simulated disk through the kernel. The power-cut tests depend on it.
 
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -92,7 +92,7 @@ fn it_does_what_programs_ask_of_a_file_system() {
     let Some(mounted) = Mounted::new() else { return };
     let directory = mounted.path("directory");
     fs::create_dir(&directory).unwrap();
-    // More names than one look at a directory brings, removed while they are read.
+    // More names than one directory read returns, removed while they are listed.
     for number in 0..2_000 {
         File::create_new(directory.join(format!("a-file-with-a-long-name-{number:05}"))).unwrap();
     }
@@ -113,7 +113,7 @@ fn it_does_what_programs_ask_of_a_file_system() {
     let mut expected = bytes[..2_000_000].to_vec();
     expected[1_000_001..1_000_014].copy_from_slice(b"in the middle");
     assert_eq!(fs::read(&linked).unwrap(), expected);
-    // A file that has no name any more is there for whoever has it open.
+    // An unlinked file stays accessible while it is open.
     fs::remove_file(&linked).unwrap();
     file.seek(SeekFrom::Start(0)).unwrap();
     let mut read = Vec::new();
@@ -137,7 +137,7 @@ fn it_does_what_programs_ask_of_a_file_system() {
     assert!(File::open(mounted.path("log")).unwrap().try_lock().is_err());
 }
 
-/// The moment of a cut is the change, not when somebody looks.
+/// The cut happens at the chosen change, not when the test next polls.
 #[test]
 fn the_power_goes_off_with_the_change_that_was_said() {
     let Some(mounted) = Mounted::new() else { return };
@@ -148,7 +148,7 @@ fn the_power_goes_off_with_the_change_that_was_said() {
         assert_eq!(mounted.disk.is_off(), *byte > b'c');
         file.write_all(&[*byte]).unwrap();
     }
-    // A sync is not answered while there is no power, and is an error to whoever still lives when it is given up.
+    // A sync blocks while the power is off, and fails for any surviving caller when it is released.
     let asked = std::thread::spawn(move || file.sync_all());
     let mut lengths = std::collections::BTreeSet::new();
     mounted.disk.let_go();

@@ -11,7 +11,7 @@ use portcullis_tests::{Installation, Playground, PlaygroundOptions, binary, wait
 
 use crate::inspector::blocks;
 
-/// What a page shows "a moment later" has come by then.
+/// The time within which output shown as "a moment later" must appear.
 const SOON: Duration = Duration::from_secs(20);
 /// Commands of a page at least.
 const COMMANDS_MIN: usize = 10;
@@ -43,8 +43,8 @@ fn steps(block: &str) -> Vec<Step<'_>> {
     steps
 }
 
-/// The names that are known once a line was said as it is shown, if it was: `...` stands for any text, and `$NAME` for an
-/// id that is the same wherever the name stands.
+/// Matches an output line against the page's line, and returns the updated names. `...` matches any text, and `$NAME`
+/// an id that is the same wherever that name occurs.
 fn met(shown: &str, said: &str, names: &Names) -> Option<Names> {
     if let Some(shown) = shown.strip_prefix("...") {
         let mut places = said.char_indices().map(|(at, _)| at).chain([said.len()]);
@@ -67,7 +67,7 @@ fn met(shown: &str, said: &str, names: &Names) -> Option<Names> {
     }
 }
 
-/// The names that are known after an answer, or the first line that the page shows and nobody said.
+/// The updated names after an output, or the first line of the page that the output lacks.
 fn compared<'a>(shown: &[&'a str], said: &str, names: &Names) -> Result<Names, &'a str> {
     let (mut lines, mut names) = (said.lines(), names.clone());
     for wanted in shown.iter().copied().filter(|line| *line != "...") {
@@ -91,7 +91,7 @@ fn run(playground: &Playground, page: &str, text: &str) -> usize {
     let dir = playground.path("reader");
     std::fs::create_dir(&dir).unwrap();
     let shell = || {
-        // Whoever reads a page is slower than a node that hears of a change.
+        // A human reader is slower than replication, so wait for it.
         playground.caught_up();
         let mut bash = playground.on_its_clock(Command::new("bash"));
         bash.env("PORTCULLIS_CONTEXT", playground.data_dir().join("context.json"));
@@ -113,7 +113,7 @@ fn run_in(dir: &Path, shell: &dyn Fn() -> Command, page: &str, text: &str) -> us
         let (patience, succeeds) = match block.info {
             "console" => (Duration::ZERO, true),
             "console fails" => (Duration::ZERO, false),
-            // What others hear a moment later. Such commands are repeated, so they change nothing.
+            // Results that others see a moment later. Such commands are repeated, so they must change nothing.
             "console soon" => (SOON, true),
             // Commands that keep running or reach the internet.
             "sh" => continue,

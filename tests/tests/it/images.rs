@@ -1,4 +1,4 @@
-//! Images between real processes: a part of their record for whoever reads, for the accounting and for the audit.
+//! Images between real processes: they count as part of their record for access, accounting and audit.
 
 use std::time::Duration;
 

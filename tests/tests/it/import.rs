@@ -120,8 +120,8 @@ fn an_older_list_removed_by_a_newer_comes_back_as_a_new_version() {
     assert_eq!((&hit["id"], &hit["version"]), (&id, &json!(3)), "the same record");
 }
 
-/// Entries of the log without a change for search are indexed as soon as they are seen: who waits for an index that is
-/// behind, as an import does, must not wait for what never comes.
+/// Log entries that do not affect search count as indexed at once. Otherwise an import, which waits for a lagging
+/// index, would wait forever.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn an_import_that_changes_nothing_leaves_no_search_index_behind() {
@@ -148,7 +148,7 @@ async fn an_import_that_changes_nothing_leaves_no_search_index_behind() {
     playground.indexed();
 }
 
-/// An empty list cannot be told from one that got lost on the way, so it removes nothing.
+/// An empty list cannot be distinguished from one lost in transit, so it removes nothing.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_of_nothing_is_refused_and_removes_nothing() {
     let playground = Playground::start();
@@ -170,7 +170,7 @@ async fn an_import_of_nothing_is_refused_and_removes_nothing() {
     let empty = CsvList::default().write(&playground.path("empty.csv"));
     import(&empty).fails(1, &["empty.csv"]);
     still_there();
-    // The nodes refuse it by themselves, whoever asks; also where the stream says the same twice.
+    // The nodes refuse it themselves, for any client, and also if the stream repeats itself.
     let client = playground.client();
     for import_id in ["a1".repeat(16), "a1".repeat(16), "b2".repeat(16)] {
         let mut session = client.begin_import("watch", &import_id).await.unwrap();

@@ -1,4 +1,4 @@
-//! The desk: records that are loaded in bulk, one question across all kinds of them, and a record as it was.
+//! Subject queries: bulk-loaded records, one query across all their kinds, and a record's earlier versions.
 
 use portcullis_tests::{Cli, Playground};
 use serde_json::{Value, json};

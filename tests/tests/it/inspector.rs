@@ -8,7 +8,8 @@ use std::time::Duration;
 use portcullis_tests::{MovedClock, Playground, PlaygroundOptions, wait_for, workspace_root};
 use serde_json::json;
 
-/// Questions before the earlier checkpoint, and after it: more than one bundle of 256 in all, and no whole number of them.
+/// The queries before and after the earlier checkpoint. Together they exceed one bundle of 256, and are not a multiple
+/// of it.
 const QUESTIONS: [u32; 2] = [180, 420];
 /// The place of the event that is proven, and altered by hand.
 const PLACE: u64 = 2;
@@ -34,7 +35,7 @@ pub fn blocks(page: &str) -> Vec<Block<'_>> {
     blocks
 }
 
-/// Whether a block's commands succeed in a directory, with all that they say.
+/// Whether a block's commands succeed in a directory, with their output.
 fn run(block: &Block<'_>, dir: &Path) -> (bool, String, String) {
     let mut command = Command::new("bash");
     command.args(["-eu", "-c", &block.text]).current_dir(dir).stdin(Stdio::null());
@@ -83,7 +84,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     for (kept, name) in [("audit.policy", "audit.policy"), ("context.json.receipts", "receipts")] {
         std::fs::copy(playground.data_dir().join(kept), dir.join(name)).unwrap();
     }
-    // Nothing of ours runs while the inspector looks.
+    // None of our programs runs during the verification.
     playground.stop();
 
     let pages = ["docs/security/verification.md", "docs/security/audit-script.md"];
@@ -104,7 +105,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
             }
             "sh fails" => {
                 assert!(!succeeds, "these commands must find something wrong: {said}");
-                // What was altered is found by whoever was asked, and nobody fell over it.
+                // The alteration is reported properly, not by a crash.
                 assert!(!stderr.contains("Traceback"), "{said}");
                 failed.push(stdout);
             }
@@ -119,7 +120,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     let grew = format!("grew: its first {} events are those of the earlier checkpoint", kept["witnessed"]["size"]);
     assert!(holds(&held, &grew), "{held:?}");
     assert!(holds(&held, &format!("follows: 2026 ended with the {} events", last_year["size"])), "{held:?}");
-    // A question that was answered in part is asked again, and has a receipt each time.
+    // A query with a partial answer is repeated, and gets a receipt each time.
     let standing = |stdout: &String| stdout.split_once("receipts: ")?.1.split(' ').next()?.parse::<u32>().ok();
     assert!(held.iter().find_map(standing) >= Some(QUESTIONS.iter().sum()), "{held:?}");
     assert!(holds(&failed, "has no event, receipt"), "{failed:?}");

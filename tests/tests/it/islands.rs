@@ -1,4 +1,4 @@
-//! A port with a node of its own goes on answering when it is cut off, and hands over what it did when it is back.
+//! A port with its own node keeps answering while it is cut off, and uploads its events when it reconnects.
 
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -22,7 +22,8 @@ fn create(cli: &Cli, name: &str) -> String {
     created["id"].as_str().unwrap().to_string()
 }
 
-/// Three nodes that vote and the port's, which has a lookout on `KNOWN` and could be an island; and the port's command line.
+/// Three voters and a port node, which has a lookout on `KNOWN` and could be an island. Also returns the port's command
+/// line.
 pub fn with_a_port() -> (Playground, Cli) {
     let playground = Playground::start();
     let cli = playground.cli();
@@ -52,7 +53,7 @@ fn ask(cli: &Cli, name: &str) -> Value {
     cli.json(&["screen", "--name", name])
 }
 
-/// Its report, once all is handed over and judged.
+/// Ends the drill, and returns its report once everything is uploaded and rechecked.
 pub fn end_the_drill(inland: &Cli) -> Value {
     inland.json(&["drill", "stop"]);
     wait_for("all is handed over and judged", SOON, || {
@@ -81,7 +82,7 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
     assert_eq!((&passed["advice"], &passed["as_of"]["mode"]), (&json!("go"), &json!("island")));
     assert_eq!(ask(&port, GONE)["hits"], json!([]));
     inland.json(&["lookout", "off-primary", &gone]);
-    // Whoever reaches a connected node as well is not left with the island.
+    // A client that also reaches a connected node prefers it to the island.
     assert_eq!(ask(&playground.cli(), MISSED)["hits"][0]["id"], json!(missed));
 
     status_when(&port, "its copy is too old to decide on", |status| status["copy_age_ms"].as_u64() > Some(2_500));
@@ -109,12 +110,12 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
         notices["notices"].as_array().unwrap().iter().any(|it| it["kind"] == "late-hit" && it["record"] == *missed)
     );
 
-    // Every answer that the port's officers kept a receipt of stands in the log.
+    // Every receipt that the port's officers kept has its event in the log.
     assert_eq!(port.json(&["audit", "verify", "--receipts"])["ok"], true);
     let shown = inland.json(&["audit", "shown", "--receipt", known["audit"]["receipt"].as_str().unwrap()]);
     assert_eq!(shown["compared"], "same", "{shown}");
     assert_eq!(inland.json(&["audit", "verify"])["ok"], true);
-    // Also by the inspector's script, which has nothing of ours.
+    // The inspector's script, which uses none of our code, agrees.
     let page = std::fs::read_to_string(workspace_root().join("docs/security/audit-script.md")).unwrap();
     let script = blocks(&page).into_iter().find(|block| block.info == "python").unwrap().text;
     inland.json(&["audit", "export", "--out", &playground.text_path("log")]);
@@ -166,7 +167,7 @@ fn in_the_drill_of_a_region_each_of_its_nodes_answers_alone_and_has_its_late_hit
     }
 }
 
-/// A chain whose end was cut off on both devices has no gap that the cluster could see: only whoever was answered knows better.
+/// A chain truncated on both devices has no gap that the cluster could see. Only the caller's receipt reveals the loss.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn t30_an_answer_that_was_cut_off_both_spools_is_named_by_its_receipt() {

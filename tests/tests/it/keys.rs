@@ -1,4 +1,4 @@
-//! Keys of data and the root key, between real processes.
+//! Data encryption keys and the root key, between real processes.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -108,7 +108,7 @@ fn the_root_key_is_replaced_while_the_cluster_serves_and_the_old_one_is_needed_n
     let records = [created["id"].as_str().unwrap().to_string()];
     playground.cli_as("registrar").run(&["user", "personal", "officer", "--name", "Ambrose Fennimore"]).ok();
     let by_number = ["screen", "--document", "XK4471290", "--freshness", "linearizable"];
-    // Bodies under keys of data, personal data under the root key, a token of a number, and the log's signature.
+    // Cover bodies under data keys, personal data under the root key, a number's token, and the log's signature.
     let seen = |playground: &Playground| {
         let cli = playground.cli();
         let personal = playground.cli_as("auditor").json(&["user", "show", "officer"])["personal"].clone();
@@ -173,7 +173,7 @@ struct Service {
     healthz: &'static str,
 }
 
-/// How long is waited for a service that does not come to be well.
+/// How long to wait for a service that stays unhealthy.
 const NOT_WELL_FOR: Duration = Duration::from_millis(700);
 
 const WELL: Service = Service { key: 0x5a, version: "v2", healthz: "ok" };
@@ -277,7 +277,7 @@ async fn a_root_key_that_a_key_service_keeps_is_of_no_use_without_the_service() 
             cli.run(&["root-key", "keep", from, "--out", to, "--key-service", &socket]).ok();
             assert!(!std::fs::read_to_string(to).unwrap().contains(key.trim()));
         }
-        // It is one key: a node takes its own data for its own with each file of it.
+        // Both files hold the same key, so a node recognises its data with either.
         alone.serves(&in_the_open, &[]);
         alone.serves(&kept, &["--key-service", &socket]);
         alone.serves(&again, &["--key-service", &socket]);
@@ -295,7 +295,7 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
     let dir = tempfile::tempdir().unwrap();
     let (socket, file) = (dir.path().join("kms.sock"), dir.path().join("cluster.key"));
     serve(WELL, &socket);
-    // The first key, and another that took its place: what is beside that one in the file opens with it alone.
+    // Try the first key and its successor. The file's other keys can be decrypted only with the current one.
     for keys in [some_keys().followed_by([9; 32]).unwrap(), some_keys()] {
         let text = kept_by(&keys, &socket, DEADLINE).await.unwrap();
         assert!([&some_keys(), &keys].iter().all(|keys| !text.contains(&to_hex(&**keys.key()))), "{text}");

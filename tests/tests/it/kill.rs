@@ -94,7 +94,7 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
         let victim = 1 + rng.below(3) as u64;
         let killed = Instant::now();
         playground.kill(victim);
-        // Of a write begun after the kill: one acknowledged now may have been decided before.
+        // Only a write begun after the kill counts: one acknowledged now may have been committed before.
         let again = wait_for("writes are acknowledged again", Duration::from_secs(30), || {
             let seen = seen(&shared);
             let after = seen.written.iter().filter(|(_, _, begun, _)| *begun >= killed);

@@ -1,5 +1,5 @@
-//! T08: `kill -9` of a node at random moments of the way of answers, again and again: whoever was answered has his event, and the log has
-//! every event once, in order, or shows that it has not.
+//! T08: repeatedly kills a node with `kill -9` at random points of answering. Every answer has its event, and the log
+//! has every event once and in order, or shows that it does not.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -12,14 +12,14 @@ use tokio::sync::RwLock;
 /// In the usual run, and with `PORTCULLIS_LONG`.
 const KILLS: [usize; 2] = [20, 1_000];
 const ASKERS: usize = 8;
-/// Answers between a start and the next kill at most: where in the work of a node it comes is left to chance.
+/// The maximum number of answers between a start and the next kill, so that kills hit random points of a node's work.
 const ANSWERS_BETWEEN: usize = 150;
-/// So many of the starts are under load. During the others nobody asks, or the long run would be hours of answers that no
-/// kill meets.
+/// This many starts happen under load. The others have none, or the long run would spend hours on answers that no kill
+/// affects.
 const STARTS_UNDER_LOAD: usize = 20;
 const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
 
-/// What one asker was told, in order.
+/// One caller's responses, in order.
 #[derive(Default)]
 struct Told {
     receipts: Vec<String>,
@@ -62,7 +62,7 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
         playground.kill(victim);
         more_answers(1 + rng.below(ANSWERS_BETWEEN));
         let _paused = if kill % (kills / STARTS_UNDER_LOAD) == 0 { None } else { Some(pause.write().await) };
-        // Whoever was answered by now has his event by now.
+        // Every answer received so far must already have its event.
         let held: Vec<Vec<String>> =
             told.iter().zip(judged).map(|(told, from)| told.lock().unwrap().receipts[from..].to_vec()).collect();
         // The last one is judged again, so that the order holds across kills.
@@ -77,14 +77,14 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     for asker in askers {
         asker.await.unwrap();
     }
-    // Read anew, so that an event is missed which was there once and which a later kill took.
+    // Reread the whole log, to detect an event that a later kill removed.
     let mut events = Events::default();
     events.read_on(&auditor).await;
     let missed: Vec<String> = told.iter().flat_map(|told| events.missed(&told.lock().unwrap().receipts)).collect();
     assert_eq!((&missed, &events.wrong), (&Vec::new(), &Vec::new()), "at the end");
     let errors: Vec<String> = told.iter().flat_map(|told| std::mem::take(&mut told.lock().unwrap().errors)).collect();
     println!("{kills} kills: {} answers, {} events twice, {} errors", answers(), events.twice, errors.len());
-    // With all endpoints a question goes on to the next one.
+    // A client with all endpoints fails over to the next one.
     assert_eq!(errors, [""; 0]);
     assert!(playground.cli().json(&["audit", "verify"])["ok"].as_bool().unwrap());
 }

@@ -1,5 +1,5 @@
-//! Links between records: found from both ends wherever these live, invisible to who does not see both, and gone when
-//! they end.
+//! Links between records are found from both ends in any groups, are hidden from users who cannot see both ends, and
+//! disappear when ended.
 
 use std::time::Duration;
 
@@ -127,7 +127,7 @@ fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
     assert_eq!((ids(&seen["nodes"]), &seen["more"]), (vec![open.as_str(), beyond.as_str()], &json!(false)));
     assert!(!seen.to_string().contains(&hidden), "{seen}");
 
-    // Whoever sees one end alone is told the same of the other, of its links and of what was never there.
+    // To a user who sees only one end, the other end and its links look like records that never existed.
     let missing = "ab".repeat(16);
     let add = |to: &str| officer.run(&["link", "add", &open, to, "--kind", "other", "--evidence", "x"]);
     let (of_hidden, of_missing) = (add(&hidden), add(&missing));

@@ -1,5 +1,5 @@
-//! The life of a lookout: on primary at once and provisional, approved by a supervisor who did not write it, removed by
-//! two; and who created it hears of what others do and ask.
+//! A lookout's lifecycle: provisionally on primary at once, approved by a supervisor other than its author, and removed
+//! by two people. Its creator is notified of others' changes and queries.
 
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ fn r22_a_lookout_is_on_primary_at_once_and_approved_by_a_supervisor_who_did_not_
     assert_eq!(awaiting["lookouts"][0]["id"], json!(id));
     assert_eq!(cli.json(&["lookout", "list", "--due-within", "1h"])["lookouts"], json!([]));
 
-    // An officer is no supervisor, and a supervisor does not approve what he wrote.
+    // An officer cannot approve, and a supervisor cannot approve their own lookout.
     playground.cli_as("officer").run(&["lookout", "approve", &id]).fails(7, &[]);
     let supervisor = playground.cli_as("supervisor");
     let own = create(&supervisor, "Cornelius Abernathy", &[]);
@@ -51,7 +51,7 @@ fn r22_a_lookout_is_on_primary_at_once_and_approved_by_a_supervisor_who_did_not_
     let approved = life(&cli, &id);
     assert_eq!((&approved["stage"], &approved["approved_by"]), (&json!("approved"), &json!("supervisor")));
 
-    // What is approved is a content: another one is provisional anew, and whoever wrote it does not approve it.
+    // Approval applies to the content: changed content is provisional again, and its author cannot approve it.
     supervisor.json(&["lookout", "update", &id, "--expected-version", "2", "--reason", "warrant 17 and 18"]);
     assert_eq!(life(&cli, &id)["stage"], "provisional");
     supervisor.run(&["lookout", "approve", &id]).fails(7, &["APPROVE"]);

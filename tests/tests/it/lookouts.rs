@@ -156,7 +156,7 @@ async fn long_records_are_listed_whole_in_pages_that_fit_a_message() {
     assert_eq!(versions, (1..=81).rev().collect::<Vec<_>>());
 }
 
-/// NoMissedLookout: between a write's answer and the index there must be no gap that a question falls into.
+/// NoMissedLookout: a query must find a lookout between its acknowledgement and its indexing.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn a_lookout_just_created_is_found_at_once_through_every_node() {

@@ -19,7 +19,7 @@ async fn write(playground: &Playground, numbers: std::ops::Range<usize>) {
     }
 }
 
-/// The two others must lead and know what the third has: what nobody saw, nobody can tell.
+/// The two others must lead and know the third node's position, or they could not detect its loss.
 fn seen_by_the_others(playground: &Playground) {
     for group in ["directory", "records-0", "records-1", "audit-0"] {
         let led_by = playground.leader_of(group);
@@ -37,7 +37,7 @@ fn seen_by_the_others(playground: &Playground) {
     }
 }
 
-/// Starts the node on what is there and expects it to end, with its log saying why, as often as it is tried.
+/// Starts the node on its current data, and expects it to exit and log the reason on every attempt.
 async fn is_refused(playground: &Playground, what: &str) {
     for time in 1..=2 {
         let ends = "ended: exit status: 3";
@@ -87,7 +87,7 @@ async fn a_node_restored_from_an_older_copy_of_its_directory_is_refused() {
     write(&playground, 100..140).await;
     seen_by_the_others(&playground);
     playground.kill(AWAY);
-    // Without the copy it comes back: having been away is no reason.
+    // Without the old copy it rejoins: downtime alone is no reason for refusal.
     playground.restart(AWAY);
     playground.wait_ready(AWAY);
     playground.kill(AWAY);

@@ -1,4 +1,4 @@
-//! Matching policies: in force from the next question on, named in answer and event, and what they would change shown before.
+//! Matching policies apply from the next query on, are named in answers and events, and can be previewed.
 
 use portcullis_tests::Playground;
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     let before = cli.json(&asks);
     assert_eq!((&before["policy_version"], ids(&before["hits"]).len()), (&json!(0), 2));
 
-    // The list alone from a higher score on, which a mistyped date of birth does not reach.
+    // A higher threshold for this list only, which a mistyped date of birth does not reach.
     let strict = write(
         "strict.json",
         r#"{"policies":[{"name":"strict","lists":["wanted"],"purposes":["primary"],"threshold":0.99}]}"#,
@@ -50,7 +50,7 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     let event = event.iter().find(|event| event["receipt"] == *receipt).unwrap();
     assert_eq!(event["policy_version"], 1);
 
-    // Dates that are not weighed speak neither for nor against.
+    // Dates that are not weighed count neither for nor against a match.
     let undated =
         write("undated.json", r#"{"version":1,"policies":[{"name":"undated","threshold":0.6,"birth_date":false}]}"#);
     playground.run_by_both(["administrator-2", "administrator"], &["matcher", "set", &undated]);
@@ -59,7 +59,7 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     let fields = answer["hits"][0]["explanation"].as_array().unwrap().iter().map(|evidence| &evidence["field"]);
     assert_eq!(fields.collect::<Vec<_>>(), ["name"]);
 
-    // Whoever changed an older version is told so; every version can be read, after a restart as well.
+    // A change based on an older version is refused. Every version can be read, also after a restart.
     assert_eq!(cli.json(&["matcher", "set", &undated])["version"], 2, "said again, it changes nothing");
     let late = write("late.json", r#"{"version":1,"policies":[]}"#);
     cli.run(&["matcher", "set", &late]).fails(7, &["error[stale-version]", "version 2"]);

@@ -1,4 +1,4 @@
-//! Nodes come and go while the cluster serves; leadership is handed on by request.
+//! Nodes are added and removed while the cluster serves, and leadership is transferred on request.
 
 use std::time::Duration;
 
@@ -61,7 +61,7 @@ async fn a_fourth_node_is_taken_in_and_one_of_the_first_is_let_go() {
         let refused = |id: &u64| playground.node_log(*id).contains("refused a node that was removed");
         left.iter().any(refused).then_some(())
     });
-    // Whoever got no answer gives the command again: what is done is done, and nothing else changes.
+    // An operator who got no answer repeats the command, which changes nothing more.
     let again = playground.cli_of(others[0]).json(&["cluster", "remove-node", &leader.to_string()]);
     assert_eq!(again, members, "a node that was removed is removed");
     let (id, address) = (leader.to_string(), playground.node(leader).grpc);

@@ -1,4 +1,4 @@
-//! What a node tells those who watch it: every metric with samples, and whether it is alive and ready.
+//! A node's monitoring endpoints: samples of every metric, liveness and readiness.
 
 use std::process::Command;
 use std::time::Duration;
@@ -145,7 +145,7 @@ async fn every_node_shows_groups_calls_queues_and_index_and_whether_it_is_ready(
 
     playground.kill(1);
     playground.kill(2);
-    // Alone it answers nothing and must not be sent questions.
+    // Alone it cannot answer, so it must not be sent queries.
     wait_for("the node that is left alone is not ready", Duration::from_secs(15), || {
         (playground.http(3, "/readyz").0 == 503).then_some(())
     });

@@ -1,4 +1,4 @@
-//! Misuse (T01): an officer who looks himself up is seen by the security administrator, and by nobody else.
+//! Misuse (T01): an officer's self-lookup is visible to the security administrator and to nobody else.
 
 use std::time::Duration;
 
@@ -35,7 +35,7 @@ fn t01_who_looks_himself_up_is_seen_by_internal_affairs_and_hears_nothing_of_it(
     assert_eq!(findings(&auditor, &["--resume", &position]), [json!(null); 0], "each is told once");
     assert_eq!(findings(&auditor, &["--user", "officer", "--rule", "relation"]), found[1..]);
 
-    // Nobody else reads them, whoever he is, and the log does not tell that there are any.
+    // No other user can read the findings, and the log does not reveal that they exist.
     for user in ["officer", "supervisor", "control-officer", "administrator"] {
         let refused = playground.cli_as(user).run(&["audit", "findings"]);
         assert_eq!((refused.code, refused.stdout.as_str()), (Some(7), ""), "{user}: {}", refused.stderr);
@@ -44,12 +44,12 @@ fn t01_who_looks_himself_up_is_seen_by_internal_affairs_and_hears_nothing_of_it(
     assert!(searches.len() >= 4 && searches.iter().all(|event| event["answer_bytes"] == 0), "{searches:?}");
     assert!(searches.iter().all(|event| event["results"] == json!([])), "{searches:?}");
 
-    // What he asks the audit about himself is not told to him either.
+    // The auditor is not shown findings about the auditor's own searches either.
     let own = ["user", "personal", "auditor", "--name", "Silvana Marchetti"];
     playground.cli_as("registrar").run(&own).ok();
     auditor.run(&["audit", "search", "--name", "Silvana Marchetti"]).ok();
     assert_eq!(findings(&auditor, &["--user", "auditor"]), [json!(null); 0]);
-    // Nor would he hear that somebody asked for him: his own question reads like one about everybody.
+    // Nor does the log reveal whom a request for findings was about: it looks like one about everybody.
     let searches = auditor.run(&["audit", "search", "--kind", "findings-read"]).ok().lines();
     let of_user = |user: &str| json!({ "field": "of_user", "value": user });
     let asked_for = |user| searches.iter().any(|event| event["terms"].as_array().unwrap().contains(&of_user(user)));

@@ -1,4 +1,4 @@
-//! New Year: the audit log goes on in a tree of its own, and nobody has to do anything for it.
+//! New Year: the audit log continues in a new tree, without any operator action.
 
 use std::time::Duration;
 
@@ -8,14 +8,14 @@ use serde_json::{Value, json};
 
 const WITHIN: Duration = Duration::from_secs(60);
 const LAST_DAY: &str = "2026-12-31T23:50:00Z";
-/// Soon enough for the sessions of before.
+/// Early enough that the earlier sessions are still valid.
 const NEW_YEAR: &str = "2027-01-01T00:00:30Z";
 
 fn start(clock: &MovedClock) -> Playground {
     Playground::start_with(PlaygroundOptions { clock: Some(clock.clone()), ..Default::default() })
 }
 
-/// Asks so many questions; returns the receipt of the last answer.
+/// Sends this many queries, and returns the receipt of the last answer.
 fn ask(playground: &Playground, questions: usize) -> String {
     let ask = || playground.cli().json(&["screen", "--name", "Isolde Brandywine"]);
     let answer = (1..questions).fold(ask(), |_, _| ask());
@@ -44,7 +44,7 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
     clock.set(NEW_YEAR);
     let new_receipt = ask(&playground, 5);
 
-    // The old year ends where the new one says, cosigned by everybody, and nothing comes to it any more.
+    // The old year ends where the new one says, is cosigned by all witnesses, and gets no more events.
     let published = witnessed(&playground, "2027", 5);
     assert_eq!(published["years"], json!([2026, 2027]));
     let last = witnessed(&playground, "2026", seen["size"].as_u64().unwrap())["witnessed"].clone();
@@ -53,7 +53,7 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
     assert_eq!(verified["follows"], json!({ "year": 2026, "size": last["size"], "root": last["root"] }));
     assert_eq!(cli.json(&["audit", "verify", "--year", "2026"])["consistent_with"]["size"], last["size"]);
 
-    // Events are numbered on, and are found in one log.
+    // Event numbers continue, and searches treat both years as one log.
     let found = cli.run(&["audit", "search", "--user", "officer", "--kind", "query"]).ok().lines();
     assert_eq!(found.len(), 10);
     let indexes: Vec<u64> = found.iter().map(|event| event["index"].as_u64().unwrap()).collect();
@@ -105,7 +105,8 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
     }
 }
 
-/// T14: who comes back on a backup of the old year ends it otherwise than the witnesses saw, and nothing of the new one is signed.
+/// T14: a cluster restored from a backup of the old year ends that year differently from what the witnesses saw, so
+/// nothing of the new year is signed.
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn t14_a_cluster_turned_back_over_new_year_signs_nothing_more() {

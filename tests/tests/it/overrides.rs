@@ -1,4 +1,5 @@
-//! Overrides of repeat false matches: who is told apart comes marked, nobody else does, and nobody is silently gone.
+//! Overrides of repeated false matches: the cleared traveller's hit is marked, nobody else's is, and no hit is silently
+//! dropped.
 
 use client::v1;
 use portcullis_tests::{Cli, Playground, a_year_from_now, metric};
@@ -30,7 +31,7 @@ fn record(cli: &Cli, lookout: &str, expires: &str, flags: &[&str]) -> Value {
     cli.json(&line)
 }
 
-/// The one hit of a question that is asked with all that there is.
+/// The single hit of a linearizable query.
 fn hit(cli: &Cli, flags: &[&str]) -> Value {
     let mut line = vec!["screen", "--freshness", "linearizable", "--threshold", "0.05"];
     line.extend(flags);
@@ -189,7 +190,7 @@ fn an_override_outlives_a_restart_and_a_retry_and_is_void_once_the_lookout_may_m
     let cli = playground.cli();
     assert_eq!(hit(&cli, &traveller), marked, "after a kill");
 
-    // Another version leaves it in force; one that may mean the person does not.
+    // A new version leaves the override in force, unless that version could describe the traveller.
     cli.json(&["lookout", "update", &lookout, "--expected-version", "1", "--dob", "1970-03-04"]);
     assert_eq!(hit(&cli, &traveller)["overridden"], marked["overridden"]);
     let states = |cli: &Cli| {
@@ -205,7 +206,7 @@ fn an_override_outlives_a_restart_and_a_retry_and_is_void_once_the_lookout_may_m
     assert_eq!(state, "void");
     assert!(because.as_str().unwrap().starts_with("birth_date: may be"), "{because}");
 
-    // What took place is answered as it was, though it would be refused by now; through each node.
+    // Each node answers a retry with the original result, although a new request would now be refused.
     for node in 1..=3 {
         let request = recorded["request_id"].as_str().unwrap();
         let again =
@@ -217,7 +218,7 @@ fn an_override_outlives_a_restart_and_a_retry_and_is_void_once_the_lookout_may_m
     assert_eq!(hit(&cli, &traveller)["overridden"], marked["overridden"], "void as long as it may be he");
 }
 
-/// Who may be told apart is decided beside the search, in the same view of the state: no answer mixes two moments.
+/// Overrides are evaluated in the same view of the state as the search, so no answer mixes two moments.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn a_mark_is_there_with_the_next_linearizable_answer_of_every_node() {

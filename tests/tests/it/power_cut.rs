@@ -1,7 +1,7 @@
-//! Power cuts under load: the nodes' files lie on disks that forget what was not synced. Whatever was acknowledged is there
-//! afterwards (Durable), and the audit log has grown out of every checkpoint that was seen (AppendOnlyAudit).
+//! Power cuts under load, on disks that lose unsynced data. Every acknowledged write survives (Durable), and the audit
+//! log extends every checkpoint that was seen (AppendOnlyAudit).
 //!
-//! `PORTCULLIS_POWER_CUTS` says how many cuts; what is drawn comes from a seed that is printed.
+//! `PORTCULLIS_POWER_CUTS` sets the number of cuts. Random choices come from a printed seed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
@@ -18,7 +18,7 @@ use portcullis_tests::{
 };
 use serde_json::{Value, json};
 
-/// How many cuts, and how many if nobody says.
+/// The variable that sets the number of cuts, and its default.
 const CUTS: (&str, usize) = ("PORTCULLIS_POWER_CUTS", 2);
 const WRITERS: usize = 4;
 const ASKERS: usize = 2;
@@ -46,16 +46,16 @@ struct Seen {
     written: BTreeMap<String, (u64, String)>,
     acknowledged: usize,
     receipts: BTreeSet<String>,
-    /// Attempts that brought no answer: what became of them is settled by trying again.
+    /// Attempts without an answer. A retry settles their outcome.
     unanswered: usize,
-    /// What no client may ever be told.
+    /// Responses that no client may ever receive.
     breaches: Vec<String>,
 }
 
 #[derive(Clone, Default)]
 struct Load {
     seen: Arc<Mutex<Seen>>,
-    /// While it is looked whether all is there, or the looking would make ever more to look for.
+    /// Set during verification, which would otherwise have ever more writes to check.
     pause: Arc<AtomicBool>,
     stop: Arc<AtomicBool>,
 }
@@ -65,7 +65,7 @@ impl Load {
         self.seen.lock().unwrap()
     }
 
-    /// Tries until there is an answer; none when it is over, or when the answer is one that may not be.
+    /// Retries until there is an answer. None if the run is over, or if the answer is a forbidden one.
     async fn settled<T, F>(&self, what: &str, call: impl Fn() -> F) -> Option<T>
     where
         F: Future<Output = Result<T, ClientError>>,
@@ -150,7 +150,7 @@ async fn lost(clients: &[Client], written: Vec<Written>) -> Vec<String> {
         tokio::spawn(async move {
             let mut lost = Vec::new();
             for (id, (version, document)) in written.iter().skip(reader).step_by(READERS) {
-                // A reading is linearizable: nothing that is newer than what was acknowledged may be missing either.
+                // Reads are linearizable, so no version newer than the acknowledged one may be missing either.
                 let read = |version| client.get_lookout(v1::GetLookoutRequest { id: id.clone(), version });
                 let newest = read(0).await;
                 let found = match newest {
@@ -173,7 +173,7 @@ async fn lost(clients: &[Client], written: Vec<Written>) -> Vec<String> {
     all
 }
 
-/// The audit log's checkpoints, as whoever watches it keeps them.
+/// The audit log's checkpoints, as a monitor keeps them.
 struct Watcher {
     state: PathBuf,
     /// The first one that was seen.
@@ -198,7 +198,7 @@ impl Watcher {
         std::fs::write(&self.state, kept.to_string()).unwrap();
     }
 
-    /// The log as it is now, which nothing may take back.
+    /// The log's current checkpoint, which must never be rolled back.
     async fn look(&self, client: &Client) -> Value {
         let message = v1::CheckpointRequest { group: "audit-0".into(), ..Default::default() };
         let checkpoint = client.checkpoint(message).await.unwrap();
@@ -214,14 +214,14 @@ impl Watcher {
         verified
     }
 
-    /// Every replica's log verifies and has grown out of a checkpoint.
+    /// Checks that every replica's log verifies and extends a checkpoint.
     fn grown_out_of(&self, playground: &Playground, checkpoint: &Value) {
         self.keep(checkpoint);
         assert_eq!(self.verified(playground)["consistent_with"], *checkpoint);
     }
 }
 
-/// A playground on disks that forget, with the lookout that everybody asks for; none where there are no such disks.
+/// A playground on simulated disks, with the lookout that all queries seek. None if such disks are unavailable.
 async fn forgetful_playground(program: Option<PathBuf>) -> Option<Playground> {
     if !forgetful_disks() {
         return None;
@@ -231,7 +231,7 @@ async fn forgetful_playground(program: Option<PathBuf>) -> Option<Playground> {
     let client = playground.client();
     let lookout = Some(wanted(ALWAYS_THERE, "L0000001"));
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
-    // Its answer is an event that is there when it comes, so that there is a checkpoint to see.
+    // The answer's event is logged before it arrives, so a checkpoint exists.
     client.screen(question_named(ALWAYS_THERE, "linearizable")).await.unwrap();
     Some(playground)
 }
@@ -325,8 +325,9 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     );
 }
 
-/// A leader sends entries to its followers while its own disk still writes them. One that lost them and is back before
-/// anybody missed it must not lead on: it would write others in the same places, and the replicas would differ for ever.
+/// A leader sends entries to its followers while its own disk is still writing them. If it loses them and restarts
+/// before its absence is noticed, it must not keep leading: it would write other entries at the same indexes, and the
+/// replicas would diverge permanently.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_lost_what_its_followers_have_does_not_lead_on() {
     let Some(playground) = forgetful_playground(None).await else { return };
@@ -382,7 +383,7 @@ async fn create(client: &Client, documents: &str) -> Vec<Written> {
     written
 }
 
-/// That the checks can fail: with disks that do not do what they say nothing can be durable.
+/// Shows that the checks can fail: nothing is durable on disks that ignore syncs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "long: scripts/test --full"]
 async fn disks_that_lie_about_syncs_are_found_out_by_the_same_checks() {

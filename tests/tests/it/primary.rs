@@ -1,4 +1,4 @@
-//! The lane: one answer about all who stand there, what the officer decided, and the history of both.
+//! The lane: one answer for a whole party, the officer's decision, and the history of both.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ pub(crate) fn queries(cli: &Cli, flags: &[&str]) -> Vec<Value> {
     page["queries"].as_array().expect("a list").clone()
 }
 
-/// What is there of a field, in its order.
+/// The values of a field, in order.
 pub(crate) fn each<'a>(values: &'a [Value], field: &str) -> Vec<&'a str> {
     values.iter().map(|value| text(value, field)).collect()
 }
@@ -54,7 +54,7 @@ fn f28_f57_who_is_looked_for_is_referred_another_goes_and_both_stand_in_the_hist
     assert_eq!(text(&anna, "reason"), "Lookout match");
     let bertil = inspect(&cli, &["--mrz", BERTIL, "--plate", "TX:ABC1234"]);
     assert_eq!((&bertil["advice"], &bertil["unchecked"]), (&json!("go"), &json!([])), "{bertil}");
-    // Together they are one encounter, and one who is looked for is enough, wherever he sits.
+    // A party is one encounter, and one listed member in any position is enough for a referral.
     for order in [[ANNA, BERTIL], [BERTIL, ANNA]] {
         let both = inspect(&cli, &["--mrz", order[0], "--mrz", order[1]]);
         assert_eq!((&both["advice"], text(&both, "reason")), (&json!("refer"), text(&anna, "reason")));
@@ -70,7 +70,7 @@ fn f28_f57_who_is_looked_for_is_referred_another_goes_and_both_stand_in_the_hist
     let of_bertil = ["primary", "dispose", text(&bertil, "encounter"), "--lane", "4"];
     cli.json(&[&of_bertil[..], &admitted].concat());
 
-    // Found by whatever he is asked by, through whichever node.
+    // The crossing is found by each of its identifiers, through any node.
     for (node, flags) in [
         (1, &["--document", "l-898902c3"][..]),
         (2, &["--name", "ERIKSSON, anna maria", "--dob", "1974-08-12"]),
@@ -150,7 +150,7 @@ fn a_disposition_that_is_sent_again_makes_no_second_crossing_and_half_of_one_mak
     assert_eq!(queries(&cli, &[])[0]["dispositions"], json!(["admitted", "referred"]), "in their order");
 }
 
-/// A commuter's page goes on where it ended, while he and others cross.
+/// Paging through a commuter's crossings is stable while new crossings are recorded.
 #[tokio::test(flavor = "multi_thread")]
 async fn crossings_are_paged_newest_first_without_gap_or_double_while_more_come() {
     let playground = Playground::start();
@@ -253,7 +253,7 @@ async fn what_is_wrong_at_the_lane_names_its_field() {
         let answer = client.inspect(wrong).await.expect(field);
         assert!(answer.advice == "ask-again" && answer.unchecked[0].contains(field), "{answer:?}");
     }
-    // A zone that cannot be read costs nobody the rest, and is never clear.
+    // An unreadable zone does not stop the other checks, and is never cleared.
     let unread = with(v1::Traveller { mrz: "P<SWE".into(), ..ann.clone() });
     let answer = client.inspect(unread).await.expect("is answered");
     assert_eq!((answer.advice.as_str(), answer.refer, answer.unchecked.len()), ("ask-again", false, 1), "{answer:?}");

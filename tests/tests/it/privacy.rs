@@ -1,5 +1,5 @@
-//! What nodes leave behind is not about people: no name and no number of a document in log lines, and none in the clear
-//! in log, state and snapshots.
+//! Nodes leave no personal data behind: no name or document number in log lines, and none in plaintext in the Raft log,
+//! state or snapshots.
 
 use std::path::{Path, PathBuf};
 
@@ -10,7 +10,7 @@ use portcullis_tests::{
     CsvList, Playground, PlaygroundOptions, a_year_from_now, program_with_flags, question_named, wanted,
 };
 
-/// Words of the names and numbers that the workload uses, each unlike anything that a program says by itself.
+/// Words from the workload's names and numbers, none of which occurs in the programs' own output.
 const SECRETS: [&str; 12] = [
     "Zwetanowskaja",
     "Quillfeather",
@@ -127,7 +127,7 @@ async fn no_name_and_no_number_of_a_person_is_in_a_log_or_in_the_clear_on_disk()
         }
     }
     assert_eq!(find_in(playground.said().as_bytes()), [""; 0], "said by the playground");
-    // The search finds what it looks for.
+    // Check that this search can find anything at all.
     assert_eq!(find_in(&std::fs::read(playground.path("list.csv")).unwrap()).len(), 5);
 }
 
@@ -212,7 +212,8 @@ fn t27_a_nodes_memory_is_neither_dumped_nor_swapped_out() {
     }
 }
 
-/// T27, T29: it is kept as a token and in sealed bodies alone, found by all of it and shown by its end.
+/// T27, T29: a Social Security number is stored only as a token and in encrypted bodies. It is found by the full
+/// number, and shown by its last digits.
 #[test]
 fn t27_a_number_of_social_security_is_found_by_all_of_it_and_shown_by_its_last_four_digits() {
     const WHOLE: [&str; 2] = ["417-82-9306", "417829306"];
@@ -224,7 +225,7 @@ fn t27_a_number_of_social_security_is_found_by_all_of_it_and_shown_by_its_last_f
     let id = created["id"].as_str().unwrap();
     let mut said = vec![cli.json(&["lookout", "get", id])];
     assert_eq!(said[0]["lookout"]["documents"][0]["number"], "***-**-9306", "{}", said[0]);
-    // What was shown is given back, and stands for what is there.
+    // Sending back the masked value keeps the stored number.
     let update = ["lookout", "update", id, "--expected-version", "1", "--reason", "second"];
     said.push(cli.json(&update));
     for number in WHOLE {
@@ -236,7 +237,7 @@ fn t27_a_number_of_social_security_is_found_by_all_of_it_and_shown_by_its_last_f
     let masked = "social-security:***-**-0000";
     let wrong = ["lookout", "update", id, "--expected-version", "2", "--document", masked];
     cli.run(&wrong).fails(2, &["documents[0].number", "is masked"]);
-    // An officer's own number is shown no better, and stays what it is when something else of him is recorded.
+    // An officer's own number is masked too, and survives updates of the officer's other data.
     let (registrar, auditor) = (playground.cli_as("registrar"), playground.cli_as("auditor"));
     for (flag, value) in [("--ssn", WHOLE[0]), ("--occupation", "inspector")] {
         registrar.run(&["user", "personal", "officer", flag, value]).ok();
@@ -254,7 +255,7 @@ fn t27_a_number_of_social_security_is_found_by_all_of_it_and_shown_by_its_last_f
     let metrics: Vec<String> = (1..=3).map(|node| playground.http(node, "/metrics").1).collect();
     let said = said.iter().map(ToString::to_string);
     for text in said.chain(node_logs).chain(metrics).chain([events]) {
-        // A number without signs between may be another document's, and is kept as it was asked for.
+        // A number without separators may belong to another document, and is stored as it was queried.
         let text = text.replace(&format!("\"value\":\"{}\"", WHOLE[1]), "");
         assert!(WHOLE.iter().all(|whole| !text.contains(whole)), "{text}");
     }

@@ -1,5 +1,5 @@
-//! From a lookout to the lane and back to its owner: whom it missed, to whom it refers, what came of that, and how he
-//! hears of it.
+//! From a lookout to the lane and back to its owner: missed travellers, referrals, their outcomes, and the owner's
+//! notices.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::disclosure::partner_who;
 use crate::primary::{ANNA, BERTIL, crossings, each, inspect, looked_for, queries, text};
 
-/// What `lane` prints of what is typed into it.
+/// The output of `lane` for this input.
 fn lane(playground: &Playground, typed: &str) -> Vec<Value> {
     std::fs::write(playground.path("typed"), typed).unwrap();
     playground.cli().run_with(&["lane", "4"], File::open(playground.path("typed")).unwrap().into()).ok().lines()
@@ -22,7 +22,7 @@ fn notices(cli: &Cli) -> Vec<Value> {
     cli.json(&["notice", "list"])["notices"].as_array().unwrap().clone()
 }
 
-/// Answers one post with a status; says its id and its body.
+/// Answers one POST with a status, and returns its id and body.
 fn receive(listener: &TcpListener, status: u16) -> (String, Value) {
     let mut stream = BufReader::new(listener.accept().unwrap().0);
     let head: Vec<String> = (&mut stream).lines().map(Result::unwrap).take_while(|line| !line.is_empty()).collect();
@@ -83,14 +83,14 @@ fn f8_f28_f48_a_lookout_alone_refers_and_after_three_referrals_for_nothing_its_r
     assert_eq!(proposal(), "keep");
     assert_eq!(inspect(&cli, &["--mrz", BERTIL])["referral"], "agriculture");
     assert_eq!(proposal(), "follow-up");
-    // A date that no calendar has, a key that is none and a code that is none close no lane.
-    // The name beside the bad date is still screened, and counts as a referral without a decision.
+    // An invalid date, key or code does not close the lane. The name beside the bad date is still screened, and counts
+    // as a referral without a decision.
     let slips = "Bertil Lindqvist; 1960-13-45\n\nBertil Lindqvist; 1960-01-02\nplate TX:ABC1234\n\nz\na NONE\na B2\n";
     lane(&playground, &format!("{slips}{}", format!("{BERTIL}\n\na\n").repeat(2)));
     assert_eq!(each(&crossings(&cli, &["--plate", "TX:ABC1234"]), "class_of_admission"), ["B2"]);
     assert_eq!(proposal(), "remove");
 
-    // However often she was turned back, and in whose car she sits, nothing is predicted of her.
+    // Neither earlier refusals nor the car that she travels in affect her result.
     lane(&playground, &format!("{ANNA}\nplate TX:ABC1234\n\nx\n").repeat(5));
     playground.caught_up();
     let anna = inspect(&cli, &["--mrz", ANNA, "--plate", "TX:ABC1234"]);

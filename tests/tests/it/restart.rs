@@ -1,4 +1,4 @@
-//! A cluster that stopped, in order or all at once, has everything that it ever acknowledged when it is back.
+//! After a graceful or abrupt stop, a restarted cluster has every write that it acknowledged.
 
 use client::v1;
 use portcullis_tests::{Playground, generate_lists, question_named, wanted};

@@ -1,4 +1,4 @@
-//! SameAnswer: the same question about the same records gets the same answer from every node, to the byte.
+//! SameAnswer: the same query on the same records gets a byte-identical answer from every node.
 
 use client::{Client, v1};
 use portcullis_tests::{Playground, generate_lists, question_named, wanted};
@@ -68,7 +68,7 @@ async fn nodes_that_have_applied_the_same_give_the_same_answer_to_the_byte() {
         for client in &clients {
             let answer = client.screen(question.clone()).await.unwrap();
             assert!(!answer.partial);
-            // The text form of a float is exact: other bits are another text.
+            // A float's text form is exact: different bits give different text.
             hits.push(format!("{:?}", answer.hits));
         }
         found += usize::from(hits[0].len() > 2);
@@ -78,12 +78,13 @@ async fn nodes_that_have_applied_the_same_give_the_same_answer_to_the_byte() {
     assert_eq!(found, QUESTIONS, "each question finds somebody");
 }
 
-/// Each record of an answer, with version and score, and with nothing that an index could have a part in left out.
+/// Each record of an answer with its version and score, including everything that an index could influence.
 fn scored(answer: &v1::ScreenResponse) -> Vec<(String, u64, String)> {
     answer.hits.iter().map(|hit| (hit.id.clone(), hit.version, hit.score.to_string())).collect()
 }
 
-/// Directly after a change each node has indexed another part of it: the rest is matched from the feed, to the same end.
+/// Right after a change, each node has indexed a different part of it. The rest is matched from the feed, with the same
+/// result.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_index_that_is_behind_changes_no_answer() {
     let playground = Playground::start();

@@ -1,4 +1,5 @@
-//! Signing on, between real processes: by password and code at a terminal, locked and opened, by a card of another issuer.
+//! Sign-on between real processes: by password and code at a terminal, locking and unlocking, and by another issuer's
+//! card.
 
 use std::path::Path;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 
 const SOON: Duration = Duration::from_secs(20);
 const PASSWORD: &str = "teal umbrella quarrels";
-/// Left of a code's time for what must come within it.
+/// The time that must remain of a code's step for the calls that use it.
 const TIME_TO_SHOW_MS: u64 = 12_000;
 
 /// A playground with a terminal at its station.
@@ -33,7 +34,8 @@ impl Terminal {
         Self { playground, banner }
     }
 
-    /// Somebody at the terminal, who asks one node alone. His sessions are not where those by his certificate are.
+    /// A user at the terminal, who uses one node only. These sessions are stored apart from the user's certificate
+    /// sessions.
     fn at(&self, user: &str, node: u64) -> Cli {
         let mut context = self.playground.context();
         context.path = self.playground.path("terminal/context.json");
@@ -57,7 +59,7 @@ impl Terminal {
         self.playground.text_path(name)
     }
 
-    /// The officer's password and authenticator, by the way that a control officer opens for him.
+    /// Enrols the officer's password and authenticator, as authorised by a control officer.
     fn enrol(&self) {
         let secret = self.playground.text_path("officer.enrolment");
         let enrol = ["user", "enrol", "officer", "--secret", &secret];
@@ -141,7 +143,8 @@ fn t11_a_code_shown_to_two_nodes_at_once_begins_one_session() {
     assert!(own.as_array().unwrap().iter().any(|row| row["path"] == "password"), "{own}");
     let used = at.events("log-on");
     assert!(used.iter().any(|event| event["code"] == "used-code" && event["user"] == "officer"), "{used:?}");
-    // What the terminal proves is where it stands: at another station, and to somebody with no password, it opens nothing.
+    // The terminal's certificate proves only its location. It gives no access at another station, or to a user without
+    // a password.
     let elsewhere =
         Context::read(&at.playground.path("terminal/context-officer-1.json")).with("else", "port", json!("9999"));
     Cli::with_context(&elsewhere.path).run(&["login", "--acknowledge", "x"]).fails(7, &["other-terminal"]);
@@ -160,7 +163,7 @@ fn t12_failures_on_any_nodes_lock_the_password_alone_and_tell_nothing_of_who_exi
     }
     wait_for_a_new_code(0);
     assert_eq!(at.log_on("officer", 2, PASSWORD).fails(7, &["log-on-refused"]).stderr, unknown, "locked");
-    // His certificate still logs on, and he is not suspended: nobody shuts him out by guessing.
+    // The officer's certificate still works and the account is not suspended, so guessing cannot lock a user out.
     let own = at.playground.cli_as("officer");
     own.run(&["logout"]);
     own.run(&["screen", "--name", "Nobody Inparticular"]).ok();
@@ -204,7 +207,7 @@ fn a_card_of_another_issuer_is_known_by_the_name_that_stands_in_its_holders_acco
     let third = "$(case \"$*\" in (\"--node-id 3 \"*) echo --card-policy 2.16.840.1.101.3.2.1.3.13;; esac)";
     let node_program = Some(program_with_flags(dir.path(), third));
     let playground = Playground::start_with(PlaygroundOptions { node_program, ..Default::default() });
-    // The same authority, which issues in the name of another cluster: what it names means nothing here by itself.
+    // The same CA issues a certificate for another cluster. Its name alone means nothing here.
     copy_dir(&playground.path("data/pki"), &playground.path("other-pki"));
     let ledger = playground.path("other-pki/issued.json");
     let mut issued: Value = serde_json::from_str(&std::fs::read_to_string(&ledger).unwrap()).unwrap();

@@ -1,5 +1,5 @@
-//! Rights come from people and from no node: a member of the cluster that was bought speaks to the others with its own certificate and the
-//! cluster's key, and gives nobody anything (T16).
+//! Privileges come from people, never from nodes: a compromised member with a valid certificate and the cluster's key
+//! cannot grant anything (T16).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 
 const SOON: Duration = Duration::from_secs(20);
 
-/// A member of the cluster in other hands.
+/// A compromised member of the cluster.
 struct Bought {
     cluster: ClusterId,
     keyring: Keyring,
@@ -40,7 +40,7 @@ impl Bought {
         Self { cluster, keyring: Keyring::single(1, key.try_into().unwrap()), runtime: Runtime::new().unwrap() }
     }
 
-    /// A function for somebody, in the name of his control officer.
+    /// A grant of a function, in the name of the user's control officer.
     fn grant(&self, whom: &str, version: u64, function: Function) -> Envelope {
         let time = SystemClock.now();
         let request = RequestId::new(time, [7; 16]);
@@ -63,7 +63,7 @@ impl Bought {
         Envelope { request, caller: Some(caller), decision: None, time, command, signature: None }
     }
 
-    /// Hands an entry to who leads the directory, as members do.
+    /// Sends an entry to the directory's leader, as members do.
     fn proposes(&self, playground: &Playground, envelope: &Envelope) -> Outcome {
         wait_for("a leader takes it", SOON, || {
             let leader = playground.leader_of("directory");
@@ -133,7 +133,7 @@ fn t16_people_sign_by_themselves_and_a_key_counts_once_it_is_on_record() {
     let another = playground.text_path("data/signing/auditor.key");
     with("forged", json!(another)).run(&grant).fails(7, &["forged-signature"]);
 
-    // Another key of his own, made by himself and put on record by another.
+    // The user generates a new key, and another user registers it.
     let file = playground.text_path("new.key");
     let made = with("new", json!(null)).json(&["signing-key", &file]);
     let key = made["key"].as_str().unwrap();

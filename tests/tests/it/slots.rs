@@ -1,4 +1,4 @@
-//! A group is added and given slots while the cluster serves; whatever is known of a record is known after its move.
+//! A group is added and given slots while the cluster serves. All data about a record survives its move.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -35,7 +35,7 @@ pub fn list(playground: &Playground, people: &str) -> String {
     format!("{out}/list.csv")
 }
 
-/// Brings such a one in.
+/// Imports such a list.
 pub fn import(playground: &Playground, people: &str) -> Value {
     playground.cli().json(&["import", "--format", "csv", "--source", "wanted", &list(playground, people)])
 }

@@ -14,7 +14,7 @@ fn number(group: &Value, field: &str) -> u64 {
     group[field].as_u64().unwrap_or_else(|| panic!("{field} of {group}"))
 }
 
-/// What the node that was away must hold when it is back: found by its own copy, without asking the others.
+/// Checks that the returning node finds a document in its own replica, without asking the others.
 async fn finds_alone(playground: &Playground, node: u64, document: &str) {
     let client = playground.client_of(node);
     let runtime = tokio::runtime::Handle::current();
@@ -44,7 +44,7 @@ async fn write(playground: &Playground, numbers: std::ops::Range<usize>) {
     }
 }
 
-/// Waits until a node has purged its log past an entry, so that who has no more than that needs a checkpoint.
+/// Waits until a node has purged its log past an entry, so that a replica at that entry needs a checkpoint.
 fn purged_past(playground: &Playground, node: u64, group: &str, entry: u64) {
     let what = format!("node {node} purges {group} past {entry}");
     wait_for(&what, Duration::from_secs(20), || {

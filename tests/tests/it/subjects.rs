@@ -1,5 +1,5 @@
-//! Subject records between real processes: kept by their owner, found by their numbers, and put right by whoever sees
-//! something else before him.
+//! Subject records between real processes: maintained by their owner, found by their numbers, and corrected after an
+//! officer reports a discrepancy.
 
 use std::time::Duration;
 
@@ -126,7 +126,7 @@ fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_offic
     assert_eq!((&violation["agency"], &violation["text"]), (&json!("CBP"), &json!("undeclared: 3 watches")));
     let told = record["subject"]["narratives"][0].clone();
     assert_eq!((&told["author"], &told["text"]), (&json!("officer"), &json!("She was calm.")));
-    // As it was printed it is read again; without what was told it is refused.
+    // The printed form can be read back. It is refused without what was reported.
     let run = |version: &str| cli.run(&["subject", "update", &id, "--expected-version", version, "--from", &file]);
     record["subject"]["remarks"] = json!("speaks Japanese");
     std::fs::write(&file, record.to_string()).unwrap();
@@ -196,7 +196,7 @@ async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_store
     }
     let list = v1::ListSubjectsRequest { page_size: 1_000, ..Default::default() };
     assert!(client.list_subjects(list).await.unwrap().subjects.is_empty());
-    // The command line says so before it asks anybody.
+    // The command line refuses it before it sends anything.
     let cli = playground.cli();
     for (fields, told) in [
         (&["--subject", "vessel", "--name", "A", "--height", "510"][..], "person: is not allowed for"),

@@ -1,4 +1,4 @@
-//! The layout is a test: which crate may know which, what is named where, and what each file begins with.
+//! Tests of the code layout: allowed crate dependencies, where names may be used, and each file's header.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -121,17 +121,17 @@ const BANNED_IN_MODEL: [(&str, &str); 14] = [
     ("getrandom", "randomness is handed in"),
 ];
 
-/// Crates of which several run in one process, so that nothing may belong to the process.
+/// Crates with several instances in one process, which therefore may have no process-wide state.
 const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node", "proto", "client", "channel", "rest"];
 
-/// What is declared `static` all the same, with the reason.
+/// The allowed `static` items, with their reasons.
 const STATICS: [(&str, &str); 8] = [
     // The same table for everybody, never changed.
     ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
     ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
     ("node/partners/src/interfaces/json.rs", "static MESSAGES: "),
     ("search/src/normalise/titles.rs", "static PLAIN_FORMS: "),
-    // A bug is planted for the whole process, in programs that can be given one at all.
+    // An injected bug applies to the whole process, in builds that support injection.
     ("crates/model/src/base/known_bugs.rs", "static PLANTED: "),
     ("crates/model/src/base/known_bugs.rs", "static INJECTED: "),
     // There is one allocator a process.
@@ -140,12 +140,12 @@ const STATICS: [(&str, &str); 8] = [
     ("raft/src/beat.rs", "static BEAT: "),
 ];
 
-/// Files that decide what every replica must decide alike.
+/// Files whose decisions must be identical on every replica.
 const DECIDES: [&str; 3] = ["crates/model/src/command/", "crates/model/src/storage/", "raft/src/machine/"];
 
-/// Documents that say by which tests each of their rows is shown, and how many they name at least.
+/// Documents that cite tests for their rows, and the minimum number of tests that each cites.
 const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
-/// Words of a name from which on it is a test's: those of functions and fields are shorter there.
+/// A name with at least this many words is taken for a test's. Function and field names there are shorter.
 const WORDS_OF_A_TEST: usize = 4;
 
 /// Where a float is allowed among them: a measurement that decides nothing.
@@ -194,7 +194,7 @@ impl Source {
         lines
     }
 
-    /// Places where a path of Rust names something: `openraft::`, not `my_openraft::`.
+    /// The places that use a Rust path: `openraft::` matches, but `my_openraft::` does not.
     fn names(&self, what: &str) -> Vec<String> {
         let word = |c: char| c.is_alphanumeric() || c == '_';
         let begins = |line: &str| {
@@ -254,7 +254,7 @@ fn nowhere(found: Vec<String>, what: &str) {
     assert_eq!(found, [""; 0], "{what}");
 }
 
-/// Records are opened without a look at their labels in one place alone, on a node that has no gate.
+/// Only one place decrypts records without checking their labels: that for a node without authentication.
 #[test]
 fn records_are_opened_without_a_gate_in_one_place() {
     let may = ["crates/model/src/access/admit.rs", "node/core/src/gate/cut.rs"];
@@ -263,7 +263,7 @@ fn records_are_opened_without_a_gate_in_one_place() {
     nowhere(others.filter(own).flat_map(|source| source.names("without_gate")).collect(), "opened in `cut.rs` alone");
 }
 
-/// What somebody was denied is opened where the audit is told of it, and that answers nobody.
+/// A denied record is decrypted only in the one place that audits the denial, which returns nothing to callers.
 #[test]
 fn what_was_denied_is_opened_for_the_audit_in_one_place() {
     let may = [
@@ -408,7 +408,7 @@ fn each_foreign_engine_is_named_in_its_one_place() {
     nowhere(outside("cedar_policy::", &|source| source.crate_dir() == "access"), "cedar-policy");
     nowhere(outside("tantivy::", &|source| source.crate_dir() == "search"), "tantivy");
     nowhere(outside("bincode::", &|source| source.path == "crates/model/src/base/codec.rs"), "bincode");
-    // The search finds what it looks for.
+    // Check that this search can find anything at all.
     assert!(!outside("rocksdb::", &|_| false).is_empty() && !outside("bincode::", &|_| false).is_empty());
 }
 
@@ -449,7 +449,7 @@ fn nothing_of_a_node_or_client_belongs_to_the_process() {
     assert_eq!(seen.len(), STATICS.len(), "the search finds what it looks for, and no exception outlives its reason");
 }
 
-/// Floats may round otherwise elsewhere; replicas would part.
+/// Floats may round differently on other machines, and replicas would then diverge.
 #[test]
 fn nothing_that_replicas_decide_is_a_float() {
     let sources = sources();

@@ -1,4 +1,4 @@
-//! Travel documents: what issuers report of them, by hand and in bulk, and who hears how one stands that is shown.
+//! Travel documents: issuers' reports, entered by hand and in bulk, and who is told the status of a presented document.
 
 use model::base::ids::RecordId;
 use portcullis_tests::{Cli, Context, CsvList, Playground};
@@ -63,7 +63,7 @@ fn f54_what_an_issuer_reports_is_known_at_the_lane_and_what_it_no_longer_names_i
     assert_eq!(import(&newer, &[]), [0, 2, 297, 1, 0]);
     assert_eq!((stands("P0000007", &[]).0, stands("P0000009", &[]).0), ("valid".into(), "unknown".into()));
 
-    // A list of lookouts of the same name is another one, and takes nothing away.
+    // A lookout list with the same name is a separate source, and removes nothing.
     let list = CsvList::default().row("r1", "Ottoline Quist", "1970", "P0000001").write(&playground.path("list.csv"));
     let lookouts = |source: &str| cli.run(&["import", "--format", "csv", "--source", source, &list]);
     assert_eq!(counts(&lookouts("se-passports").ok().json()), [1, 0, 0, 0, 0]);
@@ -97,7 +97,7 @@ fn r19_f55_an_enhanced_licence_is_known_at_the_lane_and_missing_everywhere_else(
         );
         assert_eq!(cli.json(&["document", "find", number])["documents"], json!([]));
     }
-    // Whoever guesses its id is told what he is told of one that is not there. A fifth miss would suspend him.
+    // Guessing its id gets the same response as for a missing record. A fifth miss would suspend the account.
     let [id, missing] =
         ["wa-1", "wa-2"].map(|reference| RecordId::of_source("documents:states", reference).to_string());
     for command in [["document", "show"], ["document", "history"]] {
@@ -108,7 +108,7 @@ fn r19_f55_an_enhanced_licence_is_known_at_the_lane_and_missing_everywhere_else(
             "{command:?}"
         );
     }
-    // Nor does an auditor read more, who may see it as little.
+    // An auditor may not see it either, and learns no more from the log.
     let events = playground.cli_as("auditor").run(&["audit", "tail", "--limit", "60"]).ok().lines();
     let told = |id: &str| -> Vec<(Value, Value)> {
         let of_it = events.iter().filter(|event| event["terms"].to_string().contains(id));

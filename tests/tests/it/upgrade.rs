@@ -1,4 +1,4 @@
-//! Five nodes go to a new program one after the other while they serve, and back, until the level is raised.
+//! Five nodes are upgraded one by one while they serve, and can be downgraded until the level is raised.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;

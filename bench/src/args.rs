@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn flags_are_consistent_and_lists_are_taken_apart() {
+    fn flags_are_consistent_and_lists_are_split() {
         Args::command().debug_assert();
         let args = Args::try_parse_from(["bench", "--phase", "write,local", "--clients", "1,8"]).expect("parses");
         assert!(args.wants(Phase::Write) && args.wants(Phase::Local) && !args.wants(Phase::Idle));

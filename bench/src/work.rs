@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn questions_follow_from_the_seed_and_lookouts_never_repeat() {
+    fn queries_derive_from_the_seed_and_lookouts_never_repeat() {
         let supply = Supply::new(&Config { seed: 3, people: 200 }, &Population::default());
         let name = |client, turn| match supply.operation(Kind::Local, client, turn) {
             Operation::Screen(question, _) => question.name,

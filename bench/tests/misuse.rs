@@ -128,7 +128,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 #[test]
 #[ignore = "long: scripts/test --full scenarios"]
-fn t01_a_month_of_use_who_asks_about_himself_is_always_found_and_kin_and_vips_nearly_always() {
+fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_always() {
     let month = month(&MonthConfig::default());
     let (log, rules) = (log(&month), rules(&month));
     let (mut planted, mut found) = (Deeds::new(), Deeds::new());

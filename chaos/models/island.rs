@@ -389,42 +389,42 @@ fn with(bounds: HandOver, mistake: Mistake) -> impl Fn() -> HandOver {
 }
 
 #[test]
-fn every_answer_of_an_island_is_handed_over_once_and_in_order() {
+fn every_offline_answer_is_uploaded_once_and_in_order() {
     holds("island, one device lost", ONE_LOST);
 }
 
 #[test]
-fn what_two_devices_lose_is_not_silent() {
+fn a_loss_on_both_devices_is_reported() {
     holds("island, both devices lost", BOTH_LOST);
     holds("island, both devices harmed", HARMED);
 }
 
 #[test]
-fn releasing_after_one_device_is_found_out() {
+fn releasing_after_one_device_is_detected() {
     fails("island, released after one device", with(ONE_LOST, Mistake::ReleasesAfterOne), KEPT);
 }
 
 #[test]
-fn going_on_from_the_shorter_spool_is_found_out() {
+fn resuming_from_the_shorter_spool_is_detected() {
     fails("island, goes on from the shorter spool", with(ONE_LOST, Mistake::GoesOnFromShorter), NO_FALSE_ALARM);
 }
 
 #[test]
-fn delivering_what_one_device_alone_holds_is_found_out() {
+fn delivering_an_entry_held_by_one_device_is_detected() {
     fails("island, delivers before completing", with(ONE_LOST, Mistake::DeliversBeforeComplete), NO_FALSE_ALARM);
 }
 
 #[test]
-fn taking_entries_out_of_order_is_found_out() {
+fn taking_entries_out_of_order_is_detected() {
     fails("island, taken out of order", with(ONE_LOST, Mistake::TakesOutOfOrder), IN_ORDER);
 }
 
 #[test]
-fn a_spool_that_is_accepted_twice_is_found_out() {
+fn a_spool_that_is_accepted_twice_is_detected() {
     fails("island, accepted twice", with(ONE_LOST, Mistake::TakesTwice), ONCE);
 }
 
 #[test]
-fn a_gap_that_nobody_declares_is_found_out() {
+fn a_gap_that_nobody_declares_is_detected() {
     fails("island, no word of gaps", with(HARMED, Mistake::NoWordOfGaps), HEALS);
 }

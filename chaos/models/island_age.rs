@@ -176,12 +176,12 @@ fn an_island_closes_by_age_and_stays_closed() {
 }
 
 #[test]
-fn a_closing_that_is_forgotten_is_found_out() {
+fn a_closing_that_is_forgotten_is_detected() {
     fails("island's age, closing forgotten", || Age { mistake: Some(Mistake::ClosingIsForgotten) }, STAYS_CLOSED);
 }
 
 #[test]
-fn trusting_the_clock_is_found_out() {
+fn trusting_the_clock_is_detected() {
     fails("island's age, trusts the clock", || Age { mistake: Some(Mistake::TrustsTheClock) }, STAYS_CLOSED);
     fails("island's age, trusts the clock", || Age { mistake: Some(Mistake::TrustsTheClock) }, NEVER_BACK);
 }

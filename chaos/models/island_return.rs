@@ -374,33 +374,33 @@ fn with(bounds: Return, mistake: Mistake) -> impl Fn() -> Return {
 }
 
 #[test]
-fn every_answer_of_an_island_is_judged_by_what_it_could_not_know() {
+fn every_offline_answer_is_rechecked_against_later_changes() {
     holds("island's return, lookouts", LOOKOUTS);
     holds("island's return, officer", OFFICER);
 }
 
 #[test]
-fn judging_by_the_state_at_the_return_is_found_out() {
+fn judging_by_the_state_at_the_return_is_detected() {
     fails("island's return, judged by the state then", with(LOOKOUTS, Mistake::JudgedByTheStateAtReturn), LATE_HITS);
 }
 
 #[test]
-fn judging_by_the_copy_is_found_out() {
+fn judging_by_the_copy_is_detected() {
     fails("island's return, judged by the copy", with(LOOKOUTS, Mistake::JudgedByTheCopy), LATE_HITS);
 }
 
 #[test]
-fn judging_by_the_floor_of_the_audit_group_is_found_out() {
+fn judging_by_the_floor_of_the_audit_group_is_detected() {
     fails("island's return, judged by the audit group's floor", with(OFFICER, Mistake::JudgedByTheAuditFloor), REVOKED);
 }
 
 #[test]
-fn refusing_late_events_below_the_floor_is_found_out() {
+fn refusing_late_events_below_the_floor_is_detected() {
     fails("island's return, late events meet the floor", with(OFFICER, Mistake::LateEventsMeetTheFloor), TAKEN);
 }
 
 #[test]
-fn floors_that_nobody_looks_at_are_found_out() {
+fn ignored_floors_are_detected() {
     fails("island's return, the island ignores floors", with(OFFICER, Mistake::IslandIgnoresFloors), NOT_KNOWINGLY);
     fails("island's return, apply ignores floors", with(OFFICER, Mistake::ApplyIgnoresFloors), NOT_CONNECTED);
 }

@@ -348,7 +348,7 @@ const EVENT: &str = "each change has one event, and no other has one";
 const FOUND: &str = "what is acknowledged is found by its number and by search";
 
 #[test]
-fn a_write_takes_place_once_and_what_was_said_of_it_stays_true() {
+fn a_write_takes_effect_once_and_its_reported_outcome_stays_true() {
     holds("lookout write, one patient client", Writes::new(PATIENT, None));
     holds("lookout write, rivals", Writes::new(RIVALS, None));
 }
@@ -358,21 +358,21 @@ fn with(mistake: Mistake) -> impl Fn() -> Writes {
 }
 
 #[test]
-fn a_request_id_for_each_attempt_is_found_out() {
+fn a_request_id_for_each_attempt_is_detected() {
     fails("lookout write, request id per attempt", with(Mistake::RequestIdPerAttempt), ONCE);
 }
 
 #[test]
-fn a_snapshot_without_request_ids_is_found_out() {
+fn a_snapshot_without_request_ids_is_detected() {
     fails("lookout write, snapshot without request ids", with(Mistake::SnapshotWithoutRequests), TOLD);
 }
 
 #[test]
-fn taking_every_refusal_as_final_is_found_out() {
+fn taking_every_refusal_as_final_is_detected() {
     fails("lookout write, every refusal is final", with(Mistake::EveryRefusalIsFinal), TOLD);
 }
 
 #[test]
-fn an_answer_before_the_commit_is_found_out() {
+fn an_answer_before_the_commit_is_detected() {
     fails("lookout write, answer before commit", with(Mistake::AnswersBeforeCommit), TOLD);
 }

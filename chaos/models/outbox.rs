@@ -283,17 +283,17 @@ fn messages_take_effect_once_in_order_and_are_not_forgotten_before() {
 }
 
 #[test]
-fn a_snapshot_without_cursors_is_found_out() {
+fn a_snapshot_without_cursors_is_detected() {
     let mistake = Some(Mistake::SnapshotWithoutCursors);
     fails("outbox, snapshot without cursors", || Delivery::new(TWO_LANES, mistake), ONCE_IN_ORDER);
 }
 
 #[test]
-fn forgetting_what_was_only_sent_is_found_out() {
+fn forgetting_what_was_only_sent_is_detected() {
     fails("outbox, forgets once sent", || Delivery::new(TWO_LANES, Some(Mistake::ForgetsOnceSent)), NOT_FORGOTTEN);
 }
 
 #[test]
-fn sending_the_newest_first_is_found_out() {
+fn sending_the_newest_first_is_detected() {
     fails("outbox, newest first", || Delivery::new(ONE_LANE, Some(Mistake::NewestFirst)), HEALS);
 }

@@ -605,51 +605,51 @@ fn messages_reach_a_slot_that_moves() {
 }
 
 #[test]
-fn a_question_misses_nothing_of_a_slot_that_moves() {
+fn a_query_misses_nothing_in_a_moving_slot() {
     holds("slot move, question", SlotMove::new(QUESTION, None));
 }
 
 #[test]
-fn request_ids_are_as_old_for_the_new_owner() {
+fn request_ids_keep_their_age_at_the_new_owner() {
     holds("slot move, a day", SlotMove::new(DAY, None));
 }
 
 #[test]
-fn request_ids_that_stay_are_found_out() {
+fn request_ids_that_stay_are_detected() {
     fails("slot move, request ids stay", with(MESSAGES, Mistake::RequestsStay), ONE_ANSWER);
 }
 
 #[test]
-fn cursors_that_stay_are_found_out() {
+fn cursors_that_stay_are_detected() {
     fails("slot move, cursors stay", with(MESSAGES, Mistake::CursorsStay), ONE_EFFECT);
 }
 
 #[test]
-fn sequences_that_stay_are_found_out() {
+fn sequences_that_stay_are_detected() {
     fails("slot move, sequences stay", with(MESSAGES, Mistake::SequencesStay), SETTLES);
 }
 
 #[test]
-fn owning_by_the_map_is_found_out() {
+fn owning_by_the_map_is_detected() {
     fails("slot move, owns by the map", with(MESSAGES, Mistake::OwnsByTheMap), ONE_OWNER);
 }
 
 #[test]
-fn taking_late_parts_is_found_out() {
+fn taking_late_parts_is_detected() {
     fails("slot move, late parts", with(MESSAGES, Mistake::TakesLateParts), OWNER_HAS_ALL);
 }
 
 #[test]
-fn a_log_time_that_stays_is_found_out() {
+fn a_log_time_that_stays_is_detected() {
     fails("slot move, log time stays", with(DAY, Mistake::LogTimeStays), ONE_ANSWER);
 }
 
 #[test]
-fn groups_that_answer_for_themselves_alone_are_found_out() {
+fn groups_that_answer_for_themselves_alone_are_detected() {
     fails("slot move, each answers for itself", with(QUESTION, Mistake::EachAnswersForItself), NOTHING_MISSED);
 }
 
 #[test]
-fn dropping_what_is_undelivered_is_found_out() {
+fn dropping_undelivered_events_is_detected() {
     fails("slot move, drops undelivered events", with(MESSAGES, Mistake::DropsUndelivered), SETTLES);
 }

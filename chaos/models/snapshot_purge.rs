@@ -392,7 +392,7 @@ const AS_THE_LOG_SAYS: &str = "state and snapshots are what the log says";
 const NOT_AHEAD: &str = "no start finds a snapshot ahead of its state";
 
 #[test]
-fn no_crash_loses_an_entry_or_makes_a_state_another_one() {
+fn no_crash_loses_an_entry_or_changes_the_state() {
     holds("snapshot and purge, leader of a records group", Storage::records(false, None));
     holds("snapshot and purge, leader of an audit group", Storage::audit(false, None));
     holds("snapshot and purge, follower of a records group", Storage::records(true, None));
@@ -400,26 +400,26 @@ fn no_crash_loses_an_entry_or_makes_a_state_another_one() {
 }
 
 #[test]
-fn purging_what_is_only_applied_is_found_out() {
+fn purging_what_is_only_applied_is_detected() {
     let mistake = Some(Mistake::PurgesWhatIsApplied);
     fails("snapshot and purge, of what is applied", || Storage::records(false, mistake), NOT_ABOVE);
 }
 
 #[test]
-fn a_checkpoint_of_an_unflushed_state_is_found_out() {
+fn a_checkpoint_of_an_unflushed_state_is_detected() {
     let mistake = Some(Mistake::CheckpointWithoutFlush);
     fails("snapshot and purge, without flush", || Storage::audit(false, mistake), NOT_ABOVE);
     fails("snapshot and purge, without flush", || Storage::audit(false, mistake), NOT_AHEAD);
 }
 
 #[test]
-fn purging_before_the_install_is_found_out() {
+fn purging_before_the_install_is_detected() {
     let mistake = Some(Mistake::PurgesBeforeInstall);
     fails("snapshot and purge, before install", || Storage::audit(true, mistake), NOT_ABOVE);
 }
 
 #[test]
-fn a_snapshot_without_cursors_or_request_ids_is_found_out() {
+fn a_snapshot_without_cursors_or_request_ids_is_detected() {
     let mistake = Some(Mistake::SnapshotWithoutMemory);
     fails("snapshot and purge, without cursors", || Storage::audit(true, mistake), AS_THE_LOG_SAYS);
     fails("snapshot and purge, without request ids", || Storage::records(true, mistake), AS_THE_LOG_SAYS);

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_was_spared_or_does_not_come_to_the_step_is_not_killed() {
+    fn a_process_that_is_spared_or_misses_the_step_is_not_killed() {
         let brink = Brink::default();
         brink.arm(Kill { step: Step::Applied, left: Left::All, down_ms: 1 });
         assert_eq!(brink.watch(|| brink.reached(Step::Queued)), None);

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_lost_doubled_or_reordered_is_named() {
+    fn lost_duplicate_and_reordered_events_are_reported() {
         let whole = read(log());
         assert_eq!((whole.wrong.len(), whole.twice), (0, 0), "{:?}", whole.wrong);
         assert_eq!(whole.missed(&receipts(&[0, 2, 4, 6])), [""; 0]);

@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_differs_is_told_apart_and_what_does_not_is_not() {
+    fn only_a_real_difference_is_significant() {
         // Each pair of names has its own random difference, with noise around it.
         let drawn = |set: u64, slower: f64| -> Vec<Vec<(f64, f64)>> {
             let mut rng = Rng::new(1, DOMAIN, set);

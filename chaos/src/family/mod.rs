@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_world_is_of_its_seeds_family_and_survives_a_file() {
+    fn a_world_has_its_seeds_family_and_survives_serialisation() {
         for family in Family::ALL {
             for world in family.seeds().skip(1).take(300).map(World::of) {
                 assert_eq!(world.family, family);

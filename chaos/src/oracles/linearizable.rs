@@ -302,13 +302,13 @@ mod tests {
     }
 
     #[test]
-    fn calls_one_after_the_other_are_explained() {
+    fn sequential_calls_are_linearizable() {
         let steps = [at(0, 1, 2, create(Some(1))), at(1, 3, 4, update(1, "two", Some(2))), at(2, 5, 6, read(2, "two"))];
         assert_eq!(search(&steps), Some(true));
     }
 
     #[test]
-    fn a_read_of_the_past_is_not() {
+    fn a_stale_read_is_not_linearizable() {
         let steps = [at(0, 1, 2, create(Some(1))), at(1, 3, 4, update(1, "two", Some(2))), at(2, 5, 6, read(1, "one"))];
         assert_eq!(search(&steps), Some(false));
         let beside =
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn two_updates_of_one_version_are_not() {
+    fn two_updates_of_one_version_are_not_linearizable() {
         let steps = [
             at(0, 1, 2, create(Some(1))),
             at(1, 3, 6, update(1, "two", Some(2))),
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_was_told_may_come_late_or_never() {
+    fn a_call_with_unknown_outcome_may_take_effect_late_or_never() {
         let steps = [
             at(0, 1, 2, create(Some(1))),
             at(1, 3, u64::MAX, update(1, "two", None)),
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn the_end_of_its_time_is_one_version_that_nobody_asked_for() {
+    fn expiry_creates_one_version_without_a_call() {
         let expire = at(usize::MAX, 0, u64::MAX, Kind::Expire { version: 2 });
         let calls = [at(0, 1, 2, create(Some(1))), at(1, 3, 4, read(2, "one"))];
         assert_eq!(search(&calls), Some(false));
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_removal_takes_two_of_one_content() {
+    fn a_removal_needs_two_requests_for_the_same_content() {
         let gone = |version: u64, active: bool| {
             let asked = Some("a".to_string());
             Kind::Read { saw: Some(Record { version, active, edition: "one".into(), asked }) }

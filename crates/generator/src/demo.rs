@@ -85,7 +85,7 @@ mod tests {
     use crate::{Config, lists};
 
     #[test]
-    fn five_of_whom_two_are_listed() {
+    fn two_of_the_five_travellers_are_listed() {
         for seed in 0..5 {
             let world = lists(&Config { seed, people: 2_000 });
             let five = demo_travellers(&world);

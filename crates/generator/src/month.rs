@@ -322,7 +322,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_month_is_the_same_each_time_and_holds_some_of_everything() {
+    fn a_month_is_deterministic_and_has_every_kind_of_query() {
         let config = MonthConfig { officers: 40, days: 14, ..MonthConfig::default() };
         let made = month(&config);
         assert_eq!(made, month(&config));

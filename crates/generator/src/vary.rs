@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn particles_stay_small_and_likeness_has_its_ends() {
+    fn particles_stay_lowercase_and_likeness_is_bounded() {
         assert_eq!(capitals("khalid al-harbani"), "Khalid al-Harbani");
         assert_eq!(likeness("abc", "abc"), Score::MAX);
         assert_eq!(likeness("abc", "xyz"), Score::default());

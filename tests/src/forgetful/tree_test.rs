@@ -218,7 +218,7 @@ fn names_that_are_taken_missing_or_full_are_refused_as_posix_says() {
 /// Whatever survives by chance is a state that existed at some time since the last sync, and every such state does
 /// occur.
 #[test]
-fn what_survives_by_chance_is_a_beginning_of_what_was_not_synced() {
+fn random_survivors_are_a_prefix_of_the_unsynced_changes() {
     for survives in [Survives::Before, Survives::Apart] {
         let (mut lengths, mut pairs) = (BTreeSet::new(), BTreeSet::new());
         for seed in 0..400 {
@@ -248,7 +248,7 @@ fn what_survives_by_chance_is_a_beginning_of_what_was_not_synced() {
 }
 
 #[test]
-fn changes_after_the_power_went_off_survive_by_no_chance() {
+fn changes_after_a_power_cut_never_survive() {
     for seed in 0..100 {
         let mut bench = Bench { rng: Rng(seed), ..Bench::new() };
         let file = bench.durable_file("file", BYTES);

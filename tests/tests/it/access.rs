@@ -29,7 +29,7 @@ fn events_with(playground: &Playground, code: &str) -> Vec<Value> {
 }
 
 #[test]
-fn r15_r18_one_question_lawfully_gives_two_people_two_answers_and_the_lane_knows_what_to_do() {
+fn r15_r18_one_query_gives_two_users_different_answers_and_the_lane_gets_the_action() {
     let playground = Playground::start();
     let supervisor = playground.cli_as("supervisor");
     let id = created(&supervisor, &["--name", "Ambrose Fennimore", "--level", "4", "--label", "U:auditor"]);
@@ -101,7 +101,7 @@ async fn t03_nobody_is_answered_at_the_desk_before_the_first_tick_however_short_
 }
 
 #[test]
-fn r09_r11_r14_each_does_his_duty_and_nothing_else_and_is_told_which_rule_says_so() {
+fn r09_r11_r14_users_are_limited_to_their_duties_and_denials_name_the_rule() {
     let playground = Playground::start();
     let refuses = |ran: Ran, code: &str| ran.fails(7, &[code]);
     refuses(playground.cli_as("officer").run(&["audit", "tail"]), "R11 FUNC");
@@ -116,7 +116,7 @@ fn r09_r11_r14_each_does_his_duty_and_nothing_else_and_is_told_which_rule_says_s
 }
 
 #[test]
-fn r08_nobody_asks_without_a_session_and_none_begins_without_the_banner() {
+fn r08_a_request_needs_a_session_and_a_session_needs_the_banner() {
     let playground = Playground::start();
     let without = playground.context().with("without", "acknowledges", json!(null));
     let without = Cli::with_context(&without.with("without", "identities", json!([])).path);
@@ -143,7 +143,7 @@ fn r08_nobody_asks_without_a_session_and_none_begins_without_the_banner() {
 }
 
 #[test]
-fn t10_a_stolen_handle_is_good_on_no_other_certificate_and_after_no_end_of_its_session() {
+fn t10_a_stolen_handle_fails_with_another_certificate_and_after_its_session_ends() {
     let playground = Playground::start();
     let (officer, supervisor) = (playground.cli_as("officer"), playground.cli_as("supervisor"));
     officer.run(&["whoami"]).ok();
@@ -171,7 +171,7 @@ fn t10_a_stolen_handle_is_good_on_no_other_certificate_and_after_no_end_of_its_s
 }
 
 #[test]
-fn r23_t13_who_is_suspended_is_cut_off_on_every_node_and_comes_back_by_two() {
+fn r23_t13_a_suspension_applies_on_every_node_and_takes_two_people_to_lift() {
     let playground = Playground::start();
     let ask = |node| at_node(&playground, "officer", node, "primary").run(&["screen", "--name", "Nobody Inparticular"]);
     (1..=3).for_each(|node| drop(ask(node).ok()));
@@ -191,7 +191,7 @@ fn r23_t13_who_is_suspended_is_cut_off_on_every_node_and_comes_back_by_two() {
 }
 
 #[test]
-fn r23_repeated_attempts_at_what_is_not_ones_own_suspend_wherever_they_are_made() {
+fn r23_repeated_forbidden_requests_on_any_nodes_suspend_the_account() {
     let playground = Playground::start();
     for node in 1..=3 {
         let ran = at_node(&playground, "privacy-officer", node, "primary").run(&["screen", "--name", "Somebody"]);
@@ -253,7 +253,7 @@ fn r12_t18_a_transaction_opens_a_function_until_it_is_closed() {
 }
 
 #[test]
-fn the_founding_ceremony_is_held_once_and_by_who_has_the_secret() {
+fn the_bootstrap_runs_once_and_needs_the_secret() {
     let playground = Playground::start();
     let founders = playground.path("founders.json");
     let file = json!({"agency": {"id": "CBP", "name": "x", "national_control_officers": []}, "roles": [], "founders": [

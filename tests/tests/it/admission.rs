@@ -139,7 +139,7 @@ fn t07_limits_slow_a_batch_and_never_break_it_off() {
 /// Rate-limit refusals are summarised in one event every ten seconds, and denials are reported in batches. A stop must
 /// lose neither.
 #[tokio::test(flavor = "multi_thread")]
-async fn t07_r23_a_node_that_stops_writes_down_first_what_calls_left_to_be_written() {
+async fn t07_r23_a_stopping_node_first_writes_its_pending_refusals_and_denials() {
     let playground = with_rates();
     let officer = client_of(vec![playground.node(2).grpc], playground.context().files(), FLOOD_DEADLINE);
     let over = Arc::new(AtomicBool::new(false));

@@ -16,7 +16,7 @@ fn create(cli: &Cli) -> String {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f61_the_events_of_a_question_verify_offline_and_no_byte_of_them_changes_unseen() {
+fn f61_the_events_of_a_search_verify_offline_and_any_changed_byte_is_detected() {
     let mut playground = Playground::start();
     let cli = playground.cli();
     create(&cli);
@@ -64,7 +64,7 @@ fn f61_the_events_of_a_question_verify_offline_and_no_byte_of_them_changes_unsee
 }
 
 #[test]
-fn what_an_officer_was_shown_at_a_lane_in_a_minute_is_built_again_after_the_record_was_removed() {
+fn a_past_lane_answer_is_rebuilt_after_its_record_was_removed() {
     let playground = Playground::start();
     let cli = playground.cli();
     let id = create(&cli);

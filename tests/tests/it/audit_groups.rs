@@ -40,7 +40,7 @@ pub fn answers_into(playground: &Playground, node: u64, group: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_both_as_one() {
+async fn a_region_gets_its_log_under_load_and_readers_see_both_logs_as_one() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let playground = Playground::start();
     let (cli, auditor, privacy) =
@@ -148,7 +148,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
-async fn lanes_and_writes_go_on_while_audit_groups_are_lost_and_who_reads_is_told_which() {
+async fn lanes_and_writes_continue_while_audit_groups_are_lost_and_readers_are_told_which() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let playground = Playground::start();
     let (cli, auditor) = (playground.cli_of(1), playground.cli_as("auditor"));

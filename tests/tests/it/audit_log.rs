@@ -31,7 +31,7 @@ fn filled() -> Playground {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn questions_answers_refusals_and_changes_are_events_with_who_and_what() {
+fn queries_answers_refusals_and_changes_are_logged_with_caller_and_content() {
     let playground = filled();
     let cli = playground.cli();
     let answer = cli.json(&["screen", "--document", "Z7", "--freshness", "linearizable"]);

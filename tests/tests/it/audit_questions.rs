@@ -18,7 +18,7 @@ fn kinds(events: &[Value]) -> Vec<&str> {
 }
 
 #[test]
-fn f61_what_a_person_did_and_who_did_something_to_a_record_is_found_and_reported() {
+fn f61_events_are_found_and_reported_by_user_and_by_record() {
     let playground = Playground::start();
     let cli = playground.cli();
     let create = [

@@ -257,7 +257,7 @@ pub fn goes_on(cli: &Cli) {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_old_one() {
+fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old_one() {
     let playground = backed_up();
     let cli = playground.cli();
     import(&playground, "300");
@@ -329,7 +329,7 @@ fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_ol
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_are_not() {
+fn records_of_all_groups_or_one_are_restored_to_a_time_but_rights_and_audit_are_not() {
     let mut playground = backed_up();
     let cli = playground.cli();
     import(&playground, "100");
@@ -385,7 +385,7 @@ fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_ar
 }
 
 #[test]
-fn a_minority_is_salvaged_and_each_group_is_taken_from_who_has_most_of_it() {
+fn a_minority_is_salvaged_from_the_most_advanced_copy_of_each_group() {
     let mut playground = Playground::start();
     let cli = playground.cli();
     cli.run(&["backup", "now"]).fails(1, &["--backup-dir"]);
@@ -415,7 +415,7 @@ fn a_minority_is_salvaged_and_each_group_is_taken_from_who_has_most_of_it() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_backup_is_sealed_adds_what_is_new_begins_anew_where_it_was_taken_away_and_no_damage_is_restored() {
+fn a_backup_is_encrypted_incremental_restarts_if_deleted_and_is_not_restored_if_damaged() {
     let playground = backed_up();
     let cli = playground.cli_of(1);
     import(&playground, "1500");

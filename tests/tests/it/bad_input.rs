@@ -245,7 +245,7 @@ async fn wrong_fields_are_refused_by_the_nodes_with_field_and_reason() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_context_file_that_says_something_unknown_is_refused_by_name() {
+fn a_context_file_with_an_unknown_field_is_refused_by_name() {
     let fixture = Fixture::new();
     let context = fixture.playground.context();
     let run = |name: &str, field: &str, value: Value| {

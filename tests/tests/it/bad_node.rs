@@ -196,7 +196,7 @@ fn a_directory_serves_its_own_node_cluster_and_key_only() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_directory_in_use_and_a_port_in_use_are_said() {
+fn a_directory_in_use_and_a_port_in_use_are_reported() {
     let mut playground = Playground::start();
     Start::of(&playground, 1, &playground.node_dir(1)).fails(&playground, 3, &["node-1"]);
     serves(&playground);

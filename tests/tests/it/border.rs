@@ -9,7 +9,7 @@ fn count(figures: &Value, field: &str) -> u64 {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn whoever_is_looked_for_is_stopped_on_a_small_day() {
+fn every_listed_traveller_is_stopped_on_a_small_day() {
     let playground = Playground::start();
     let (cli, border) = (playground.cli(), playground.text_path("border"));
     let generate = ["generate", "border", "--people", "2000", "--seed", "3", "--out", &border];
@@ -51,7 +51,7 @@ fn whoever_is_looked_for_is_stopped_on_a_small_day() {
 }
 
 #[test]
-fn what_is_no_border_and_what_is_too_much_is_refused() {
+fn an_invalid_or_oversized_border_is_refused() {
     let cli = Cli::new();
     cli.run(&["replay", "/nowhere"]).fails(1, &["/nowhere/border.json"]);
     cli.run(&["replay", "/nowhere", "--speed", "0"]).fails(2, &["must be a number from 0.01 to 100000"]);

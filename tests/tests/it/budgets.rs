@@ -140,7 +140,7 @@ fn spent_at(playground: &Playground, node: u64) -> f64 {
 }
 
 #[test]
-fn t02_who_vets_a_file_beyond_his_budget_is_slowed_and_never_broken_off() {
+fn t02_a_batch_beyond_the_quota_is_slowed_and_never_aborted() {
     let (playground, names) = with_a_list();
     put_budgets(&playground, json!({"vetting": 5}));
     let rows: String = names[..15].iter().map(|name| format!("\"{name}\"\n")).collect();

@@ -71,7 +71,7 @@ async fn a_revoked_user_is_cut_off_within_seconds_and_the_others_are_not() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn who_asks_is_whom_the_certificate_names_and_the_attempt_to_be_another_is_evidence() {
+fn the_certificate_identifies_the_caller_and_impersonation_is_audited() {
     let playground = Playground::start();
     let supervisor = showing(&playground, "claims", &playground.path("data/pki/user-supervisor.pem"));
     supervisor

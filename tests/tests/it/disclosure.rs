@@ -104,7 +104,7 @@ pub(crate) fn entries(cli: &Cli, record: &str) -> Vec<Value> {
 }
 
 #[test]
-fn r25_r28_what_leaves_the_department_is_accounted_for_and_a_case_is_good_once() {
+fn r25_r28_external_disclosures_are_accounted_for_and_a_case_is_valid_once() {
     let playground = Playground::start();
     let agent = partner(&playground);
     let [officer, privacy] = ["officer", "privacy-officer"].map(|user| playground.cli_as(user));

@@ -68,7 +68,7 @@ fn finds_no(cli: &Cli, gone: &[&str]) {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_members_are_named() {
+fn a_healthy_cluster_passes_and_faults_of_machines_certificates_and_members_are_named() {
     let dir = tempfile::tempdir().unwrap();
     let playground = planted(dir.path(), &[], PlaygroundOptions { backups: true, ..PlaygroundOptions::default() });
     let (cli, pki) = (playground.cli(), playground.text_path("data/pki"));
@@ -163,7 +163,7 @@ fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
-async fn a_disk_that_hangs_is_named_with_what_lags_for_it_and_so_are_short_memory_and_a_placement_that_cannot_go_on() {
+async fn a_hanging_disk_its_lag_low_memory_and_a_stuck_placement_are_named() {
     let (dir, voter, learner) = (tempfile::tempdir().unwrap(), IllMachine::default(), IllMachine::default());
     let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };
     let playground = planted(dir.path(), &[(2, &voter.exported()), (4, &learner.exported())], options);

@@ -25,7 +25,7 @@ fn check<'a>(answer: &'a Value, field: &str) -> &'a Value {
 }
 
 #[test]
-fn an_expired_and_stolen_passport_under_a_clean_name_is_said_before_anything_else() {
+fn an_expired_and_stolen_passport_under_a_clean_name_is_reported_first() {
     let playground = Playground::start();
     let stolen = ["--name", "Olga Stjernholm", "--document", "passport:L898902C3:SWE:stolen"];
     let id = create(&playground, &stolen)["id"].as_str().unwrap().to_string();
@@ -59,7 +59,7 @@ fn an_expired_and_stolen_passport_under_a_clean_name_is_said_before_anything_els
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hostile_zone_is_refused_and_an_unreadable_one_costs_nobody_the_rest() {
+async fn a_hostile_zone_is_refused_and_an_unreadable_one_stops_no_other_check() {
     let playground = Playground::start();
     let client = playground.client();
     for (mrz, name, reason) in [

@@ -48,7 +48,7 @@ fn failures(playground: &Playground, reason: &str) -> u64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_event_is_proven_to_whoever_has_its_files_and_the_keys() {
+async fn one_event_is_verified_from_its_files_and_the_keys() {
     let playground = Playground::start();
     ask(&playground, 5).await;
     let receipt =

@@ -88,7 +88,7 @@ fn through_the_kernel_it_forgets_what_was_not_synced_and_nothing_else() {
 }
 
 #[test]
-fn it_does_what_programs_ask_of_a_file_system() {
+fn it_supports_the_usual_file_system_operations() {
     let Some(mounted) = Mounted::new() else { return };
     let directory = mounted.path("directory");
     fs::create_dir(&directory).unwrap();
@@ -139,7 +139,7 @@ fn it_does_what_programs_ask_of_a_file_system() {
 
 /// The cut happens at the chosen change, not when the test next polls.
 #[test]
-fn the_power_goes_off_with_the_change_that_was_said() {
+fn the_power_is_cut_at_the_chosen_change() {
     let Some(mounted) = Mounted::new() else { return };
     let mut file = File::create_new(mounted.path("file")).unwrap();
     sync(&mounted.path(""));

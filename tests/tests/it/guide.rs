@@ -194,7 +194,7 @@ fn the_programs_of_the_python_tutorial_print_what_its_page_says() {
 }
 
 #[test]
-fn a_line_is_the_one_that_the_page_shows_but_for_what_that_leaves_open() {
+fn a_line_must_match_the_page_except_for_its_placeholders() {
     let names = Names::from([("A".to_string(), "0a".to_string())]);
     for (shown, said, meets) in [
         ("GO", "GO", true),

@@ -31,7 +31,7 @@ fn listed(cli: &Cli, record: &str) -> Vec<Value> {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f19_5_an_image_comes_back_from_every_node_is_sealed_on_disk_and_outlives_a_new_key() {
+fn f19_5_an_image_is_served_by_every_node_is_encrypted_on_disk_and_survives_key_rotation() {
     let playground = Playground::start();
     let (cli, file) = (playground.cli(), image(&playground, "face.png", IMAGE_BYTES_MAX));
     let (record, content) = (subject(&cli, &[]), std::fs::read(&file).unwrap());
@@ -74,7 +74,7 @@ fn f19_5_an_image_comes_back_from_every_node_is_sealed_on_disk_and_outlives_a_ne
 }
 
 #[test]
-fn f19_5_r25_t05_an_image_is_seen_with_its_record_alone_and_a_look_at_it_is_one_at_the_record() {
+fn f19_5_r25_t05_an_image_has_its_records_visibility_and_viewing_it_counts_as_a_record_view() {
     let playground = Playground::start();
     let (agent, file) = (partner(&playground), image(&playground, "face.png", 200));
     let [officer, privacy, auditor] = ["officer", "privacy-officer", "auditor"].map(|user| playground.cli_as(user));

@@ -39,7 +39,7 @@ fn find(cli: &Cli, flags: &[&str]) -> (Vec<Value>, Value) {
 }
 
 #[test]
-fn f6_f9_a_load_adds_what_is_right_once_and_crossings_keep_their_time() {
+fn f6_f9_a_load_adds_valid_rows_once_and_crossings_keep_their_time() {
     let playground = Playground::start();
     let cli = playground.cli();
     assert_eq!(load(&playground, "subject", PERSONS), json!([3, 0, ["person.birth_dates[0]", "action"]]));
@@ -68,7 +68,7 @@ fn f6_f9_a_load_adds_what_is_right_once_and_crossings_keep_their_time() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f24_one_question_finds_all_kinds_in_the_order_of_evidence_and_nothing_that_is_hidden() {
+fn f24_one_query_finds_all_kinds_in_order_of_evidence_and_nothing_hidden() {
     let playground = Playground::start();
     let [officer, supervisor] = ["officer", "supervisor"].map(|user| playground.cli_as(user));
     load(&playground, "subject", PERSONS);

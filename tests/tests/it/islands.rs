@@ -63,7 +63,7 @@ pub fn end_the_drill(inland: &Cli) -> Value {
 }
 
 #[test]
-fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it_let_pass() {
+fn t30_a_port_in_a_drill_answers_primary_offline_and_gets_its_late_hits_on_return() {
     let (playground, port) = with_a_port();
     let inland = playground.cli_of(1);
     inland.run(&["drill", "start", "--port", "2404", "--for", "10m"]).fails(7, &["not authorised"]);
@@ -237,7 +237,7 @@ fn a_document_reported_and_an_override_ended_meanwhile_are_late_hits_and_the_aud
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_port_that_was_removed_while_it_was_cut_off_hands_over_all_the_same_and_then_closes() {
+fn a_port_removed_while_offline_still_uploads_its_events_and_then_closes() {
     let (playground, port) = with_a_port();
     authorise(&port);
     (1..=3).for_each(|node| playground.kill(node));

@@ -41,7 +41,7 @@ fn reads(cli: &Cli, records: &[String]) -> Vec<Value> {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn what_stands_under_a_replaced_key_is_sealed_anew_and_reads_as_before() {
+fn data_under_a_rotated_key_is_re_encrypted_and_reads_as_before() {
     let mut playground = Playground::start();
     let cli = playground.cli();
     let before = wait_for("the keys of this month and the next are there", SOON, || {
@@ -321,7 +321,7 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
 }
 
 #[tokio::test]
-async fn a_service_that_is_not_well_is_waited_for_and_then_named() {
+async fn an_unhealthy_service_is_waited_for_and_then_named() {
     let dir = tempfile::tempdir().unwrap();
     let socket = dir.path().join("kms.sock");
     serve(Service { healthz: "token is locked", ..WELL }, &socket);

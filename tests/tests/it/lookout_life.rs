@@ -126,7 +126,7 @@ fn a_weakening_edit_is_shown_before_and_after_and_takes_effect_on_approval() {
 }
 
 #[test]
-fn f46_who_created_a_lookout_hears_of_questions_and_changes_and_his_supervisor_reads_along() {
+fn f46_a_lookouts_creator_is_notified_of_queries_and_changes_and_the_supervisor_can_read_it() {
     const NAME: &str = "Ottilie Vandermolen";
     let playground = Playground::start();
     let cli = playground.cli();
@@ -154,7 +154,7 @@ fn f46_who_created_a_lookout_hears_of_questions_and_changes_and_his_supervisor_r
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_no_step_no_stage_no_matter_and_no_notice_is_refused_by_its_field() {
+async fn an_invalid_step_stage_matter_or_notice_is_refused_by_its_field() {
     let playground = Playground::start();
     let client = playground.client();
     let id = "5e".repeat(16);

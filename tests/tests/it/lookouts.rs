@@ -81,7 +81,7 @@ fn the_same_request_id_twice_is_applied_once() {
 }
 
 #[test]
-fn a_list_is_paged_without_gap_or_double() {
+fn a_list_is_paged_without_gaps_or_duplicates() {
     let playground = Playground::start();
     let cli = playground.cli();
     let lists = portcullis_tests::generate_lists(&playground.path("lists"), 25, 3);

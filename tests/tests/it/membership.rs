@@ -33,7 +33,7 @@ fn add_fourth(playground: &Playground) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
-async fn a_fourth_node_is_taken_in_and_one_of_the_first_is_let_go() {
+async fn a_fourth_node_is_added_and_a_founder_is_removed() {
     let playground = Playground::start();
     let cli = playground.cli();
     writes_and_finds(&playground, 1, &[1, 2, 3]).await;
@@ -97,7 +97,7 @@ async fn a_cluster_that_grew_comes_back_whole_after_a_stop() {
 }
 
 #[test]
-fn the_lead_is_handed_to_the_node_that_was_named() {
+fn leadership_is_transferred_to_the_named_node() {
     let playground = Playground::start();
     let cli = playground.cli();
     for group in GROUPS {

@@ -10,7 +10,7 @@ fn findings(cli: &Cli, question: &[&str]) -> Vec<Value> {
 }
 
 #[test]
-fn t01_who_looks_himself_up_is_seen_by_internal_affairs_and_hears_nothing_of_it() {
+fn t01_a_self_lookup_is_shown_to_internal_affairs_and_not_to_the_officer() {
     let playground = Playground::start();
     let (officer, auditor) = (playground.cli_as("officer"), playground.cli_as("auditor"));
     let relation = ["--relation", "spouse:Isolde Brandywine:1982-01-02"];
@@ -67,7 +67,7 @@ fn t01_who_looks_himself_up_is_seen_by_internal_affairs_and_hears_nothing_of_it(
 }
 
 #[test]
-fn t01_who_opens_his_own_record_by_its_id_or_that_of_somebody_at_his_address_is_found() {
+fn t01_opening_ones_own_record_by_id_or_one_at_the_same_address_is_found() {
     let playground = Playground::start();
     let [officer, supervisor, auditor] = ["officer", "supervisor", "auditor"].map(|user| playground.cli_as(user));
     let home = ["--home-address", "12 Elm Street, Springfield IL 62701"];

@@ -51,7 +51,7 @@ fn overridden_in_total(playground: &Playground) -> f64 {
 const INNOCENT: [&str; 6] = ["--name", NAME, "--dob", "1985-06-07", "--document", "L99 Z88-777"];
 
 #[test]
-fn who_is_told_apart_comes_marked_and_nobody_else_does() {
+fn only_the_overridden_traveller_is_marked() {
     let playground = Playground::start();
     let cli = playground.cli();
     let supervisor = playground.cli_as("supervisor");
@@ -123,7 +123,7 @@ fn who_is_told_apart_comes_marked_and_nobody_else_does() {
 }
 
 #[test]
-fn what_would_hide_the_one_looked_for_or_never_end_is_refused_with_its_reason() {
+fn an_override_that_would_hide_the_subject_or_never_end_is_refused_with_its_reason() {
     let playground = Playground::start();
     let cli = playground.cli();
     let lookout = create(&cli);

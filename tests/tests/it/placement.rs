@@ -79,7 +79,7 @@ async fn all_nodes_are_replaced_at_once_by_an_operator_who_knows_only_the_old_on
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
-async fn a_node_that_is_in_no_audit_group_yet_sends_callers_on_and_tells_how_it_stands() {
+async fn a_node_in_no_audit_group_yet_redirects_callers_and_reports_its_status() {
     let playground = Playground::start();
     let joining = playground.add_node(4, &[]);
     let ask = async |endpoints| {

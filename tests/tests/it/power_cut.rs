@@ -329,7 +329,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
 /// before its absence is noticed, it must not keep leading: it would write other entries at the same indexes, and the
 /// replicas would diverge permanently.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_lost_what_its_followers_have_does_not_lead_on() {
+async fn a_leader_that_lost_replicated_entries_does_not_keep_leading() {
     let Some(playground) = forgetful_playground(None).await else { return };
     let (client, mut rng) = (playground.client(), Rng(1));
     let watcher = Watcher::new(&playground);
@@ -386,7 +386,7 @@ async fn create(client: &Client, documents: &str) -> Vec<Written> {
 /// Shows that the checks can fail: nothing is durable on disks that ignore syncs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "long: scripts/test --full"]
-async fn disks_that_lie_about_syncs_are_found_out_by_the_same_checks() {
+async fn disks_that_lie_about_syncs_are_detected_by_the_same_checks() {
     let Some(mut playground) = forgetful_playground(None).await else { return };
     let client = playground.client();
     let clients = [client.clone()];

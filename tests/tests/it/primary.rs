@@ -41,7 +41,7 @@ pub(crate) fn looked_for(cli: &Cli, flags: &[&str]) -> String {
 }
 
 #[test]
-fn f28_f57_who_is_looked_for_is_referred_another_goes_and_both_stand_in_the_history() {
+fn f28_f57_a_listed_traveller_is_referred_another_passes_and_both_are_in_the_history() {
     let playground = Playground::start_on_a_fixed_date();
     let cli = playground.cli();
     let id = looked_for(&cli, &["--name", "Anna Maria Eriksson", "--document", "passport:L898902C3:SWE"]);
@@ -152,7 +152,7 @@ fn a_disposition_that_is_sent_again_makes_no_second_crossing_and_half_of_one_mak
 
 /// Paging through a commuter's crossings is stable while new crossings are recorded.
 #[tokio::test(flavor = "multi_thread")]
-async fn crossings_are_paged_newest_first_without_gap_or_double_while_more_come() {
+async fn crossings_are_paged_newest_first_without_gaps_or_duplicates_while_more_arrive() {
     let playground = Playground::start();
     let client = playground.client();
     let cross = async |number: usize| {
@@ -202,7 +202,7 @@ fn t04_a_lookout_that_is_hidden_refers_at_the_lane_and_leaves_no_trace_in_the_hi
 }
 
 #[test]
-fn r19_f55_a_tribal_card_is_asked_about_at_primary_and_told_nowhere_else() {
+fn r19_f55_a_tribal_card_is_checked_at_primary_and_shown_nowhere_else() {
     let playground = Playground::start();
     let cli = playground.cli();
     let card = ["--name", "Ann Lee", "--dob", "1970-01-02", "--document", "T7654321", "--document-kind", "tribal-card"];

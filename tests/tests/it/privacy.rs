@@ -215,7 +215,7 @@ fn t27_a_nodes_memory_is_neither_dumped_nor_swapped_out() {
 /// T27, T29: a Social Security number is stored only as a token and in encrypted bodies. It is found by the full
 /// number, and shown by its last digits.
 #[test]
-fn t27_a_number_of_social_security_is_found_by_all_of_it_and_shown_by_its_last_four_digits() {
+fn t27_a_social_security_number_is_found_in_full_and_shown_by_its_last_four_digits() {
     const WHOLE: [&str; 2] = ["417-82-9306", "417829306"];
     let playground = Playground::start();
     let cli = playground.cli();

@@ -34,7 +34,7 @@ fn receive(listener: &TcpListener, status: u16) -> (String, Value) {
 }
 
 #[test]
-fn f46_a_new_lookout_tells_whom_it_missed_and_a_webhook_gets_that_until_it_takes_it() {
+fn f46_a_new_lookout_reports_missed_travellers_and_a_webhook_is_retried_until_it_accepts() {
     let playground = Playground::start_on_a_fixed_date();
     let cli = playground.cli_as("officer");
     lane(&playground, &format!("{BERTIL}\n{ANNA}\n\na\na B2\n"));
@@ -174,7 +174,7 @@ fn f5_a_supervisor_of_the_operator_takes_a_partners_lookout_off_primary_and_neit
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f80_what_a_lane_was_shown_is_built_again_to_its_digest_after_lookout_document_and_history_changed() {
+fn f80_a_lane_answer_is_rebuilt_to_its_digest_after_lookout_document_and_history_changed() {
     let playground = Playground::start_on_a_fixed_date();
     let [cli, auditor] = ["officer", "auditor"].map(|user| playground.cli_as(user));
     let id = looked_for(&cli, &["--name", "Anna Eriksson", "--dob", "1974-08-12", "--plate", "ABC1234"]);

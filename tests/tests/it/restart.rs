@@ -25,7 +25,7 @@ async fn all_are_there(playground: &Playground, written: &[(String, String)]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_that_was_stopped_in_order_finds_everything_again() {
+async fn a_gracefully_stopped_cluster_keeps_all_its_data() {
     let mut playground = Playground::start();
     let lists = generate_lists(&playground.path("lists"), 1_000, 5);
     let list = lists.file("list.csv");

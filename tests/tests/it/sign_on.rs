@@ -153,7 +153,7 @@ fn t11_a_code_shown_to_two_nodes_at_once_begins_one_session() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn t12_failures_on_any_nodes_lock_the_password_alone_and_tell_nothing_of_who_exists() {
+fn t12_failures_on_any_nodes_lock_only_the_password_and_do_not_reveal_which_users_exist() {
     let at = Terminal::start();
     at.enrol();
     let unknown = at.log_on("no-such-user", 1, PASSWORD).fails(7, &["log-on-refused"]).stderr;
@@ -201,7 +201,7 @@ fn a_locked_session_answers_on_no_node_until_its_factor_is_shown_again() {
 }
 
 #[test]
-fn a_card_of_another_issuer_is_known_by_the_name_that_stands_in_its_holders_account() {
+fn a_card_of_another_issuer_is_recognised_by_the_name_in_its_holders_account() {
     // Node 3 asks for cards that were issued for log-on, which this one was not.
     let dir = tempfile::tempdir().unwrap();
     let third = "$(case \"$*\" in (\"--node-id 3 \"*) echo --card-policy 2.16.840.1.101.3.2.1.3.13;; esac)";

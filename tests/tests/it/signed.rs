@@ -100,7 +100,7 @@ fn refused_on(playground: &Playground, node: u64) -> String {
 }
 
 #[test]
-fn t16_a_bought_member_gives_nobody_anything_and_every_replica_raises_the_alarm() {
+fn t16_a_compromised_member_grants_nothing_and_every_replica_raises_the_alarm() {
     let playground = Playground::start();
     let account = || playground.cli_as("supervisor").json(&["user", "show", "officer"]);
     let version = account()["version"].as_u64().unwrap();

@@ -40,7 +40,7 @@ fn remove(playground: &Playground, id: &str) {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f4_f6_a_person_is_kept_found_by_each_number_changed_under_his_version_and_removed() {
+fn f4_f6_a_person_is_stored_found_by_each_number_updated_by_version_and_removed() {
     let playground = Playground::start();
     let cli = playground.cli();
     let numbers = ["--document", "passport:C01X00T47:DEU", "--document", "social-security:123-45-6789"];
@@ -140,7 +140,7 @@ fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_offic
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_stored() {
+async fn forbidden_content_is_refused_by_its_field_and_nothing_is_stored() {
     let playground = Playground::start();
     let client = playground.client();
     let name = |full: &str| vec![v1::Name { kind: "primary".into(), full: full.into(), ..Default::default() }];

@@ -256,7 +256,7 @@ fn nowhere(found: Vec<String>, what: &str) {
 
 /// Only one place decrypts records without checking their labels: that for a node without authentication.
 #[test]
-fn records_are_opened_without_a_gate_in_one_place() {
+fn records_are_decrypted_without_access_control_in_one_place() {
     let may = ["crates/model/src/access/admit.rs", "node/core/src/gate/cut.rs"];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
@@ -265,7 +265,7 @@ fn records_are_opened_without_a_gate_in_one_place() {
 
 /// A denied record is decrypted only in the one place that audits the denial, which returns nothing to callers.
 #[test]
-fn what_was_denied_is_opened_for_the_audit_in_one_place() {
+fn denied_records_are_decrypted_for_the_audit_in_one_place() {
     let may = [
         "crates/model/src/access/admit.rs",
         "crates/model/src/access/grants_test.rs",
@@ -413,7 +413,7 @@ fn each_foreign_engine_is_named_in_its_one_place() {
 }
 
 #[test]
-fn the_model_knows_no_clock_no_chance_no_disk_and_no_map_of_varying_order() {
+fn the_model_uses_no_clock_randomness_disk_or_unordered_map() {
     let sources = sources();
     let mut found = Vec::new();
     for source in sources.iter().filter(|source| source.path.starts_with("crates/model/src/")) {
@@ -426,7 +426,7 @@ fn the_model_knows_no_clock_no_chance_no_disk_and_no_map_of_varying_order() {
 
 /// Several nodes, clients and clusters live in one process in tests and in the simulation.
 #[test]
-fn nothing_of_a_node_or_client_belongs_to_the_process() {
+fn nodes_and_clients_have_no_process_wide_state() {
     let sources = sources();
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
     for source in sources.iter().filter(|source| WITHOUT_STATICS.contains(&source.crate_dir())) {
@@ -467,7 +467,7 @@ fn nothing_that_replicas_decide_is_a_float() {
 }
 
 #[test]
-fn every_file_begins_with_what_it_is() {
+fn every_file_begins_with_a_module_comment() {
     let silent = sources().into_iter().filter(|source| !source.text.starts_with("//! "));
     nowhere(silent.map(|source| source.path).collect(), "files that do not begin with `//! `");
 }
@@ -494,7 +494,7 @@ fn every_test_that_a_document_names_is_there() {
 }
 
 #[test]
-fn every_third_party_dependency_has_its_reason_and_stands_once() {
+fn every_third_party_dependency_has_a_reason_and_is_declared_once() {
     let text = std::fs::read_to_string(workspace_root().join("Cargo.toml")).unwrap();
     let (_, rest) = text.split_once("[workspace.dependencies]").unwrap();
     let section = rest.split("\n[").next().unwrap();

@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_counts_where_it_was_due_and_one_that_failed_is_no_quick_one() {
+    fn a_call_counts_at_its_due_time_and_a_failed_one_is_not_fast() {
         let [second, late] = [1, 10].map(Duration::from_secs);
         let call = |who, due: u32, took, answer| Done { who, due: second * due, took, answer };
         let done = [

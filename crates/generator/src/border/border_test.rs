@@ -50,7 +50,7 @@ fn name_of(traveller: &Traveller) -> String {
 }
 
 #[test]
-fn the_truth_speaks_of_what_was_generated() {
+fn the_ground_truth_matches_the_generated_data() {
     let mut whys = BTreeSet::new();
     for seed in 0..3 {
         let border = Border::new(BorderConfig { seed, people: 6_000, days: 1 });
@@ -87,7 +87,7 @@ fn the_truth_speaks_of_what_was_generated() {
 }
 
 #[test]
-fn crossings_come_in_order_with_right_documents_at_ports_that_there_are() {
+fn crossings_are_ordered_and_have_valid_documents_and_ports() {
     let border = Border::new(BorderConfig { seed: 2, people: 3_000, days: 2 });
     let (mut last, mut homes) = (String::new(), BTreeMap::new());
     for Call { crossing, .. } in border.calls() {

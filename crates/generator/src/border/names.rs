@@ -61,7 +61,7 @@ mod tests {
     use crate::tables::ORIGINS;
 
     #[test]
-    fn who_is_looked_for_shares_hardly_a_given_name_with_others() {
+    fn listed_people_rarely_share_a_given_name_with_others() {
         let mut rng = Rng::new(1, 1, 1);
         let mut given = |looked_for: bool| -> BTreeSet<String> {
             let names =

@@ -97,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_two_have_one_number() {
+    fn passport_and_plate_numbers_are_unique() {
         let (mut passports, mut plates) = (BTreeSet::new(), BTreeSet::new());
         use Of::{Cars, Flights, Listed, ListedVehicles, Lorries, OnFoot, Reported, Ships};
         for of in [Cars, Lorries, ListedVehicles, OnFoot, Flights, Ships, Listed, Reported] {

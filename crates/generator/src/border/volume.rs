@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn who_crosses_every_day_goes_there_and_back() {
+    fn commuters_make_round_trips() {
         let mut seen: BTreeMap<u64, Vec<bool>> = BTreeMap::new();
         for day in 0..2 {
             (0..100)

@@ -60,7 +60,7 @@ pub struct Bounds {
     /// Records that a query scored, and that it read from storage.
     pub candidates_per_query: Option<f64>,
     pub fetched_per_query: Option<f64>,
-    /// Of this process.
+    /// The CPU time of this process.
     pub clients_cpu_seconds_per_1000: Option<f64>,
 }
 

@@ -22,8 +22,8 @@ const STALL_MAX: Duration = Duration::from_secs(120);
 const QUIET: Duration = Duration::from_millis(1_200);
 /// All nodes of a small cluster together use less than this at rest.
 const RESTING_CORES: f64 = 0.3;
-/// Many groups or ports use more. A merge or a compaction takes a whole core, so there is none while the nodes stay below
-/// this for so many looks.
+/// Many groups or ports use more. A merge or a compaction takes a whole core, so none is running if the nodes stay
+/// below this level for this many samples.
 const UPKEEP_CORES: f64 = 0.8;
 const UPKEEP_LOOKS: u32 = 3;
 /// How long a node waits before it commits its index.
@@ -71,7 +71,7 @@ pub async fn rest_after_writes(cluster: &Cluster) -> Result<(), BenchError> {
     rest(cluster).await
 }
 
-/// Waits until every node's indexes hold so many records, and returns the seconds that it took.
+/// Waits until every node's indexes hold `size` records, and returns the seconds that it took.
 ///
 /// Only for use right after an import: a restarted node does not report the count until it indexes a record.
 pub async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchError> {

@@ -66,7 +66,7 @@ impl Supply {
         Self { travellers: population.travellers(config), stride: STRIDE, new, next: AtomicU64::new(0) }
     }
 
-    /// Gives each of so many clients its own share of the travellers to begin with.
+    /// Gives each client its own share of the travellers to begin with.
     pub fn spread_over(self, clients: u16) -> Self {
         Self { stride: self.travellers.len() / usize::from(clients), ..self }
     }

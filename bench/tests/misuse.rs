@@ -121,7 +121,7 @@ fn rule_of(why: Why) -> Option<(Rule, bool)> {
     })
 }
 
-/// Planted questions and harvests.
+/// Planted queries and harvests.
 type Deeds = BTreeMap<Why, BTreeSet<u64>>;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;

@@ -74,7 +74,7 @@ pub struct World {
     /// Whether an agency edits approved lookouts, and a supervisor decides on the edits.
     #[serde(default)]
     pub edits: bool,
-    /// Whether a carrier announces passengers, who then get lookouts. It needs a world without a gate.
+    /// Whether a carrier announces passengers, who then get lookouts. It needs a world without authentication.
     #[serde(default)]
     pub manifests: bool,
     /// Set if the cluster is rebalanced to three replicas per group.

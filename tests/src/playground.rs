@@ -341,7 +341,8 @@ impl Playground {
         self.disk(id).power_on(survives, rng);
     }
 
-    /// Cuts the power of all nodes, when one of them has made so many more changes, and puts it back; all stay down.
+    /// Cuts the power of all nodes once node `first` has made `changes` more changes, and restores it. All nodes stay
+    /// down.
     pub fn cut_power_of_all(&mut self, first: u64, changes: u64, survives: Survives, rng: &mut Rng) {
         self.goes_off(first, changes);
         self.disks.iter().for_each(Disk::power_off);

@@ -334,7 +334,7 @@ pub struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Starts etcd, and prepares both for up to so many clients.
+    /// Starts etcd, and prepares both systems for the largest number of clients.
     pub async fn start(
         cluster: &'a Cluster,
         (program, dir): (&Path, &Path),

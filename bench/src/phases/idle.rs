@@ -18,7 +18,7 @@ pub struct Idle {
     pub node: u64,
     pub groups: usize,
     pub seconds: f64,
-    /// Of one core.
+    /// As a percentage of one core.
     pub cpu_percent: f64,
     pub fsyncs: f64,
 }

@@ -21,7 +21,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Fails unless the import created exactly so many records.
+    /// Fails unless the import created exactly `count` records.
     pub fn require_created(&self, count: u32) -> Result<(), BenchError> {
         let wrong = || BenchError::read("import", format!("{count} new entries gave {self:?}"));
         (self.created == u64::from(count)).then_some(()).ok_or_else(wrong)

@@ -16,7 +16,7 @@ use crate::output::{figure, measuring, table};
 /// Name, messages, travellers in each, messages for one flight, and the pause between two in milliseconds.
 const LOADS: [(&str, usize, usize, usize, u64); 2] =
     [("whole flight", 10, 400, 1, 2_000), ("interactive", 400, 1, 400, 20)];
-/// One traveller in so many is on the list.
+/// One traveller in this many is on the list.
 const LISTED_EVERY: usize = 20;
 
 /// Messages of one size.
@@ -28,7 +28,7 @@ pub struct Submissions {
     /// Results of review or do-not-board.
     stopped: usize,
     latency_ms: Latency,
-    /// Of all nodes, with their idle work and the second screening in the pauses.
+    /// Summed over all nodes, including their idle work and the second screening in the pauses.
     node_cpu_ms_per_traveller: f64,
     /// Travellers without a result, or whose screening was not complete.
     pub errors: u64,

@@ -1,4 +1,4 @@
-//! `memory`: what each node holds with a list imported and questions answered.
+//! `memory`: each node's memory after importing a list and answering queries.
 
 use serde::Serialize;
 

@@ -26,7 +26,7 @@ use crate::work::{Kind, Operation, Supply};
 
 /// The closed-loop clients that measure the capacity.
 const CLOSED: u16 = 64;
-/// Clients that share the questions of an open loop.
+/// The clients that share the queries of an open loop.
 const OPEN: usize = 24;
 /// The normal load as a share of the capacity, and the overload as a multiple of that.
 const NORMAL: f64 = 0.2;
@@ -72,7 +72,7 @@ impl Loaded {
     }
 }
 
-/// One mix of questions, at both loads.
+/// One mix of queries, at both loads.
 #[derive(Debug, Serialize)]
 pub struct Mixed {
     /// How many of ten queries are primary queries.

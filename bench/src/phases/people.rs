@@ -34,7 +34,7 @@ pub struct People {
     pub accounts_per_second: f64,
     pub memory_before: Vec<Memory>,
     pub memory_after: Vec<Memory>,
-    /// Of local screens of one client, before and after.
+    /// The latency of one client's local screens, before and after.
     pub latency_ms_before: Latency,
     pub latency_ms_after: Latency,
 }

@@ -42,14 +42,14 @@ pub struct Span {
     pub write_ms: Latency,
     /// Calls that failed, and answers that were partial.
     pub errors: u64,
-    /// Answers without the listed traveller that the same question had found before the move.
+    /// Answers without the listed traveller that the same query found before the move.
     pub missed: u64,
 }
 
 /// By client and query, whether it found the listed traveller.
 type Found = BTreeMap<(usize, usize), bool>;
 
-/// Before, during and after a move of all slots at a rate, under so many screens a second.
+/// Measures before, during and after a move of all slots, at a given move rate and screening rate.
 pub async fn measure(
     cluster: &Cluster,
     supply: &Supply,

@@ -131,7 +131,7 @@ struct Lane<'a> {
     case: &'a Case<'a>,
     operation: &'a Operation,
     event: &'a Event,
-    /// Of the node's answer before it, and its own.
+    /// The positions of the node's previous answer, and of this one.
     positions: [Positions; 2],
 }
 

@@ -69,7 +69,7 @@ impl Seen {
         gone.map(|(group, _)| *group).collect()
     }
 
-    /// The last group to adopt a slot, in a cluster that was founded with so many records groups.
+    /// The last group to adopt a slot, in a cluster that started with `founded` records groups.
     pub fn owner(&self, slot: SlotId, founded: u16) -> GroupId {
         self.adoptions_of(slot).next().map_or(GroupId::Records(slot.0 % founded), |(_, group, _)| group)
     }

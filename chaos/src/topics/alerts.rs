@@ -127,7 +127,7 @@ fn late_hits_in(list: v1::LateHitReviewsResponse) -> Answer {
 
 pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     let mut found = Vec::new();
-    // By key: where its first confirmation stands in the order of the history, and whom a list has named.
+    // By key: the history position of its first confirmation, and the person that a list has named.
     let (mut confirmed, mut named) = (BTreeMap::<&str, u64>::new(), BTreeMap::<&str, &str>::new());
     // One client lists, and waits for its acknowledgements. So lists begin in the order in which they end.
     for (number, operation) in case.operations.iter().enumerate() {

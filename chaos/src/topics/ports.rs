@@ -34,7 +34,7 @@ pub const TOPIC: Topic = Topic {
     ],
 };
 
-/// With so many core nodes, one of them becomes the second port. Smaller worlds get another node.
+/// With this many core nodes, one of them becomes the second port. Smaller worlds get another node.
 const CORES_TO_SPARE_ONE: usize = 5;
 
 fn draw(world: &mut World, rng: &mut Rng) {

@@ -121,7 +121,7 @@ async fn close(
     desk.call(client, call, marked, |_| Answer::Done).await;
 }
 
-/// Who approved an account, if it is complete and names those who signed.
+/// The approver of an account, if the account is complete and names its signers.
 fn approver(account: &Profile) -> Option<&str> {
     let AccountState::Active(approved) = &account.state else { return None };
     let proposer = people::CONTROL[0];

@@ -55,7 +55,7 @@ pub struct Readmission {
     pub down_ms: u64,
     /// Operators run the command this long after the loss.
     pub noticed_ms: u64,
-    /// The machine loses power once, after so many steps of moving its data aside.
+    /// The machine loses power once, after this many steps of moving its data aside.
     pub cut_after: Option<u64>,
 }
 

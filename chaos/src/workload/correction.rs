@@ -18,7 +18,7 @@ pub(super) async fn race(desk: &Desk, id: &str) {
     join(correct(desk, decided("admitted", "B2")), correct(desk, decided("refused", ""))).await;
 }
 
-/// The reason is the request id. The request is sent twice, whatever came of the first call.
+/// The reason is the request id. The request is sent twice, regardless of the first outcome.
 async fn correct(desk: &Desk, message: v1::CorrectCrossingRequest) {
     let request = desk.client.new_request_id().to_string();
     let message = v1::CorrectCrossingRequest { request_id: request.clone(), reason: request, ..message };

@@ -294,8 +294,8 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
     }
 }
 
-/// A repeated order goes to a node that stays: without a gate, one that has left holds a change for longer than this
-/// operator waits.
+/// A repeated order goes to a node that stays: without authentication, one that has left holds a change for longer than
+/// this operator waits.
 fn contact(client: &Client, order: &Order, tried: u64) -> Client {
     let (nodes, leaving) = (client.per_endpoint(Duration::from_secs(2)), order.removes());
     let staying = (1..).zip(&nodes).filter(|(node, _)| !leaving.contains(node)).map(|(_, client)| client);

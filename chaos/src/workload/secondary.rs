@@ -39,7 +39,7 @@ fn step(step: Step) -> v1::CaseStep {
     v1::CaseStep { step: Some(step) }
 }
 
-/// The note's text is its request id. A repeat has the same id, whatever came of the first call.
+/// The note's text is its request id. A repeat has the same id, regardless of the first outcome.
 async fn note(desk: &Desk, client: &Client, case: &v1::CaseRecord, repeats: bool) {
     let request = client.new_request_id();
     let message = v1::ChangeCaseRequest {

@@ -34,7 +34,7 @@ pub struct MonthConfig {
     /// The seed that determines all output.
     pub seed: u64,
     pub officers: usize,
-    /// People whom many are curious about.
+    /// The number of famous people, who attract curious queries.
     pub famous: usize,
     pub days: usize,
 }
@@ -45,7 +45,7 @@ impl Default for MonthConfig {
     }
 }
 
-/// Somebody on record.
+/// A person on record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Someone {
     pub name: PersonName,

@@ -35,7 +35,7 @@ impl MovedClock {
         self.write(0, ahead);
     }
 
-    /// Puts only the wall clock so many seconds ahead, as a wrong time server would. Zero sets it right.
+    /// Sets only the wall clock ahead by `seconds`, as a wrong time server would. Zero corrects it.
     pub fn step(&self, seconds: i64) {
         self.write(8, seconds);
     }

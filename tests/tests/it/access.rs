@@ -67,7 +67,7 @@ fn r15_r18_one_query_gives_two_users_different_answers_and_the_lane_gets_the_act
 
 /// Otherwise the response time would reveal the work spent on hidden records.
 #[test]
-fn t03_an_answer_at_the_desk_leaves_at_a_tick() {
+fn t03_a_subject_query_is_answered_at_a_tick() {
     let playground = Playground::start();
     let desk = at_node(&playground, "officer", 2, "secondary");
     for name in ["Ambrose Fennimore", "Nobody Inparticular", "Ambrose Fennimore"] {
@@ -85,7 +85,7 @@ fn t03_an_answer_at_the_desk_leaves_at_a_tick() {
 
 /// Otherwise a deadline within a tick would reveal when the work was done.
 #[tokio::test(flavor = "multi_thread")]
-async fn t03_nobody_is_answered_at_the_desk_before_the_first_tick_however_short_his_deadline() {
+async fn t03_no_subject_query_is_answered_before_the_first_tick_however_short_its_deadline() {
     let playground = Playground::start();
     let (endpoint, files) = (vec![playground.node(2).grpc], playground.context().files());
     let desk = |deadline| client_as(("officer", "secondary"), endpoint.clone(), files.clone(), deadline);

@@ -1,4 +1,4 @@
-//! Correct work scores no denial points, and whoever is refused learns what is missing.
+//! Correct work scores no denial points, and a refused user is told what is missing.
 
 use std::time::Duration;
 

@@ -48,7 +48,7 @@ struct Patient {
     playground: Playground,
     dir: PathBuf,
     healthy: PathBuf,
-    /// Of the records.
+    /// The ids of the records.
     ids: Vec<String>,
 }
 
@@ -131,7 +131,7 @@ impl Patient {
         assert_eq!(self.playground.cli_of(1).run(&["lookout", "list", "--all"]).ok().lines().len(), 1_000, "{what}");
     }
 
-    /// Waits until node 1 has ended so many times since the cluster was started.
+    /// Waits until node 1 has exited `times` times since the cluster was started.
     fn ends(&self, what: &str, [names, remedy]: [&str; 2], times: usize) {
         wait_for(&format!("node 1 ends ({what})"), ENDS_WITHIN, || {
             (self.playground.said().matches("ended: exit status: 3").count() >= times).then_some(())

@@ -11,7 +11,7 @@ const WITHIN: Duration = Duration::from_secs(20);
 const TO: [&str; 8] =
     ["--to", "Dana Reed", "--agency", "Harbour Police", "--address", "1 Quay Street", "--inquiry", "written"];
 
-/// Where somebody's signing key lies.
+/// The path of a user's signing key.
 fn signing_key(playground: &Playground, user: &str) -> String {
     playground.text_path(&format!("data/signing/{user}.key"))
 }

@@ -30,7 +30,7 @@ fn checkpoint(playground: &Playground) -> Value {
     playground.cli().json(&["audit", "checkpoint"])
 }
 
-/// Waits until witnesses have cosigned a checkpoint of at least so many leaves; returns its size.
+/// Waits until witnesses have cosigned a checkpoint of at least `leaves` leaves, and returns its size.
 fn witnessed(playground: &Playground, leaves: u64) -> u64 {
     wait_for("witnesses cosign", WITHIN, || {
         checkpoint(playground)["witnessed"]["size"].as_u64().filter(|size| *size >= leaves)

@@ -13,7 +13,7 @@ use crate::primary::{each, looked_for, text};
 /// A whole PNG of one pixel.
 const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 
-/// Writes an image of so many bytes, and gives its path.
+/// Writes an image of this size, and returns its path.
 fn image(playground: &Playground, name: &str, bytes: usize) -> String {
     let (mut content, mut rng) = (base64::engine::general_purpose::STANDARD.decode(PNG).unwrap(), Rng(7));
     content.resize_with(bytes, || rng.below(256) as u8);

@@ -333,7 +333,7 @@ async fn an_unhealthy_service_is_waited_for_and_then_named() {
 }
 
 #[tokio::test]
-async fn a_file_in_the_open_is_read_and_what_is_none_is_named() {
+async fn a_plaintext_key_file_is_read_and_an_invalid_one_is_named() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.key");
     for keys in [some_keys(), some_keys().followed_by([9; 32]).unwrap()] {

@@ -137,7 +137,7 @@ fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
 }
 
 #[test]
-fn what_is_wrong_with_a_link_is_named_by_its_field() {
+fn an_invalid_link_is_refused_by_its_field() {
     let playground = Playground::start();
     let cli = playground.cli();
     let id = created(&cli, "Wilhelmina Oyelaran", &[]);

@@ -22,7 +22,7 @@ fn ask(playground: &Playground, questions: usize) -> String {
     answer["audit"]["receipt"].as_str().unwrap().to_string()
 }
 
-/// What is published of a year, once both witnesses have cosigned at least so many of its events.
+/// A year's published checkpoint, once both witnesses have cosigned at least `events` of its events.
 fn witnessed(playground: &Playground, year: &str, events: u64) -> Value {
     wait_for(&format!("witnesses cosign {year}"), WITHIN, || {
         let published = playground.cli().json(&["audit", "checkpoint", "--year", year]);
@@ -88,7 +88,7 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
     assert_eq!((&offline[0]["size"], &offline[0]["root"]), (&last["size"], &last["root"]));
     assert_eq!(offline[1]["follows"], verified["follows"]);
 
-    // Whoever monitors the logs finds each where its origin says.
+    // A monitor finds each log at the location that its origin names.
     for (year, note) in [("", &last["note"]), ("2027/", &published["witnessed"]["note"])] {
         let (code, served) = playground.http(1, &format!("/audit/audit-0/{year}checkpoint"));
         let origin = |note: &str| note.lines().next().unwrap().to_string();

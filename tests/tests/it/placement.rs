@@ -86,7 +86,7 @@ async fn a_node_in_no_audit_group_yet_redirects_callers_and_reports_its_status()
         let client = client_of(endpoints, playground.context().files(), Duration::from_secs(10));
         client.screen(question_named("Tancred Ishiguro-Bell", "linearizable")).await
     };
-    // So many that the deadline is over before the member's turn if each holds the call for an attempt.
+    // Enough endpoints that the deadline would pass before the member's turn if each held the call for a whole attempt.
     ask([vec![joining.clone(); 30], vec![playground.node(1).grpc]].concat()).await.unwrap();
     let refused = ask(vec![joining]).await.unwrap_err();
     assert!(refused.code == "audit-unavailable" && refused.text.contains("has not joined all groups"), "{refused:?}");

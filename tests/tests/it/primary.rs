@@ -222,7 +222,7 @@ fn r19_f55_a_tribal_card_is_checked_at_primary_and_shown_nowhere_else() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_wrong_at_the_lane_names_its_field() {
+async fn invalid_lane_input_names_its_field() {
     let playground = Playground::start();
     let client = playground.client();
     let ann = v1::Traveller { name: "Ann Lee".into(), ..Default::default() };

@@ -28,7 +28,7 @@ pub fn create(cli: &Cli, name: &str, more: &[&str]) -> String {
     )
 }
 
-/// The file of a generated list of so many people.
+/// The file of a generated list with this number of people.
 pub fn list(playground: &Playground, people: &str) -> String {
     let out = playground.text_path(&format!("list-{people}"));
     playground.cli().run(&["generate", "lists", "--people", people, "--seed", "1", "--out", &out]).ok();

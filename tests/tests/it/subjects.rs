@@ -126,7 +126,7 @@ fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_offic
     assert_eq!((&violation["agency"], &violation["text"]), (&json!("CBP"), &json!("undeclared: 3 watches")));
     let told = record["subject"]["narratives"][0].clone();
     assert_eq!((&told["author"], &told["text"]), (&json!("officer"), &json!("She was calm.")));
-    // The printed form can be read back. It is refused without what was reported.
+    // The printed form can be read back. Dropping a narrative from it is refused.
     let run = |version: &str| cli.run(&["subject", "update", &id, "--expected-version", version, "--from", &file]);
     record["subject"]["remarks"] = json!("speaks Japanese");
     std::fs::write(&file, record.to_string()).unwrap();

@@ -30,7 +30,7 @@ fn counts(summary: &Value) -> [u64; 5] {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f54_what_an_issuer_reports_is_known_at_the_lane_and_what_it_no_longer_names_is_not() {
+fn f54_an_issuers_reports_reach_the_lane_and_omitted_documents_are_removed() {
     let playground = Playground::start();
     let (cli, lane) = (playground.cli(), officer(&playground, "primary"));
     let import = |path: &str, more: &[&str]| {

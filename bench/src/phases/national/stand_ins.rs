@@ -89,7 +89,7 @@ impl StandIns {
         self.followed_from(0)
     }
 
-    /// The same without the first so many.
+    /// The same, skipping the ports before index `first`.
     pub fn followed_from(&self, first: usize) -> impl Iterator<Item = Followed> + '_ {
         self.clients.iter().skip(first).map(MirrorClient::followed)
     }

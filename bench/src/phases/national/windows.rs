@@ -33,10 +33,10 @@ const CHANGE_MAX: Duration = Duration::from_secs(10);
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Usage {
     pub seconds: f64,
-    /// Of the three core nodes together.
+    /// Summed over the three core nodes.
     pub core_cpu_ms: f64,
     pub port_cpu_ms: f64,
-    /// Of the lanes and the stand-ins.
+    /// The CPU time of the lanes and the stand-ins.
     pub own_cpu_ms: f64,
     /// Received by the mean stand-in, without TLS and HTTP/2. Not a number if there is none.
     pub port_bytes: f64,

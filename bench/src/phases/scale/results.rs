@@ -12,7 +12,7 @@ use crate::output::{figure, note, table};
 pub(super) enum Limit {
     AtMost(f64),
     Under(f64),
-    /// At most so much, for a result that is extrapolated and so gets no verdict.
+    /// An upper limit for a result that is extrapolated, and so gets no verdict.
     Computed(f64),
 }
 

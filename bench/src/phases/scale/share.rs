@@ -7,7 +7,7 @@ use super::traffic::Traffic;
 use super::usage::{Bytes, bytes, cost};
 use crate::error::BenchError;
 
-/// Of each records and audit group.
+/// The replicas of each records and audit group.
 const REPLICAS: f64 = 3.0;
 
 /// One quantity over the nodes of a cluster.

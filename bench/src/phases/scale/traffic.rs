@@ -30,7 +30,7 @@ pub(super) struct Tally {
     pub failed: BTreeMap<String, u64>,
     degraded: usize,
     deferred: usize,
-    /// Of inspections, from when each was due, failed ones included.
+    /// The latency of inspections from their due time, including failed ones.
     pub latency_ms: Latency,
 }
 

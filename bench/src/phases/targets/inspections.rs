@@ -99,7 +99,7 @@ pub(super) struct Loops {
     pub failed: f64,
 }
 
-/// Runs so many closed loops over some lanes.
+/// Runs a number of closed loops over some lanes.
 pub(super) async fn closed_loops(
     lanes: &[Client],
     calls: impl Iterator<Item = v1::InspectRequest>,

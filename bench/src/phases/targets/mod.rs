@@ -40,7 +40,7 @@ use verdicts::Verdict;
 
 /// Clients of each closed loop.
 const CLIENTS: u16 = 64;
-/// Windows of light or no load are so many times `--seconds`. They cost little, and a short one gives a poor figure.
+/// Windows of light or no load last this many times `--seconds`. They cost little, and a short one gives a poor figure.
 const LONG: u64 = 3;
 /// The time allowed to approve an account and sign it in. A build without proposals takes about half of it.
 const MS_PER_ACCOUNT: u64 = 25;

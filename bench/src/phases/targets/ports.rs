@@ -22,7 +22,7 @@ const CALM: Duration = Duration::from_secs(20);
 struct Idle {
     small_core: f64,
     large_core: f64,
-    /// Of one port node of the large cluster.
+    /// The CPU of one port node of the large cluster.
     port: f64,
 }
 

@@ -46,7 +46,7 @@ pub struct UserFlags {
 #[derive(Debug, Clone, Copy)]
 pub struct Roster {
     pub accounts: u32,
-    /// The first so many have a role.
+    /// The number of users, from the first, who have a role.
     pub active: u32,
     /// The users belong to the ports in turn.
     pub ports: u32,
@@ -69,7 +69,7 @@ pub struct Users {
     calls: Vec<Calls>,
     /// Attempts that a node refused, by limit. The client retries them.
     refused: BTreeMap<String, u64>,
-    /// Of all nodes together.
+    /// Summed over all nodes.
     cores_used: f64,
     /// Whether the session that was idle longest still worked at the end.
     oldest_session_live: bool,

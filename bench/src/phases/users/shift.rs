@@ -87,7 +87,7 @@ impl Done {
     }
 }
 
-/// When which user acts, in order: once in each period, for at least so many seconds.
+/// The users' actions in time order: one per user and period, for at least `seconds`.
 pub fn schedule(seed: u64, users: u32, period: u64, seconds: u64) -> Vec<(Duration, u32)> {
     let mut all = Vec::new();
     for round in 0..seconds.div_ceil(period) {

@@ -105,7 +105,7 @@ impl Load {
         self.desk.book().written.iter().any(is_it)
     }
 
-    /// Whether the lost nodes were asked for a subject record after a moment, whatever came of it.
+    /// Whether a subject record was sent to the lost nodes after a time, regardless of the outcome.
     pub fn has_tried_stranded(&self, since_ms: u64) -> bool {
         self.desk.book().stranded_ms >= since_ms
     }

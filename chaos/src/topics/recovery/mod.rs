@@ -74,8 +74,8 @@ impl Loss {
     }
 }
 
-/// With a gate, the first act leaves accounts suspended or without their functions, and a node that is cut off from the
-/// directory serves nobody anyway.
+/// With authentication, the first act leaves accounts suspended or without their functions, and a node that is cut off
+/// from the directory serves nobody anyway.
 fn fits(world: &World) -> bool {
     world.sharded.is_some() && !world.gated && !world.upgraded
 }

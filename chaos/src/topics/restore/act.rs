@@ -33,7 +33,7 @@ const FIRST_MEMBER: u64 = 101;
 const BATCH: usize = TRAVELLERS.len() / 4;
 /// The share of the worlds whose audit key is rotated after the last backup.
 const KEY_LOST_PERCENT: u64 = 75;
-/// Of those whose port is stopped in order for its `--join`, and of those with two faults. Both take long.
+/// The share of worlds whose port stops gracefully for its `--join`, and the share with two faults. Both are slow.
 const ORDERLY_PERCENT: u64 = 20;
 const SECOND_FAULT_PERCENT: u64 = 35;
 

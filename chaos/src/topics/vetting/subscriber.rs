@@ -15,7 +15,7 @@ use crate::workload::{CALL_DEADLINE, Desk};
 const SUBSCRIPTIONS: usize = 3;
 const ROWS: usize = 4;
 const POLL: Duration = Duration::from_secs(1);
-/// Of one request. After a night, it is too old for any further attempt.
+/// The attempts for one request. After a night, it is too old for any further attempt.
 const ATTEMPTS: usize = 3;
 
 pub(super) async fn work(mut desk: Desk, listed: Listed) {

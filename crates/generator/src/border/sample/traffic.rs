@@ -14,7 +14,7 @@ use crate::border::volume::{car_size, second};
 const NUMBERS: u64 = 1 << 20;
 const COLLEAGUES: u64 = 1 << 16;
 const FAMILIES: u64 = 1 << 17;
-/// A family comes again after this many days, if that day is busy enough.
+/// A family returns after this many days, if that day is busy enough.
 const RETURNS_AFTER: u64 = 9;
 
 impl Planner {

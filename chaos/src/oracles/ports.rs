@@ -1,5 +1,5 @@
 //! Ports: every port becomes ready, also one that is added, and adding it moves no replica. A crossing names the port that
-//! recorded it, and the other ports' lanes show it. Each supervisor is listed the late hits of their port, and no others.
+//! recorded it, and the other ports' lanes show it. Each supervisor sees only the late hits of their own port.
 //! A session that has ended is refused at a port that does not mirror it.
 //! What each island owes alone is judged in [`super::islands`] and [`super::encounters`].
 

@@ -1,4 +1,4 @@
-//! Waits until the cluster has done what earlier work left behind, so that each measurement pays for its own.
+//! Waits until the cluster has finished earlier background work, so that it does not distort the next measurement.
 
 use std::time::{Duration, Instant};
 
@@ -18,21 +18,21 @@ const WITHOUT_POINTERS: &str = "portcullis_pointers_missing_groups";
 const INTERVAL: Duration = Duration::from_millis(200);
 /// The longest wait for an index that does not grow.
 const STALL_MAX: Duration = Duration::from_secs(120);
-/// Nothing may have moved for so long.
+/// There must be no progress for this long.
 const QUIET: Duration = Duration::from_millis(1_200);
 /// All nodes of a small cluster together use less than this at rest.
 const RESTING_CORES: f64 = 0.3;
-/// Many groups or ports use more. A merge or a compaction takes a whole core, so there is none while the nodes stay below
-/// this for so many looks.
+/// Many groups or ports use more. A merge or a compaction takes a whole core, so none is running if the nodes stay
+/// below this level for this many samples.
 const UPKEEP_CORES: f64 = 0.8;
 const UPKEEP_LOOKS: u32 = 3;
 /// How long a node waits before it commits its index.
 pub const INDEX_COMMIT_DELAY: Duration = Duration::from_secs(5);
-/// It is measured then even so, and said.
+/// After this time the measurement proceeds anyway, with a note.
 const MAX: Duration = Duration::from_secs(60);
 
-/// Waits until neither logs nor search indexes move. (The index's lag in entries is no sign: entries without a record in them
-/// stay uncovered.)
+/// Waits until neither logs nor search indexes advance. The index's lag cannot be used for this, since entries without
+/// a record stay uncovered.
 pub async fn settle(cluster: &Cluster) -> Result<(), BenchError> {
     let until = Instant::now() + MAX;
     let mut seen = None;
@@ -71,7 +71,7 @@ pub async fn rest_after_writes(cluster: &Cluster) -> Result<(), BenchError> {
     rest(cluster).await
 }
 
-/// Waits until every node's indexes hold so many records, and returns the seconds that it took.
+/// Waits until every node's indexes hold `size` records, and returns the seconds that it took.
 ///
 /// Only for use right after an import: a restarted node does not report the count until it indexes a record.
 pub async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchError> {

@@ -1,4 +1,4 @@
-//! `memory`: what each node holds with a list imported and questions answered.
+//! `memory`: each node's memory after importing a list and answering queries.
 
 use serde::Serialize;
 
@@ -28,7 +28,7 @@ pub fn of(cluster: &Cluster, list: &str) -> Result<Vec<Memory>, BenchError> {
     cluster.nodes().iter().map(one).collect()
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(memory: &[Memory]) -> String {
     let rows: Vec<_> = memory
         .iter()

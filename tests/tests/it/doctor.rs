@@ -1,5 +1,5 @@
-//! An operator finds out what is wrong: faults are planted in real nodes, and `doctor` names each. That each is found alone, and the bounds
-//! of its rules, are tested on reports, in `cli/src/watch/doctor_test.rs`.
+//! Diagnosis: faults are injected into real nodes, and `doctor` names each. Single faults and the rules' thresholds are
+//! tested on reports, in `cli/src/watch/doctor_test.rs`.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -46,7 +46,7 @@ fn finds(cli: &Cli, flags: &[&str], planted: &[&str]) -> Value {
     })
 }
 
-/// A playground whose nodes begin with these lines, each with his number; they lie in a directory.
+/// A playground whose nodes first run these lines, each given with its node's number. The lines are stored in `dir`.
 fn planted(dir: &Path, lines: &[(u64, &str)], options: PlaygroundOptions) -> Playground {
     lines.iter().for_each(|(node, lines)| std::fs::write(dir.join(node.to_string()), lines).unwrap());
     Playground::start_with(PlaygroundOptions { node_program: Some(plantable(dir)), ..options })
@@ -68,7 +68,7 @@ fn finds_no(cli: &Cli, gone: &[&str]) {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_members_are_named() {
+fn a_healthy_cluster_passes_and_faults_of_machines_certificates_and_members_are_named() {
     let dir = tempfile::tempdir().unwrap();
     let playground = planted(dir.path(), &[], PlaygroundOptions { backups: true, ..PlaygroundOptions::default() });
     let (cli, pki) = (playground.cli(), playground.text_path("data/pki"));
@@ -99,7 +99,7 @@ fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_m
 #[ignore = "long: scripts/test --full"]
 fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
     let dir = tempfile::tempdir().unwrap();
-    // Whoever leads the audit log has a witness that nobody runs.
+    // The audit log's leader is configured with a witness that is not running.
     let key =
         model::audit::note::SignerKey::new("away.example", model::audit::note::SignatureKind::Cosignature, &[3; 32])
             .unwrap();
@@ -163,7 +163,7 @@ fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
-async fn a_disk_that_hangs_is_named_with_what_lags_for_it_and_so_are_short_memory_and_a_placement_that_cannot_go_on() {
+async fn a_hanging_disk_its_lag_low_memory_and_a_stuck_placement_are_named() {
     let (dir, voter, learner) = (tempfile::tempdir().unwrap(), IllMachine::default(), IllMachine::default());
     let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };
     let playground = planted(dir.path(), &[(2, &voter.exported()), (4, &learner.exported())], options);

@@ -1,4 +1,4 @@
-//! Images between real processes: a part of their record for whoever reads, for the accounting and for the audit.
+//! Images between real processes: they count as part of their record for access, accounting and audit.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::primary::{each, looked_for, text};
 /// A whole PNG of one pixel.
 const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 
-/// Writes an image of so many bytes, and gives its path.
+/// Writes an image of this size, and returns its path.
 fn image(playground: &Playground, name: &str, bytes: usize) -> String {
     let (mut content, mut rng) = (base64::engine::general_purpose::STANDARD.decode(PNG).unwrap(), Rng(7));
     content.resize_with(bytes, || rng.below(256) as u8);
@@ -31,7 +31,7 @@ fn listed(cli: &Cli, record: &str) -> Vec<Value> {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f19_5_an_image_comes_back_from_every_node_is_sealed_on_disk_and_outlives_a_new_key() {
+fn f19_5_an_image_is_served_by_every_node_is_encrypted_on_disk_and_survives_key_rotation() {
     let playground = Playground::start();
     let (cli, file) = (playground.cli(), image(&playground, "face.png", IMAGE_BYTES_MAX));
     let (record, content) = (subject(&cli, &[]), std::fs::read(&file).unwrap());
@@ -74,7 +74,7 @@ fn f19_5_an_image_comes_back_from_every_node_is_sealed_on_disk_and_outlives_a_ne
 }
 
 #[test]
-fn f19_5_r25_t05_an_image_is_seen_with_its_record_alone_and_a_look_at_it_is_one_at_the_record() {
+fn f19_5_r25_t05_an_image_has_its_records_visibility_and_viewing_it_counts_as_a_record_view() {
     let playground = Playground::start();
     let (agent, file) = (partner(&playground), image(&playground, "face.png", 200));
     let [officer, privacy, auditor] = ["officer", "privacy-officer", "auditor"].map(|user| playground.cli_as(user));

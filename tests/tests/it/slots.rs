@@ -1,4 +1,4 @@
-//! A group is added and given slots while the cluster serves; whatever is known of a record is known after its move.
+//! A group is added and given slots while the cluster serves. All data about a record survives its move.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -28,14 +28,14 @@ pub fn create(cli: &Cli, name: &str, more: &[&str]) -> String {
     )
 }
 
-/// The file of a generated list of so many people.
+/// The file of a generated list with this number of people.
 pub fn list(playground: &Playground, people: &str) -> String {
     let out = playground.text_path(&format!("list-{people}"));
     playground.cli().run(&["generate", "lists", "--people", people, "--seed", "1", "--out", &out]).ok();
     format!("{out}/list.csv")
 }
 
-/// Brings such a one in.
+/// Imports such a list.
 pub fn import(playground: &Playground, people: &str) -> Value {
     playground.cli().json(&["import", "--format", "csv", "--source", "wanted", &list(playground, people)])
 }

@@ -255,7 +255,7 @@ pub struct Config {
     pub index_linger: Duration,
     /// The callers' visibility filters.
     pub cuts: Cuts,
-    /// Who cosigns the audit log.
+    /// The witnesses that cosign the audit log.
     pub witnesses: Witnesses,
 }
 
@@ -422,7 +422,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn loopback_is_told_from_the_rest() {
+    fn loopback_addresses_are_recognised() {
         for address in ["127.0.0.1:1", "127.1.2.3:1", "localhost:1", "[::1]:1"] {
             assert!(is_loopback(address), "{address}");
         }
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn a_policy_is_numbers_with_dots_between() {
+    fn a_card_policy_must_be_a_dotted_oid() {
         assert!(is_object_identifier("2.16.840.1.101.3.2.1.3.13") && is_object_identifier("1.0.8"));
         for text in ["", "2", "2.", ".2", "2..16", "2.016", "2.16.x", "id-fpki-common-authentication"] {
             assert!(!is_object_identifier(text), "{text}");
@@ -440,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn members_read_and_mistakes_are_named() {
+    fn member_lists_parse_and_errors_name_the_cause() {
         let members = members_of("1=a:1,2=b:2").expect("reads");
         assert_eq!(members.get(&NodeId(2)).map(String::as_str), Some("b:2"));
         for (text, part) in

@@ -4,7 +4,7 @@
 //! `backup`, `config`, `services`.
 
 #![doc(hidden)]
-// The future of a call holds those of its steps, each within its span.
+// A call's future nests the futures of its steps, each inside its span, which exceeds the default limit.
 #![recursion_limit = "256"]
 
 pub mod audit;

@@ -35,16 +35,16 @@ type Appended = Result<(GroupId, Vec<Hash>), AuditError>;
 struct Waiting {
     draft: EventDraft,
     bytes: usize,
-    /// Its maximum batching delay.
+    /// The event's maximum batching delay.
     patience: Duration,
     done: oneshot::Sender<Result<Kept, AuditError>>,
 }
 
 /// How busy the node is with events.
 struct Load {
-    /// Events that are on their way to the log.
+    /// Events that are not yet in the log.
     pending: usize,
-    /// Whether the last event met another.
+    /// Whether the last event overlapped with another.
     has_overlapped: bool,
     last: Instant,
     /// The moving mean of the time between events.
@@ -56,12 +56,12 @@ impl Load {
         Self { pending: 0, has_overlapped: false, last: Instant::now(), gap: GAP_MAX }
     }
 
-    /// Counts an event whose answer took this long. Returns its batching delay, or None if it should go alone.
+    /// Counts an event whose response took `took`. Returns its batching delay, or None to append it directly.
     fn arrive(&mut self, now: Instant, took: Duration) -> Option<Duration> {
         self.gap = (self.gap * 7 + now.saturating_duration_since(self.last).min(GAP_MAX)) / 8;
         (self.pending, self.last) = (self.pending + 1, now);
-        // A tenth is too small for the caller to notice. It must be longer than a timer's tick, and likely to meet
-        // another event.
+        // The caller does not notice a tenth of the response time. The delay is only useful if it exceeds a timer tick
+        // and another event is likely to arrive during it.
         let tenth = (took / 10).min(LINGER_MAX);
         let pays = tenth >= Duration::from_millis(AUDIT_LINGER_MS) && self.gap < tenth * 4;
         // The rows of a batch come in waves. If the first of each went alone, a wave would take two entries.
@@ -122,7 +122,7 @@ impl Batcher {
     }
 }
 
-/// A future that goes on as a task if it is dropped before it is done.
+/// A future that continues as a spawned task if it is dropped before completion.
 struct Persistent<'a, T: Send + 'static> {
     future: Option<BoxFuture<'static, T>>,
     runtime: &'a Handle,
@@ -206,7 +206,7 @@ async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, queued: I
                 None => return,
             },
         };
-        // One event that happens to overlap another is no sign that more will come.
+        // A single overlapping event does not mean that more will follow.
         let busy = after(under_way.take()).await && !waiting.is_empty();
         let delay = first.patience.max(Duration::from_millis(if busy { AUDIT_LINGER_MS } else { 0 }));
         let batch = gather(first, delay, &mut waiting, &mut held).await;
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_entry_that_hangs_holds_up_the_next_one_for_a_moment_alone() {
+    async fn a_stuck_entry_delays_the_next_only_briefly() {
         assert!(!after(None).await);
         let hangs = after(Some(tokio::spawn(std::future::pending())));
         assert!(tokio::time::timeout(Duration::from_secs(60), hangs).await.expect("the next one goes on"));

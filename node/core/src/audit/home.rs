@@ -35,9 +35,9 @@ pub fn is_in_reach(group: &Group) -> bool {
 /// The audit groups in a node's order.
 pub(super) struct Preference {
     groups: Vec<GroupId>,
-    /// How many of the first take turns.
+    /// The number of leading entries that are used in rotation.
     turns: usize,
-    /// How many of the first are equally near. Of these, the node uses those that it leads.
+    /// The number of leading entries that are equally near. Among these, the node uses those that it leads.
     nearest: usize,
 }
 
@@ -149,7 +149,7 @@ mod tests {
             (3, &[2][..], [[2, 0, 1, 3], [2, 0, 1, 3]]),
             (3, &[1, 2][..], [[1, 0, 2, 3], [2, 0, 1, 3]]),
             (1, &[1][..], [[1, 0, 2, 3], [1, 0, 2, 3]]),
-            // The last log is of another region.
+            // The last log is in another region.
             (1, &[3][..], [[0, 1, 2, 3], [0, 1, 2, 3]]),
         ];
         for (turns, led, expected) in cases {

@@ -13,13 +13,14 @@ use raft::groups::Groups;
 use tokio_util::sync::CancellationToken;
 
 const LOOK: Duration = Duration::from_secs(10);
-/// Consecutive looks that must choose the same successor.
+/// The number of consecutive checks that must choose the same successor.
 const LOOKS_AGREEING: u32 = 3;
-/// For this many looks, an hour, leadership does not return to the previous leader: an operator may have moved it.
+/// For this many checks (an hour), leadership does not return to the previous leader, because an operator may have
+/// moved it.
 const LOOKS_BARRED: u32 = 360;
-/// The newest leaves that a look reads.
+/// The maximum number of recent leaves that a check reads.
 const SAMPLE_MAX: u64 = 256;
-/// With fewer answers between two looks, leadership stays.
+/// Leadership does not move if there were fewer responses between two checks.
 const ANSWERS_MIN: usize = 50;
 
 type Counts = BTreeMap<NodeId, usize>;
@@ -28,16 +29,16 @@ type Counts = BTreeMap<NodeId, usize>;
 #[derive(Default)]
 struct Tenure {
     leader: Option<NodeId>,
-    /// The leader before it, and the looks for which it is still barred.
+    /// The previous leader, and the number of checks for which it is still excluded.
     barred: Option<(NodeId, u32)>,
-    /// The log's size at the last look, if this node led then.
+    /// The log's size at the last check, if this node was the leader then.
     size: Option<u64>,
-    /// The successor of the last look, and how many looks have chosen it.
+    /// The successor chosen by the last check, and how many checks have chosen it.
     chosen: Option<(NodeId, u32)>,
 }
 
 impl Tenure {
-    /// Starts a look.
+    /// Starts a check.
     fn see(&mut self, leader: Option<NodeId>) {
         self.barred = self.barred.and_then(|(node, looks)| Some((node, looks.checked_sub(1)?)));
         if leader.is_some() && leader != self.leader {
@@ -49,7 +50,7 @@ impl Tenure {
         self.barred.is_some_and(|(barred, _)| barred == node)
     }
 
-    /// Ends a look. Returns its successor once enough looks agree.
+    /// Ends a check. Returns the successor once enough checks agree.
     fn choose(&mut self, successor: Option<NodeId>) -> Option<NodeId> {
         let before = self.chosen.filter(|(node, _)| Some(*node) == successor).map_or(0, |(_, looks)| looks);
         self.chosen = successor.map(|node| (node, before + 1));
@@ -57,8 +58,8 @@ impl Tenure {
     }
 }
 
-/// The candidate that gives two thirds of a log's answers, or else one that uses the log and leads at least two logs
-/// fewer than the leader. Neither move makes the numbers of logs that nodes lead less even.
+/// Chooses the candidate that serves two thirds of a log's responses, or else one that uses the log and leads at least
+/// two logs fewer than the leader. Neither transfer makes leadership less balanced.
 fn successor(leader: NodeId, candidates: &[NodeId], answers: &Counts, led: &Counts) -> Option<NodeId> {
     let count = |counts: &Counts, node: NodeId| counts.get(&node).copied().unwrap_or(0);
     let total: usize = answers.values().sum();
@@ -97,7 +98,7 @@ async fn step(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<(), G
     Ok(())
 }
 
-/// The successor, by the answers since the last look.
+/// Chooses a successor based on the responses since the last check.
 fn look(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<Option<NodeId>, GroupError> {
     let size = log.read(|state| state.shards())?.size();
     let sample = tenure.size.replace(size).map_or(0, |before| size.saturating_sub(before)).min(SAMPLE_MAX) as usize;
@@ -108,7 +109,7 @@ fn look(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<Option<Node
     }
     let (mut answers, mut led) = (Counts::new(), Counts::new());
     for (_, stored) in log.read(|state| state.newest_leaves(sample))? {
-        // Changes and the events of islands keep no answer waiting.
+        // No response waits for change events or island events.
         let answer = Leaf::read(&stored.bytes).ok().filter(|it| it.header.answer.is_some() && it.spooled.is_none());
         if let Some(leaf) = answer {
             *answers.entry(NodeId(leaf.header.node)).or_default() += 1;
@@ -161,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn three_looks_must_agree_and_the_previous_leader_waits_an_hour() {
+    fn three_checks_must_agree_and_the_previous_leader_waits_an_hour() {
         let mut tenure = Tenure::default();
         let looks = [2, 2, 0, 2, 2, 3, 3, 3, 3].map(|node| tenure.choose((node > 0).then_some(NodeId(node))).is_some());
         assert_eq!(looks, [false, false, false, false, false, false, false, true, false]);

@@ -109,7 +109,7 @@ impl GroupMetrics {
 /// The witnesses of a node, as its policy names them.
 #[derive(Debug, Clone, Default)]
 pub struct Witnesses {
-    /// Says how many of them must have cosigned before the first checkpoint after a start is published.
+    /// Specifies how many must cosign before the first checkpoint after a start is published.
     trust: Trust,
     asked: Vec<(Witness, Place)>,
     /// How often they are contacted.
@@ -177,7 +177,7 @@ struct Asked {
     against: Option<Unpublished>,
 }
 
-/// A witness with what it saw last of the year that is published.
+/// A witness and what it last saw of the year being published.
 struct Watching {
     witness: Witness,
     place: Place,
@@ -213,7 +213,8 @@ pub struct Publisher {
     every: Duration,
     trust: Trust,
     watching: Vec<Watching>,
-    /// The year that is published, and the one whose end enough witnesses have cosigned since this node started.
+    /// The year being published, and the year whose final checkpoint enough witnesses have cosigned since this node
+    /// started.
     year: Option<u16>,
     ended: Option<u16>,
     /// Whether enough witnesses have cosigned a checkpoint of that year since this node started. Without witnesses none
@@ -328,8 +329,8 @@ impl Publisher {
         Ok(Stand { published, shards, shard })
     }
 
-    /// Compares the roots that the replicas have at a size. Returns the one that a majority and this replica have, and
-    /// the entry that says so, without a note.
+    /// Compares the replicas' roots at `size`. Returns the root shared by this replica and a majority, and the log
+    /// entry that records it, without a note.
     async fn compare(&self, size: u64) -> Result<(Hash, Publish), Unpublished> {
         let (roots, voters) = self.group.roots(size).await?;
         let own = self.group.read(|state| state.root_at(size))?;
@@ -342,7 +343,7 @@ impl Publisher {
                 Err(Unpublished::Split(size))
             }
             Verdict::Root(root) if own == Some(root) => Ok((root, entry)),
-            // The entry makes this replica stop, and another one leads.
+            // The entry stops this replica, so that another becomes the leader.
             Verdict::Root(_) => {
                 self.propose(entry).await?;
                 Err(Unpublished::Alone)

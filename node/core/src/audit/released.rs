@@ -28,7 +28,7 @@ use crate::runtime::error::ApiError;
 /// let answer = portcullis_node_core::audit::Released(proto::v1::LookoutRecord::default());
 /// ```
 ///
-/// nor claim that record data is none:
+/// nor mark record data as free of record data:
 ///
 /// ```compile_fail,E0277
 /// let answer = portcullis_node_core::audit::Released::without_record_data(proto::v1::LookoutRecord::default());
@@ -126,7 +126,7 @@ pub trait Answer: Message {
 }
 
 mod sealed {
-    /// Implemented in this file alone.
+    /// Seals the trait: implemented only in this file.
     pub trait NoRecordDataHere {}
 }
 use sealed::NoRecordDataHere;

@@ -1,4 +1,4 @@
-//! Tells a records group of the audit groups that can take its change events (decision 64).
+//! Tells a records group which audit groups can accept its change events (decision 64).
 
 use std::time::Duration;
 

@@ -28,7 +28,7 @@ pub struct Started {
 }
 
 impl Started {
-    /// Records it as soon as the audit log takes it, unless the node stops before.
+    /// Records the start as soon as the audit log accepts it, unless the node stops first.
     pub async fn keep(self, stopping: CancellationToken) {
         let recorded = async {
             while let Err(error) = self.record().await {
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_that_follow_each_other_are_told_by_the_first_and_the_last() {
+    fn consecutive_numbers_are_formatted_as_ranges() {
         let told = [runs(&[]), runs(&[16]), runs(&[16, 17]), runs(&[16, 18, 19, 20, 30])];
         assert_eq!(told, ["", "16", "16-17", "16, 18-20, 30"]);
     }

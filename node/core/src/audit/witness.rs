@@ -14,7 +14,7 @@ use model::audit::witness::AddCheckpoint;
 
 use crate::runtime::env::Network;
 
-/// A witness answers within this time.
+/// The timeout for a witness's response.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
 /// The media type of a tree size.
 const SIZE: &str = "text/x.tlog.size";
@@ -34,7 +34,7 @@ pub struct Place {
 pub enum Answer {
     /// Signatures of this checkpoint by the witness's key.
     Cosigned(Vec<Signature>),
-    /// The checkpoint that it cosigned last is of another size.
+    /// The witness's last cosigned checkpoint has this different size.
     LastIs(u64),
 }
 
@@ -51,8 +51,8 @@ pub enum WitnessError {
 }
 
 impl WitnessError {
-    /// Whether the witness has seen another log: the proof does not hold (422), or it has cosigned this very size with
-    /// another root (409 that names no size).
+    /// Whether the witness has seen a different log: the proof is invalid (422), or it has cosigned the same size with
+    /// a different root (409 without a size).
     pub fn disowns(&self) -> bool {
         matches!(self, Self::Refused { status: 409 | 422, .. })
     }
@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_conflict_that_names_no_size_is_another_log_and_one_that_does_is_not() {
+    fn only_a_conflict_without_a_size_means_a_different_log() {
         let disowns = |status, media| declined(status, media, "7\n").is_err_and(|error| error.disowns());
         assert!(disowns(409, "text/plain") && disowns(409, "") && disowns(422, "text/plain"));
         assert!(!disowns(404, "text/plain") && !disowns(503, "text/plain"));
@@ -162,13 +162,13 @@ mod tests {
     }
 
     #[test]
-    fn refusals_are_believed_over_https_or_loopback_only() {
+    fn refusals_are_trusted_only_over_https_or_loopback() {
         let urls = ["https://w.example", "http://127.0.0.1:7300", "http://w.example", "http://192.0.2.7:7300"];
         assert_eq!(urls.map(|url| Place::parse(url).expect(url).is_authenticated()), [true, true, false, false]);
     }
 
     #[test]
-    fn urls_of_witnesses_read_and_others_are_refused() {
+    fn only_valid_witness_urls_parse() {
         let place =
             |address: &str, prefix: &str| Ok(Place { address: address.into(), prefix: prefix.into(), https: false });
         assert_eq!(Place::parse("http://127.0.0.1:7000"), place("127.0.0.1:7000", ""));

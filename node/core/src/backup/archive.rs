@@ -112,7 +112,7 @@ impl Archive {
         Ok((digest, self.ensure(&format!("{folder}/{digest}"), &bytes)?))
     }
 
-    /// The same for a chunk of a state. Only an object that is `listed` is compared before it is written.
+    /// Stores a chunk of a state. An existing object is compared before writing only if it is in `listed`.
     pub(super) fn put_chunk(&self, plain: &[u8], listed: &BTreeSet<Digest>) -> Result<(Digest, u64)> {
         let (digest, bytes) = self.encrypt(plain)?;
         let name = format!("{OBJECTS}/{digest}");
@@ -228,14 +228,14 @@ impl Archive {
         self.write(INCARNATION, &bytes).map(drop)
     }
 
-    /// That record. One that is damaged, forged or of another owner proves nothing.
+    /// Reads the incarnation record. Ignores one that is damaged, forged or from another owner.
     pub(super) fn incarnation(&self, owner: &str) -> Result<Option<Vec<u8>>> {
         let plain =
             self.read(INCARNATION)?.and_then(|bytes| self.ring.for_ledger().open(Scope::Backup, &sealed(&bytes)?).ok());
         Ok(plain.and_then(|plain| Some(plain.strip_prefix(owner.as_bytes())?.to_vec())))
     }
 
-    /// Whether a manifest is there as it was written.
+    /// Whether a manifest exists and is unchanged.
     pub(super) fn holds(&self, backup: &str, number: usize, digest: Digest) -> Result<bool> {
         Ok(self.read(&manifest_name(backup, number))?.is_some_and(|bytes| Digest::of(&bytes) == digest))
     }

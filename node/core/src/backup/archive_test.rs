@@ -100,7 +100,7 @@ fn t14_a_change_of_any_byte_of_a_backup_is_found_and_so_is_a_file_that_is_missin
 }
 
 #[test]
-fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the_last() {
+fn shared_objects_are_stored_once_repaired_and_pruned_with_the_last_backup() {
     let dir = tempfile::tempdir().expect("a directory");
     let archive = archive(&dir);
     let objects = || archive.list(OBJECTS).expect("lists");
@@ -131,14 +131,14 @@ fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the
 }
 
 #[test]
-fn a_vault_is_that_of_who_came_first() {
+fn a_backup_store_belongs_to_the_first_node_that_claims_it() {
     let dir = tempfile::tempdir().expect("a directory");
     let claims = ["node 1", "node 2", "node 1"].map(|owner| archive(&dir).claim(owner).is_ok());
     assert_eq!(claims, [true, false, true]);
 }
 
 #[test]
-fn the_fixture_of_a_backup_is_read_and_is_what_is_written() {
+fn the_backup_fixture_is_readable_and_matches_the_written_format() {
     let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
     let (written, kept, fixture) =
         (archive(&dirs[0]), archive(&dirs[1]), include_str!("../../../../formats/backup.txt"));

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::{Archive, BackupError, Found, Result, places, refused};
 use crate::audit::archive::{Findings, Objects, are_one_place, segments_after};
 
-/// Manifest entries that are read at a time, and faults that are named.
+/// The number of manifest entries read at a time, and the maximum number of faults reported.
 const PAGE: usize = 1_024;
 const NAMED_MAX: u64 = 100;
 
@@ -38,7 +38,7 @@ fn say(text: impl std::fmt::Display) {
 }
 
 impl ArchiveFlags {
-    /// The archive under the key of these backups. Without the flags, it says that the archive goes unchecked.
+    /// Opens the archive with the key of these backups. Without the flags, reports that the archive is not checked.
     pub fn open(&self, backups: &[Archive]) -> Result<Option<Objects>> {
         let Some((place, backup)) = self.archive.as_ref().zip(backups.first()) else {
             say("note: the audit archive is not checked; if the cluster has one, add --archive");
@@ -101,12 +101,12 @@ impl Report {
         json!({"archive": {"logs": logs, "segments": segments, "bad": bad, "lost": lost}, "ok": bad == 0})
     }
 
-    /// Fails if any place lacks an object.
+    /// Fails if any location lacks an object.
     pub fn expect_whole(&self) -> Result<()> {
         damaged(self.found.bad, "are not intact in every place")
     }
 
-    /// Fails if events would be missing after a restore. The cluster repairs one place from the other by itself.
+    /// Fails if events would be missing after a restore. The cluster repairs one location from the other automatically.
     pub fn expect_readable(&self) -> Result<()> {
         damaged(self.found.lost, "are intact in no place; the plan is valid, but their events will be unreadable")
     }

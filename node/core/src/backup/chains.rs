@@ -100,8 +100,8 @@ impl Chains {
     }
 }
 
-/// The groups to continue in each backup after a restart, given the backups' last manifests, oldest first. Each group
-/// goes to the backup that has most of it.
+/// Assigns each group to the backup that has most of its log, to continue there after a restart. Takes the backups'
+/// last manifests, oldest first.
 pub(super) fn assign(
     lasts: &[(String, Manifest)],
     groups: impl IntoIterator<Item = GroupId>,

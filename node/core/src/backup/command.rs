@@ -415,7 +415,7 @@ impl Empty {
 
     fn entries(&self) -> Result<Vec<String>> {
         let names = at(&self.0, super::Vault::list(&Directory(self.0.clone()), ""))?;
-        // The root of a file system has this.
+        // The root directory of a file system contains `lost+found`.
         Ok(names.into_iter().filter(|name| name != "lost+found").collect())
     }
 
@@ -462,7 +462,7 @@ fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<
     for archive in archives {
         for name in archive.backups()? {
             let (found, fault) = archive.find(&name)?;
-            // An outage of the store must not pass for the end of a backup.
+            // A store outage must not be mistaken for the end of a backup.
             let fault = match fault {
                 Some(error @ BackupError::Io { .. }) if as_url(Path::new(&archive.vault.place())).is_some() => {
                     return Err(error);

@@ -13,7 +13,7 @@ use super::{Archive, Result, refused};
 use crate::runtime::env::{Env, Work};
 use crate::runtime::identity::Identity;
 
-/// A store that is slower does not hold up the start. It is compared before the next backup instead.
+/// A slower store does not delay startup. It is compared before the next backup instead.
 const DEADLINE: Duration = Duration::from_secs(10);
 
 /// Names the writer of a store.

@@ -141,7 +141,7 @@ fn run(arguments: &Arguments) -> Result<(), InspectError> {
     let identity = Identity::of_directory(&arguments.data_dir)?;
     let store = StoppedState::open(&arguments.data_dir, group)?;
     let state = State(&store);
-    // A replica that has moved away is empty or outdated, and would pass for a shorter log.
+    // A replica that has moved away is empty or outdated, and would be mistaken for a shorter log.
     if let Some(mirror) = StoppedState::open_mirror(&arguments.data_dir, group)?
         && State(&mirror).position()?.index() > state.position()?.index()
     {

@@ -79,7 +79,7 @@ pub struct Standing {
 pub struct Backups {
     standing: Arc<Mutex<Standing>>,
     asked: Arc<Notify>,
-    /// The time of the oldest request that no attempt has answered yet.
+    /// The time of the oldest backup request that no attempt has served yet.
     asked_at: Arc<Mutex<Option<UnixMillis>>>,
 }
 
@@ -107,7 +107,7 @@ pub struct Keeper {
     pub vault: Arc<dyn Vault>,
     pub schedule: Schedule,
     pub work: Work,
-    /// How its events are recorded.
+    /// The dependencies for recording audit events.
     pub events: (Pipeline, Arc<dyn Entropy>, Caller),
     pub backups: Backups,
     pub metrics: BackupMetrics,
@@ -122,7 +122,7 @@ pub(super) enum Task {
     AllStates,
     /// Backups of single groups that have none.
     MissingStates,
-    /// The same for the directory. All logs wait for it, so it must not queue behind a large group.
+    /// Backs up the directory if it has no backup. All logs wait for it, so it must not queue behind a large group.
     DirectoryState,
     Pruning,
 }
@@ -219,7 +219,7 @@ impl Running {
                 if task == Task::Logs {
                     self.tell_peers(&Needs::new());
                 }
-                // Whoever requested a backup takes any later failure for that of the request.
+                // The requester of a backup treats any later failure as the failure of that request.
                 if let Some(asked_at) = lock(&self.keeper.backups.asked_at).filter(|_| task != Task::AllStates) {
                     begun = begun.min(asked_at.before(1));
                 }
@@ -245,8 +245,8 @@ impl Running {
         self.keeper.metrics.complete.set(seconds(standing.complete));
     }
 
-    /// Reports where the backups stand after a round. `times` has the groups that it advanced, and `newest` a new backup
-    /// of all groups.
+    /// Publishes the backup status after a round. `times` has the groups that advanced, and `newest` a new backup of
+    /// all groups.
     pub fn publish(
         &self,
         chains: &Chains,
@@ -286,7 +286,7 @@ impl Running {
         }
     }
 
-    /// Notes what a task needs of the logs, and keeps all that any task needs.
+    /// Records which log entries a task needs, and retains all that any task needs.
     pub fn hold_logs(&self, task: Task, needs: Needs) {
         let mut holds = lock(&self.holds);
         holds.insert(task, (needs, Instant::now()));

@@ -83,7 +83,7 @@ impl Archive {
     }
 }
 
-/// Merges the ledgers in these places, which must be of this cluster.
+/// Merges the ledgers in these locations, which must belong to this cluster.
 pub(super) fn merge(archives: &[&Archive], cluster: ClusterId) -> Result<Facts> {
     let mut facts = Facts::new();
     for (at, archive) in archives.iter().enumerate() {

@@ -21,9 +21,9 @@ use super::take::{IN_FLIGHT_MAX, Writer, beside};
 use super::{Archive, BackupError, Result};
 use crate::audit::is_in_reach;
 
-/// How long a group may take to say what it has committed.
+/// The deadline for a group to report its commit index.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// The same for a group that the others do not wait for.
+/// The deadline for a group that the others do not wait for.
 const LAG_DEADLINE: Duration = Duration::from_secs(5);
 
 /// The last entry that a replica had applied at one moment.
@@ -126,8 +126,8 @@ impl Running {
         owner(router.me(), router.cluster(), router.epoch())
     }
 
-    /// Makes the store a witness of the data directories. It is asked first each time, since its device may have been
-    /// mounted after the start. A store that cannot read or replace the file still gets its backups.
+    /// Records the data directories' incarnations in the store. The store is checked first each time, since its device
+    /// may have been mounted after startup. Backups continue even if the store cannot read or replace the file.
     async fn keep_incarnation(&self) -> Result<()> {
         let (groups, work) = (&self.keeper.groups, self.keeper.work);
         let warn = |error: &BackupError| tracing::warn!(%error, "the backup store is no witness of the data directory");
@@ -152,10 +152,9 @@ impl Running {
         Ok(chains)
     }
 
-    /// Waits until every acknowledged write is applied here, and notes where each replica then stands. Every message
-    /// between groups that its sender had dropped by then has reached its receiver. A lost region's audit group, any
-    /// shard that is down, a new group or a replica that is being rebuilt is listed as behind instead of blocking the
-    /// others.
+    /// Waits until every acknowledged write is applied here, and records each replica's position. Any message between
+    /// groups that its sender had deleted by then has reached its receiver. A lost region's audit group, any shard that
+    /// is down, a new group or a replica that is being rebuilt is listed as behind instead of blocking the others.
     async fn cut(&self, placed: &Placed, ends: &BTreeMap<GroupId, Mark>) -> Result<(Round, BTreeMap<GroupId, Cut>)> {
         let (groups, time) = (&self.keeper.groups, self.now());
         let (directory, mut needed) = (groups.get(GroupId::Directory)?, BTreeSet::from_iter(groups.ids()));

@@ -60,14 +60,14 @@ impl Default for Schedule {
     }
 }
 
-/// Why a backup is not written, not read or not restored.
+/// An error in writing, reading or restoring a backup.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     #[error("{place}: {source}")]
     Io { place: String, source: std::io::Error },
     #[error("{place} is damaged: {reason}")]
     Damaged { place: String, reason: String },
-    /// Nothing is wrong with the backup.
+    /// The operation was refused; the backup itself is intact.
     #[error("{0}")]
     Refused(String),
     #[error(transparent)]

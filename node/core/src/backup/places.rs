@@ -1,4 +1,4 @@
-//! Opens the places that offline commands name, and reports which groups their backups cover.
+//! Opens the backup locations given to offline commands, and reports which groups their backups cover.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -19,7 +19,7 @@ pub(super) fn open(place: &Path) -> Result<Arc<dyn Vault>> {
     open_path(place).map_err(|error| refused(format!("{}: {error}", place.display())))
 }
 
-/// The folders of a shared place that each hold one node's backups. Empty if it is a node's own place.
+/// The per-node folders of a shared location. Empty if the location belongs to a single node.
 pub(super) fn node_folders(vault: &dyn Vault) -> io::Result<Vec<String>> {
     let is_of_a_node =
         |names: &[String]| names.iter().any(|it| [OWNER, OBJECTS, ledger::FOLDER].contains(&it.as_str()));

@@ -12,9 +12,9 @@ use super::{Archive, BackupError, Result};
 /// Which backups are kept. Any one reason is enough.
 #[derive(Clone, Default)]
 pub(super) struct Retention {
-    /// So many of each group in `held`.
+    /// The number of backups to keep for each group in `held`.
     pub keep: usize,
-    /// All from this time on, so that nobody can flush out a backup by requesting new ones.
+    /// Keeps all backups from this time on, so that nobody can evict a backup by requesting new ones.
     pub before: UnixMillis,
     /// The backups that logs are being appended to.
     pub open: BTreeSet<String>,

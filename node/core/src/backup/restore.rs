@@ -34,7 +34,7 @@ pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two el
      registered signing keys (`portcullis signing-key`), \
      one with cluster-administration and another with that or audit-read";
 
-/// Part of the plan of a sharded backup under full replication. Released programs wrote it, so it must not change.
+/// Part of the plan of a sharded backup under full replication. Released versions wrote it, so it must not change.
 pub(super) const NO_LAYOUT: &str =
     "The layout is not restored: every node holds every group until `portcullis cluster rebalance`.";
 pub(super) const MISMATCH: &str =
@@ -154,7 +154,7 @@ pub async fn rehearse(
     rehearse_with(engine, (picks, &ledgers), wish, begins).await
 }
 
-/// The same, with the retention ledgers in these places.
+/// Like `rehearse`, with the retention ledgers in these locations.
 pub(super) async fn rehearse_with(
     engine: Arc<dyn Engine>,
     (picks, ledgers): (&Picks, &[&Archive]),
@@ -337,7 +337,7 @@ pub async fn carry_out(
     carry_out_with((engine, node), (found, &ledgers, ring), note, begins).await
 }
 
-/// The same, with the retention ledgers in these places.
+/// Like `carry_out`, with the retention ledgers in these locations.
 pub(super) async fn carry_out_with(
     (engine, node): (Arc<dyn Engine>, NodeId),
     (found, ledgers, ring): (&[Found], &[&Archive], &Keyring),

@@ -20,7 +20,7 @@ use crate::runtime::queries::queries;
 /// The size at which a page of the ledger ends.
 const PAGE_ENTRIES: usize = 64;
 const PAGE_BYTES: usize = 1 << 20;
-/// How long a peer may take to say what it has backed up.
+/// The deadline for a peer to report what it has backed up.
 const DESCRIBE: Duration = Duration::from_secs(2);
 
 queries! {
@@ -76,8 +76,7 @@ impl Placed {
     }
 }
 
-/// The last entry of each group in the backups of the nodes that hold the remote groups. A silent node vouches for
-/// nothing.
+/// The last backed-up entry of each remote group, according to the nodes that hold it. Unresponsive nodes are ignored.
 pub(super) async fn backed_up_elsewhere(groups: &Groups) -> Result<BTreeMap<GroupId, u64>> {
     let (remote, mut ends) = (Placed::of(groups)?.remote, BTreeMap::new());
     let mut holders = BTreeMap::from_iter(remote.iter().flat_map(|group| group.status().addresses));

@@ -135,7 +135,7 @@ impl Running {
         Ok(draft)
     }
 
-    /// Has a round write a draft's first manifest. Returns the backup's name and that manifest's digest.
+    /// Runs a round that writes a draft's first manifest. Returns the backup's name and that manifest's digest.
     async fn seal(&self, task: Task, draft: Open) -> Result<(String, Digest)> {
         let (name, begun, mut waiting) = (draft.name.clone(), Instant::now(), Some((task, draft)));
         loop {

@@ -71,7 +71,7 @@ async fn once(
             directory.propose(&of_the_cluster(Command::InitialiseCeremony(ceremony.clone())), DEADLINE).await?;
         }
     }
-    // One that was added is given the map by `scale`.
+    // A group that was added later gets the slot map from `scale`.
     for group in groups.records().filter(|group| map.groups().contains(&group.id())) {
         let known = group.read(|state| state.slot_map())?.map_or(0, |map| map.version);
         if known < map.version {

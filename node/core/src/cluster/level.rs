@@ -41,7 +41,8 @@ pub async fn keep(groups: Groups, (mut identity, engine): (Identity, Arc<dyn Eng
     }
 }
 
-/// While an upgrade is under way, a core node learns which ports have the new program. They need not answer at the raise.
+/// During an upgrade, a core node polls the ports' software versions, so they need not be reachable when the level is
+/// raised.
 async fn keep_asking_ports(groups: &Groups) {
     while groups.router().presence().site.port.is_none() {
         groups.pause(ASK_PORTS).await;
@@ -69,7 +70,7 @@ async fn ask_ports(groups: &Groups) -> Result<(), GroupError> {
     Ok(groups.note_port_levels(told).map(drop)?)
 }
 
-/// The lowest level that a group was found at.
+/// Returns the lowest level found in any group.
 async fn once(groups: &Groups, identity: &mut Identity, engine: &dyn Engine) -> Result<Level, ApiError> {
     let wanted = groups.get(GroupId::Directory)?.read(|state| state.level())?;
     let mut lowest = wanted;

@@ -57,7 +57,7 @@ impl Survey {
         Self::without(&BTreeSet::new(), groups, further, wait).await
     }
 
-    /// The same, but the `dead` count as silent without a probe.
+    /// Like `of`, but treats the `dead` nodes as unresponsive without probing them.
     async fn without(
         dead: &BTreeSet<NodeId>,
         groups: &Groups,
@@ -114,8 +114,8 @@ impl Survey {
         Ok(Self { cluster, fit_islands, spooling, programs, reports, layout })
     }
 
-    /// The same, including the nodes that a placement adds. Nodes that were declared dead are not probed, or each step
-    /// of their replacement would wait for them.
+    /// Surveys the cluster, including the nodes that a placement adds. Nodes that were declared dead are not probed, or
+    /// each step of their replacement would wait for them.
     pub async fn towards(groups: &Groups, applied: &Applied, wait: Duration) -> Result<Self, GroupError> {
         let mut dead = groups.get(GroupId::Directory)?.read(|state| REPAIR.get(state.0, &()))?.unwrap_or_default().dead;
         dead.retain(|node| !groups.router().heard_within(*node, DEADLINE));

@@ -46,7 +46,7 @@ fn again(refused: Result<Permit, ApiError>) -> (&'static str, Duration) {
 }
 
 #[tokio::test]
-async fn t07_who_asks_beyond_his_rate_is_refused_and_counted_and_nobody_else_is() {
+async fn t07_only_a_caller_over_the_rate_limit_is_refused_and_counted() {
     let admission = admission(4, Some(1));
     for _ in 0..QUESTION_RATE.burst {
         question(&admission, "officer", "primary").await.expect("within the burst");
@@ -72,7 +72,7 @@ async fn t07_who_asks_beyond_his_rate_is_refused_and_counted_and_nobody_else_is(
 }
 
 #[tokio::test]
-async fn t12_who_tries_a_password_at_many_accounts_from_one_terminal_is_slowed() {
+async fn t12_password_spraying_from_one_terminal_is_throttled() {
     let admission = admission(4, Some(1));
     let tries = |terminal: u8, user: usize| {
         let station = model::base::ids::PortId::new("2404").expect("a code");
@@ -89,7 +89,7 @@ async fn t12_who_tries_a_password_at_many_accounts_from_one_terminal_is_slowed()
 
 /// A request with an expired deadline is audited, so it must count against the rate limit too.
 #[tokio::test]
-async fn t07_a_rate_is_taken_before_anybody_is_told_that_his_time_is_over() {
+async fn t07_the_rate_limit_is_charged_before_the_deadline_is_checked() {
     let admission = admission(4, Some(1));
     let late = Admitted { end: Instant::now(), ..asks("officer", "primary") };
     let mut told = 0;
@@ -103,7 +103,7 @@ async fn t07_a_rate_is_taken_before_anybody_is_told_that_his_time_is_over() {
 }
 
 #[tokio::test]
-async fn who_names_nobody_is_counted_by_where_he_comes_from_and_no_more_of_them_than_there_is_room() {
+async fn unidentified_requests_are_counted_by_origin_up_to_a_limit() {
     let admission = admission(4, Some(1));
     for number in 0..EXCESS_USERS_MAX + 10 {
         for port in [1, 2] {
@@ -137,7 +137,7 @@ async fn rows_beyond_the_rate_wait_for_it_and_are_never_refused() {
 }
 
 #[tokio::test]
-async fn where_all_places_are_held_the_desk_is_refused_before_its_deadline_and_rows_wait() {
+async fn without_free_permits_subject_queries_are_refused_early_and_rows_wait() {
     let admission = admission(1, None);
     let held = question(&admission, "first", "primary").await.expect("free");
     let (code, hint) = again(admission.enter(Need::Question, &asks("clerk", "other").prolonged(2 * A_WHILE)).await);
@@ -156,7 +156,7 @@ async fn where_all_places_are_held_the_desk_is_refused_before_its_deadline_and_r
 }
 
 #[tokio::test]
-async fn a_row_that_waits_for_a_pause_is_called_when_it_ends_though_nobody_comes_or_goes() {
+async fn a_paused_row_is_woken_without_other_activity() {
     let admission = admission(16, None);
     for _ in 0..40 {
         question(&admission, "officer", "primary").await.expect("free").answered(Duration::ZERO);
@@ -174,7 +174,7 @@ async fn a_row_that_waits_for_a_pause_is_called_when_it_ends_though_nobody_comes
 }
 
 #[tokio::test]
-async fn who_goes_away_while_he_waits_or_is_called_leaves_no_place_held() {
+async fn a_cancelled_waiter_leaks_no_permit() {
     let admission = admission(1, None);
     for _ in 0..3 {
         let held = question(&admission, "first", "primary").await.expect("free");
@@ -229,7 +229,7 @@ async fn writes_and_administration_release_their_permits_during_quorum_waits() {
 }
 
 #[tokio::test]
-async fn so_many_streams_and_no_more() {
+async fn the_number_of_open_streams_is_limited() {
     let admission = admission(1, Some(100));
     let user = |number: usize| asks(&format!("user-{number}"), "batch");
     let mut open = Vec::new();

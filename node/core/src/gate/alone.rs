@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_of_the_copy_lives_on_by_its_use_here_and_not_beyond_its_end_on_either_side() {
+    fn local_use_extends_a_replicated_session_until_either_side_ends_it() {
         let (alone, copied) = (OfflineSessions::default(), session(1));
         let later = copied.begun.after(IDLE_MAX_MS);
         alone.seen(copied.handle, later.before(1));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn no_session_that_began_or_ended_on_an_island_is_there_after_its_return() {
+    fn sessions_begun_or_ended_on_an_island_are_invalid_after_reconnection() {
         let (alone, begun, ended) = (OfflineSessions::default(), session(1), session(2));
         assert!(alone.begin(begun.clone(), Category::General));
         alone.end(ended.handle, ended.begun);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_begins_more_sessions_on_an_island_than_elsewhere() {
+    fn the_session_limit_applies_on_an_island() {
         let alone = OfflineSessions::default();
         (1..=3).for_each(|number| assert!(alone.begin(session(number), Category::General)));
         assert_eq!([1, 2, 3].map(|number| alone.session(&[number; 32], None).is_some()), [false, true, true]);

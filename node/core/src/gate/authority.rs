@@ -314,7 +314,7 @@ impl Authority {
         Ok(authorised)
     }
 
-    /// Whether the caller may do something, to a record where it is done to one.
+    /// Checks that the caller may perform an action, on a record if the action has one.
     pub fn may(
         &self,
         authorised: &Authorised,
@@ -604,7 +604,7 @@ mod tests {
     use model::access::session::{FACTOR_FRESH_MS, LogOnPath};
 
     #[test]
-    fn t26_a_clock_that_was_set_back_is_not_believed_and_one_that_differs_as_clocks_do_is() {
+    fn t26_a_clock_set_back_is_distrusted_but_normal_skew_is_accepted() {
         let noon = UnixMillis(1_800_000_000_000);
         for (clock, taken) in [
             (noon.before(600_000), noon),
@@ -617,7 +617,7 @@ mod tests {
     }
 
     #[test]
-    fn what_gives_powers_asks_for_a_factor_of_the_last_five_minutes_and_nothing_else_does() {
+    fn only_privileged_functions_need_authentication_within_five_minutes() {
         let begun = UnixMillis(1_800_000_000_000);
         let session = Session {
             handle: [1; 32],

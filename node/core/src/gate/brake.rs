@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn t07_who_floods_is_read_in_sips_on_a_new_connection_too_and_loses_no_byte() {
+    async fn t07_a_flooding_client_is_throttled_across_connections_without_data_loss() {
         let brakes = Brakes::new(IntCounter::new("pauses", "Pauses.").expect("a name"));
         (0..2_000).for_each(|_| brakes.refused(Some(&holder(1))));
         let sent: Vec<u8> = (0..200).collect();

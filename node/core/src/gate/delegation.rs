@@ -19,7 +19,7 @@ use super::{Admitted, Gate, Proof, Recheck};
 use crate::runtime::error::ApiError;
 use crate::runtime::topology::of_the_node;
 
-/// Who ordered the work. It stores no rights.
+/// The caller who ordered the work. It stores no rights.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Delegation {
     caller: Caller,

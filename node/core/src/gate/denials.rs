@@ -194,7 +194,7 @@ mod tests {
     /// The count must not reveal hidden records, and a user whose training expired overnight is not suspended for
     /// querying (R04).
     #[test]
-    fn what_is_hidden_counts_as_a_miss_by_id_and_what_lapsed_does_not_count() {
+    fn hidden_records_count_as_misses_by_id_and_expiry_does_not_count() {
         for hidden in [Denial::LevelThree, Denial::LevelFour, Denial::BackgroundType, Denial::Closed, Denial::Owner] {
             assert_eq!(counts_as(hidden), Some(DenialKind::MissedId), "{hidden}");
         }

@@ -51,7 +51,7 @@ pub struct Known {
 }
 
 impl Known {
-    /// What the policies say to a request of this caller.
+    /// The policies' decision on a request by this caller.
     pub fn decide(&self, bundle: &Bundle, request: Request) -> Arc<Verdict> {
         match self.as_holder_of(request.function) {
             Cow::Borrowed(_) => self.verdicts.decide(bundle, request),

@@ -129,7 +129,7 @@ pub struct Admitted {
     pub visibility: Visibility,
     /// For the audit event. Set once the caller is known.
     circumstances: Option<Circumstances>,
-    /// Where it came from.
+    /// The connection's origin.
     remote: Option<Remote>,
     /// The client that a portal acts for.
     forwarded: Option<IpAddr>,
@@ -340,8 +340,8 @@ impl Gate {
         Ok(())
     }
 
-    /// Refuses an approver who must use a passkey first. [`Self::authorise`] does that for a call that needs a function,
-    /// unless it is a port's work. Call this where any other call uses an approver's powers.
+    /// Refuses an approver who must use a passkey first. [`Self::authorise`] does that for a call that needs a
+    /// function, unless it is a port's work. Call this where any other call uses an approver's privileges.
     pub async fn check_passkey(&self, admitted: &Admitted) -> Result<(), ApiError> {
         // No passkey can be used on an island.
         if admitted.on_island {
@@ -437,7 +437,7 @@ impl Admitted {
         !self.connected_only && !self.is_system()
     }
 
-    /// Whether a system calls, which has no account even if one has the same name.
+    /// Whether the caller is a system. A system has no account, even if one has the same name.
     pub fn is_system(&self) -> bool {
         matches!(self.proof, Proof::System { .. })
     }
@@ -484,7 +484,7 @@ impl Admitted {
         Priority::of(need.function(purpose), purpose, self.gives_way && need.is_question())
     }
 
-    /// What is left of the request's time.
+    /// The time remaining until the request's deadline.
     pub fn left(&self) -> Result<Duration, ApiError> {
         let left = self.end.saturating_duration_since(Instant::now());
         if left.is_zero() { Err(ApiError::Deadline) } else { Ok(left) }
@@ -569,7 +569,7 @@ mod tests {
     use crate::runtime::env::{SystemClock, SystemEntropy};
 
     #[test]
-    fn a_request_without_identity_is_told_what_is_missing() {
+    fn a_request_without_identity_gets_an_error_naming_the_missing_part() {
         let error = gate().admit(&MetadataMap::new(), None).expect_err("refused").to_string();
         assert!(error.contains("portcullis-user: is missing"), "{error}");
     }
@@ -588,7 +588,7 @@ mod tests {
     }
 
     #[test]
-    fn a_card_needs_one_of_the_policies_that_are_asked_for_and_none_if_none_is() {
+    fn a_card_needs_one_of_the_configured_policies_if_any() {
         const PIV: &str = "2.16.840.1.101.3.2.1.3.13";
         let input = |asked: &[&str]| gate().with_card_policies(asked.iter().map(ToString::to_string).collect());
         let card = |policies: &[&str]| Certificate {
@@ -605,7 +605,7 @@ mod tests {
     }
 
     #[test]
-    fn who_asks_is_whom_the_certificate_names() {
+    fn the_certificate_identifies_the_caller() {
         let mut metadata = MetadataMap::new();
         for (key, value) in [
             (metadata::USER, "vetting"),
@@ -653,7 +653,7 @@ mod tests {
     }
 
     #[test]
-    fn timeouts_read_as_grpc_writes_them() {
+    fn grpc_timeouts_parse() {
         assert_eq!(timeout("250m"), Some(Duration::from_millis(250)));
         assert_eq!(timeout("3S"), Some(Duration::from_secs(3)));
         for text in ["", "S", "3", "3x", "-1S"] {

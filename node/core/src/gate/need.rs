@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_question_is_one_of_the_lane_by_its_purpose_alone() {
+    fn only_the_purpose_makes_a_query_a_lane_query() {
         let function = |need: Need, purpose: &str| need.function(&Purpose::new(purpose).expect("a code"));
         assert_eq!(function(Need::Question, "primary"), Some(Function::PrimaryQuery));
         for other in ["secondary", "Primary", "primary-query", "audit"] {

@@ -14,7 +14,8 @@ use tokio::time::Instant;
 use super::Admitted;
 use super::admission::{lock, nanos};
 
-/// A quicker answer to a lane counts as this long. Twice a few milliseconds is jitter, and no reason to slow the desk.
+/// Faster lane responses are rounded up to this. A doubling of a few milliseconds is jitter, and no reason to throttle
+/// subject queries.
 const LATENCY_FLOOR: Duration = Duration::from_millis(8);
 
 type Queues = Line<oneshot::Sender<bool>>;
@@ -110,7 +111,7 @@ impl Permits {
         })
     }
 
-    /// Changes the line, and then wakes every request whose wait is over.
+    /// Updates the queue, and then wakes every request whose wait is over.
     fn change<T>(self: &Arc<Self>, priority: Priority, change: impl FnOnce(&mut Queues, Nanos) -> T) -> T {
         let mut line = lock(&self.line);
         let now = nanos(self.began.elapsed());
@@ -177,7 +178,7 @@ impl Drop for Queued<'_> {
 /// A permit, held until this is dropped.
 pub struct Permit {
     held: Option<Arc<Held>>,
-    /// A gateway's call has this instead.
+    /// Held instead of a query permit by a gateway call.
     _exchange: Option<OwnedSemaphorePermit>,
 }
 
@@ -249,7 +250,7 @@ impl Admitted {
         self.permit.upgrade().map_or(Priority::Batch, |held| held.priority)
     }
 
-    /// Takes the request's latency now, because it goes on to wait for another system, which says nothing about load.
+    /// Samples the request's latency now, because it next waits for another system, which does not indicate load.
     pub(crate) fn end_load_sample(&self) {
         self.permit.upgrade().iter().for_each(|held| held.sample(Duration::ZERO));
     }

@@ -1,5 +1,5 @@
-//! The quotas that a port knows, from feature level 14. It mirrors the lane quotas of its station's users, so its lanes
-//! wait for none. It asks a replica for any other when a request needs it.
+//! A port's view of quotas, from feature level 14. It mirrors the lane quotas of its station's users, so its lanes
+//! never wait. Other quotas are fetched from a replica on demand.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -14,17 +14,17 @@ use tokio::time::{Instant, timeout};
 use super::admission::lock;
 use super::sign_ins::DirectoryQuotas;
 
-/// How long an answer serves further requests. A replica caches a quota for as long.
+/// How long a fetched quota is reused for other requests. A replica caches a quota equally long.
 const GOOD_FOR: Duration = Duration::from_secs(1);
-/// How long it serves the request that loaded it.
+/// How long a fetched quota stays usable for the request that loaded it.
 const USABLE_FOR: Duration = Duration::from_secs(30);
-/// Answers that are kept. Beyond this, the oldest goes.
+/// The cache size. Beyond this, the oldest entry is evicted.
 const FETCHED_MAX: usize = 1_024;
 
 struct Fetched {
     shown: Arc<Shown>,
     asked: Instant,
-    /// This node has reported more use since.
+    /// Set if this node has reported more usage since the fetch.
     is_outdated: bool,
 }
 
@@ -47,7 +47,7 @@ impl PortQuotas {
         GroupError::Unavailable { group: self.directory.id(), reason: "this port cannot read the quota".into() }
     }
 
-    /// Makes sure that [`Self::read`] has these quotas as they were a moment ago. After a failure it does not have them.
+    /// Ensures that [`Self::read`] has recent values of these quotas. After a failure they are unavailable.
     pub async fn load(&self, wanted: Vec<Holder>, way: Way, within: Duration) -> Result<(), GroupError> {
         let mut holders = Vec::new();
         for holder in wanted {
@@ -85,7 +85,7 @@ impl PortQuotas {
         lock(&self.fetched).get(key).and_then(usable).ok_or_else(|| self.unknown())
     }
 
-    /// The next request asks again. Those under way go on with what they have.
+    /// Makes the next request fetch the quota again. Requests in progress keep the value that they have.
     pub fn outdate(&self, key: &(Holder, Way)) {
         if let Some(fetched) = lock(&self.fetched).get_mut(key) {
             fetched.is_outdated = true;

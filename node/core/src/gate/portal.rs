@@ -55,7 +55,7 @@ impl Admitted {
             && self.session().is_some_and(|session| !session.is_fresh(self.at))
     }
 
-    /// What sign-in attempts are limited by: the certificate, or behind a portal the client's address.
+    /// The rate limit key for sign-in attempts: the certificate, or behind a portal the client's address.
     pub(super) fn origin(&self) -> Option<Hash> {
         self.forwarded.map(|client| Sha256::digest(client.to_string()).into()).or_else(|| self.connection())
     }

@@ -1,5 +1,5 @@
-//! What a refused caller lacks, and the command that grants it. It depends only on the caller's own account and on
-//! what they asked for, never on a record that they cannot see.
+//! Explains what a refused caller lacks, and which command grants it. The text depends only on the caller's own account
+//! and request, never on a record that they cannot see.
 
 use std::borrow::Cow;
 
@@ -14,7 +14,7 @@ use model::records::record::Dataset;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 
-/// A name as one word of a shell command.
+/// Quotes a name as a single shell word.
 pub fn word(name: &str) -> Cow<'_, str> {
     match name.chars().all(|it| it.is_ascii_alphanumeric() || "-_.@".contains(it)) {
         true => name.into(),
@@ -36,7 +36,7 @@ pub fn agree(agency: &AgencyId, term: &str) -> String {
     format!("`portcullis agreement draft {} NAME {term} ...`, then its review and approval", word(agency.as_str()))
 }
 
-/// For the holder of an account that is still requested.
+/// The message for the holder of an account that awaits approval.
 pub fn not_approved(user: &UserId) -> String {
     let user = word(user.as_str());
     format!("your account is not approved yet. An approver must run `portcullis user approve {user}`")
@@ -47,7 +47,7 @@ pub(super) struct Attempt<'a> {
     pub caller: &'a Principal,
     pub is_system: bool,
     pub function: Function,
-    /// That of the record to be created, or of one that the caller sees.
+    /// The dataset of the record to be created, or of a record that the caller sees.
     pub dataset: Option<Dataset>,
     pub now: UnixMillis,
 }

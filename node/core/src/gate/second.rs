@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn one_look_in_so_many_is_taken_twice_and_a_difference_is_counted() {
+    fn sampled_decisions_are_rechecked_and_differences_are_counted() {
         let bundle = Bundle::built_in().expect("right");
         let looks = SecondLooks::new(&Registry::default()).expect("registers");
         let due = (0..3 * EVERY).filter(|_| looks.is_due()).count();

@@ -17,11 +17,13 @@ use tokio::time::{Instant, timeout};
 use super::admission::lock;
 use super::sign_ins::{DirectorySessions, is_partial};
 
-/// An island may have missed the end of a guest by this much more than that of its own sessions.
+/// The refresh interval for guests. An island may miss the end of a guest session by this much longer than that of its
+/// own sessions.
 const REFRESH: Duration = Duration::from_millis(250);
 /// A guest that is not used here for this long is forgotten.
 const UNUSED: Duration = Duration::from_millis(IDLE_MAX_MS);
-/// If the link has just failed, the caller does better to try again: the port is then an island.
+/// The fetch timeout. If the link has just failed, it is better for the caller to retry, since the port is then an
+/// island.
 const FETCH_MAX: Duration = Duration::from_secs(2);
 
 struct Guest {
@@ -120,7 +122,7 @@ impl Sessions {
                 (Some(session), None) if guests.len() < ISLAND_SESSIONS_MAX => {
                     guests.insert(*handle, Guest { session, index, used: Instant::now() });
                 }
-                // It is asked for at each request, and ends here with the link.
+                // Not cached: it is fetched for each request, and becomes unusable here if the link fails.
                 (Some(_), None) => {}
             }
         }

@@ -40,7 +40,7 @@ pub async fn sessions_of(directory: &Group, user: &UserId) -> Result<Vec<Session
     }
 }
 
-/// Brings the accounts' last activity up to date. A port's mirror may lag by a week in that.
+/// Refreshes the accounts' last activity, for which a port's mirror may lag by a week.
 pub async fn refresh_activity(directory: &Group, accounts: &mut [Profile]) -> Result<(), GroupError> {
     if is_partial(directory) && !accounts.is_empty() {
         let users = accounts.iter().map(|account| account.user.clone()).collect();

@@ -57,9 +57,9 @@ const LOOK_AGAIN: Duration = Duration::from_secs(1);
 const KNOWN_MAX: usize = 1_024;
 /// How long a lane at a port waits for the quota of a user of another station.
 const GUEST_WAIT: Duration = Duration::from_secs(1);
-/// Large pages leave one part in this many of a quota for other work.
+/// Large pages must leave this fraction (1/n) of a quota for other work.
 const RESERVED_SHARE: u32 = 5;
-/// Background reads end when one part in this many of a quota is used.
+/// Background reads stop once this fraction (1/n) of a quota is used.
 const BACKGROUND_SHARE: u32 = 2;
 
 #[derive(Clone)]
@@ -130,12 +130,12 @@ pub struct Waiting {
     told: Told,
     /// How many records it counts for.
     many: u32,
-    /// When it is sent at the latest.
+    /// The latest time at which it is sent.
     due: Instant,
     done: oneshot::Sender<Counted>,
 }
 
-/// Whose budget an answer is charged to.
+/// The holder whose quota an answer is charged to.
 pub struct Charged<'a> {
     holder: Holder,
     pub way: Way,
@@ -288,7 +288,7 @@ impl Spending {
         let news = stands.news(marks.iter().copied(), now);
         let QuotaUsage { allowance, own, agency, ahead, .. } = stands;
         if news.marks.is_empty() {
-            // Another answer with the same records may have been refused since this one was let in.
+            // Another answer with the same records may have been refused since this one was admitted.
             let goes = charged.way == Way::Vetting || allowance.allows(own, agency);
             return if goes { Ok(()) } else { Err(self.spent(&stands, now)) };
         }
@@ -321,7 +321,7 @@ impl Spending {
         Err(self.spent(&QuotaUsage { shown: Arc::new(shown), own: counted.own, agency: counted.agency, ..stands }, now))
     }
 
-    /// The records over a lane officer's quota, which must be shown in minimal form. What is left of it goes to the
+    /// The records over a lane officer's quota, which must be shown in minimal form. The remaining quota goes to the
     /// first marks.
     pub fn beyond_at_the_lane(
         &self,

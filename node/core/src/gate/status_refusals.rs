@@ -22,7 +22,7 @@ pub(super) struct StatusRefusals(BTreeMap<(UserId, String), UnixMillis>);
 pub(super) enum Count {
     /// This connection has been counted.
     Repeat,
-    /// It counts unless another node has reported the same period and number.
+    /// Counted unless another node has reported the same period and number.
     Shared {
         period: UnixMillis,
         number: usize,
@@ -58,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_agree_on_one_command_and_tell_it_from_the_next() {
+    fn nodes_agree_on_one_command_and_distinguish_it_from_the_next() {
         let [mut one, mut other] = [StatusRefusals::default(), StatusRefusals::default()];
         let shared = |number| Count::Shared { period: START, number };
         assert_eq!(one.add(&user("ann"), "host:1", START.after(10)), shared(0));

@@ -1,4 +1,4 @@
-//! Takes in the audit keys that a port brings from before a restore. The restored cluster may have given their ids to
+//! Imports the audit keys that a port holds from before a restore. The restored cluster may have given their ids to
 //! other keys, so each is stored under a new id, and [`Keys::open`] finds it by trial.
 
 use std::time::Duration;
@@ -14,7 +14,7 @@ use super::Keys;
 use crate::runtime::error::ApiError;
 
 impl Keys {
-    /// Stores those of these audit keys that the directory lacks. It can be repeated.
+    /// Stores the given audit keys that the directory lacks. Idempotent.
     pub async fn adopt(&self, keys: &[DataKey], within: Duration) -> Result<(), ApiError> {
         let until = Instant::now() + within;
         for key in keys {

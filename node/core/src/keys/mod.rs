@@ -39,11 +39,11 @@ use crate::runtime::nonces::Nonces;
 
 /// The interval between checks that this month's and next month's keys exist.
 const LOOK: Duration = Duration::from_secs(60);
-/// The same while they are missing.
+/// The shorter interval used while those keys are missing.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 /// The deadline for creating a key in the background.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Attempts at one key during which no other key is made.
+/// The maximum number of attempts to create a key while no other key is being created.
 const ATTEMPTS: usize = 8;
 
 #[derive(Clone)]
@@ -87,7 +87,7 @@ struct Inner {
     directory: Option<Group>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
-    /// For events, each of which has a key of its own.
+    /// Nonces for events, each of which has its own key.
     nonces: Nonces,
     metrics: KeyMetrics,
 }
@@ -113,7 +113,7 @@ impl Keys {
         Ok(Self(Arc::new(Inner { ring, directory: None, clock, entropy, nonces, metrics })))
     }
 
-    /// The same, with a key for current records.
+    /// A fixed keyring that includes a key for current records.
     #[cfg(test)]
     pub fn for_records(root: Keyring) -> Self {
         let (id, made) = (DATA_KEY_FIRST, SystemClock.now());
@@ -193,7 +193,7 @@ impl Keys {
         Ok(self.ring().data_key_ids())
     }
 
-    /// What is wrong with the root keys that this node was started with, by what its directory replica knows.
+    /// Checks this node's root keys against its directory replica, and returns the fault, if any.
     pub fn root_fault(&self) -> Result<Option<RootFault>, GroupError> {
         let Some(directory) = &self.0.directory else { return Ok(None) };
         Ok(directory.read(|state| state.root_register())?.fault(&self.ring().root_marks()))
@@ -228,7 +228,7 @@ impl Keys {
         self.make_from(bucket, (replaces, None), within).await
     }
 
-    /// The same with given key material, if there is any.
+    /// Like `make`, but uses the given key material, if any.
     async fn make_from(
         &self,
         bucket: Bucket,

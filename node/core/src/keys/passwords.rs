@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_password_is_right_for_its_user_under_its_key_and_a_repeated_request_makes_the_same() {
+    async fn a_password_is_bound_to_its_user_and_key_and_retries_are_deterministic() {
         let (own, user) = (passwords(3), UserId::new("officer").expect("code"));
         let (set, hash) = factors(&own, &user, 1).await;
         assert!(hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hash}");
@@ -215,7 +215,7 @@ mod tests {
 
     /// The timing of a refusal must not reveal which user names exist.
     #[tokio::test]
-    async fn t12_who_has_no_password_is_refused_by_a_hash_of_the_same_cost() {
+    async fn t12_an_account_without_a_password_is_checked_against_a_hash_of_equal_cost() {
         let (own, user) = (passwords(3), UserId::new("officer").expect("code"));
         let (set, hash) = factors(&own, &user, 1).await;
         assert!(argon2::PasswordHash::new(NOBODYS).is_ok(), "it is looked at, and not refused unread");
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_waits_too_long_for_a_place_is_refused_and_no_longer_counted() {
+    async fn a_timed_out_hash_request_is_refused_and_leaves_the_queue() {
         let hashing = Hashing::new(1, &Registry::default()).expect("registers");
         let held = hashing.places.clone().acquire_owned().await.expect("free");
         let late = hashing.run(Work::Threads, Duration::from_millis(10), || ()).await;

@@ -33,7 +33,7 @@ const LOOK_AFTER: Duration = Duration::from_secs(60 * 60);
 /// The pause after a pass that found something or failed.
 const AGAIN: Duration = Duration::from_secs(5);
 
-/// Keys, and when nothing was found under them.
+/// A set of keys, and the time at which they were found unused.
 type Found = Option<(BTreeSet<u32>, Instant)>;
 
 impl Keys {

@@ -18,7 +18,7 @@ use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
 
 queries! {
-    /// As many of the first records as fill a page.
+    /// Returns the longest prefix of the wanted records that fits a page.
     heavy StoreGetMany { wanted: Vec<Wanted> } -> Vec<Option<StoredRecord>> = |state, _| {
         let (mut page, mut bytes) = (Vec::new(), 0);
         for one in wanted {

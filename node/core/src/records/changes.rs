@@ -25,7 +25,7 @@ use super::store::{Result, Wanted};
 use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
 
-/// Changes that are read ahead: of every slot at first, and of one slot that has run out.
+/// The read-ahead: initially for every slot, and later for a slot whose buffer is empty.
 const FIRST_READ: u64 = 4;
 const NEXT_READ: u64 = 64;
 /// Changes whose records are read together.
@@ -89,7 +89,7 @@ impl ChangeCursor {
         self
     }
 
-    /// Moves past what is lost, if anything is. Changes that are still there stay unread.
+    /// Skips any lost changes. Changes that still exist stay unread.
     fn skip_gap(&mut self, head: &Self) -> Option<Gap> {
         let restored = self.epoch != head.epoch || self.read.len() != head.read.len();
         let mut gap = restored.then_some(Gap::Restored);
@@ -109,7 +109,7 @@ impl ChangeCursor {
 pub struct Watched {
     /// The newest version of each, which may be removed or off primary. Purged ones are left out.
     pub records: Vec<StoredRecord>,
-    /// Save it once the records are dealt with.
+    /// The cursor to save once the records have been processed.
     pub cursor: ChangeCursor,
     pub more: bool,
     /// Changes were missed: screen everything again, then continue from `cursor`.

@@ -24,9 +24,9 @@ const DOCUMENTS_MAX: usize = 64;
 const JOURNEYS_MAX: usize = 2_000;
 /// No manifest entry is current for longer after its arrival; see `Journey::over_on`.
 const CURRENT_DAYS_MAX: u32 = 365;
-/// The least crossings of a list that a group returns when it filters by labels. Some may be another traveller's.
+/// The minimum number of crossings that a group returns when it filters by labels. Some may be another traveller's.
 const FILTERED_MIN: usize = 16;
-/// The places that it reads at a time.
+/// The number of positions that the filter reads at a time.
 const FILTER_STEP: usize = 128;
 
 /// The newest active documents, manifest entries, I-94s or crossings that have any of some tokens.
@@ -34,7 +34,7 @@ const FILTER_STEP: usize = 128;
 pub struct List {
     pub dataset: Dataset,
     pub tokens: Vec<Token>,
-    /// A place in the same dataset.
+    /// The position to continue after, in the same dataset.
     pub after: Option<Timed>,
     /// At least 1.
     pub limit: usize,
@@ -63,7 +63,7 @@ impl List {
 pub struct Listed {
     /// Newest first, without gaps, once merged.
     pub records: Vec<StoredRecord>,
-    /// The place after which the list may have more.
+    /// The position after which the list may continue.
     pub continues_after: Option<Timed>,
     /// Set for manifest entries or I-94s that did not fit a group's answer.
     pub is_unknown: bool,
@@ -110,7 +110,7 @@ queries! {
         Ok(all)
     };
 
-    /// For each list, the first pointers of each token that are within the sight: one more than its limit.
+    /// For each list, the first visible pointers of each token: one more than the list's limit.
     light LanePointers { generation: u32, lists: Vec<List>, sight: Option<Sight>, at: UnixMillis } -> Vec<Vec<Pointed>>
         = |state, _| {
         let mut all = Vec::with_capacity(lists.len());
@@ -134,7 +134,7 @@ pub fn may_be_current(received: UnixMillis, at: UnixMillis) -> bool {
     Day::of(at) < Day::of(received).plus(CURRENT_DAYS_MAX)
 }
 
-/// It leaves out the journeys that are over, or an air crew's would take a further round for every few weeks.
+/// Omits finished journeys, or a crew member's list would need another round for every few weeks of travel.
 fn first_pointers(
     state: State<'_>,
     (generation, token): (u32, Token),
@@ -174,7 +174,7 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
     Ok(listed)
 }
 
-/// The first I-94s of a list. A traveller's other cases have the same tokens, and are passed over unread.
+/// The first I-94s of a list. A traveller's other cases have the same tokens, and are skipped without being read.
 fn i94s(state: State<'_>, list: &List, labels: Option<&[String]>) -> Result<Listed> {
     let mut found = Vec::new();
     for place in timeline(state, list, LIST_LOOKED_AT_MAX)?.into_iter().filter(|it| it.dataset == list.dataset) {

@@ -16,7 +16,7 @@ use raft::machine::State;
 use crate::records::DATASET;
 use crate::runtime::queries::queries;
 
-/// Episodes per node in the status.
+/// The number of episodes per node that the status shows.
 const EPISODES_TOLD: usize = 8;
 /// Undelivered decisions that the status counts in a log.
 const UNDELIVERED_COUNTED_MAX: usize = 100_000;
@@ -24,7 +24,7 @@ const UNDELIVERED_COUNTED_MAX: usize = 100_000;
 /// Travel documents by the token of their number.
 pub(crate) type ByNumber = BTreeMap<Token, Vec<StoredRecord>>;
 
-/// The encrypted bytes after which a list from a group is cut.
+/// The size in encrypted bytes at which a group truncates a list.
 pub(crate) fn bytes_max(group: &Group) -> usize {
     if group.is_mirror() { 1 << 20 } else { usize::MAX }
 }

@@ -13,7 +13,7 @@ pub(crate) fn record(share: &Share, id: RecordId) -> Result<Option<StoredRecord>
     share.read_watch(|state| state.record(DATASET, id))
 }
 
-/// The same for the records after an id, in key order.
+/// Reads the local records after an id, in key order.
 pub(crate) fn page(share: &Share, after: Option<RecordId>, limit: usize) -> Result<Page<StoredRecord>, GroupError> {
     share.read_watch(|state| state.records(DATASET, after, limit))
 }

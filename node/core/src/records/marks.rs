@@ -66,7 +66,7 @@ pub async fn ask<Q: Query>(share: &Share, query: &Q) -> Result<Q::Output, GroupE
     }
 }
 
-/// Runs one on all rows of a group, including those of slots that are moving.
+/// Runs one of these queries on all rows of a group, including those of slots that are moving.
 pub async fn ask_group<Q: Query>(group: &Group, query: &Q) -> Result<Q::Output, GroupError> {
     match below_repair(group, || group.read(|state| query.run(state, &SlotSet::all()))) {
         Some(answer) => answer,
@@ -76,6 +76,6 @@ pub async fn ask_group<Q: Query>(group: &Group, query: &Q) -> Result<Q::Output, 
 
 /// Reads locally below level 13, where every copy has the rows and a replica may not know the queries.
 fn below_repair<T>(group: &Group, read: impl FnOnce() -> Result<T, GroupError>) -> Option<Result<T, GroupError>> {
-    // The level may be raised between the look and the read.
+    // The level may be raised between the check and the read.
     (group.machine().level() < Level::REPAIR).then(read).filter(|it| !matches!(it, Err(GroupError::NoReplica { .. })))
 }

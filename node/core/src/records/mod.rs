@@ -165,7 +165,7 @@ impl Records {
     ) -> Result<Draft, ApiError> {
         let plain = codec::encode(body).map_err(|error| ApiError::Internal(error.to_string()))?;
         let ring = self.keys.ring();
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Heading { id, kind, subject, dataset, owner, level, labels, source, expires } = heading;
         let sealed = self.keys.seal_near(bucket, Scope::Record(dataset, id), &plain);
         let sealed = sealed.map_err(|error| unopened("a new body", &error))?;
@@ -217,7 +217,7 @@ impl Records {
             Heading { id, kind, subject, dataset, owner, level, labels: Vec::new(), source: None, expires: None };
         let ring = self.keys.ring();
         let mut tokens: Vec<Token> = crossing.ways().iter().map(|way| ring.crossing(way)).collect();
-        // Listed a second time, a token gets a history row.
+        // Adding a token a second time gives it a history row.
         tokens.extend(crossing.history_ways().iter().map(|way| ring.crossing(way)));
         tokens.push(ring.tally(crossing, &heading.owner));
         tokens.sort_unstable();
@@ -251,7 +251,7 @@ impl Records {
             dataset: DATASET,
             lookout,
             expires: opened.content.expires,
-            // Of the content alone, since a retry may find another feature level.
+            // Digest only the content, since a retry may run at another feature level.
             content: self
                 .keys
                 .ring()
@@ -285,7 +285,7 @@ impl Records {
         self.open_holder(&profile.user, &profile.personal)
     }
 
-    /// The same for an account that may not exist yet.
+    /// Decrypts the personal data of an account that may not exist yet.
     #[doc(hidden)]
     pub fn open_holder(&self, user: &UserId, personal: &Sealed) -> Result<Personal, ApiError> {
         let failed = |error: String| ApiError::Internal(format!("account {user}: {error}"));
@@ -392,7 +392,7 @@ mod tests {
 
     /// Destroying a month's key makes its payloads unreadable, but the proofs of its events still hold.
     #[test]
-    fn t28_an_event_without_its_key_reads_as_destroyed_when_its_term_is_over_and_as_an_error_before() {
+    fn t28_a_missing_event_key_means_destroyed_after_its_term_and_an_error_before() {
         let (root, now) = (Keyring::single(1, [3; 32]), SystemClock.now());
         let caller = Caller {
             user: UserId::new("officer").expect("code"),
@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_under_a_key_that_is_not_known_here_may_be_opened_elsewhere_and_a_broken_one_nowhere() {
+    fn an_unknown_key_is_retryable_on_another_node_but_a_corrupt_body_is_not() {
         let code = |error| unopened("record 1", &error).code();
         assert_eq!((code(SealError::UnknownKey(16)), code(SealError::Broken)), ("unavailable", "internal"));
     }

@@ -24,7 +24,7 @@ const GOOD_FOR_MS: u64 = 60_000;
 /// Prepared people in the cache of one search. Beyond this they are prepared again.
 const READY_MAX: usize = 10_000;
 
-/// Who works with whom, by codes alone: about 12 MB for 90,000 accounts.
+/// Which accounts work together, stored as codes only: about 12 MB for 90,000 accounts.
 #[derive(Debug, Default)]
 struct Staff {
     read_at: UnixMillis,
@@ -116,7 +116,7 @@ pub struct Prepared {
 }
 
 impl Prepared {
-    /// It starts again when it is full.
+    /// Creates a cache that is cleared when it is full.
     pub fn new(capacity: usize) -> Self {
         Self { people: BTreeMap::new(), capacity }
     }
@@ -167,7 +167,7 @@ pub struct Circles<'a> {
     staff: Option<Arc<Staff>>,
     /// Protected persons, each with the users who have a legitimate reason to query them.
     protected: Vec<(Ready, &'a BTreeSet<String>)>,
-    /// May be exchanged for that of an earlier search.
+    /// Can be replaced with the cache of an earlier search.
     pub prepared: Prepared,
 }
 
@@ -196,7 +196,7 @@ impl<'a> Circles<'a> {
         Ok(circle)
     }
 
-    /// The same without colleagues, who are many.
+    /// The people near an account's holder, excluding the many colleagues.
     pub fn without_colleagues(&self, profile: &Profile) -> Result<Circle, ApiError> {
         let near = own(&self.records.open_personal(profile)?);
         let ready = near.iter().map(|near| Arc::new(Acquaintance::new(&near.person, self.tables))).collect();

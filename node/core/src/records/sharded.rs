@@ -27,7 +27,7 @@ use super::walk::Walk;
 use super::{DATASET, batches};
 use crate::runtime::queries::queries;
 
-/// Records that a list reads at a time at least.
+/// The minimum number of records that a list reads at a time.
 const LIST_CHUNK_MIN: usize = 100;
 /// Tally tokens in a page.
 const TALLIES_MAX: usize = 64;

@@ -65,7 +65,7 @@ pub trait RecordStore: Send + Sync {
     async fn candidates(&self, tokens: Vec<(Token, usize)>, enough: usize, within: Duration) -> Result<Found>;
     /// The next records that any of the tokens lists by time, newest first.
     async fn timeline(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>>;
-    /// The same in only the groups that hold these slots.
+    /// Like `timeline`, but reads only the groups that hold these slots.
     async fn timeline_in(
         &self,
         slots: SlotSet,
@@ -89,11 +89,11 @@ pub trait RecordStore: Send + Sync {
     async fn next_link(&self, id: RecordId, after: Option<RecordId>) -> Result<Option<RecordId>>;
     /// The overrides of a lookout.
     async fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>>;
-    /// The pending edit of a lookout. Ask only from feature level 12.
+    /// The pending edit of a lookout. Requires feature level 12.
     async fn pending_edit(&self, _id: RecordId) -> Result<Option<PendingEdit>> {
         Ok(None)
     }
-    /// The next lookouts that have a pending edit, by slot and id. Ask only from feature level 12.
+    /// The next lookouts that have a pending edit, by slot and id. Requires feature level 12.
     async fn pending_edits(&self, _after: Option<RecordId>, _limit: usize) -> Result<Vec<RecordId>> {
         Ok(Vec::new())
     }

@@ -55,7 +55,7 @@ impl Status {
     }
 }
 
-/// Where a record stands in its term.
+/// A record's status within its retention term.
 pub struct Assessment {
     pub basis: Basis,
     pub due: Day,
@@ -175,7 +175,7 @@ impl Survey {
         let (ids, tokens): (Vec<RecordId>, Vec<Token>) = crossings.into_iter().unzip();
         let links = self.linked(ids.clone()).await?;
         let mut all_links = Vec::from_iter(links.values().flatten().copied());
-        // Being told apart from a lookout must not keep a traveller's crossing.
+        // A link that only separates a traveller from a lookout must not retain the crossing.
         for (id, link) in self.find(all_links.clone()).await? {
             if self.records.open_as::<Link>(&link.record).is_ok_and(|link| link.separation().is_some()) {
                 all_links.retain(|other| *other != id);
@@ -186,7 +186,7 @@ impl Survey {
         let (mut kept, mut pairs) = (BTreeMap::new(), Vec::new());
         for (id, mut related) in ids.into_iter().zip(cases) {
             related.extend(links.get(&id).into_iter().flatten().filter_map(|link| ends.get(link)).flatten());
-            // With more than can be checked, the crossing stays.
+            // Keep the crossing if it has too many related records to check.
             if related.len() >= PAGE_MAX {
                 kept.insert(id, Status::Linked);
             } else {

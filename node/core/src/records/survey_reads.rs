@@ -54,7 +54,7 @@ impl Surveyed {
 pub type FiledPage = Page<(Filed, Option<Surveyed>)>;
 
 queries! {
-    /// From feature level 13, as is the next.
+    /// This query and the next require feature level 13.
     light SurveyIsIndexed {} -> bool = |state, slots| Ok(state.unindexed(*slots)?.is_empty());
     heavy SurveyFiled { among: SlotSet, reach: Reach, after: Option<Filed>, limit: usize } -> FiledPage = |state, slots| {
         let slots = slots.iter().filter(|slot| among.contains(*slot)).collect();
@@ -131,7 +131,7 @@ where
 }
 
 impl Survey {
-    /// Asks for each key in the group that has the record beside it.
+    /// Queries each key in the group that holds its paired record.
     async fn ask_holders<K: Clone, V, Q>(&self, keys: Vec<(RecordId, K)>, query: fn(Vec<K>) -> Q) -> Result<Vec<(K, V)>>
     where
         Q: Query<Output = Vec<V>>,

@@ -21,7 +21,7 @@ use crate::runtime::error::ApiError;
 const INTERVAL: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(10);
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Records between two pauses, in which the lanes have the node to themselves.
+/// Records per page. The task pauses between pages to leave the node free for lanes.
 const PAGE: usize = 128;
 const PAUSE: Duration = Duration::from_millis(5);
 

@@ -20,7 +20,7 @@ pub struct Walk {
     pub owner: Option<AgencyId>,
     /// Only those that hold a number, by the tokens of its spellings.
     pub number: Option<Vec<Token>>,
-    /// Also those out of force.
+    /// Includes records that are no longer in force.
     pub removed: bool,
     /// Only those in a stage of a lookout's life.
     pub stage: Option<Stage>,
@@ -78,7 +78,7 @@ impl Walk {
             let next = found.into_iter().filter(|id| after.is_none_or(|after| *id > after));
             return Ok(Some(next.take(wanted).collect()));
         }
-        // Records that are out of force are in no index of their source.
+        // A source's index has no records that are out of force.
         match self.source.as_ref().filter(|_| !self.removed) {
             Some(source) => state.source_records(source, after, wanted).map(Some),
             None => Ok(None),

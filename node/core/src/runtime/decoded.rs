@@ -1,4 +1,4 @@
-//! A costly value that follows from one row of a replica, and is built again only when that row has changed.
+//! Caches an expensive value derived from one row of a replica, and rebuilds it only when that row changes.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_is_built_again_exactly_when_its_row_changes() {
+    fn a_value_is_rebuilt_exactly_when_its_row_changes() {
         let (decoded, mut rows) = (Decoded::default(), MemoryRows::default());
         let put = |key: u8, value: u8| Op::Put(vec![key], vec![value]);
         let changes = [(put(2, 0), 0), (put(2, 1), 0), (put(1, 0), 2), (put(1, 0), 2), (Op::Delete(vec![1]), 4)];

@@ -129,8 +129,8 @@ impl ApiError {
         Self::Denied { denial, codes: vec![denial], detail: None, counts: true }
     }
 
-    /// Refuses a caller who holds the call's functions, but is not among those for whom it is. A client cannot know
-    /// that beforehand, so it scores no denial points.
+    /// Refuses a caller who holds the required functions but is not in the call's intended audience. A client cannot
+    /// know that beforehand, so it scores no denial points.
     pub fn only_for(whom: &str) -> Self {
         let (denial, detail) = (Denial::Function, Some(format!("this is only for {whom}")));
         Self::Denied { denial, codes: vec![denial], detail, counts: false }
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn t05_of_what_is_missing_and_what_is_hidden_the_audit_keeps_one_code_and_texts_of_one_length() {
+    fn t05_missing_and_hidden_records_are_audited_with_the_same_code_and_text_length() {
         for denial in Denial::ALL {
             let hidden = ApiError::Hidden(*denial);
             assert_eq!(hidden.code(), ApiError::NoRecord.code());

@@ -16,7 +16,7 @@ use crate::runtime::env::Gauges;
 
 const CGROUPS: &str = "/sys/fs/cgroup";
 
-/// By default, storage takes one part in so many of a node's memory. The search index needs more, and the page cache
+/// By default, storage takes this fraction (1/n) of a node's memory. The search index needs more, and the page cache
 /// serves what the block cache misses.
 const STORAGE_SHARE: u64 = 32;
 /// The default's ceiling, which leaves room for the index of a million lookouts within 1.5 GB.
@@ -47,7 +47,7 @@ impl Gauges for SystemGauges {
     }
 }
 
-/// What is kept for the superuser counts as used.
+/// Space reserved for the superuser counts as used.
 fn disk(path: &Path) -> Option<Use> {
     let device = rustix::fs::statvfs(path).ok().filter(|device| device.f_blocks > 0)?;
     let bytes = |blocks: u64| blocks.saturating_mul(device.f_frsize);

@@ -76,7 +76,7 @@ impl Identity {
         codec::bytes_of(&fields).map_err(|error| StorageError::of_codec(FILE.into(), error))
     }
 
-    /// Stores what later starts compare the identity with, unless it is there.
+    /// Writes the check file that later starts compare the identity with, unless it exists.
     #[doc(hidden)]
     pub fn write_check(&self, engine: &dyn Engine) -> Result<(), StorageError> {
         let check = with_checksum(&self.fixed_fields()?);

@@ -105,7 +105,7 @@ mod tests {
     use crate::runtime::env::SystemClock;
 
     #[test]
-    fn it_has_events_with_their_fields_and_alarms_without_counted_and_no_more_than_its_bound() {
+    fn the_journal_is_bounded_keeps_event_fields_and_counts_alarms_without_fields() {
         let journal = Journal::default();
         let told =
             || journal.since(UnixMillis(0)).into_iter().map(|it| format!("{} {} {}", it.times, it.kind, it.text));

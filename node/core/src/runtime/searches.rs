@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_waits_too_long_is_refused_and_no_longer_counted() {
+    async fn a_timed_out_search_is_refused_and_leaves_the_queue() {
         let searches = Searches::new(1, &Registry::default()).expect("registers");
         let place = searches.enter(Duration::from_secs(1)).await.expect("free");
         let late = searches.enter(Duration::from_millis(10)).await;

@@ -81,7 +81,7 @@ impl Vitals {
         self.takes_one_of(1)
     }
 
-    /// The same for unauthenticated connections, which must leave half for the others.
+    /// Whether a new unauthenticated connection may stay. These must leave half of the capacity for the others.
     pub fn takes_open_connection(&self) -> bool {
         self.takes_one_of(2)
     }

@@ -71,7 +71,7 @@ impl SearchMetrics {
         self.records.with_label_values(&[&group.to_string()]).inc_by(records as u64);
     }
 
-    /// Counts those of them whose rows came from the leader.
+    /// Counts indexed records whose rows came from the leader.
     pub fn shared(&self, group: GroupId, records: usize) {
         self.shared.with_label_values(&[&group.to_string()]).inc_by(records as u64);
     }

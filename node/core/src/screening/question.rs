@@ -18,7 +18,7 @@ use search::{Explained, Particulars, PreparedQuery, PreparedRecord, Scored, Tabl
 
 use crate::gate::cut::Visibility;
 
-/// What decides between hits, possible matches and the rest.
+/// The rules that separate hits, possible matches and non-matches.
 #[derive(Debug, Clone)]
 pub struct Rules {
     pub policies: Policies,
@@ -150,8 +150,8 @@ impl ScreeningQuery {
         self.alternatives.names.len()
     }
 
-    /// A reading of this query, then the same with each other date and nationality, and without a date that is
-    /// doubtful.
+    /// A reading of this query, followed by its variants with each other date and nationality, and without a doubtful
+    /// date.
     pub fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
         let Alternatives { birth_dates: dates, nationalities: countries, .. } = &self.alternatives;
         let dated = dates.iter().map(|date| Query { birth_date: Some(*date), ..query.clone() });
@@ -235,7 +235,7 @@ impl ScreeningQuery {
         self.grade_with(search, list, (lookout, scored), tables, |grader| grader.grade(lookout, record, scored))
     }
 
-    /// The same, with `by_default` applying the default policy.
+    /// Like `grade`, with `by_default` applying the default policy.
     pub(crate) fn grade_with(
         &self,
         search: &Search,

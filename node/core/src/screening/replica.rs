@@ -78,7 +78,7 @@ struct Inner {
     changed: Notify,
     /// The last purge whose deletions are committed to the index.
     purged: AtomicU64,
-    /// While the index moves on to another copy: the number of the copy that serves, and the view that fits it.
+    /// While the index switches to another copy of the state: the serving copy's number, and the view that matches it.
     pinned: RwLock<Option<(u64, Views)>>,
     last_search: joint::LastSearch,
     sharing: sharing::Sharing,
@@ -153,7 +153,7 @@ impl Replica {
 
     /// Why a record does or does not match a query. None if it is absent or hidden from the caller.
     pub fn explain(&self, share: &Share, id: RecordId, question: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
-        // The index first, then the state, as for an answer.
+        // Read the index before the state, as a query does.
         let covered = self.views().covered();
         share.read_watch(|state| {
             let record = state.record(DATASET, id)?.filter(|record| record.header.kind == RecordKind::Lookout);

@@ -52,7 +52,7 @@ impl Archiver {
         }
     }
 
-    /// Takes steps while any is due.
+    /// Runs archiving steps until none is due.
     async fn archive(&self, log: &Group) -> Result<(), GroupError> {
         let mut is_first = true;
         while let Some((year, from)) = self.next_step(log)? {
@@ -60,7 +60,8 @@ impl Archiver {
             let step = self.work.run(move || export(&group, &objects, &year, from, limit, is_first)).await;
             let step = step.ok_or_else(|| StorageError::Archive("the export panicked".into()))??;
             if let Some(segment) = &step.segment {
-                // A folder that only this node sees is no copy. Each voter reads both of its places.
+                // A folder that only this node can see does not count as a copy, so each voter reads both of its
+                // locations.
                 let status = log.status();
                 let mut voters = Vec::from_iter(status.addresses);
                 voters.retain(|(node, _)| status.voters.contains(node));

@@ -1,4 +1,4 @@
-//! Reads every segment of the logs that this node leads on a schedule, and mends each place from the other.
+//! Periodically reads every segment of the logs that this node leads, and repairs each location from the other.
 //!
 //! The cursor is in a file of this node, so a long pass continues after a restart.
 
@@ -27,7 +27,7 @@ const IDLE: Duration = Duration::from_secs(2);
 /// How far this node has checked one log.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Progress {
-    /// The places that were checked. Other ones need a whole pass at once.
+    /// The locations that were checked. If they change, a full pass is due immediately.
     places: Vec<String>,
     /// The end of the last pass, and its findings.
     ended: UnixMillis,
@@ -76,7 +76,7 @@ fn panicked() -> StorageError {
 
 impl Checker {
     pub async fn keep(self) {
-        // The logs that this node leads, each with whether it has still to end a pass as their leader.
+        // The logs that this node leads, each with a flag that is set until its first pass as their leader ends.
         let mut led = BTreeMap::<GroupId, (Progress, bool)>::new();
         loop {
             let logs = Vec::from_iter(self.groups.audit().filter(|log| log.leads() && !log.is_mirror()).cloned());

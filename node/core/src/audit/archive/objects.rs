@@ -1,4 +1,4 @@
-//! Segments as encrypted objects, named by their SHA-256 and kept in two places. All calls block.
+//! Stores segments as encrypted objects, named by their SHA-256, in two locations. All calls block.
 
 use std::collections::VecDeque;
 use std::fmt::Display;
@@ -23,11 +23,11 @@ use crate::runtime::vault::Vault;
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Findings {
     pub segments: u64,
-    /// Copied to a place that lacked them.
+    /// Copied to a location that lacked them.
     pub repaired: u64,
-    /// Not intact in every place.
+    /// Missing or damaged in at least one location.
     pub bad: u64,
-    /// Not intact in any place.
+    /// Missing or damaged in every location.
     pub lost: u64,
 }
 
@@ -40,10 +40,10 @@ impl Findings {
     }
 }
 
-/// One place of the archive.
+/// One storage location of the archive.
 struct Place {
     vault: Arc<dyn Vault>,
-    /// Names it in errors. Users see them, and must not learn where it is.
+    /// The flag that identifies the location in errors. Users see these errors and must not learn the path.
     flag: &'static str,
 }
 
@@ -69,7 +69,7 @@ pub fn segments_after(state: &State<'_>, after: Option<&Segment>, limit: usize) 
     SEGMENTS.scan(state).after(after.map(|it| (it.year, RowKey(it.last.clone())))).values(limit)
 }
 
-/// Whether two places are the same under different spellings.
+/// Whether two differently spelled locations are the same.
 pub fn are_one_place(first: &dyn Vault, second: &dyn Vault) -> bool {
     let [first, second] = [first.place(), second.place()]
         .map(|place| std::fs::canonicalize(&place).unwrap_or_else(|_| place.trim_end_matches('/').into()));
@@ -77,7 +77,7 @@ pub fn are_one_place(first: &dyn Vault, second: &dyn Vault) -> bool {
 }
 
 impl Place {
-    /// The object of a segment, if it has its digest.
+    /// Reads a segment's object and verifies its digest.
     fn read(&self, group: GroupId, segment: &Segment) -> Result<Vec<u8>> {
         let (name, flag) = (name_of(group, segment), self.flag);
         let object = self.vault.read(&name).map_err(|error| {
@@ -109,7 +109,7 @@ impl Objects {
         Self { first, second, ring: ring.for_archive(), cache: Mutex::default(), cached_max }
     }
 
-    /// Keeps so many segments in memory.
+    /// Sets the number of segments cached in memory.
     pub fn with_cache(self, cached_max: usize) -> Self {
         Self { cached_max, ..self }
     }
@@ -122,12 +122,12 @@ impl Objects {
         self.all().map(|place| place.vault.place()).collect()
     }
 
-    /// Fails with one place, which must not become the only copy of any row.
+    /// Fails if there is only one location, which must not hold the only copy of any row.
     pub(super) fn need_two_places(&self) -> Result<()> {
         self.second.as_ref().map(drop).ok_or_else(|| failed("the node was started without --archive-copy"))
     }
 
-    /// Fails unless there are two places, and a step succeeds in both.
+    /// Runs `step` in both locations. Fails unless there are two and it succeeds in both.
     fn in_both(&self, step: impl Fn(&Place) -> Result<()>) -> Result<()> {
         self.need_two_places()?;
         if injected("archive-one-place-suffices") && self.all().filter(|place| step(place).is_ok()).count() > 0 {
@@ -155,26 +155,26 @@ impl Objects {
         codec::decode(&self.ring.open(Scope::Backup, &sealed).map_err(failed)?).map_err(failed)
     }
 
-    /// Reads a segment from the first place that has it.
+    /// Reads a segment from the first location that has it.
     pub fn read(&self, group: GroupId, segment: &Segment) -> Result<SegmentRows> {
         let from_second =
             |error: StorageError| self.second.as_ref().and_then(|it| it.read(group, segment).ok()).ok_or(error);
         self.open(&self.first.read(group, segment).or_else(from_second)?)
     }
 
-    /// Fails unless this node reads a segment from two places.
+    /// Fails unless this node can read a segment from two locations.
     pub fn confirm(&self, group: GroupId, segment: &Segment) -> Result<()> {
         self.in_both(|place| self.open(&place.read(group, segment)?).map(drop))
     }
 
-    /// Reads a segment in every place, and changes nothing. Returns the faults too.
+    /// Checks a segment in every location without changing anything. Returns the findings and the errors.
     pub fn inspect(&self, group: GroupId, segment: &Segment) -> (Findings, Vec<StorageError>) {
         let faults = Vec::from_iter(self.all().filter_map(|place| place.read(group, segment).err()));
         let (bad, lost) = (!faults.is_empty(), faults.len() == self.all().count());
         (Findings { segments: 1, repaired: 0, bad: bad.into(), lost: lost.into() }, faults)
     }
 
-    /// Reads a segment in every place, and copies it to one that lacks it.
+    /// Checks a segment in every location, and copies it to any that lacks it.
     pub(super) fn mend(&self, group: GroupId, segment: &Segment) -> Findings {
         let copies = Vec::from_iter(self.all().map(|place| (place, place.read(group, segment))));
         let intact = copies.iter().find_map(|(_, copy)| copy.as_ref().ok());
@@ -220,7 +220,7 @@ mod tests {
     const LOG: GroupId = GroupId::Audit(0);
 
     #[test]
-    fn either_place_serves_reads_and_mends_the_other() {
+    fn either_location_serves_reads_and_repairs_the_other() {
         let dirs = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
         let [first, second] = [0, 1].map(|at| Arc::new(Directory(dirs[at].path().into())) as Arc<dyn Vault>);
         assert!(are_one_place(&*first, &Directory(dirs[0].path().join("."))) && !are_one_place(&*first, &*second));

@@ -15,7 +15,7 @@ pub struct Settings {
     pub cached_segments: usize,
     /// The time from the end of one pass of the check to the next.
     pub check_every: Duration,
-    /// The same after a fault, or for a new leader.
+    /// The shorter interval used after a fault or a leader change.
     pub recheck_after: Duration,
     /// Segments between two saves of the check's cursor.
     pub check_batch: NonZeroUsize,

@@ -32,7 +32,7 @@ const MARK_EVERY: Duration = Duration::from_secs(10);
 const DEADLINE: Duration = Duration::from_secs(3);
 
 impl Island {
-    /// An event of the island itself.
+    /// Drafts an event about the island itself.
     fn own_event(&self, kind: EventKind, code: Option<&str>) -> Option<EventDraft> {
         let Ground { pipeline, clock, entropy, caller, .. } = &self.0.ground;
         let mut header = EventHeader::new(kind, RequestId::new(clock.now(), entropy.sixteen()), caller, clock.now());

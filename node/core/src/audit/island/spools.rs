@@ -50,7 +50,7 @@ impl Stored for Head {
 pub struct Standing {
     /// None while they accept events.
     pub closed: Option<Closed>,
-    /// Up to here the audit group has everything.
+    /// The audit group has every event up to this position.
     base: Place,
     tail: Place,
     /// The latest time stored in them.
@@ -136,7 +136,7 @@ impl Spools {
             self.decisions().add(entry.before.sequence + 1, &spooled.event);
             newest = newest.max(UnixMillis(spooled.event.header.at_ms));
         })?;
-        // Events without a head are evidence all the same.
+        // Events are kept as evidence even if the head is missing.
         let Some(base) = head.as_ref().map(|head| head.base).or(entries.first().map(|entry| entry.before)) else {
             return Ok(None);
         };

@@ -1,4 +1,4 @@
-//! Spools on devices in memory that lose power, rot, and are replaced.
+//! Tests of spools on in-memory devices that lose power, are corrupted and are replaced.
 
 use model::audit::event::{EventHeader, EventKind};
 use model::base::ids::RequestId;
@@ -38,7 +38,7 @@ async fn held(spools: &Spools) -> Vec<u64> {
 }
 
 #[tokio::test]
-async fn what_was_appended_outlives_a_power_cut_and_the_chain_goes_on_behind_what_was_forgotten() {
+async fn events_survive_power_loss_and_the_chain_continues_after_deletion() {
     let ([first, second], places) = three_events().await;
     let spools = loaded(&[&first, &second], None).await;
     assert_eq!((held(&spools).await, spools.standing().newest), (vec![1, 2, 3], UnixMillis(3)));
@@ -48,7 +48,7 @@ async fn what_was_appended_outlives_a_power_cut_and_the_chain_goes_on_behind_wha
 }
 
 #[tokio::test]
-async fn a_device_that_rotted_or_was_replaced_is_completed_from_the_other() {
+async fn a_corrupt_or_replaced_device_is_restored_from_the_other() {
     let ([first, second], _) = three_events().await;
     first.rot(Which::Log, &[0x06], 1).expect("an event");
     assert_eq!(loaded(&[&first, &second], None).await.standing().closed, None);

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use super::{DEADLINE, Recoverer, propose, unfit};
 use crate::runtime::error::Result;
 
-/// New lookouts wait no longer for a slow node. It then gives partial answers until it has its copy.
+/// The longest that new lookouts wait for a slow node. That node then gives partial answers until it has its replica.
 const COPYING_MAX: Duration = Duration::from_secs(600);
 
 impl Recoverer {

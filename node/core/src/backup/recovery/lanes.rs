@@ -1,4 +1,4 @@
-//! Reads where the other groups stand with their messages to and from a group that is being rebuilt.
+//! Reads the other groups' progress with messages to and from a group that is being rebuilt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -99,7 +99,7 @@ impl Recoverer {
                 next = rest.map(Some);
             }
         }
-        // After the directory's lanes, so that no floor among the messages that are skipped is missing.
+        // Read after the directory's lanes, so that no floor set by a skipped message is missed.
         directory.linearize(DEADLINE).await?;
         let (level, floors, recovered) = directory.read(|state| {
             let floors = FLOORS.scan(state.0).rows(usize::MAX, |party, epoch| (party, epoch))?;

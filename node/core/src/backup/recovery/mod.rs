@@ -67,7 +67,7 @@ async fn propose(group: &Group, command: Command) -> Result<()> {
 }
 
 impl Recoverer {
-    /// It answers the other nodes from now on. `given` has stores that stand in for locations.
+    /// Starts serving the other nodes' requests. `given` maps locations to stores that replace them.
     pub fn new(
         groups: Groups,
         keys: Keys,
@@ -107,7 +107,7 @@ impl Recoverer {
     pub async fn keep(self: Arc<Self>, stopping: CancellationToken) {
         let Ok(directory) = self.directory() else { return };
         let (mut progress, mut begun) = (directory.machine().progress(), BTreeSet::new());
-        // Side by side, because one recovery may wait for another.
+        // Run concurrently, because one recovery may wait for another.
         let mut running = FuturesUnordered::new();
         let work = async {
             loop {
@@ -141,7 +141,7 @@ impl Recoverer {
         }
     }
 
-    /// Returns whether the recovery goes on.
+    /// Returns whether the recovery is still in progress.
     async fn step(&self, id: GroupId, first: u64, leads_since: &mut Option<Instant>) -> Result<bool> {
         let recovery = self.recovery(id)?.filter(|it| it.first == first && !it.is_done && !self.groups.is_removed(id));
         let Some(recovery) = recovery else { return Ok(false) };

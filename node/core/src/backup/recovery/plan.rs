@@ -23,12 +23,12 @@ use super::stores::Findings;
 use super::{DEADLINE, Recoverer, propose, unfit};
 use crate::runtime::error::{ApiError, Result};
 
-/// How long the group's leader, if it has one, may take to show that it leads.
+/// The deadline for the group's leader, if any, to confirm its leadership.
 const LEADER_DEADLINE: Duration = Duration::from_secs(1);
 const PLACES_MAX: usize = 64;
 const TEXT_CHARS_MAX: usize = 500;
 
-/// What an operator asks for.
+/// An operator's recovery request.
 pub struct Wish {
     pub group: GroupId,
     pub reason: String,
@@ -42,7 +42,7 @@ pub struct Wish {
 pub enum Planned {
     /// A [`SignedPlan`] without signatures, in JSON.
     Ready(String),
-    /// Ask again; this says why.
+    /// The caller should retry, for this reason.
     Waiting(String),
 }
 
@@ -69,7 +69,8 @@ impl Wish {
     }
 }
 
-/// Refuses slots that changed their owner after a source. `holdings` has the source's word for the group.
+/// Refuses slots whose owner changed after the source was written. `holdings` has the group's slots according to the
+/// source.
 pub(super) fn refuse_moved(holdings: &Holdings, (group, last): (GroupId, u64), newest: &Moved) -> Result<()> {
     let (disputed, what) = (disputed_slots(holdings, (group, last), newest), "use a later backup, or a whole restore");
     match disputed.is_empty() {
@@ -117,7 +118,7 @@ impl Recoverer {
                 None => return Ok(Planned::Waiting(format!("node {reader} is reading the backups"))),
             }
         }
-        // Of equals the last is taken, and a replica need not be read first.
+        // The last candidate wins a tie, which favours a replica: it need not be loaded first.
         let source = findings.source.into_iter().chain(survey.best_replica()).max_by_key(|source| source.last);
         let source = source.ok_or_else(|| match wish.from.is_empty() {
             true => unfit(format!("no replica of {id} answers; name the backups of a node that held it with --from")),
@@ -178,7 +179,7 @@ impl Recoverer {
             )));
         }
         let newest: Moved = self.ask(group, watch.node, Request::Slots).await?;
-        // What a backup or the rest of a log says of slots is known only when it has been applied, and checked then.
+        // The slot state in a backup or an unapplied log is known only once it is applied, and is checked then.
         let own: Moved = match source.backup.is_none() && source.committed == source.last.index {
             true => self.ask(group, source.node, Request::Slots).await?,
             false => newest.clone(),
@@ -186,7 +187,7 @@ impl Recoverer {
         refuse_moved(&self.holdings_with(group.id(), own)?, (group.id(), source.last.index), &newest)
     }
 
-    /// Where the slots are, with another word for one group.
+    /// Slot ownership, with one group's state replaced by `moved`.
     pub(super) fn holdings_with(&self, group: GroupId, moved: Moved) -> Result<Holdings> {
         let mut holdings = self.groups.routing()?.holdings().clone();
         holdings.groups.insert(group, Arc::new(moved));
@@ -214,14 +215,14 @@ impl Recoverer {
         }
         let drained = applied.map(|applied| applied.placement.removed).unwrap_or_default();
         cluster.nodes.retain(|node, _| *node == first || !drained.contains(node));
-        // An old replica saves no copying.
+        // Ignore the old replicas: they would not reduce the data to copy.
         cluster.groups.insert(group, Default::default());
         let of_size =
             |voters| holders_for(&cluster, &placement::Wish { voters, ..wish.clone() }, group, [first].into());
         Ok((1..=wish.voters).rev().find_map(|voters| of_size(voters).ok()).unwrap_or_else(|| [first].into()))
     }
 
-    /// Whether the directory has taken this plan, and no later one.
+    /// Whether this is the latest plan that the directory has accepted.
     pub async fn is_ordered(&self, plan: &Plan) -> Result<bool> {
         self.directory()?.linearize(DEADLINE).await?;
         Ok(self.recovery(plan.group)?.is_some_and(|recovery| recovery.plan == *plan))
@@ -254,7 +255,7 @@ impl Recoverer {
         Ok(recovery.ok_or_else(|| unfit("another recovery of the group was ordered"))?.is_done)
     }
 
-    /// What the node that rebuilds the group last said. Never empty.
+    /// The latest status from the node that rebuilds the group. Never empty.
     pub async fn progress(&self, plan: &Plan) -> Result<String> {
         let note = self.ask::<String>(self.groups.get(plan.group)?, plan.source.node, Request::Note).await;
         let note = note.unwrap_or_else(|error| error.to_string());

@@ -24,7 +24,7 @@ pub(super) struct Findings {
     pub ledger: Option<Ledger>,
 }
 
-/// A search that is under way. It can take longer than one call.
+/// A search in progress, which may span several calls.
 pub(super) struct Search {
     of: (GroupId, Vec<String>),
     findings: Shared<BoxFuture<'static, Result<Findings>>>,
@@ -33,7 +33,7 @@ pub(super) struct Search {
 /// Stores by location.
 pub type Given = BTreeMap<String, Arc<dyn Vault>>;
 
-/// Opens the locations that operators name. A store that the node was given stands in for its location.
+/// Opens the locations that operators name. A store that the node was given replaces its location.
 #[derive(Clone)]
 pub(super) struct Locations(pub Given);
 

@@ -78,7 +78,7 @@ impl RepairMetrics {
 
 /// Repairs and balances the cluster while this node leads the directory.
 pub struct Controller {
-    /// Lends its groups and its audit trail.
+    /// Provides the groups and the audit trail.
     pub reconciler: Reconciler,
     pub settings: Settings,
     pub metrics: RepairMetrics,
@@ -169,7 +169,7 @@ impl Controller {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// Adds a node to the dead, or takes it out.
+    /// Marks a node as dead, or removes that mark.
     async fn declare(&self, observer: &Observer, node: NodeId, mut dead: BTreeSet<NodeId>) -> Result<(), ApiError> {
         let (action, what) = match dead.remove(&node) {
             true if observer.watches(node) => ("declare-alive", format!("node {node} answers again")),

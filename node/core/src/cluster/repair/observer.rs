@@ -69,7 +69,7 @@ impl Observer {
             self.reports.insert(*node, report(&said));
             self.inventories.extend(inventory.map(|inventory| (*node, inventory)));
             self.keepers.extend((!said.backed_up.is_empty()).then_some(*node));
-            // A node in a drill is of no use, but it is not dying either.
+            // A node in a drill is unavailable, but must not be declared dead.
             found.alive = !said.cut_off;
             let port = Some(said.port).filter(|port| !port.is_empty());
             found.site = Site { region: said.region, zone: said.zone, port };

@@ -12,7 +12,7 @@ use super::findings::{Findings, PAGE};
 use super::{DEADLINE, Result, RetentionWorker, manifests, paced, propose};
 use crate::records::survey::{Cursor, START};
 
-/// How far this node has taken a purge.
+/// This node's progress in a purge.
 #[derive(Clone, Copy)]
 pub(super) struct Progress {
     number: u64,
@@ -22,7 +22,7 @@ pub(super) struct Progress {
 }
 
 impl RetentionWorker {
-    /// Takes a purge one page further.
+    /// Advances a purge by one page.
     pub(super) async fn purge_centrally(&self, purge: &Purge, memory: &mut Option<Progress>) -> Result<Duration> {
         // Manifests have no attachments or links, so the daily purge reads nothing else.
         let (number, only_manifests) = (purge.number, Track::of(&purge.scope) == Track::Manifests);

@@ -1,4 +1,5 @@
-//! What a page of records calls for: those to purge, and the crossings to move to the key that expires with them.
+//! Finds the work in a page of records: records to purge, and crossings to re-encrypt with the key that expires with
+//! them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -97,7 +98,7 @@ impl Findings {
 }
 
 impl RetentionWorker {
-    /// Nothing found yet.
+    /// Creates empty findings.
     pub(super) fn findings(&self, routing: Arc<Routing>, schedule: Schedule, scope: PurgeScope) -> Findings {
         Findings {
             survey: Survey { routing, records: self.records.clone(), schedule, on: scope.on },

@@ -30,14 +30,14 @@ struct Task {
     routing: Arc<Routing>,
     share: Share,
     progress: PurgeProgress,
-    /// Those that it can work on now: they are not done, not being handed over, and have a complete index.
+    /// The slots that can be processed now: unfinished, not being transferred, and fully indexed.
     slots: SlotSet,
 }
 
 type Refiled = Vec<(Dataset, RecordId, Refile)>;
 
 impl RetentionWorker {
-    /// Takes each group that this node leads one page further.
+    /// Advances the purge by one page in each group that this node leads.
     pub(super) async fn purge_groups(&self, track: Track) -> Result<Duration> {
         if self.level() < Level::REPAIR || self.directory.read(|state| state.running_purge(track))?.is_none() {
             return Ok(IDLE);
@@ -75,7 +75,7 @@ impl RetentionWorker {
         if self.task(track, group)?.is_none() {
             return Ok(false);
         }
-        // The order first, so that the group is read with every record from before it.
+        // Read the order first, so that the group's state includes every record that predates it.
         self.directory.linearize(DEADLINE).await?;
         self.groups.get(group)?.linearize(DEADLINE).await?;
         let Some(task) = self.task(track, group)? else { return Ok(false) };
@@ -97,11 +97,11 @@ impl RetentionWorker {
         let Task { purge, schedule, routing, share, progress, slots } = task;
         let is_first_pass = progress.stage.pass == Pass::Records;
         if is_first_pass && purge.stopped {
-            // The next pass still waits for this step, after which no record goes whose links it has already read.
+            // The next pass waits for this step, so no record is purged after that pass has read its links.
             return Ok((vec![Work::Refile(Vec::new())], Reached { completes: *slots, after: None, incomplete: false }));
         }
         let reach = if is_first_pass { Reach::of(schedule, &purge.scope) } else { Reach::dependents() };
-        // A lower slot that has arrived comes first, and the cursor's own slot then begins again.
+        // A newly arrived lower slot is processed first, and the cursor's slot then restarts.
         let after = progress.after.filter(|after| slots.iter().next() == Some(after.id.slot()));
         let (reader, query) = (share.clone(), SurveyFiled { among: *slots, reach, after, limit: PAGE });
         let page: FiledPage = self.scan(async move { Ok(reader.query(&query).await?) }).await?;
@@ -125,7 +125,7 @@ impl RetentionWorker {
         let (refiled, findings): (Refiled, Findings) = scan.await?;
         self.rekey(&findings).await?;
 
-        // Attachments are back in the index before their record goes, so no interruption can orphan them.
+        // Attachments are re-indexed before their record is purged, so an interruption cannot orphan them.
         let mut work = Vec::from_iter(refiled.chunks(BATCH).map(|rows| Work::Refile(rows.to_vec())));
         work.extend(self.batches(purge.number, &findings)?.into_iter().map(|(_, batch)| Work::Purge(Box::new(batch))));
         if work.is_empty() {

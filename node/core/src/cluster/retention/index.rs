@@ -41,12 +41,12 @@ impl RetentionWorker {
             return Ok(false);
         }
         let unindexed = share.read(|state| state.unindexed(share.slots()))?;
-        // A slot that is being handed over takes no write, and must not hold up the others.
+        // A slot that is being transferred rejects writes, and must not delay the others.
         let slots: SlotSet = unindexed.iter().filter(|slot| routing.taker(*slot) == Some(share.id())).collect();
         if slots.is_empty() {
             return Ok(false);
         }
-        // Every record that is written from here on gets its row, so a reading need not be the newest.
+        // Every record written from now on is indexed, so the read may be stale.
         let reader = share.clone();
         let scan = self.scan(async move {
             Ok(reader.read(|state| {

@@ -42,9 +42,9 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
 const DEADLINE: Duration = Duration::from_secs(5);
-/// How often an idle worker looks at the date.
+/// How often an idle worker checks the date.
 const IDLE: Duration = Duration::from_secs(3);
-/// How often a node looks at a purge that others are working on.
+/// How often a node polls a purge that other nodes are working on.
 const POLL: Duration = Duration::from_millis(250);
 const RETRY: Duration = Duration::from_millis(500);
 const AFTER_MIDNIGHT_MS: u64 = 60_000;
@@ -87,7 +87,7 @@ pub struct RetentionWorker {
     pub records: Records,
     pub entries: Entries,
     pub work: Work,
-    /// How its events are made.
+    /// The dependencies for recording audit events.
     pub events: (Pipeline, Arc<dyn Entropy>, Caller),
     pub metrics: RetentionMetrics,
 }

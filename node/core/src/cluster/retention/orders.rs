@@ -31,7 +31,7 @@ queries! {
 }
 
 impl RetentionWorker {
-    /// Asks the groups how far they are, and goes on once every slot is through the pass.
+    /// Polls the groups' progress, and advances once every slot has completed the pass.
     pub(super) async fn follow_groups(&self, purge: &Purge) -> Result<Duration> {
         let (number, track) = (purge.number, Track::of(&purge.scope));
         let mut stage = self.directory.read(|state| state.purge_stage(number))?;

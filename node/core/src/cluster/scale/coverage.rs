@@ -11,9 +11,9 @@ use raft::error::GroupError;
 use raft::groups::Groups;
 use tokio::time::Instant;
 
-/// How long a node may take to say what it has backed up.
+/// The deadline for a node to report what it has backed up.
 const DESCRIBE: Duration = Duration::from_secs(1);
-/// How long the mover relies on a survey that lets it go on, and on one that makes it wait.
+/// How long the mover caches a survey that lets it proceed, and one that makes it wait.
 const GO_FOR: Duration = Duration::from_secs(5);
 const WAIT_FOR: Duration = Duration::from_millis(500);
 /// How long the nodes that keep backups must all be silent before the mover goes on without them.
@@ -64,7 +64,7 @@ impl Coverage {
         self.keepers.is_empty() || self.end >= needed
     }
 
-    /// Why a group with replicas on these nodes cannot be handed slots.
+    /// Why a group with replicas on these nodes cannot receive slots.
     pub fn hindrance(&self, holders: &BTreeSet<NodeId>) -> Option<String> {
         if self.reaches(1) {
             return None;

@@ -35,7 +35,7 @@ use crate::runtime::error::ApiError;
 const LOOK: Duration = Duration::from_millis(250);
 /// The deadline of a step.
 pub(super) const DEADLINE: Duration = Duration::from_secs(3);
-/// A group that does not answer for this long is unreachable, and slots frozen for it accept writes again.
+/// A group that does not respond for this long is unreachable, and slots frozen for it accept writes again.
 const WORD: Duration = Duration::from_secs(2);
 /// The source keeps moved rows this long after adoption. A destination replica that lacks them by then is too stale to
 /// answer anyway.
@@ -126,7 +126,7 @@ impl Mover {
         stopping.run_until_cancelled(work).await;
     }
 
-    /// Whether something was done.
+    /// Returns whether any work was done.
     async fn step(&mut self) -> Result<bool, ApiError> {
         let groups = self.groups.clone();
         let directory = groups.get(GroupId::Directory)?;
@@ -135,7 +135,7 @@ impl Mover {
             return Ok(false);
         }
         let routing = groups.routing()?;
-        // While writes wait, no other group is waited for.
+        // Do not wait for other groups while writes are blocked.
         let awaited = routing.holdings().awaited();
         let is_heard = |group: GroupId| awaited.is_empty() || awaited.contains(&group);
         for group in scale
@@ -223,7 +223,7 @@ impl Mover {
         }
     }
 
-    /// Whether something was done.
+    /// Returns whether any work was done.
     async fn carry_out(&self, scene: &MoveContext<'_>, task: Task, mut moves: Moves) -> Result<bool, ApiError> {
         let MoveContext { from, to, .. } = *scene;
         let slots = slots_of(&moves);
@@ -325,8 +325,8 @@ impl Mover {
         Ok(Some(pass.digests))
     }
 
-    /// Every query decrypts and scores rows that are adopted before they are indexed. This node's index stands in for
-    /// all.
+    /// Every query has to decrypt and score adopted rows until they are indexed. This node's index is taken as
+    /// representative of all replicas.
     async fn let_the_index_catch_up(&self, taker: &Group) -> Result<(), ApiError> {
         let (copied, replica, begun) =
             (taker.linearize(DEADLINE).await?, self.replicas.get(taker.id())?, Instant::now());

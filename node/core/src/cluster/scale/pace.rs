@@ -11,7 +11,7 @@ const PARTS_A_SECOND: u32 = 128;
 const PART_ROWS_MIN: usize = 16;
 /// The pause after a part, as a multiple of the time that it took. A move thus uses at most an eighth of the time.
 const REST_FACTOR: u32 = 7;
-/// A part that waited for an election says nothing of the load.
+/// Caps the pause: a part that waited for an election does not indicate load.
 const REST_MAX: Duration = Duration::from_secs(1);
 /// Round trips to remember: enough that one met no queue, and few enough to notice a new, distant leader.
 const ROUND_TRIPS: usize = 16;
@@ -37,7 +37,7 @@ impl Distance {
 pub struct Pace {
     /// Maximum rows per second.
     rate: u32,
-    /// An entry's network time, which loads nothing.
+    /// An entry's network time, which adds no load.
     travel: Duration,
 }
 
@@ -47,7 +47,7 @@ impl Pace {
         Self { rate: rate.max(1), travel: distance.map(Distance::least).unwrap_or_default() }
     }
 
-    /// For rows that are first fetched from a group on other nodes. That round trip loads nothing either.
+    /// The pace for rows that are first fetched from a group on other nodes. That round trip adds no load either.
     pub fn after_fetch(self, source: Option<&Distance>) -> Self {
         Self { travel: self.travel + source.map(Distance::least).unwrap_or_default(), ..self }
     }
@@ -88,13 +88,13 @@ mod tests {
     }
 
     #[test]
-    fn a_far_source_is_not_taken_for_a_busy_one() {
+    fn source_latency_is_not_mistaken_for_load() {
         let pace = Pace::of(2_000, Some(&distance([60]))).after_fetch(Some(&distance([70])));
         assert_eq!(pace.pause(16, Duration::from_millis(135)).as_millis(), 35);
     }
 
     #[test]
-    fn a_far_quorum_is_not_taken_for_a_busy_one_nor_a_busy_one_for_a_far_one() {
+    fn quorum_latency_is_distinguished_from_load() {
         let pause = |distance| Pace::of(2_000, Some(&distance)).pause(16, Duration::from_millis(65)).as_millis();
         assert_eq!(pause(distance([64, 60, 90])), 35);
         assert_eq!(pause(distance([64, 1, 90])), 448, "one round trip met no queue");
@@ -104,7 +104,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn neither_the_rate_nor_an_eighth_of_the_time_is_passed(
+        fn a_move_exceeds_neither_its_rate_nor_an_eighth_of_the_time(
             rate in 1..100_000u32, rows in 1..=PART_ROWS, busy in 0..=140u64, travel in 0..=200u64,
         ) {
             let took = Duration::from_millis(busy + travel);

@@ -1,4 +1,5 @@
-//! What a move asks of the replicas, a bounded part at a time. They compare digests, and only rows that differ travel.
+//! The queries that a move sends to the replicas, each of bounded size. Digests are compared, and only rows that differ
+//! are transferred.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::runtime::queries::queries;
 
 /// Maximum rows per log entry, since each replica indexes them in one step.
 pub const PART_ROWS: usize = 256;
-/// Their bytes, unless one alone has more.
+/// Maximum bytes per log entry, unless a single row is larger.
 const PART_BYTES: usize = 192 * 1024;
 const _: () =
     assert!(IMAGE_BYTES_MAX < COMMAND_BYTES_MAX && PART_BYTES * 4 < COMMAND_BYTES_MAX, "a part fits a command");
@@ -103,12 +104,12 @@ impl Pass {
         Self { slots, after: None, is_over: false, digests: slots.iter().map(|slot| (slot, Hash::default())).collect() }
     }
 
-    /// What to ask both sides next. None at the end.
+    /// The next query for both source and destination. None at the end.
     pub fn query(&self) -> Option<MoveDigests> {
         (!self.is_over).then(|| MoveDigests { slots: self.slots, after: self.after.clone() })
     }
 
-    /// Takes both answers, and returns the rows that differ as far as both reach.
+    /// Compares both pages, and returns the rows that differ within the range that both cover.
     pub fn compare(&mut self, owner: Page<(Place, Hash)>, taker: Page<(Place, Hash)>) -> Vec<Place> {
         let end = |page: &Page<(Place, Hash)>| page.rows.last().filter(|_| page.cut).map(|row| row.0.clone());
         let upto = end(&owner).into_iter().chain(end(&taker)).min();
@@ -175,7 +176,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn page_by_page_the_taker_comes_to_have_the_rows_of_the_owner_and_each_is_read_once(
+        fn paging_copies_all_rows_to_the_destination_and_reads_each_once(
             owner in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
             mut taker in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
             sizes in (1..6usize, 1..6usize),

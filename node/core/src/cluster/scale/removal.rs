@@ -127,7 +127,8 @@ async fn refuse_silent_cores(groups: &Groups, id: GroupId) -> Result<(), ApiErro
     }
 }
 
-/// Below feature level 14 the group's lookout changes go with it, and an island's answers are rescreened against them.
+/// Below feature level 14 the group's lookout changes are deleted with it, but an island's answers must be rescreened
+/// against them.
 async fn refuse_islands(groups: &Groups, id: GroupId) -> Result<(), ApiError> {
     let members = Vec::from_iter(groups.members()?);
     let survey = Survey::of(groups, &members, DEADLINE).await?;

@@ -173,8 +173,8 @@ impl Starter {
         }
     }
 
-    /// Whether a removed group's mirror still answers for slots. A port that was away then goes on as an island, with
-    /// complete answers, until it has them from the groups that took them.
+    /// Whether a removed group's mirror still serves slots. A port that was offline then continues as an island, with
+    /// complete answers, until it has those slots from their new owners.
     fn still_answers(&self, id: GroupId) -> bool {
         let has_slots = |share: &Share| share.group().is_mirror() && !share.slots().is_empty();
         self.groups.routing().is_ok_and(|routing| routing.share(id).is_some_and(has_slots))

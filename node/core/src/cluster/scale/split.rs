@@ -20,7 +20,7 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
 const RETRY: Duration = Duration::from_secs(1);
-/// How long a node may take to say which copies it has.
+/// The deadline for a node to report which replicas it has.
 const PROBE: Duration = Duration::from_secs(1);
 
 /// Seeds a group, if a split waits for this node to do so.
@@ -60,7 +60,7 @@ async fn try_seed(groups: &Groups, child: &Group, work: Work) -> Result<(), ApiE
     Ok(())
 }
 
-/// Takes one step towards a new group that may be handed slots. Returns whether there was one to take.
+/// Takes one step to make a new group ready to receive slots. Returns whether a step was needed.
 pub(super) async fn make_ready(
     groups: &Groups,
     replicas: &Replicas,

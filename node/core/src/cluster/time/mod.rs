@@ -135,7 +135,7 @@ impl TimeKeeper {
         let change = |change| of_the_cluster(Later::ChangeTime(change).into());
         if record.as_ref().is_none_or(|record| record.needs_mark(own.time)) {
             let mark = ChangeTime::Mark(Mark { since: own.since, now: own.time, settings: own.settings });
-            // Not through another leader: this node's own time must pass the check against its voters.
+            // Do not forward to another leader: this node's own time must pass the check against its voters.
             let marked = timeout(DEADLINE, directory.propose_here(change(mark))).await;
             marked
                 .map_err(|_| GroupError::Unavailable { group: directory.id(), reason: "it has no quorum".into() })??;
@@ -151,7 +151,7 @@ impl TimeKeeper {
         Ok(())
     }
 
-    /// A poll, if it finds that a majority has this node's time.
+    /// Returns a poll if a majority agrees with this node's time.
     async fn agreed(&self) -> Result<Option<Poll>> {
         Ok(Some(self.groups.poll_clocks().await?).filter(Poll::times_agree))
     }

@@ -64,7 +64,7 @@ impl TimeKeeper {
         }
     }
 
-    /// Returns whether the scan found nothing to reinstate, so that the last one checks the others.
+    /// Returns whether the scan found nothing to reinstate. The final scan thus verifies the earlier ones.
     async fn reinstate(&self, share: &Share) -> Result<bool> {
         share.group().linearize(super::DEADLINE).await?;
         if self.is_ahead(share.group())? {

@@ -1,4 +1,4 @@
-//! Changes of entries before they are encrypted.
+//! Changes to entries, before encryption.
 
 use model::base::time::UnixMillis;
 use model::records::entry::Collection;
@@ -8,10 +8,10 @@ use crate::runtime::error::ApiError;
 
 /// Bytes of one batch, as [`Batch::bytes`] counts them. The rest of a command is left for its audit event.
 pub const BATCH_BYTES_MAX: usize = 896 << 10;
-/// What a change takes in a command besides its key and value.
+/// The per-change overhead in a command, besides the key and value.
 const CHANGE_BYTES: usize = 96;
 
-/// What must be stored for a batch to be applied.
+/// A precondition on the stored entry for a batch to be applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Expect {
     Any,
@@ -22,7 +22,7 @@ pub enum Expect {
 }
 
 impl Expect {
-    /// What a read found is still there.
+    /// Expects that the entry is unchanged since it was read.
     pub fn unchanged(read: Option<&super::Entry>) -> Self {
         read.map_or(Self::Absent, |entry| Self::Version(entry.version))
     }

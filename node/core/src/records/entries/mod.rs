@@ -39,11 +39,11 @@ use crate::keys::Keys;
 use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
 
-/// The pause before another look at a slot that is between two groups.
+/// The retry delay while a slot is moving between groups.
 const MOVING: Duration = Duration::from_millis(20);
 /// How often a waiter checks that it still watches the group that has the slot.
 const REROUTE: Duration = Duration::from_secs(1);
-/// How often a waiter asks a group that is on other nodes.
+/// The polling interval for a group on other nodes.
 const POLL: Duration = Duration::from_millis(200);
 
 queries! {
@@ -119,7 +119,7 @@ impl Entries {
         stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
     }
 
-    /// The same for a worker on the collection's leader. It fails on a node without a replica.
+    /// Like `get`, for a worker on the collection's leader. Fails on a node without a replica.
     pub fn get_local(&self, of: Collection, key: &str) -> Result<Option<Entry>, ApiError> {
         let stored = self.share(of)?.read(|state| ENTRIES.get(state.0, &of.entry(key)))?;
         stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
@@ -148,7 +148,7 @@ impl Entries {
 
     /// The keys of the entries that are under a legal hold. No write can delete them.
     pub async fn held(&self, of: Collection) -> Result<BTreeSet<String>, ApiError> {
-        // A copy has no level until it is filled. The routing fails unless that of the directory is.
+        // A replica has no feature level until it is populated. Routing fails unless the directory's replica is.
         self.groups.routing()?;
         if self.groups.get(GroupId::Directory)?.machine().level() < Level::REPAIR {
             return Ok(BTreeSet::new());
@@ -204,7 +204,7 @@ impl Entries {
         Ok(written(Box::pin(self.propose(home, &envelope, end)).await?)?.version)
     }
 
-    /// A batch as a command carries it, and an id in its slot.
+    /// Encrypts a batch for a command. Also returns an id in its slot.
     pub async fn seal(&self, batch: Batch, within: Duration) -> Result<(RecordId, Vec<EntryChange>), ApiError> {
         if batch.bytes() > BATCH_BYTES_MAX {
             let reason = format!("takes {} bytes to store, at most {BATCH_BYTES_MAX} are allowed", batch.bytes());

@@ -21,7 +21,7 @@ fn quarantine(name: &str) -> Collection {
     Collection::new(RecordId::of_object("manifests", "quarantine"), name)
 }
 
-/// Holds one entry, from the time when a dead letter or a batch job first fell due.
+/// Holds a single entry, created when a dead letter or a batch job first fell due.
 pub fn expiry_notice() -> Collection {
     Collection::new(RecordId::of_object("retention", "items"), "notice")
 }
@@ -51,7 +51,7 @@ pub struct Letters {
 }
 
 impl Letters {
-    /// Of an interface.
+    /// The dead letters of an interface.
     pub fn of(interface: &str) -> Self {
         let home = Interface::object(interface);
         let part = |name: &str| Collection::new(home, name).limited(DEAD_LETTERS_MAX as u64, LETTERS_BYTES_MAX);
@@ -66,16 +66,16 @@ impl Letters {
     }
 }
 
-/// Either kind, as retention sees it.
+/// The quarantine or a dead letter queue, as retention sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Queue {
     Quarantine,
-    /// Of an interface.
+    /// The dead letters of the named interface.
     DeadLetters(String),
 }
 
 impl Queue {
-    /// All that the directory knows.
+    /// All queues that the directory knows of.
     pub fn all(directory: &State<'_>) -> storage::Result<Vec<Self>> {
         let mut all = INTERFACES.scan(directory).keys(usize::MAX, Self::DeadLetters)?;
         all.push(Self::Quarantine);
@@ -107,7 +107,7 @@ impl Queue {
         }
     }
 
-    /// What its items are.
+    /// The kind of its items.
     pub fn kind(&self) -> ItemKind {
         match self {
             Self::Quarantine => ItemKind::Quarantine,

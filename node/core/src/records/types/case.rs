@@ -17,7 +17,7 @@ impl Records {
         self.keys().ring().case(key)
     }
 
-    /// The tokens by which a lane finds a person's I-94s. Those of every release have them.
+    /// The tokens by which a lane finds a person's I-94s. I-94s written by any release have them.
     pub fn stay_tokens(&self, person: &Person) -> Vec<Token> {
         person.ways().iter().map(|way| self.case_token(&CaseKey::traveller(way))).collect()
     }

@@ -1,4 +1,4 @@
-//! A vault in a local folder.
+//! An object store in a local folder.
 
 use std::fs::{self, File};
 use std::io;
@@ -41,7 +41,8 @@ impl super::Vault for Directory {
             let thread = std::thread::Builder::new().spawn_scoped(scope, put)?;
             thread.join().map_err(|_| io::Error::other("the write was interrupted"))?
         })?;
-        // So that a read-back comes from the device, and the node's own pages stay cached. It is only advice.
+        // Evict the file from the page cache, so that a read-back comes from the device and the node's own pages stay
+        // cached. This is only a hint, so errors are ignored.
         let _ = fadvise(File::open(self.0.join(name))?, 0, None, Advice::DontNeed);
         Ok(())
     }

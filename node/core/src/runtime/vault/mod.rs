@@ -18,22 +18,21 @@ pub trait Vault: Send + Sync + 'static {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>>;
     /// Writes a file whole or not at all, durably.
     fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()>;
-    /// What a folder holds, or with an empty name the folders, in order.
+    /// Lists a folder's contents in order, or the folders if the name is empty.
     fn list(&self, folder: &str) -> io::Result<Vec<String>>;
-    /// Removes a file, or a folder with all in it, if it is there.
+    /// Removes a file, or a folder and its contents, if it exists.
     fn remove(&self, name: &str) -> io::Result<()>;
-    /// Where it is, for messages.
+    /// The store's location, for messages.
     fn place(&self) -> String;
 }
 
-/// Opens a folder or `s3://BUCKET/PREFIX`. Only the configuration is checked: a place that is down fails when it is
-/// used.
+/// Opens a folder or `s3://BUCKET/PREFIX`. Only the configuration is checked: an unreachable store fails on first use.
 #[cfg(feature = "rocksdb")]
 pub fn open(place: &str) -> io::Result<Arc<dyn Vault>> {
     open_path(Path::new(place))
 }
 
-/// The same for the value of a flag, which need not be UTF-8.
+/// Like `open`, for the value of a flag, which need not be UTF-8.
 #[cfg(feature = "rocksdb")]
 pub fn open_path(place: &Path) -> io::Result<Arc<dyn Vault>> {
     match as_url(place) {
@@ -43,7 +42,7 @@ pub fn open_path(place: &Path) -> io::Result<Arc<dyn Vault>> {
     }
 }
 
-/// The scheme and the rest of a place that is not a folder.
+/// Splits a location that is not a folder into its scheme and the rest.
 #[cfg(feature = "rocksdb")]
 pub(crate) fn as_url(place: &Path) -> Option<(&str, &str)> {
     place.to_str()?.split_once("://").filter(|(scheme, _)| !scheme.contains('/'))

@@ -1,4 +1,4 @@
-//! A vault in an S3 bucket, configured by the `AWS_*` variables.
+//! An object store in an S3 bucket, configured by the `AWS_*` variables.
 
 use std::io;
 use std::sync::{Arc, mpsc};

@@ -119,7 +119,7 @@ mod tests {
     use model::records::record::Stamp;
 
     #[test]
-    fn overrides_are_those_of_the_time_whatever_became_of_them_since() {
+    fn overrides_are_evaluated_as_of_the_query_time() {
         let stamp = |at| Stamp { by: UserId::new("supervisor").expect("a code"), at: UnixMillis(at) };
         let stored = |id, recorded, ended: Option<u64>| StoredOverride {
             header: OverrideHeader {

@@ -12,7 +12,7 @@ use search::grade::as_possible;
 
 use crate::screening::question::ScreeningQuery;
 
-/// What a match must beat.
+/// The rank that a new match must beat to enter the answer.
 pub(super) struct Bar {
     hits: Band,
     /// None if possible matches are not wanted.
@@ -23,7 +23,7 @@ pub(super) struct Bar {
 /// The hits, or the possible matches.
 struct Band {
     limit: usize,
-    /// The first in the answer's order. One beyond the limit shows that there are more.
+    /// The best matches in answer order. One extra beyond the limit shows that there are more.
     first: BinaryHeap<Priority>,
     /// The best of each cause is shown wherever it ranks.
     best: BTreeMap<Cause, Priority>,
@@ -61,12 +61,12 @@ impl Bar {
         }
     }
 
-    /// Whether a hit is shown wherever it ranks, as the best of a cause. `false` is certain.
+    /// Whether a hit may be shown regardless of its rank, as the best of its cause. There are no false negatives.
     pub fn reserves_place(&self, hit: &Hit) -> bool {
         hit.document_state.is_some() || self.hits.best.values().any(|best| best.2 == hit.id)
     }
 
-    /// `false` is certain: the answer is the same without this lead.
+    /// Whether this lead may change the answer. If false, the answer is certainly the same without it.
     pub fn admits(&self, lead: &Lead) -> bool {
         // A number may be that of a reported document, which is a cause of its own.
         if lead.by_number || lead.may_hit && self.hits.admits(best_case(lead, false)) {

@@ -1,4 +1,4 @@
-//! Judges stored records for a query. The index, the tokens of numbers and the feed only say which records to look at.
+//! Scores stored records for a query. The index, the number tokens and the feed only select the candidates.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -149,14 +149,14 @@ impl<'a> Judging<'a> {
 pub(super) struct Source<'a> {
     pub judge: &'a Judge,
     pub kept: &'a dyn Kept,
-    /// What changed since its index's view, sorted.
+    /// The records that changed since its index view, sorted.
     pub queued: &'a [RecordId],
     /// Whether index and feed find the numbers, so that no token is looked up.
     pub is_indexed: bool,
 }
 
 impl Source<'_> {
-    /// Adds what the index does not know to a search's candidates. Each comes once, those first that may score highest.
+    /// Adds unindexed records to a search's candidates, without duplicates and ordered by highest possible score.
     pub fn candidates(&self, search: &Search, mut all: Vec<Candidate>) -> storage::Result<Vec<Candidate>> {
         let best = |id| Candidate { id, most: Score::MAX };
         if !self.is_indexed {
@@ -214,7 +214,7 @@ impl Judge {
             question.grade_with(search, list, (lookout, &scored), &self.tables, |it| listed.grade(&it, &scored));
         match grade {
             Grade::Hit => {}
-            // A weak match of a mere guess at a number says nothing.
+            // Ignore a weak match on a number that is only a guessed reading.
             Grade::Possible(doubt)
                 if question.with_possible && (search.query.name.is_some() || search.probe.query == question.query) =>
             {
@@ -254,7 +254,7 @@ impl Judge {
         Ok(Some(Judged { hit, grounds: Grounds { search: *place, listed, name } }))
     }
 
-    /// Decrypts and scores a record. Its names are prepared and aligned only if its row cannot stand for them.
+    /// Decrypts and scores a record. Its names are prepared and aligned only if its index row cannot be used instead.
     fn score(
         &self,
         record: &StoredRecord,

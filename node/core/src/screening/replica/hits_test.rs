@@ -87,7 +87,7 @@ impl Kept for World {
 }
 
 impl World {
-    /// The same world without what these grants do not open.
+    /// This world without the records that these grants hide.
     fn seen_by(&self, grants: &Grants) -> Self {
         let mut seen = self.clone();
         seen.records.retain(|_, record| visible(grants, &Labels::of(&record.header)));
@@ -493,7 +493,7 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(
 
 /// Each case runs sixteen queries, with different grants, on one world.
 #[test]
-fn t04_the_answer_is_that_of_a_world_without_what_is_hidden() {
+fn t04_hidden_records_do_not_affect_the_answer() {
     let cases = ProptestConfig::default().cases.clamp(1, 20_000);
     let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
     let steps = proptest::collection::vec(step(), 0..60);
@@ -539,7 +539,7 @@ fn zawahiri(number: bool) -> Ask {
 /// While the index lags a relabel, the stored header decides, by name and by number. The record is visible again once
 /// its labels allow it.
 #[test]
-fn r17_r18_an_index_that_has_not_heard_of_narrower_labels_shows_nobody() {
+fn r17_r18_an_index_that_lags_a_relabel_reveals_no_hidden_record() {
     let judge = judge();
     let put = Step::Put(1, person("Aurelio Zawahiri"), of_level(AccessLevel::One, &[]));
     let (mut world, index, queued) = run(&judge, vec![put, Step::Index]);
@@ -566,7 +566,7 @@ fn record_removed(world: &mut World) {
 
 /// A level 4 record is read only for the users that it names. On primary everybody sees its action.
 #[test]
-fn r18_level_4_is_not_even_looked_at_by_others_and_on_primary_says_what_to_do() {
+fn r18_level_4_is_not_read_for_other_users_but_shows_its_action_on_primary() {
     let judge = judge();
     let put = Step::Put(1, person("Aurelio Zawahiri"), of_level(AccessLevel::Four, &["U:jones"]));
     let (world, index, queued) = run(&judge, vec![put, Step::Index]);
@@ -595,7 +595,7 @@ fn r18_level_4_is_not_even_looked_at_by_others_and_on_primary_says_what_to_do() 
 /// A lane shows lookouts on primary, even with an overdue approval. A subject query also finds those off primary, and
 /// says so.
 #[test]
-fn f50_what_is_off_primary_is_found_at_the_desk_alone_and_what_is_overdue_says_so() {
+fn f50_only_subject_queries_find_lookouts_off_primary_and_overdue_ones_are_marked() {
     let judge = judge();
     let put = Step::Put(1, person("Aurelio Zawahiri"), of_level(AccessLevel::One, &[]));
     let (mut world, index, queued) = run(&judge, vec![put, Step::Index]);
@@ -623,7 +623,7 @@ fn f50_what_is_off_primary_is_found_at_the_desk_alone_and_what_is_overdue_says_s
 /// The cache of decrypted records is a timing channel, so a caller who may not see a record must never reach it, cached
 /// or not.
 #[test]
-fn t06_who_may_not_see_a_record_never_comes_to_the_memory_of_opened_ones() {
+fn t06_a_hidden_record_never_reaches_the_decryption_cache() {
     let judge = judge();
     let record = stored(&judge, 1, &person("Aurelio Zawahiri"), &of_level(AccessLevel::Three, &[]));
     let world = World { records: BTreeMap::from([(id(1), record)]), ..World::default() };
@@ -640,7 +640,7 @@ fn t06_who_may_not_see_a_record_never_comes_to_the_memory_of_opened_ones() {
 }
 
 #[test]
-fn what_is_sought_follows_the_function() {
+fn the_search_scope_depends_on_the_function() {
     let gated = |function| Visibility::Gated { grants: officer("smith", "CBP"), function, second: None };
     assert!(matches!(Visibility::Ungated.sought(), Sought::All));
     assert!(matches!(gated(Function::PrimaryQuery).sought(), Sought::All));

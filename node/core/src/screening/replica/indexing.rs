@@ -28,7 +28,7 @@ use crate::runtime::error::ApiError;
 
 /// Changes that are read at a time.
 const STEP_CHANGES_MAX: usize = 1_000;
-/// Nobody waits longer for one step: the indexer may be stuck.
+/// The longest wait for one step, in case the indexer is stuck.
 const STEP_WAIT_MAX: Duration = Duration::from_millis(500);
 /// Commit once this many records are uncommitted.
 const COMMIT_CHANGES_MAX: usize = 10_000;
@@ -150,7 +150,7 @@ impl Replica {
         let must_rebuild = self.0.trust.must_rebuild.load(Ordering::SeqCst);
         if due.trimmed > covered || must_rebuild {
             if must_rebuild {
-                // The old index clears nobody, but still gives the hits that it has.
+                // The old index cannot clear anybody, but still returns the hits that it has.
                 self.pin();
             }
             let upto = self.rebuild(None, stopping)?;
@@ -337,7 +337,7 @@ impl Due {
         newest.sort_by_key(|(id, _)| id.slot());
         let (mut records, mut is_whole) = (Vec::with_capacity(newest.len()), true);
         for (id, version) in newest {
-            // Of a record that is being moved here the newest version comes before its history.
+            // For a record that is being moved here, the newest version arrives before its history.
             let record = match state.record(DATASET, id)?.filter(|record| record.header.version == version) {
                 None => state.version(DATASET, id, version)?,
                 newest => newest,
@@ -352,7 +352,7 @@ impl Due {
 /// The result of a step.
 enum Done {
     Nothing,
-    /// A step towards the copy that reads turn to next.
+    /// A step towards the copy that will serve reads next.
     Switching {
         more: bool,
     },

@@ -26,7 +26,7 @@ const VIEW_ATTEMPTS: usize = 5;
 const JOINT_FEED_MAX: usize = 32;
 /// With more queries, most groups have a candidate, and the leads of all would take much memory.
 const AHEAD_QUERIES_MAX: usize = 8;
-/// A short search has at most so many names, readings of any kind, and lookouts to search.
+/// The limits of a short search: names, readings of any kind, and lookouts to search.
 const SHORT_NAMES_MAX: usize = 8;
 const SHORT_READINGS_MAX: usize = 64;
 const SHORT_LOOKOUTS_MAX: u64 = 50_000;
@@ -66,7 +66,7 @@ impl LastSearch {
         Ok(last.1)
     }
 
-    /// The same without opening the state, if it has not changed since.
+    /// The cached applied index, without opening the state, if it has not changed since.
     fn still_applied(&self, share: &Share) -> Option<u64> {
         let row = share.position_row()?;
         let last = self.position.lock().unwrap_or_else(PoisonError::into_inner);
@@ -98,7 +98,7 @@ pub fn is_short(groups: &[(Replica, Share)], questions: &[ScreeningQuery]) -> bo
 /// Searches the groups whose index is up to date. After a failure it returns no group; [`Replica::ask`] then finds the
 /// one at fault.
 pub fn ask_together(groups: &[(Replica, Share)], questions: &[ScreeningQuery], until: Instant) -> GroupHits {
-    // Half of the time is kept for that, so that one slow group does not cost the hits of all.
+    // Reserve half of the time for that fallback, so that one slow group does not lose the hits of all.
     let until = until - until.saturating_duration_since(Instant::now()) / 2;
     // In the state a plate takes over a hundred lookups, because old records may have number and jurisdiction reversed.
     let by_index =

@@ -48,8 +48,8 @@ impl Replica {
             Lasted { hit, from, until: None }
         };
         let mut met: Vec<Vec<Lasted>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
-        // The last version that this group made of a lookout that has moved is not among its hits, or has been replaced
-        // elsewhere.
+        // If a lookout has moved, the last version that this group wrote is either not among its hits or has been
+        // replaced elsewhere.
         for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
             let here = share.read_watch(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
             if here != made.last().map(|(_, version)| *version) {

@@ -49,7 +49,7 @@ impl Failure {
 /// The best name of each lead that was scored, by its search and its position there.
 type Names = BTreeMap<(usize, usize), Option<NameFound>>;
 
-/// One query at work.
+/// The selection state of one query.
 pub(super) struct Selection<'a> {
     question: &'a ScreeningQuery,
     /// At least one.
@@ -124,7 +124,7 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// The searches that a lead's record may match, each with how its row does.
+    /// The searches that a lead's record may match, each with how its index row matched.
     fn rows<'l>(
         &mut self,
         leads: &[Leads<'l>],

@@ -20,15 +20,16 @@ const CHANGES_MIN: usize = 4;
 /// The leader keeps its steps for this long, and no more than fit one answer.
 const KEPT_FOR: Duration = Duration::from_secs(3);
 const KEPT_BYTES_MAX: usize = MESSAGE_BYTES_MAX / 2;
-/// The longest that a voter waits for the leader's index, the same once a query waits too, and then for its own state.
+/// How long a voter waits for the leader's index. `QUERY_WAIT` replaces it once a query is waiting too, and
+/// `APPLY_WAIT` limits the subsequent wait for the voter's own state.
 const LEADER_WAIT: Duration = Duration::from_millis(500);
 const QUERY_WAIT: Duration = Duration::from_millis(100);
 const APPLY_WAIT: Duration = Duration::from_millis(100);
-/// After so many calls in a row that gave it nothing, a voter prepares its own rows for a time.
+/// After this many consecutive calls without usable rows, a voter prepares its own rows for `ALONE_FOR`.
 const MISSES_MAX: u32 = 2;
 const ALONE_FOR: Duration = Duration::from_secs(1);
 
-/// What a replica shares, and whether it asks.
+/// The rows that a replica shares, and the state that decides whether it requests any.
 #[derive(Default)]
 pub(super) struct Sharing {
     kept: Mutex<VecDeque<(Instant, IndexStep)>>,
@@ -47,7 +48,7 @@ impl Sharing {
         self.misses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// It counts as a miss until its rows are used.
+    /// Records a call, which counts as a miss until its rows are used.
     fn note_call(&self) {
         let mut misses = self.misses();
         *misses = Some((misses.map_or(1, |(count, _)| count.saturating_add(1)), Instant::now()));

@@ -1,5 +1,5 @@
-//! Brings the index to the copy that reads turn to next, while queries use a pinned view of it with the old copy
-//! (decision 102). The index is committed once, when it has arrived, so after a crash it fits one of the two copies.
+//! Moves the index to the copy that will serve reads next, while queries use a pinned view with the old copy (decision
+//! 102). The index is committed once, at the end, so after a crash it matches one of the two copies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hasher};
@@ -27,7 +27,7 @@ enum Difference {
     Rows(Vec<RowChange>, u64),
     /// The index fits neither copy.
     Unknown,
-    /// The node stops, or the copy no longer waits.
+    /// The node is stopping, or the next copy is no longer pending.
     Interrupted,
 }
 
@@ -84,14 +84,14 @@ impl Replica {
         *self.0.pinned.write().unwrap_or_else(PoisonError::into_inner) = None;
     }
 
-    /// A pinned view outlasts a switch that was given up, until the index fits the serving copy again.
+    /// After an abandoned switch, the view stays pinned until the index matches the serving copy again.
     pub(super) fn unpin_unless_needed(&self) {
         if !self.pinned().is_some_and(|pinned| self.continues(&pinned) && !self.continues(&self.0.index.views())) {
             self.unpin();
         }
     }
 
-    /// Reads the next copy, or else the one that serves. None if the next one no longer waits.
+    /// Reads the next copy, or else the serving one. None if the next copy is no longer pending.
     pub(super) fn read_copy<T>(
         &self,
         next: Option<&NextCopy>,
@@ -145,8 +145,8 @@ impl Replica {
         Ok(true)
     }
 
-    /// Compares the two copies. A lookout that the index has otherwise than the next copy either differs between the
-    /// two, or is in the feed of the copy that continues the index.
+    /// Compares the two copies. If a lookout differs between the index and the next copy, then it either differs
+    /// between the two copies or is in the feed of the copy that continues the index.
     fn difference(
         &self,
         next: &NextCopy,

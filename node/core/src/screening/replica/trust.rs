@@ -28,7 +28,7 @@ use crate::screening::question::ScreeningQuery;
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The pause after a rebuild that did not help doubles up to this.
 const REBUILD_PAUSE_MAX: Duration = Duration::from_secs(300);
-/// A copy that was this recently complete has applied all that an index from before the start can cover.
+/// A replica that was current this recently has applied everything that an index from before the start can cover.
 const FRESH: Duration = Duration::from_secs(1);
 
 /// A reason why a replica's answers may lack a hit.
@@ -37,7 +37,7 @@ pub enum Doubt {
     /// The index was read from disk, and has not been compared with the state.
     IndexUncompared,
     IndexDiffers,
-    /// A lane did not get the advice of a record that was presented to it.
+    /// In the self-test, a lane did not get the expected advice for a record.
     RecordMissed,
     /// The watch set differs from that of other nodes.
     PeersDiffer,
@@ -46,7 +46,7 @@ pub enum Doubt {
 pub(super) struct Trust {
     doubts: watch::Sender<BTreeSet<Doubt>>,
     pub(super) must_rebuild: AtomicBool,
-    /// Wakes the indexer for that.
+    /// Wakes the indexer for a rebuild.
     pub(super) rebuild: Notify,
     rebuilds: AtomicU64,
 }
@@ -116,10 +116,10 @@ impl Replica {
         drop(tokio::time::timeout_at(until, doubts.wait_for(|all| !all.contains(&Doubt::IndexUncompared))).await);
     }
 
-    /// Has the index built again from the state. It is not trusted until it has been compared.
+    /// Requests a rebuild of the index from the state. The index is not trusted until it has been compared.
     pub fn rebuild_index(&self, fault: &str) {
         let group = &self.0.group;
-        // Before the doubt, which starts comparisons.
+        // Set this before raising the doubt, which starts comparisons.
         if !self.0.trust.must_rebuild.swap(true, Ordering::SeqCst) {
             tracing::error!(event = "repair", group = %group.id(), fault, "the self-test has the search index rebuilt");
             group.machine().count_repair("index");

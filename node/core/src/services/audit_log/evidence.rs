@@ -23,7 +23,8 @@ use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::visibility::is_automatic;
 
-/// None if a read met damaged data, so that no retry helps. A missing key or an unreachable group stays an error.
+/// Returns None if a read found damaged data, which a retry cannot fix. A missing key or an unreachable group stays an
+/// error.
 pub(super) fn unless_damaged<T>(read: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
     match read {
         Err(ApiError::Internal(error)) => {
@@ -34,7 +35,7 @@ pub(super) fn unless_damaged<T>(read: Result<T, ApiError>) -> Result<Option<T>, 
     }
 }
 
-/// An event, and what records add to it.
+/// An event and the related data from records.
 pub(super) struct Evidence {
     receipt: Hash,
     pub leaf: Leaf,
@@ -95,7 +96,7 @@ impl<'a> Gatherer<'a> {
         Self { service, makers: BTreeMap::new() }
     }
 
-    /// An event without what records add.
+    /// Decrypts an event, without the related data from records.
     pub fn open(&self, index: u64, stored: &StoredLeaf) -> Result<Evidence, ApiError> {
         let (leaf, payload) = self.service.reader.decrypt_event(index, stored)?;
         let mut payload = payload.unwrap_or_default();
@@ -189,7 +190,7 @@ mod tests {
     use crate::records::unopened;
 
     #[test]
-    fn damage_is_passed_over_but_a_missing_key_is_tried_again() {
+    fn damaged_data_is_skipped_but_a_missing_key_is_retried() {
         let read = |error: SealError| unless_damaged::<()>(Err(unopened("a record", &error)));
         assert!(matches!(read(SealError::Broken), Ok(None)));
         assert!(read(SealError::UnknownKey(7)).is_err());

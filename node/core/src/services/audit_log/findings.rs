@@ -218,7 +218,7 @@ impl std::fmt::Display for ScanCursor {
 }
 
 impl ScanCursor {
-    /// Reads what `Display` writes.
+    /// Parses the `Display` format.
     fn read(text: &str) -> Option<Self> {
         let mut parts = text.split(' ');
         let mut list = || parts.next()?.split(',').map(|index| index.parse().ok()).collect::<Option<Vec<u64>>>();
@@ -347,7 +347,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_reads_as_it_is_written_and_nothing_else_is_one() {
+    fn a_scan_cursor_round_trips_and_invalid_text_is_rejected() {
         let place = ScanCursor {
             from: vec![3, 0],
             end: vec![90, 5],
@@ -360,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_are_read_from_text_and_what_is_wrong_is_named() {
+    fn rules_parse_from_text_and_errors_name_the_cause() {
         let asked = |rules: &str, only: &[&str]| {
             let only = only.iter().map(|code| code.to_string()).collect();
             rules_of(message::FindingsRequest { rules: rules.into(), only, ..Default::default() })

@@ -142,7 +142,7 @@ impl AuditService {
             Ok(user) => self.groups.get(GroupId::Directory)?.read(|state| state.profile(&user))?,
             Err(_) => None,
         };
-        // Somebody must be able to review the findings about a purged account.
+        // Findings about a purged account must remain reviewable.
         let is_operator = admitted.authorised.as_ref().is_none_or(|on| on.known.agency.operator);
         let is_known = profile.map_or(is_operator, |it| is_shown(admitted, &it)) && redaction.knows_of(finding).await?;
         Ok(is_known.then_some(queued))
@@ -196,7 +196,8 @@ impl AuditService {
             let reason = format!("{} has already reviewed this finding", queued.reviewed_by);
             return Err(Refusal::new(RefusalCode::WrongState, reason).into());
         }
-        // The event comes first, so that no review lacks one. An event of the write would show as a change in its leaf.
+        // Record the event first, so that no review lacks one. An event attached to the write would appear as a change
+        // in its leaf.
         let (body, event) = (message::ReviewFindingResponse::default(), admitted.event(REVIEW.kind));
         let released = self.requests.release(admitted, Unreleased::new(body, None, event, admitted.payload())).await?;
         if !batch.is_empty() {

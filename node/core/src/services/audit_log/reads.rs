@@ -101,10 +101,10 @@ queries! {
             };
             Ok((size, since.map_or(Ok(0), |since| state.first_leaf_at(since))?..end))
         };
-    /// The leaves in a range that any of the ways finds; without ways, all of them.
+    /// The leaves in a range that match any of the index keys; all leaves if there are no keys.
     archived LogPage { ways: Vec<FoundBy>, range: Range<u64>, order: Order, limit: usize } -> Leaves =
         |state, _| page(state, ways, range, *order, *limit);
-    /// The indexes that some way of every set finds.
+    /// The indexes that match at least one key of every set.
     archived LogFilter { sets: Vec<Vec<FoundBy>>, indexes: Vec<u64> } -> Vec<u64> =
         |state, _| filter(state, sets, indexes);
     archived LogTile { year: u16, tile: Tile } -> Option<Vec<Hash>> = |state, _| state.tile(*year, tile);
@@ -114,7 +114,7 @@ queries! {
     archived LogProof { index: u64 } -> Option<(u64, Vec<Hash>, String)> = |state, _| {
         let shard = state.shards()?.at(index.saturating_add(1));
         let Published { latest, witnessed, .. } = state.published_of(shard.year)?;
-        // A cosigned checkpoint convinces more people than a newer one that its log alone has signed.
+        // Prefer a cosigned checkpoint: it is stronger evidence than a newer one that only the log has signed.
         let Some(noted) = [witnessed, latest].into_iter().flatten().find(|it| it.size > *index) else { return Ok(None) };
         let place = index - shard.first;
         Ok(Some((place, state.inclusion(shard, place, noted.size - shard.first)?, noted.note)))

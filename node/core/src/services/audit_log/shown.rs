@@ -295,7 +295,7 @@ impl AuditService {
     }
 }
 
-/// An event as it was read by releases that knew no licence's state. None if it has no such licence.
+/// An event as read by releases that ignored a licence's state. None if it has no such licence.
 fn without_licence_states(payload: &EventPayload) -> Option<EventPayload> {
     let mut then = payload.clone();
     for term in then.terms.iter_mut().filter(|term| term.field == "document") {
@@ -308,7 +308,7 @@ fn without_licence_states(payload: &EventPayload) -> Option<EventPayload> {
 
 /// The possible redactions of the hits. At a lane, a record that is hidden from the officer or over their quota shows
 /// only its action. Events mark such hits, but older events have only the digest, so the combinations are tried: per
-/// hit if there are few, else per set of labels.
+/// hit if there are few, otherwise per set of labels.
 fn ways(
     hits: &[Hit],
     results: &[ResultRef],

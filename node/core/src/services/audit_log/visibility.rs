@@ -243,7 +243,7 @@ impl<'a> Redaction<'a> {
         }
     }
 
-    /// The same for a stored event. Its names and numbers must then not find it.
+    /// Like `hides_unsaved`, for a stored event. If true, a search by its names and numbers must not find it.
     pub async fn hides_unsaved_in(&mut self, index: u64, stored: &StoredLeaf) -> Result<bool, ApiError> {
         let (_, Some(payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
         self.hides_unsaved(&payload).await

@@ -1,4 +1,4 @@
-//! What a reader is told of a finding that the rules made from the whole event.
+//! Redacts findings, which the rules derive from whole events, for a reader.
 
 use model::audit::event::{EventHeader, EventPayload};
 use model::audit::misuse::{Asked, Rule, returned_record};

@@ -79,7 +79,7 @@ impl CaseReader {
         Ok(body)
     }
 
-    /// Of a currency report, the others of its encounter.
+    /// For a currency report, the other reports of its encounter.
     async fn party_reports(&self, admitted: &Admitted, seen: &SeenCase) -> Result<Vec<Cmir>, ApiError> {
         let Some(encounter) = seen.case.encounter.filter(|_| seen.header.kind == RecordKind::Cmir) else {
             return Ok(Vec::new());
@@ -150,7 +150,7 @@ pub fn was_shown_here(admitted: &Admitted, case: &Case, found: &Match) -> bool {
     found.hit.is_some() && is_at_hand(admitted, case)
 }
 
-/// Whether an inspection is current work of the caller's port.
+/// Whether an inspection is in progress at the caller's port.
 pub fn is_at_hand(admitted: &Admitted, case: &Case) -> bool {
     case.port == admitted.caller.port && case.is_current(admitted.at)
 }

@@ -153,7 +153,7 @@ impl SeenCase {
         }
     }
 
-    /// Its place in its party: by referral, then as at the lane.
+    /// Its sort key within its party: by referral time, then by position at the lane.
     pub fn order(&self) -> (UnixMillis, Option<u16>, RecordId) {
         (self.header.created.at, self.inspection().map(|it| it.crossing.place), self.header.id)
     }

@@ -78,7 +78,7 @@ impl CaseWriter {
         Ok(draft)
     }
 
-    /// What tells a retry from another request with the same id.
+    /// The digest that distinguishes a retry from another request with the same id.
     pub fn request_digest(&self, request: &impl prost::Message) -> Token {
         self.records.keys().ring().content(&request.encode_to_vec())
     }

@@ -33,13 +33,13 @@ pub struct CrossingReader {
 }
 
 impl CrossingReader {
-    /// Whether a crossing was removed by the partner that sent it, and not voided here. It is shown no more.
+    /// Whether a crossing was removed by the partner that sent it, rather than voided here. It is no longer shown.
     pub(super) fn was_withdrawn(&self, newest: &StoredRecord) -> bool {
         newest.header.state != RecordState::Active
             && !self.records.open_as::<Corrected>(newest).is_ok_and(|it| !it.reason.is_empty())
     }
 
-    /// A crossing as it stood at a time, for an answer that is built again.
+    /// A crossing as of a given time, for rebuilding an answer.
     pub(super) async fn seen_crossing_at(
         &self,
         admitted: &Admitted,
@@ -89,7 +89,7 @@ impl CrossingReader {
         self.crossings_by(admitted, (&wanted.ways(), &|crossing: &Crossing| wanted.is(crossing)), range, size).await
     }
 
-    /// The same for crossings that match one of these keys and pass the filter in their visible form.
+    /// Like `crossings_after`, for crossings that match one of these keys and pass the filter in their visible form.
     pub(super) async fn crossings_by(
         &self,
         admitted: &Admitted,
@@ -144,7 +144,7 @@ impl CrossingReader {
         self.open_crossing(admitted, self.store.get(CROSSINGS, id).await?, with_enhanced).await
     }
 
-    /// The same for a record that has been fetched.
+    /// Like `seen_crossing`, for a record that has already been fetched.
     pub async fn open_crossing(
         &self,
         admitted: &Admitted,
@@ -155,7 +155,7 @@ impl CrossingReader {
             .await
     }
 
-    /// The same for any version, even a void one.
+    /// Like `open_crossing`, for any version, even a void one.
     pub(super) async fn open_any_crossing(
         &self,
         admitted: &Admitted,

@@ -46,11 +46,11 @@ type Opens<'a> = dyn Fn(&RecordHeader) -> bool + Sync + 'a;
 /// The documents that other nodes returned.
 #[derive(Default)]
 pub struct IssuerRecords {
-    /// The groups whose documents they are, each with the slots that it was read for.
+    /// The groups that returned the documents, each with the slots that were read.
     pub(super) groups: Vec<(GroupId, SlotSet)>,
     /// It has an entry for each number that was asked for.
     pub(super) by_number: ByNumber,
-    /// Whether they may lack a document of the last seconds. The watch set still has it if it is reported.
+    /// Whether a document from the last few seconds may be missing. If it is reported, the watch set still has it.
     pub(super) may_lag: bool,
 }
 
@@ -72,7 +72,7 @@ pub(crate) struct LocalDocuments {
     records: Vec<StoredRecord>,
 }
 
-/// What earlier steps of a request have found, and a lookup does not repeat.
+/// Results of a request's earlier steps, which a lookup reuses.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Earlier<'a> {
     pub fresh: Option<&'a Fresh>,
@@ -95,7 +95,7 @@ impl Documents {
         Self { silent: self.silent.or(self.unchecked.map(out_of_reach)), unchecked: None, records: self.records }
     }
 
-    /// Whether one is an enhanced document; an error if that cannot be told.
+    /// Whether any is an enhanced document. Fails if that cannot be determined.
     pub fn has_enhanced(self) -> Result<bool, ApiError> {
         let found = self.records.iter().any(|record| record.header.kind == RecordKind::EnhancedDocument);
         self.strict().silent.filter(|_| !found).map_or(Ok(found), Err)
@@ -136,7 +136,7 @@ impl DocumentLookup {
         self.standing_for(admitted, shown, &self.fetch_documents(&shown.number, Some(admitted)).await?)
     }
 
-    /// The same among documents that have been read.
+    /// The status of a document, among documents that have already been read.
     pub(super) fn standing_for(
         &self,
         admitted: &Admitted,
@@ -147,8 +147,8 @@ impl DocumentLookup {
         self.standing_among(shown, admitted.at, (&admitted.visibility, &opens), known)
     }
 
-    /// The standing of the first of these documents that is reported lost, stolen or revoked, as far as the caller may
-    /// know. It reads only the watch set. The search that goes with it has checked that this is fresh.
+    /// The status of the first of these documents that is reported lost, stolen or revoked, as far as the caller may
+    /// know. It reads only the watch set, whose freshness the accompanying search has checked.
     pub fn first_reported(
         &self,
         admitted: &Admitted,
@@ -205,7 +205,7 @@ impl DocumentLookup {
         self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
     }
 
-    /// For the self-test: the standing that a lane gets from this node's copies, and the records that were found.
+    /// For the self-test: the status that a lane gets from this node's replicas, and the records that were found.
     pub(super) fn local_standing(
         &self,
         visibility: &Visibility,
@@ -216,7 +216,7 @@ impl DocumentLookup {
         Ok((self.standing_among(shown, at, (visibility, &|_| true), &known)?, known.records))
     }
 
-    /// None for what cannot be the number of a document.
+    /// None if the text cannot be a document number.
     pub(super) fn document_number_token(&self, number: &str) -> Option<Token> {
         key_of(number).ok().map(|key| self.records.keys().ring().token(&key))
     }
@@ -259,7 +259,7 @@ impl DocumentLookup {
         self.known_documents_after(number, fresh_for, fetched, Earlier::default())
     }
 
-    /// The same after earlier steps of a request.
+    /// Like `known_documents`, reusing the results of a request's earlier steps.
     pub(super) fn known_documents_after(
         &self,
         number: &str,

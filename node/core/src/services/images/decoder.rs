@@ -13,7 +13,7 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
 const AT_ONCE: usize = 2;
-/// For one image, including the wait for its turn.
+/// The time limit for one image, including the wait for a permit.
 const TIME_MAX: Duration = Duration::from_secs(5);
 
 /// Makes images viewable. Clones share their limit.
@@ -46,7 +46,7 @@ impl Decoder {
         picture.map_err(|error| Invalid::new(field, error.to_string()).into())
     }
 
-    /// Dropping the future stops the thread, which keeps its turn until then.
+    /// Dropping the future stops the thread, which holds its permit until then.
     async fn convert(&self, image: Vec<u8>, bytes_max: usize) -> Option<Result<Picture, portrait::Error>> {
         let (turn, stop) = (self.turns.clone().acquire_owned().await.ok()?, CancellationToken::new());
         let _stop_when_dropped = stop.clone().drop_guard();

@@ -204,7 +204,7 @@ impl ImageService {
         self.detach_from(admitted, (DETACH, own), &record, image).await
     }
 
-    /// Takes an image or biometric reference off a record that the caller may change.
+    /// Detaches an image or biometric reference from a record that the caller may change.
     pub(super) async fn detach_from(
         &self,
         admitted: &Admitted,

@@ -60,7 +60,7 @@ impl ImageService {
         Ok(None)
     }
 
-    /// The record's images, oldest first. Nothing of them may leave without [`Self::show`].
+    /// The record's images, oldest first. No part of them may be released without [`Self::show`].
     pub async fn images_in(&self, view: &View) -> Result<Vec<message::Image>, ApiError> {
         self.attachments::<Image>(view.record.get().header.id).await
     }

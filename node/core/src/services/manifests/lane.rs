@@ -43,7 +43,7 @@ pub struct ShownMeeting {
 pub(crate) struct Announced {
     pub found: Option<v1::ManifestMatch>,
     pub meetings: Vec<ShownMeeting>,
-    /// The entries behind both.
+    /// The manifest entries that the other fields are derived from.
     pub records: Vec<StoredRecord>,
 }
 
@@ -158,7 +158,8 @@ impl ManifestReader {
         if failure.is_some() {
             name_gap(missing);
         }
-        // Of any current entry: the meeting may be on the booking, or on a flight that the traveller has changed from.
+        // Check every current entry: the meeting may be on the booking, or on a flight that the traveller has changed
+        // from.
         let mut meetings = Vec::from_iter(own.iter().filter_map(meeting_instruction).take(MEETINGS_MAX));
         if !meetings.is_empty() && self.as_lane_officer(admitted).is_none() {
             meetings.clear();

@@ -49,7 +49,7 @@ pub fn is_operator(admitted: &Admitted) -> bool {
     admitted.authorised.as_ref().is_none_or(|on| on.known.agency.operator)
 }
 
-/// A result can betray a hidden lookout, so other agencies see only the carrier's data.
+/// A result can reveal a hidden lookout, so other agencies see only the carrier's data.
 pub fn sees_results(admitted: &Admitted, sender: &AgencyId) -> bool {
     is_operator(admitted) || admitted.caller.agency == *sender
 }
@@ -121,7 +121,7 @@ impl ManifestReader {
         self.see_apis_record(admitted, self.store.get(APIS, id).await?)
     }
 
-    /// The same for a record that has been read.
+    /// Like `seen_apis_record`, for a record that has already been read.
     pub fn see_apis_record<T: RecordType>(
         &self,
         admitted: &Admitted,
@@ -134,7 +134,7 @@ impl ManifestReader {
         record.map(|record| Ok(Opened { body: self.records.open_as(&record)?, header: record.header })).transpose()
     }
 
-    /// The same for an id in a request, with every acknowledged change.
+    /// Like `seen_apis_record`, for an id in a request. The read includes every acknowledged change.
     pub async fn requested_apis_record<T: RecordType>(&self, admitted: &Admitted, id: &str) -> Result<Opened<T>> {
         self.require_manifests(admitted, Act::Read).await?;
         let id = record_id(id.trim())?;

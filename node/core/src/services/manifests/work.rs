@@ -6,7 +6,7 @@ use prometheus::{IntCounter, IntGauge};
 use raft::metrics::Registry;
 use tokio::sync::Mutex;
 
-/// One for each slot, so that a writer that waits for a lost group holds up no flight of another.
+/// One lock per slot, so that a writer waiting for a lost group does not block another group's flights.
 pub const TURNS: usize = model::base::limits::SLOTS as usize;
 
 /// What a node keeps in memory for manifests; clones share it.

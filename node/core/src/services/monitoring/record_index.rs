@@ -3,7 +3,7 @@
 use prometheus::{IntGaugeVec, Opts};
 use raft::metrics::Registry;
 
-/// By group.
+/// The record index metrics, labelled by group.
 #[doc(hidden)]
 #[derive(Clone)]
 pub struct RecordIndexMetrics {

@@ -23,7 +23,7 @@ pub const TRACKED_MS: u64 = 90 * 24 * 60 * 60 * 1_000;
 /// The records that a late finding rests on. They decide who may know of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Basis {
-    /// Lookouts and documents, of which every lane is told.
+    /// Lookouts and documents, which every lane may know of.
     WatchSet,
     Crossings,
     /// I-94s and visas, together with crossings.
@@ -31,7 +31,7 @@ pub enum Basis {
 }
 
 impl Basis {
-    /// Of a finding about a traveller: the state of a document, or the code of a flag.
+    /// The basis of a finding about a traveller, given as a document state or a flag code.
     pub fn of(finding: &str) -> Self {
         match Flag::from_code(finding) {
             None => Self::WatchSet,
@@ -40,7 +40,7 @@ impl Basis {
         }
     }
 
-    /// Those of which a reader sees every record of level 1.
+    /// The bases for which a reader sees every record of level 1.
     pub fn open_to(visibility: &Visibility) -> Vec<Self> {
         let is_open = |basis: &Self| match visibility {
             Visibility::Ungated => true,
@@ -71,7 +71,7 @@ impl Basis {
     }
 }
 
-/// The ways to a port's late hits that have one of these bases.
+/// The index keys of a port's late hits that have one of these bases.
 pub fn ways(records: &Records, port: &PortId, bases: &[Basis]) -> Vec<FoundBy> {
     bases.iter().map(|basis| FoundBy::Token(basis.token(records, port))).collect()
 }
@@ -81,7 +81,7 @@ pub fn marks(port: &PortId) -> Collection {
     Collection::new(RecordId::of_object("late-hits", port.as_str()), "handled").limited(50_000, 16 << 20)
 }
 
-/// The event ids of the late hits on these ways that are still tracked, newest first.
+/// The event ids of the still tracked late hits with these index keys, newest first.
 pub async fn tracked(logs: &Logs, ways: &[FoundBy], now: UnixMillis) -> Result<Vec<String>, ApiError> {
     let ranges = logs.within(Some(now.before(TRACKED_MS)), None).await?;
     let (mut reading, mut ids) = (logs.read(ways, ranges, Order::NewestFirst), Vec::new());

@@ -46,7 +46,7 @@ pub struct Pending {
     pub decision: AnnexedDecision,
 }
 
-/// What pending decisions are found by.
+/// The lookup keys of pending decisions.
 #[derive(Clone, Copy)]
 pub enum PendingKey<'a> {
     Request(RequestId),
@@ -134,7 +134,7 @@ impl OfflineDecisions {
         ];
         event.tokens.extend(keys.map(|key| self.pending_token(key)));
         admitted.mark_audited();
-        // One device may have it, and then it is delivered.
+        // One device may have stored the event, in which case it will be delivered.
         let unknown = |error: AuditError| match error {
             AuditError::Full | AuditError::Closed(Closed::SpoolsFull) => ApiError::from(error),
             _ => GroupError::Unknown { group: FIRST, reason: error.to_string() }.into(),

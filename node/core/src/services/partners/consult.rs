@@ -62,7 +62,7 @@ impl Consultation {
         }
     }
 
-    /// A query that waits behind those of people.
+    /// A low-priority query, queued behind interactive ones.
     pub fn in_bulk(subject: String, request: message::AskPartnersRequest) -> Self {
         let mut id = RecordId::of_object("partner-query", &subject);
         id.0[0] = u8::MAX;
@@ -100,7 +100,7 @@ pub(crate) fn unchecked(partners: &[String], status: &str) -> Flags {
 const WAITING_MAX: usize = 4_096;
 /// How long a query and its answers are kept.
 pub const KEPT_MS: u64 = 4 * 60 * 60 * 1_000;
-/// Added to a partner's deadline for the way to the gateway and back.
+/// Added to a partner's deadline for the round trip to the gateway.
 const RELAY_MS: u64 = 3_000;
 
 /// Sends queries to partners and collects their answers.
@@ -234,7 +234,7 @@ impl Consultations {
         }
     }
 
-    /// Whoever asked.
+    /// The stored answers to a query, regardless of who sent it.
     pub async fn stored_answers(&self, id: RecordId) -> Result<Answers, ApiError> {
         self.answers_if_asked(id).await?.ok_or_else(no_query)
     }
@@ -288,7 +288,8 @@ impl Consultations {
     }
 }
 
-/// Missing, expired and another user's read the same. Expiry is routine, so it does not count towards a suspension.
+/// The error for a query that is missing, expired or another user's. Expiry is routine, so it does not count towards a
+/// suspension.
 pub fn no_query() -> ApiError {
     Refusal::new(RefusalCode::UnknownObject, "you have no such query, or it has expired; ask again").into()
 }

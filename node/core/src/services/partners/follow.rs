@@ -19,12 +19,12 @@ use crate::services::search::verdict::{Flags, PartyFindings};
 /// The gap in every verdict for a system, once there are partners.
 pub(crate) const NOT_FOR_SYSTEMS: &str = "partners: only a certified user can ask them";
 const NOT_FOR_ENTITIES: &str = "partners: are not asked about a whole entity; screen each identity";
-/// Tells a ticket from other tokens under the same key.
+/// Distinguishes a ticket from other tokens under the same key.
 pub const TICKET: &str = "partner ticket 1";
 /// Of a call's time, at least this is kept for its audit event.
 const AUDIT_TIME: Duration = Duration::from_millis(400);
 
-/// What a `Follow` call needs of its inspection. The client carries it encrypted, so any node can go on.
+/// The state that a `Follow` call needs from its inspection. The client carries it encrypted, so any node can continue.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Ticket {
     #[prost(string, tag = "1")]
@@ -110,7 +110,7 @@ impl Consultations {
         }
     }
 
-    /// Tells the client how to go on if a partner has yet to answer. `local` has no partners' flags.
+    /// Tells the client how to continue if a partner has yet to answer. `local` has no partners' flags.
     pub(crate) fn offer_follow(
         &self,
         admitted: &Admitted,

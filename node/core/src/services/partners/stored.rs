@@ -9,7 +9,7 @@ use crate::records::entries::Collection;
 /// The key of a query in its own collection.
 pub const QUERY: &str = "query";
 
-/// One home for all, so that a query and its tasks are written together.
+/// The common home of all these collections, so that a query and its tasks are written atomically.
 pub fn home() -> RecordId {
     RecordId::of_object("federation", "")
 }
@@ -57,14 +57,14 @@ pub struct SubjectDigest {
     pub traveller: u32,
     #[prost(string, tag = "2")]
     pub digest: String,
-    /// Of its name and its document number, one of which outlasts the correction of a detail.
+    /// Digests of its name and its document number. One of them survives the correction of a single detail.
     #[prost(string, repeated, tag = "3")]
     pub parts: Vec<String>,
 }
 
 impl SubjectDigest {
-    /// The positions among `own` of a subject that was asked about. If none is the same, it is those that were not
-    /// asked about and share its name or document, or else have its position in a party of the same size.
+    /// The positions in `own` of a subject that was queried. Without an exact match, these are the unqueried subjects
+    /// that share its name or document, or else the one at its position in a party of the same size.
     pub fn places(&self, asked: &[Self], own: &[Self]) -> Vec<u32> {
         let is_new = |it: &Self| asked.iter().all(|other| other.digest != it.digest);
         let tests: [&dyn Fn(&Self) -> bool; 3] = [
@@ -127,7 +127,7 @@ pub fn answer_key(partner: &str) -> String {
     format!("answer/{partner}")
 }
 
-/// The key of a confirmation there. Hits with the same reference share that of the first.
+/// The key of a confirmation in a query's collection. Hits with the same reference share the key of the first.
 pub fn confirmation_key(partner: &str, hit: usize) -> String {
     format!("confirmation/{partner}/{hit}")
 }

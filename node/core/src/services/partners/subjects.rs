@@ -110,7 +110,7 @@ impl Consultations {
         Ok(())
     }
 
-    /// A digest of each traveller and of the plate, by position. A scan and its typed fields have the same.
+    /// A digest of each traveller and of the plate, by position. A scan and its typed fields have the same digest.
     pub(super) fn subject_digests(
         &self,
         admitted: &Admitted,
@@ -184,7 +184,7 @@ impl Consultations {
         }
         for number in numbers {
             if self.documents.is_primary_only(number).await? {
-                // It also says so while a slot is missing, and a passport must not be left out for that.
+                // That check is also true while a slot is missing, which must not cause a passport to be omitted.
                 self.shards.routing()?.whole()?;
                 return Ok(true);
             }

@@ -1,5 +1,5 @@
-//! Keeps the pointers of the groups that this node leads. One round serves all of them, so a receiving group commits
-//! once per round and node, however many records there are.
+//! Maintains the pointers of the groups that this node leads. One round serves all of them, so a receiving group
+//! commits once per round and node, however many records there are.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,13 +20,13 @@ use crate::runtime::error::{ApiError, Result};
 use crate::services::screening::LOCAL_AGE_MAX;
 use crate::services::shards::reach::{is_up, out_of_reach};
 
-/// A cluster with more records groups keeps pointers. Asking so few costs less than pointers do.
+/// Pointers are used only above this many records groups. Querying fewer groups costs less than maintaining pointers.
 pub const GROUPS_WITHOUT_POINTERS: usize = 8;
 
-/// A round, a call for its claim and a beat to a port must together take well under [`LOCAL_AGE_MAX`].
+/// A round, the call for its claim and a heartbeat to a port must together take well under [`LOCAL_AGE_MAX`].
 const ROUND: Duration = Duration::from_secs(1);
 const LEARN_EVERY: Duration = Duration::from_millis(500);
-/// The pause of a task that has nothing to keep.
+/// The pause while there are no pointers to maintain.
 const IDLE: Duration = Duration::from_secs(2);
 /// The shortest rest between rounds while work is left.
 const REST_MIN: Duration = Duration::from_millis(20);
@@ -50,23 +50,23 @@ pub struct PointerKeeper {
     pub missing_groups: IntGauge,
 }
 
-/// A group that this node leads. Losing it only repeats work.
+/// The state for a group that this node leads. Losing it only repeats work.
 struct Led {
-    /// The slots and the generation that the rest is of.
+    /// The slots and the generation that the other fields refer to.
     of: (SlotSet, u32),
     progress: Progress,
     /// When the progress was last stored, and what it was.
     saved: (Instant, Progress),
     /// Whether the last round read all records that lacked pointers.
     is_complete: bool,
-    /// The log index of the last such reading.
+    /// The log index of the last complete read.
     pointed: Option<u64>,
 }
 
-/// How far the removal has come in a group.
+/// The progress of pointer removal in a group.
 #[derive(Default)]
 struct Cleaning {
-    /// The slots and the generation that the rest is of.
+    /// The slots and the generation that the other fields refer to.
     of: (SlotSet, u32),
     /// The last outdated pointer that was removed.
     after: Option<Pointer>,
@@ -89,7 +89,7 @@ impl PointerKeeper {
         join3(self.keep_storing(), self.keep_learning(), self.keep_removing()).await;
     }
 
-    /// With work left, it takes at most half of the time.
+    /// Pauses between rounds. While work is left, the task runs at most half of the time.
     async fn rest(&self, begun: Instant, has_work: bool, period: Duration) {
         match has_work {
             true => sleep(begun.elapsed().clamp(REST_MIN, period)).await,
@@ -112,7 +112,7 @@ impl PointerKeeper {
         }
     }
 
-    /// Whether this is a core node of a cluster with pointers. A port gets the claims with its beats.
+    /// Whether this is a core node of a cluster with pointers. A port receives the claims with its heartbeats.
     fn learns(&self) -> bool {
         let groups = &self.pointers.groups;
         let is_port = groups.layout().ok().flatten().is_some_and(|it| it.ports.contains_key(&groups.router().me()));
@@ -255,7 +255,7 @@ impl PointerKeeper {
 }
 
 impl Led {
-    /// Goes on from the stored progress. Also returns that of the slots which begin now.
+    /// Resumes from the stored progress. Also returns the progress of the slots that start now.
     fn resume(share: &Share, generation: u32) -> Result<(Self, Progress)> {
         let (mut progress, first) = share.read(|state| state.pointer_progress(share.slots(), generation))?;
         progress.extend(first.clone());

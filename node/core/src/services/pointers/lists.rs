@@ -40,9 +40,9 @@ impl Reading<'_> {
         self.lists.iter().any(|list| self.needs(share, list))
     }
 
-    /// The slots that are asked for nothing. Only its record tells whether a number is that of an enhanced document,
-    /// which hides the document and the crossings made with it. So a caller who may not see those asks as many slots
-    /// without them as with them. Record ids are as random as tokens.
+    /// Decoy slots, which are queried only as padding. Only its record shows whether a number belongs to an enhanced
+    /// document, which hides the document and the crossings made with it. So a caller who may not see those queries the
+    /// same number of slots either way. Record ids are as random as tokens.
     fn decoys(&self, list: &List, pointed: &[Pointed]) -> Vec<SlotId> {
         let is_padded = list.is_by_document && list.after.is_none() && self.sight.is_some_and(|it| !it.with_enhanced);
         let Some(token) = list.tokens.first().filter(|_| is_padded) else { return Vec::new() };
@@ -132,7 +132,7 @@ async fn pointed_records(routing: &Routing, covered: &Covered, reading: &Reading
     let mut pointers = read_pointers(routing, covered.generation, reading).await?;
     let (mut all, mut wanted) = (Vec::new(), BTreeMap::<GroupId, (&Share, BTreeSet<(Dataset, RecordId)>)>::new());
     for (list, pointed) in reading.lists.iter().zip(&mut pointers) {
-        // A record can have a pointer under several tokens. If one is lasting, that one stays.
+        // A record can have a pointer under several tokens. Prefer a long-lived one.
         pointed.sort_by_key(|it| (it.place.order(), it.traits.is_brief()));
         pointed.dedup_by_key(|it| it.place);
         let continues_after = cut(pointed, list.limit).map(|last| last.place);

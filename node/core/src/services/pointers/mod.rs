@@ -115,7 +115,7 @@ impl Pointers {
         self.add(until, pointers).await
     }
 
-    /// Take it before the records are read.
+    /// The expiry time for new pointers. Call this before reading the records.
     fn valid_until(&self) -> UnixMillis {
         self.records.keys().now().after(VALID_MS)
     }

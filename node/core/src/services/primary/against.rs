@@ -1,4 +1,4 @@
-//! Compares a decision with the node's own advice. What goes against it needs a reason, and is flagged for a
+//! Compares a decision with the node's own advice. A decision against the advice needs a reason, and is flagged for a
 //! supervisor.
 
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ const PARTIES_MAX: usize = 8_192;
 /// Older advice may lack a lookout that was entered since.
 const ADVICE_LASTS_MS: u64 = 15 * 60 * 1_000;
 
-/// Whom this node's newest encounters were about, so that their advice is applied to nobody else. Each traveller is a
+/// The travellers of this node's newest encounters, so that their advice is applied to nobody else. Each traveller is a
 /// keyed digest of their details and their vehicle.
 #[derive(Default)]
 pub struct RecentParties(Mutex<BTreeMap<RequestId, Vec<Token>>>);
@@ -60,7 +60,7 @@ impl Inspector {
         travellers.iter().map(digest).collect()
     }
 
-    /// Notes whom an encounter is about.
+    /// Records which travellers an encounter is about.
     pub(super) fn remember_party(&self, encounter: RequestId, request: &message::InspectRequest) {
         let digests = self.digests(&request.travellers, (&request.plate, &request.conveyance));
         let mut all = self.parties.lock();

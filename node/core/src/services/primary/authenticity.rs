@@ -143,7 +143,7 @@ impl Verifier<'_> {
         check
     }
 
-    /// The details that cannot be those of a zone. Names are compared as in screening, so a typed accent is none.
+    /// The details that contradict a zone. Names are compared as in screening, so a typed accent is no contradiction.
     fn contradictions(&self, shown: &Query, zone: &Mrz) -> Vec<String> {
         let words = |name: &Option<String>| name.as_deref().and_then(sorted_words);
         let mut query = shown.clone();
@@ -262,7 +262,7 @@ fn unread_seal(why: message::AuthenticityReason) -> message::SealCheck {
     message::SealCheck { result, holder, kind: SealKind::Other.to_string(), reasons: vec![why], ..Default::default() }
 }
 
-/// They show later which bytes were checked, without keeping the photograph.
+/// Digests that later show which bytes were checked, without keeping the photograph.
 fn digests(scan: &message::DocumentScan) -> Vec<Term> {
     let sod = Some(&scan.sod).filter(|sod| !sod.is_empty()).map(|sod| ("sod_sha256", sod));
     let groups = scan.data_groups.iter().take(emrtd::MAX_DATA_GROUPS).map(|group| ("data_group_sha256", group));

@@ -38,7 +38,7 @@ use crate::services::writing::{change_answer, record_id};
 /// A correction whose fields have been checked.
 struct Correction {
     request: RequestId,
-    /// Of the version that it replaces.
+    /// The header of the version that it replaces.
     header: RecordHeader,
     before: Crossing,
     after: Corrected,
@@ -111,7 +111,7 @@ impl Dispositions {
         }));
         let outcome = self.writer.propose_about(id, admitted, correction.request, command).await?;
         if matches!(outcome, Outcome::Changed(_)) && newest <= header.version + 1 {
-            // The same request finishes it.
+            // Retrying the same request completes the correction.
             let group = self.shards.routing()?.holder(id.slot())?.id();
             let unfinished = |error: ApiError| GroupError::Unknown { group, reason: error.as_cause() };
             Box::pin(self.finish_correction(admitted, &correction)).await.map_err(unfinished)?;
@@ -173,7 +173,7 @@ impl Dispositions {
         Ok(advice.into_iter().find(|advice| is_against(*advice, &after.disposition)))
     }
 
-    /// They follow from the crossing, so the caller needs no permission for them, and is shown nothing of them.
+    /// The cases derived from the crossing. The caller needs no permission for them, and is shown nothing of them.
     async fn related_cases(&self, admitted: &Admitted, correction: &Correction) -> Result<Related, ApiError> {
         let Correction { header, before, after, .. } = correction;
         self.store.catch_up(None, admitted.left()?).await?;
@@ -292,7 +292,8 @@ impl Dispositions {
         Ok(Some((self.case_writer.case_draft(admitted, Heading::after(header), &case).await?, version)))
     }
 
-    /// What is in other slots: a stay that was closed meanwhile, and an inspection that was decided offline.
+    /// Updates the records in other slots: a stay that was closed meanwhile, and an inspection that was decided
+    /// offline.
     async fn finish_correction(&self, admitted: &Admitted, correction: &Correction) -> Result<(), ApiError> {
         let Correction { header, before, after, void, .. } = correction;
         self.case_writer

@@ -105,7 +105,7 @@ impl Dispositions {
         Ok(after)
     }
 
-    /// Reads the corrected details as a lane does. Those that are not corrected stay exactly as they are.
+    /// Parses the corrected details as a lane does. The other details stay exactly as they are.
     fn with_identity(
         &self,
         (before, at): (&Crossing, UnixMillis),

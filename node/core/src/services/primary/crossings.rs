@@ -120,7 +120,7 @@ pub fn crossing_message(VisibleCrossing { header, crossing, .. }: VisibleCrossin
 
 /// The same for a crossing that may not be stored yet.
 pub fn crossing_record(id: RecordId, created: &Stamp, crossing: Crossing) -> message::CrossingRecord {
-    // Without `..`: a new field must be decided on here.
+    // No `..`, so that a new field must be handled here.
     let Crossing {
         encounter,
         place: _,
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_asked_for_is_enough_or_it_is_said_what_is_missing() {
+    fn insufficient_search_criteria_are_rejected_with_the_missing_field() {
         let asked = |name: &str, birth_date: &str, port: &str| {
             let (name, birth_date, port) = (name.into(), birth_date.into(), port.into());
             wanted(&message::CrossingsRequest { name, birth_date, port, ..Default::default() })
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn a_place_is_read_as_it_is_written_and_that_of_another_list_is_none() {
+    fn a_page_position_round_trips_and_another_lists_is_rejected() {
         let place = before(UnixMillis(7));
         assert_eq!(place_of(&[&place.at.0.to_be_bytes()[..], &place.id.0].concat()), Some(place));
         assert_eq!((place_of(&[0; 21]), place_of(&[0; 8]), place_of(&[])), (None, None, None));

@@ -278,7 +278,7 @@ impl Dispositions {
         if let Some(fault) = fault.filter(|_| incomplete == Incomplete::Refuse) {
             return Err(fault.error().into());
         }
-        // A term that came with a citizen's wrong class goes with it.
+        // If the class was dropped because the traveller is a citizen, drop its term too.
         let until = until.filter(|_| fault != Some(ClassFault::NotForCitizens));
         let (i94, mut warnings) = self.case_reader.stay_of(codes, (id, &*crossing), until, at)?;
         warnings.extend(fault.map(|fault| warning("class_of_admission", fault.warning())));

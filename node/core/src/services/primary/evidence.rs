@@ -13,7 +13,7 @@ use proto::v1 as message;
 use crate::services::primary::answer::LookedUp;
 use crate::services::stays::{TravellerStay, shown_ids};
 
-/// A row of an event whose `hits` is at least this holds evidence, of the member at the difference.
+/// An event row whose `hits` is at least this holds evidence. The excess is the member's position.
 const FIRST_ROW: usize = 1 << 20;
 /// Set in the `hits` of such a row if the visa's record was hidden from the officer.
 const HIDDEN_VISA: usize = 1 << 21;

@@ -33,7 +33,8 @@ impl Dispositions {
         admitted: &Admitted,
         request: message::FlaggedCrossingsRequest,
     ) -> Reply<message::FlaggedCrossingsResponse> {
-        // The advice can stem from a restricted lookout. It is told only to one whom this port's lanes would tell it.
+        // The advice can stem from a restricted lookout, so it is shown only to callers who would get it at this port's
+        // lanes.
         for function in [Function::CaseApprove, Function::PrimaryQuery] {
             self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         }

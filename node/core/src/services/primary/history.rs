@@ -46,15 +46,15 @@ pub struct Round {
     /// Its missing groups include those that failed.
     pub reach: Reach,
     pub documents: IssuerRecords,
-    /// Of each traveller, the entries that may be theirs and current. None: they were not or could not be read.
+    /// For each traveller, the entries that may be theirs and current. None if they were not or could not be read.
     pub manifests: Vec<Option<Entries>>,
-    /// Of each traveller.
+    /// One for each traveller.
     pub stays: Vec<StayRows>,
 }
 
 /// A party's history.
 pub struct Histories {
-    /// Of each traveller, then of the vehicle. None: it could not be read, and the lane must ask again.
+    /// For each traveller, then for the vehicle. None if it could not be read, and the lane must retry.
     pub crossings: Vec<Option<Vec<VisibleCrossing>>>,
     /// What the answer names as missing.
     pub missing: Vec<String>,
@@ -72,7 +72,7 @@ pub(super) fn wanted(presented: &Presented) -> Wanted {
     match presented.documents.first() {
         Some(shown) => {
             let issuer = shown.country.as_deref().and_then(model::identity::country::code_of).unwrap_or_default();
-            // The kind tells a licence from a travel document with its number.
+            // The kind distinguishes a licence from a travel document with the same number.
             let kind = shown.kind.as_deref().unwrap_or_default();
             let document = match LicenceKind::from_code(kind) {
                 Some(licence) => licence.written(&shown.number),
@@ -131,7 +131,7 @@ fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
     all.into_iter().filter_map(|it| it.documents.first()).map(|shown| shown.number.as_str()).collect()
 }
 
-/// Who reads a party's crossings.
+/// The caller who reads a party's crossings.
 #[derive(Clone, Copy)]
 struct Reader<'a> {
     admitted: &'a Admitted,
@@ -140,7 +140,7 @@ struct Reader<'a> {
 }
 
 impl Inspector {
-    /// The time by which crossings count as recent. A jump that is not confirmed makes no refusal or referral old.
+    /// The reference time for recent crossings. An unconfirmed clock jump must not make a refusal or referral look old.
     pub(super) fn history_time<T>(&self, now: UnixMillis, crossings: &[T]) -> UnixMillis {
         match (!crossings.is_empty()).then(|| self.groups.time_hold()) {
             Some(Ok(Some(Hold::Unconfirmed(marked)))) => now.min(marked),

@@ -283,8 +283,9 @@ impl Inspector {
         Ok(counts.into_iter().map(|count| charged.by_ref().take(count).collect()).collect())
     }
 
-    /// How the document of one query stands, as a lane would be told, and its records. None as for a lane,
-    /// and also if the issuer's record is out of reach, because only a lane checks that later. Of several, the worst counts.
+    /// The status of one query's document as a lane would see it, and its records. None in the same cases as for a
+    /// lane, and also if the issuer's record is unreachable, because only a lane rechecks that later. The worst of
+    /// several counts.
     pub(crate) async fn standing_for_query(
         &self,
         admitted: &Admitted,

@@ -107,7 +107,7 @@ pub(super) fn traveller(
 pub struct Party {
     pub travellers: Vec<QueryInput>,
     pub vehicle: Option<QueryInput>,
-    /// Of each traveller, as are the visas. Both are empty until [`Self::also_screen`].
+    /// One for each traveller, as are the visas. Both are empty until [`Self::also_screen`].
     pub also_shown: Vec<AlsoShown>,
     pub visas: Vec<Option<ShownDocument>>,
 }
@@ -149,7 +149,7 @@ impl Party {
         self.also_shown = also_shown;
     }
 
-    /// Whom the grounds of a query, counted from 0, are about.
+    /// The party member that the grounds of a query, counted from 0, refer to.
     pub fn whom(&self, query: usize) -> u16 {
         if query < self.travellers.len() { query as u16 + 1 } else { model::screening::primary::VEHICLE }
     }

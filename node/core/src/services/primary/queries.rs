@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn places_in_the_logs_read_as_they_are_written_and_those_of_other_lists_are_none() {
+    fn log_positions_round_trip_and_those_of_other_lists_are_rejected() {
         for places in [vec![7], vec![u64::MAX, 0, 44]] {
             assert_eq!(places_of(&bytes_of(&places)), Some(places));
         }
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_of_the_history_is_what_was_asked_and_what_the_grounds_come_to() {
+    fn a_history_row_has_the_query_and_the_advice_from_its_grounds() {
         let mut payload = EventPayload { terms: asked().terms(), ..EventPayload::default() };
         let of = |payload: &EventPayload| record_of(&header(), payload);
         let nothing = of(&payload);
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn a_query_is_found_by_what_it_shows_and_a_lane_alone_is_one_of_ones_own_port() {
+    fn a_query_matches_by_visible_fields_and_a_lane_defaults_to_the_callers_port() {
         let payload = EventPayload { terms: asked().terms(), ..EventPayload::default() };
         let own = PortId::new("2404").expect("a code");
         let finds = |request: message::QueriesRequest| {

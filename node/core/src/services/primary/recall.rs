@@ -1,5 +1,5 @@
-//! Finds again what an examination found, when a decision or secondary screens the party without its scans (decision
-//! 134). The encounter's id tells any node whether there is something to find, so other encounters cost no read.
+//! Retrieves an examination's findings when a decision or secondary screens the party without its scans (decision 134).
+//! The encounter's id tells any node whether there are findings, so other encounters cost no read.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -35,7 +35,7 @@ pub(super) const EXAMINATION: &str = "examination";
 
 const UNREAD: &str = "what the lane found about chips, seals and visas could not be read";
 const EXAMINATIONS_MAX: usize = 2_048;
-/// The bytes of a marked id that stay as they were drawn. The other four are a keyed digest of them.
+/// The bytes of a marked id that stay random. The other four are a keyed digest of them.
 const DRAWN_BYTES: usize = 12;
 /// How far the log's clock may have been behind that of the examining node.
 const CLOCK_SLACK_MS: u64 = 60 * 60 * 1_000;
@@ -190,7 +190,7 @@ impl Inspector {
         let since = Some(encounter.time().before(CLOCK_SLACK_MS));
         let (_, range) = query_log(log, is_alone, LogPeriod { since, until: None, with_late: false }).await?;
         let token = self.records.keys().ring().asked(&Subject::Record(RecordId(encounter.0)));
-        // Later events have the token if somebody looked for the id.
+        // Later events also have the token if somebody searched for the id.
         let page = LogPage { ways: vec![FoundBy::Token(token)], range, order: Order::OldestFirst, limit: 16 };
         for (index, stored) in query_log(log, is_alone, page).await?.rows {
             let (leaf, Some(payload)) = self.redactor.reader.decrypt_event(index, &stored)? else { continue };

@@ -165,8 +165,8 @@ impl Inspector {
         Some(travellers.into_iter().chain(vehicle).collect())
     }
 
-    /// The travellers of an inspection whose document is reported now, which the lane was not told, each with how it
-    /// stands. An issuer record that the lane could not read also counts if it had expired or names another holder.
+    /// The travellers of an inspection whose document is now reported although the lane was not told, each with its
+    /// status. An issuer record that the lane could not read also counts if it had expired or names another holder.
     pub async fn reported_since(
         &self,
         given: &AuditedAnswer<'_>,

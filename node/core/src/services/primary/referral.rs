@@ -23,13 +23,13 @@ use crate::services::stays::Occasion;
 const PARTNER_HIT: &str = "A partner has a matching record";
 const UNNAMED: &str = "another traveller";
 
-/// Who and what is screened together.
+/// The travellers and vehicle that are screened together.
 #[derive(Clone, PartialEq)]
 pub struct Referred {
     pub encounter: RequestId,
     pub direction: Direction,
     pub travellers: Vec<message::Traveller>,
-    /// Of each traveller; a scanned one has none in its message.
+    /// One for each traveller, because the message of a scanned traveller has no name.
     pub names: Vec<String>,
     pub plate: String,
     pub conveyance: String,
@@ -57,7 +57,7 @@ fn partner_hit(partner: String, found: message::PartnerMatch) -> (usize, Partner
     (found.traveller.saturating_sub(1) as usize, hit)
 }
 
-/// A reason, and the scans' reasons to refer that it lacks. Secondary could not find those in any record.
+/// Extends a reason with the scans' referral reasons that it lacks. Secondary could not find those in any record.
 fn with_scans(reason: &str, codes: &[String]) -> String {
     let mut lines = Vec::from_iter(Some(reason).filter(|it| !it.is_empty()));
     for flag in codes.iter().filter_map(|code| Flag::from_code(code)) {

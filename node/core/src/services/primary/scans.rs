@@ -40,7 +40,7 @@ impl AlsoShown {
         stated([(CHIP_ZONE, self.chip_zone.clone()), (VISA, self.visa.clone()), (LEFT_OUT, self.left_out.clone())])
     }
 
-    /// Of each traveller in an event.
+    /// Reads one for each traveller from an event's terms.
     pub(super) fn from_terms(terms: &[Term]) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for Term { field, value } in terms {
@@ -170,12 +170,12 @@ impl Scan {
         !self.read.sod.is_empty() || !self.read.data_groups.is_empty()
     }
 
-    /// The chip's zone, if it stands in for the printed one.
+    /// The chip's zone, if it is used in place of the printed one.
     pub(super) fn only_zone(&self) -> Option<&String> {
         self.chip_zone.as_ref().filter(|_| self.printed.is_none())
     }
 
-    /// The printed zone. A licence's barcode is none, even if it has a zone's length.
+    /// The printed zone. A licence's barcode does not count, even if it has a zone's length.
     pub(super) fn printed_zone(&self) -> Option<&str> {
         self.printed.as_deref().filter(|text| !licence::is_barcode(text))
     }
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_also_shown_is_read_from_its_travellers_terms() {
+    fn also_shown_data_is_read_from_its_travellers_terms() {
         let shown = AlsoShown { chip_zone: ZONE.into(), visa: "V1234567:USA".into(), left_out: "a second scan".into() };
         let mut terms = stated([(TRAVELLER, "1".to_string()), (TRAVELLER, "2".into()), (TRAVELLER, "3".into())]);
         add_terms(&mut terms, 2, shown.terms());

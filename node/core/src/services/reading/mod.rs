@@ -183,7 +183,8 @@ impl RecordReader {
         require_visible(&admitted.visibility, self.shards.fresh(admitted, id).await?.get(DATASET, id).await?)
     }
 
-    /// The same, if the policies allow the action. A caller who sees the lookout is told which rule refuses it.
+    /// Like `get_visible`, if the policies allow the action. A caller who sees the lookout is told which rule refuses
+    /// it.
     pub async fn get_visible_for(
         &self,
         admitted: &Admitted,

@@ -48,7 +48,7 @@ impl ClockSteps {
     }
 }
 
-/// Whether a copy that requests read is in contact with its source, but older than silence and distance explain.
+/// Whether a replica that requests read is in contact with its source, but staler than silence and latency explain.
 fn awaits_confirmation(group: &Group) -> bool {
     let is_read = group.id() == GroupId::Directory || group.id().is_records();
     let Some(((age, round_trip), silence)) = group.staleness_and_round_trip().zip(group.silence()) else {

@@ -17,13 +17,13 @@ use crate::runtime::error::ApiError;
 #[derive(Clone, Copy)]
 pub(super) struct Charged;
 
-/// Whether a gRPC message that begins so may be large. Its length follows the first byte.
+/// Whether a gRPC message with this prefix may be large. Its length follows the first byte.
 fn may_be_large(start: &[u8]) -> bool {
     let length = start.get(1..).and_then(|rest| rest.first_chunk()).map(|length| u32::from_be_bytes(*length));
     length.is_none_or(|length| length as usize > SMALL_BODY_BYTES_MAX)
 }
 
-/// Tells the size of a body by its first frame, and returns the request whole.
+/// Judges the size of a body by its first frame, and returns the request intact.
 pub(super) async fn is_large(request: http::Request<Body>) -> (bool, http::Request<Body>) {
     if request.extensions().get::<LargeBody>().is_some() {
         return (true, request);

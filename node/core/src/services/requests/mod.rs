@@ -124,7 +124,7 @@ impl Call {
     }
 }
 
-/// Stands for a call that has no row, while its large body is not read yet.
+/// A placeholder for a call without a row, until its large body has been read.
 #[doc(hidden)]
 pub const UNDECLARED: Call = Call { name: "large_request", kind: EventKind::Administration, need: Need::Session };
 
@@ -225,7 +225,7 @@ impl Requests {
         self.authorise_for(call, None, admitted)
     }
 
-    /// The same, for another need than the call's if one is given.
+    /// Like `authorise`, but checks `need` instead of the call's requirement if it is given.
     async fn authorise_for(&self, call: Call, need: Option<Need>, admitted: &mut Admitted) -> Result<(), ApiError> {
         self.clock_steps.settle(&self.groups, admitted).await;
         let island =
@@ -350,7 +350,7 @@ impl Requests {
         self.release_with(admitted, answer, &Fetched::new()).await
     }
 
-    /// The same without reading again the records that the request has fetched.
+    /// Like `release`, without rereading the records that the request has fetched.
     pub(super) async fn release_with<T: Answer>(
         &self,
         admitted: &Admitted,
@@ -504,7 +504,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_answered_without_an_event_is_told_in_the_documents_with_its_reason() {
+    fn every_unaudited_call_is_documented_with_its_reason() {
         let page = include_str!("../../../../../docs/security/model.md");
         for call in WITHOUT_EVENT {
             assert!(page.contains(&format!("`{call}`")), "{call}");
@@ -512,7 +512,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn t03_answers_leave_at_a_tick_whatever_they_took() {
+    async fn t03_response_times_are_rounded_up_to_a_tick() {
         let begun = Instant::now();
         let at = |micros: u64| (tick_after(begun, begun + Duration::from_micros(micros), TICK) - begun).as_millis();
         for (took, ticks) in

@@ -62,7 +62,7 @@ impl Batch {
             match self.attempt(question.clone()).await {
                 Ok(answer) => return Ok(answer.into_row(row)),
                 Err(error) => match error.again() {
-                    // Overload slows a batch and does not break it off.
+                    // Overload slows a batch but does not abort it.
                     Some(again) => tokio::time::sleep(again).await,
                     None if error.is_refusal() => return Ok(Released::row_refused(row, &error)),
                     None => return Err(error.into()),

@@ -63,7 +63,7 @@ impl ScreeningService {
             let parked = admitted.park();
             let permit = self.searches.enter_long(admitted.left()? / 2).await?;
             drop(parked);
-            // Its time says nothing about the node's load.
+            // Its duration does not indicate the node's load.
             admitted.end_load_sample();
             let prepared = self.work.run(prepare).await;
             (Some(permit), prepared.ok_or_else(|| ApiError::Internal("reading an entity panicked".into()))??)
@@ -109,7 +109,7 @@ impl ScreeningService {
             }
         }
         let id = found.ok_or(miss)?;
-        // Removed entries count, or the id of a delisted party would come to mean another list's.
+        // Removed entries count, or the id of a delisted party could later resolve to another list's entry.
         if names.len() > 1 {
             return Err(Invalid::new("id", "is used by several lists; give it as LIST:REFERENCE".into()).into());
         }

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use model::base::ids::{RecordId, SourceList};
 
-/// With more lists, all are forgotten.
+/// The cache is cleared beyond this many lists.
 const SOURCES_MAX: usize = 1_024;
 
 /// The entries are hints: a reader checks that one is still in its list, and that the caller sees it.

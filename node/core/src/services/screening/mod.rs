@@ -56,7 +56,7 @@ use crate::services::shards::Shards;
 use crate::services::writing::RecordWriter;
 use crate::services::writing::operations::Operations;
 
-/// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. An island
+/// A replica that has not heard from its group for longer gives no local answer: it may have been removed. An island
 /// has its own limit.
 pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 

@@ -16,7 +16,7 @@ use crate::services::requests::terms::entities::entity_of;
 use crate::services::requests::terms::particulars::particulars_of;
 use crate::services::requests::terms::query_from_terms;
 
-/// A redress number as it is kept. It clears nobody, so none is refused: an overlong one is visibly shortened.
+/// Normalises a redress number for storage. It clears nobody, so none is refused: an overlong one is visibly truncated.
 pub(crate) fn redress_number(quoted: &str) -> String {
     let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
     let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
@@ -38,7 +38,7 @@ pub struct QueryInput {
     /// Empty unless it is about an entity.
     pub alternatives: Alternatives,
     pub particulars: Particulars,
-    /// Of an entity: each of its documents.
+    /// For an entity: each of its documents.
     documents: Vec<Presented>,
 }
 
@@ -72,7 +72,7 @@ impl QueryInput {
         if asks.presented.is_empty() { asks.strict() } else { Ok(asks) }
     }
 
-    /// The same for a whole entity.
+    /// Like `read`, for a whole entity.
     pub fn read_entity(
         request: &message::ScreenEntityRequest,
         at: UnixMillis,

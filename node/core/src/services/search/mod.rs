@@ -45,8 +45,8 @@ use crate::services::search::input::Freshness;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::Fresh;
 
-/// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets
-/// more.
+/// The longest that a local answer waits for a group before it is reported as incomplete. An entity with many names
+/// gets more time.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
 /// The time limit of a search on a thread of the runtime, of which [`ask_together`] uses half.
 const IN_PLACE_MAX: Duration = Duration::from_millis(40);
@@ -77,7 +77,7 @@ impl Searcher {
         self.search_knowing(admitted, asked, freshness, None).await
     }
 
-    /// The same for a request that may have checked the age of the copies just now.
+    /// Like `search`, for a request that may have just checked the replicas' staleness.
     pub(crate) async fn search_knowing(
         &self,
         admitted: &Admitted,
@@ -105,9 +105,10 @@ impl Searcher {
                 .search_groups((admitted, &routing), asked, (freshness, fresh.take()), until)
                 .instrument(debug_span!("search"))
                 .await?;
-            // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
+            // An answer must be determined by its log positions alone, so each slot is read from the group that owns it
+            // at those positions.
             let has_gained = answers.iter().flatten().any(|(found, _)| found.has_gained);
-            // A copy that was replaced or has lost slots under the query is asked again, if there is time.
+            // Retry if a replica was replaced or lost slots during the query and there is time left.
             let is_outrun = answers.iter().any(Result::is_err)
                 && until.saturating_duration_since(Instant::now()) > time / 2
                 && !Arc::ptr_eq(&routing, &self.shards.routing()?);
@@ -280,7 +281,7 @@ impl Searcher {
         self.records.keys().ring().position(&bytes).to_string()
     }
 
-    /// The policies in force with their calibration, both of one moment.
+    /// The policies in force and their calibration, from one snapshot.
     pub fn rules(&self, purpose: Purpose) -> Result<Rules, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let cached = &self.matching;

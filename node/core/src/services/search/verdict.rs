@@ -91,7 +91,7 @@ pub struct PartyFindings {
 pub struct Instructions(BTreeMap<RecordId, Vec<String>>);
 
 impl Instructions {
-    /// Reads those of some hits. It never fails, so that a hit is never lost over them.
+    /// Reads the instructions of some hits. It never fails, so that an error here cannot lose a hit.
     pub fn read<'a>(hits: impl IntoIterator<Item = &'a Hit>, open: impl Fn(&Hit) -> Option<Lookout>) -> Self {
         let of_hit = |hit: &Hit| {
             let lines = open(hit).map_or_else(|| vec![UNREADABLE.into()], |lookout| instructions_of(&lookout));
@@ -100,7 +100,7 @@ impl Instructions {
         Self(hits.into_iter().filter(|hit| instructs(hit)).map(of_hit).collect())
     }
 
-    /// Those of the hits that the caller sees in full.
+    /// The instructions of the hits that the caller sees in full.
     pub fn of(&self, hits: &[Hit]) -> Vec<String> {
         let shown = hits.iter().filter(|hit| instructs(hit)).filter_map(|hit| self.0.get(&hit.id));
         shown.flatten().cloned().collect()

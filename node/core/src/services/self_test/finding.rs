@@ -1,15 +1,15 @@
-//! The records that did not give their advice, and what follows from that.
+//! Tracks the records that did not produce their expected advice, and the consequences.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::overview::{NodeCondition, State};
 
-/// Each of these is tested again every second. Only a whole pass can show that any others are over.
+/// The limit on listed faults, each of which is retested every second. Only a full pass can clear unlisted ones.
 const FAULTS_MAX: usize = 16;
 const WARNINGS_MAX: usize = 1_000;
 
-/// Why a record did not give its advice, from the least to the most serious.
+/// Why a record did not produce its expected advice, from the least to the most serious.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Finding {
     /// None of its identifiers can match anything, such as a name of initials alone.
@@ -72,7 +72,7 @@ pub(super) struct Findings {
     warnings: BTreeMap<RecordId, (Finding, GroupId)>,
     /// Whether there are faults whose records are not known: there were too many, or the node has restarted.
     has_unlisted: bool,
-    /// How often one of those was noted.
+    /// How many unlisted faults were recorded.
     pub unlisted_count: u64,
 }
 

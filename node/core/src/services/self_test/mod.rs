@@ -48,15 +48,16 @@ use pace::Pace;
 
 /// The code of every condition in which a node gives no `go`.
 const FAILED: &str = "self-test-failed";
-/// The rest after a pass, unless something changes.
+/// The pause after a pass, unless something changes.
 const PASS_REST: Duration = Duration::from_secs(15 * 60);
-/// The least rest after a comparison of the indexes. It is also at least this many times the comparison's duration.
+/// The minimum pause after a comparison of the indexes. The pause is also at least the given multiple of the
+/// comparison's duration.
 const INDEX_REST: Duration = Duration::from_secs(60);
 const INDEX_RESTS: u32 = 300;
 const PEERS_REST: Duration = Duration::from_secs(5 * 60);
-/// The rest after a comparison that failed or could not be made.
+/// The pause after a comparison that failed or could not be made.
 const RETRY_REST: Duration = Duration::from_secs(15);
-/// A requested comparison is tried so often, with this pause, before it is reported as not made.
+/// The number of attempts at a requested comparison, and the pause between them, before it is reported as not made.
 const URGENT_ATTEMPTS: usize = 3;
 const URGENT_PAUSE: Duration = Duration::from_secs(1);
 
@@ -100,7 +101,7 @@ pub struct SelfTest {
     health: Arc<Health>,
     searcher: Arc<Searcher>,
     documents: Arc<DocumentLookup>,
-    /// That of a lane whose officer may see no record.
+    /// The visibility of a lane whose officer may see no record.
     visibility: Visibility,
     work: Work,
     metrics: SelfTestMetrics,
@@ -201,7 +202,7 @@ impl SelfTest {
         }
     }
 
-    /// Runs a check once, and returns the rest that should follow.
+    /// Runs a check once, and returns the pause that should follow.
     async fn round(self: &Arc<Self>, check: Check, pace: Pace, turn: usize) -> Duration {
         for attempt in 0..if pace == Pace::Urgent { URGENT_ATTEMPTS } else { 1 } {
             if attempt > 0 {

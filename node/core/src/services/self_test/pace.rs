@@ -16,7 +16,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(20);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pace {
     Background,
-    /// Somebody waits for the result: up to half a core.
+    /// A caller is waiting for the result: use up to half a core.
     Urgent,
 }
 

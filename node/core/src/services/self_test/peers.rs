@@ -30,7 +30,7 @@ const PAGE_ROWS_MAX: usize = 4 * PAGE_ROWS;
 /// The pause after a full page. Hundreds of ports read from a few core nodes.
 const CORE_PAUSE: Duration = Duration::from_secs(5);
 const PORT_PAUSE: Duration = Duration::from_secs(60);
-/// A requested run, and one that can end a doubt, pause for this share of that.
+/// The pause is divided by this for a requested run, and for one that can clear a doubt.
 const URGENT_SHARE: u32 = 100;
 const APPLY_WAIT: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_secs(5);
@@ -63,7 +63,7 @@ pub(super) struct PageDigest {
     content: Option<Content>,
 }
 
-/// Of the lookouts and reported documents in a page.
+/// A summary of the lookouts and reported documents in a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Content {
     hash: [u8; 32],
@@ -71,7 +71,7 @@ struct Content {
     versions: u64,
 }
 
-/// How far the comparison of a group has come. A long list takes hours, so it goes on where it was interrupted.
+/// The progress of a group's comparison. A long list takes hours, so it resumes where it was interrupted.
 #[derive(Clone, Copy)]
 pub(super) struct Sweep {
     begun: Instant,
@@ -82,14 +82,14 @@ pub(super) struct Sweep {
     has_gap: bool,
 }
 
-/// What follows for this node from a page.
+/// The result of comparing a page, for this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Verdict {
     /// It agrees with a peer, or has more than the peer, whose own test finds that.
     Sound,
     /// One side could not read the page.
     Skipped,
-    /// It may be the one at fault.
+    /// This node may be the one at fault.
     Doubtful,
     Damaged,
 }
@@ -107,8 +107,8 @@ fn judge(own: Content, replicas: &[Content], mirrors: &[Content], is_mirror: boo
 }
 
 impl SelfTest {
-    /// The other nodes with a replica of a group, starting at a different one with each node and turn. The only replica has
-    /// the nodes with a mirror instead.
+    /// The other nodes with a replica of a group, starting at a different one for each node and turn. If this is the
+    /// only replica, the nodes with a mirror are used instead.
     pub(super) fn peers_of(&self, group: &Group, turn: usize) -> Vec<Peer> {
         let (status, me) = (group.status(), self.groups.router().me());
         let is_alone = status.addresses.keys().all(|node| *node == me);

@@ -37,7 +37,7 @@ const SEARCH_MAX: Duration = Duration::from_secs(4);
 #[derive(Clone, Copy)]
 pub(super) enum Names {
     All,
-    /// One, which is the next with each pass.
+    /// One name, rotating with each pass.
     InTurn(usize),
 }
 

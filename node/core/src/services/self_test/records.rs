@@ -80,7 +80,7 @@ impl SelfTest {
         }
     }
 
-    /// One step of a pass. None if it must wait.
+    /// Runs one step of a pass. None if it must wait.
     fn continue_pass(&self, pass: &mut Pass, names: Names) -> Option<()> {
         let (lane, begun) = (Lane::open(self)?, Instant::now());
         if pass.place.is_none() {
@@ -96,7 +96,7 @@ impl SelfTest {
         let page = local_copy::page(share, after, STEP_RECORDS).ok()?;
         for record in &page.rows {
             let id = record.header.id;
-            // Only all names can show that an earlier finding is over.
+            // Only a test of all names can clear an earlier finding.
             let names = if self.results().findings.has(id) { Names::All } else { names };
             let tested = lane.test(record, names)?;
             self.note(id, tested, share.id());

@@ -16,7 +16,7 @@ use crate::screening::replica::{Doubt, Replica};
 /// A pass that has not advanced for this long is reported.
 const STALLED_AFTER: Duration = Duration::from_secs(600);
 
-/// Each moment is the start of the check that it stands for.
+/// Each timestamp is the start time of its check.
 #[derive(Default)]
 pub(super) struct Results {
     pub findings: Findings,
@@ -42,7 +42,7 @@ fn of_doubt(doubt: Doubt) -> Option<NodeCondition> {
             "No GO: the lookouts or reported documents differ from those of another node",
             "Start the other nodes, so that a majority can decide (runbook PortcullisSelfTestFailed)",
         ),
-        // The first is part of every start, and findings explain the second.
+        // The first occurs at every start, and the findings already explain the second.
         Doubt::IndexUncompared | Doubt::RecordMissed => return None,
     };
     Some(NodeCondition {

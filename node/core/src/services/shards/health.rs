@@ -29,7 +29,7 @@ impl Health {
     }
 
     /// Whether the node is not stopping, and has caught up with a reachable leader of every group in use. Under partial
-    /// replication a records group needs only a fresh watch set, because lanes go on while it is down.
+    /// replication a records group needs only a fresh watch set, because lanes continue while it is down.
     pub fn is_in_touch(&self) -> bool {
         let is_partial = self.is_partially_replicated();
         let hears = |group: &Group| {

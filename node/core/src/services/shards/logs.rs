@@ -42,7 +42,7 @@ impl Shards {
         Logs { groups, behind, lost: Vec::new() }
     }
 
-    /// The same for a reader who reports [`Logs::lost`] instead of failing.
+    /// All logs, for a reader that reports [`Logs::lost`] instead of failing.
     pub(crate) async fn reachable_logs(&self) -> Result<Logs, ApiError> {
         let known = self.groups.get(GroupId::Directory)?.read(|state| state.audit_groups())?;
         let mut logs = self.logs().probed(WAIT_MAX / 2).await;

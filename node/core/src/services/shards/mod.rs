@@ -43,7 +43,7 @@ impl Shards {
         Ok(self.groups.routing()?)
     }
 
-    /// The same, once this node has every acknowledged write.
+    /// The routing, once this node has every acknowledged write.
     pub async fn current(&self, admitted: &Admitted) -> Result<Arc<Routing>, ApiError> {
         let _parked = admitted.park();
         Ok(self.groups.linearize(patience(&self.groups, admitted.left()?)).await?)

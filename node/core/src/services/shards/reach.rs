@@ -20,14 +20,14 @@ use crate::services::shards::Shards;
 pub const LANE_WAIT: Duration = Duration::from_secs(1);
 /// A difference in distance that does not lengthen the wait.
 const DISTANCE_STEP: Duration = Duration::from_millis(2);
-/// Below this, a group's staleness also stands for that of its watch set, which is never higher.
+/// Below this, a group's staleness is also used for its watch set, whose staleness is never higher.
 const AGE_STEP: Duration = Duration::from_secs(1);
 
 /// How long a group gets to show that it is up: after it fell silent, and if this node has never heard from it.
 const SILENT_WAIT: Duration = Duration::from_millis(250);
 const UNHEARD_WAIT: Duration = Duration::from_secs(2);
 
-/// That a request has found the copies of all groups fresh, so that its later steps need not ask each group again.
+/// Records that a request found all groups' replicas fresh, so that its later steps need not check each group again.
 #[derive(Clone)]
 pub struct Fresh {
     routing: Arc<Routing>,
@@ -90,7 +90,7 @@ impl Shards {
                 reach.missing.insert(group.id());
                 continue;
             };
-            // Distance explains no more than two round trips.
+            // Network latency accounts for at most two round trips.
             if age.min(round_trip.saturating_mul(2)) > distance + DISTANCE_STEP {
                 distance = distance.max(age.saturating_sub(group.silence().unwrap_or(age)));
             }
@@ -111,7 +111,7 @@ impl Reach {
         self.until.is_some()
     }
 
-    /// Gives work up when the time is over.
+    /// Runs `work`, and cancels it when the time limit passes.
     pub async fn within<T, E>(&self, work: impl Future<Output = Result<T, E>>) -> Result<T, ApiError>
     where
         ApiError: From<E>,
@@ -123,14 +123,14 @@ impl Reach {
         done.map_or(Err(ApiError::Deadline), |result| result.map_err(<ApiError as From<E>>::from))
     }
 
-    /// The same for a first attempt, which leaves half of the time to a second.
+    /// Like `within`, for a first attempt, which leaves half of the time for a second.
     pub async fn within_half<T>(&self, work: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
         let Some(until) = self.until else { return work.await };
         let half = until - until.saturating_duration_since(Instant::now()) / 2;
         timeout_at(half, work).await.unwrap_or(Err(ApiError::Deadline))
     }
 
-    /// The same for work that needs every group. It is not started if one is missing.
+    /// Like `within`, for work that needs every group. It is not started if one is missing.
     pub async fn of_all<T>(&self, work: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
         match self.missing.first() {
             Some(group) => Err(out_of_reach(*group)),

@@ -64,7 +64,7 @@ pub struct TravellerStay {
     pub flags: BTreeSet<Flag>,
     /// Whether a read beyond the first round failed, or the visa's record was out of reach.
     pub has_failed: bool,
-    /// Those that the two messages name.
+    /// The records that the two messages refer to.
     pub records: Vec<StoredRecord>,
 }
 
@@ -284,7 +284,7 @@ fn stays_of(
         let (allowance, is_offered) =
             (travels.allowance(terms, limit, (today, direction)), offered.iter().any(|it| it.1 == limit));
         stay.incomplete |= !allowance.is_exact;
-        // The days of the earlier class do not bind someone who now has a visa for another.
+        // The earlier class's day limit does not apply to someone who now has a visa for another class.
         flags.extend((allowance.left == 0 && (is_offered || of_visa.is_empty())).then_some(Flag::StayExhausted));
         stay.allowances.push(message::StayAllowance {
             class_of_admission: class.into(),

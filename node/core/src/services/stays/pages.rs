@@ -51,7 +51,8 @@ impl<'a> Pages<'a> {
         }
     }
 
-    /// Includes hidden records. If there can be any, it asks every group, so that the choice does not show them.
+    /// Includes hidden records. If any may exist, it queries every group, so that the choice of groups does not reveal
+    /// them.
     pub fn with_hidden(self) -> Self {
         Self { asks_all: self.asks_all || self.sight.is_some(), sight: None, ..self }
     }

@@ -155,7 +155,7 @@ impl<'a> Gathered<'a> {
         let arrivals = Vec::from_iter(self.i94s.iter().filter_map(|(seen, _)| i94_of(seen)).map(|it| it.arrived));
         let mut overdue = Vec::new();
         for (place, (seen, _)) in self.i94s.iter().enumerate() {
-            // Whoever arrived again within the term had left in time.
+            // A traveller who arrived again within the term must have left in time.
             if let Some(I94 { arrived, until: Some(AdmitUntil::Day(last)), departure: None, .. }) = i94_of(seen)
                 && *last < zones.day(&seen.case.port, admitted.at)
                 && !arrivals.iter().any(|later| arrived < later && later <= last)

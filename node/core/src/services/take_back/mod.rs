@@ -1,7 +1,7 @@
 //! A restored cluster takes back the lookouts and reported documents that ports have beyond its backups (decision 140).
 //!
-//! `sender.rs` runs on the old node and `receiver.rs` on a restored one. Neither stores how far it has come: an offer can
-//! be repeated, by the same port or another.
+//! `sender.rs` runs on the old node and `receiver.rs` on a restored one. Neither stores its progress: an offer can be
+//! repeated, by the same port or another.
 
 mod plans;
 mod receiver;
@@ -26,7 +26,7 @@ struct Offer {
     /// The sender's epoch and port code.
     epoch: Epoch,
     port: String,
-    /// Where the sender has the records.
+    /// The group that holds the records at the sender.
     group: GroupId,
     /// Those of one record follow each other, oldest first. Their bodies are encrypted under the root key, because the
     /// backup may lack their data key.
@@ -39,7 +39,7 @@ struct Reply {
     since: UnixMillis,
     taken: u64,
     left_out: u64,
-    /// Those of them that a later release may take.
+    /// Unreadable versions that a later release may be able to accept.
     unreadable: u64,
 }
 

@@ -1,4 +1,5 @@
-//! What the restores since a port's epoch have lost by accident, and what on purpose. Their plans are in the audit log.
+//! Which data the restores since a port's epoch lost by accident, and which on purpose. Their plans are in the audit
+//! log.
 
 use model::audit::found_by::FoundBy;
 use model::audit::groups::FIRST;

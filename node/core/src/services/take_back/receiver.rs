@@ -45,7 +45,7 @@ pub struct Receiver {
     pub entropy: Arc<dyn Entropy>,
 }
 
-/// Who made an offer.
+/// The sender of an offer.
 #[derive(Clone, Copy)]
 struct Origin<'a> {
     node: NodeId,

@@ -30,7 +30,7 @@ use crate::services::audit_log::queue::{expiry, open, reviewed, scan_state};
 use crate::services::audit_log::reads::LogPeriod;
 use crate::services::shards::logs::Logs;
 
-/// The rest once every event is scanned.
+/// The pause once every event is scanned.
 pub const EVERY: Duration = Duration::from_secs(60);
 /// While it is behind, the scan rests this many times as long as it has worked.
 const RESTS: u32 = 3;
@@ -46,7 +46,7 @@ const CURSOR: &str = "cursor";
 const PREPARED_MAX: usize = 100_000;
 const PREPARED_FOR: Duration = Duration::from_secs(10 * 60);
 
-/// How far the scan has come.
+/// The scan's progress.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Cursor {
     /// Where it starts in a log that has no position yet.
@@ -59,7 +59,8 @@ pub(super) struct Cursor {
 #[derive(Clone, Copy, Serialize, Deserialize)]
 struct Position {
     next: u64,
-    /// When it got there. A restore can cut a log below `next`, and what is recorded afterwards is newer than this.
+    /// When the scan reached this position. A restore can truncate a log below `next`, and events recorded afterwards
+    /// are newer than this.
     at: UnixMillis,
 }
 

@@ -32,12 +32,12 @@ use crate::services::shards::logs::{Logs, MergedLeaf};
 const EVENTS_MAX: usize = 10_000;
 const TIME_MAX: Duration = Duration::from_millis(250);
 const FOUND_MAX: usize = 128;
-/// The rule of the one finding that stands for those beyond a user's daily limit of one rule.
+/// The rule name of the single finding that replaces those over a user's daily limit for one rule.
 const FURTHER: &str = "further";
 /// The rule of the finding for an event that the rules could not see in full.
 const UNREADABLE: &str = "unreadable";
 
-/// `leaf` is None if not even that can be decoded.
+/// `leaf` is None if the leaf cannot be decoded either.
 fn unreadable(met: &MergedLeaf, leaf: Option<&Leaf>, recorded: UnixMillis) -> message::Finding {
     let header = leaf.map(|leaf| &leaf.header);
     message::Finding {
@@ -59,7 +59,7 @@ struct Step<'a> {
     rules: &'a Rules,
     gatherer: Gatherer<'a>,
     circles: Circles<'a>,
-    /// The last circle, with its user and whether it has colleagues. The rows of a batch all need the same.
+    /// The user of the cached circle, and whether it includes colleagues. All rows of a batch need the same circle.
     last: Option<(UserId, bool)>,
     circle: Circle,
     events: usize,

@@ -10,10 +10,10 @@ use model::base::ids::{GroupId, UserId};
 use model::base::time::UnixMillis;
 use model::records::case::Day;
 
-/// Names, numbers and records in the memories of all users, and what a user counts besides them.
+/// The limit on names, numbers and records remembered for all users. Each user also counts as `USER_HELD`.
 const HELD_MAX: usize = 2_000_000;
 const USER_HELD: usize = 8;
-/// The findings of one rule about one user that enter the queue in a day, so that nobody can fill it.
+/// The maximum findings per rule, user and day that enter the queue, so that nobody can flood it.
 pub(super) const DAILY_MAX: u32 = 20;
 
 #[derive(Default)]
@@ -56,7 +56,7 @@ impl Users {
         }
     }
 
-    /// Keeps within the limit: first without the counts of past periods, then without the users who were active longest ago.
+    /// Enforces the limit by dropping first the counts of past periods, then the least recently active users.
     pub fn trim(&mut self, rules: &Rules) {
         self.trim_to(rules, HELD_MAX);
     }

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn terms_are_what_was_asked_and_bounded() {
+    fn terms_match_the_request_and_are_bounded() {
         let name = format!("  {}  ", "ж".repeat(100_000));
         let terms = v1::ScreenRequest { name, ..Default::default() }.terms();
         assert_eq!(terms.iter().map(|term| term.field.as_str()).collect::<Vec<_>>(), ["name"]);
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_is_read_from_its_terms_again_or_it_is_said_what_they_lack() {
+    fn a_query_is_rebuilt_from_its_terms_or_the_error_says_what_is_missing() {
         let all = v1::ScreenRequest {
             name: "Иван Petrov".into(),
             birth_date: "1970".into(),

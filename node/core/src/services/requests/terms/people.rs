@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_is_told_and_who_stands_behind_an_account_is_not() {
+    fn an_account_change_is_audited_without_personal_data() {
         let grant = v1::Grant { what: Some(What::Role("lane".into())) };
         let request = v1::ChangeUserRequest {
             user: "officer".into(),

@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_keeps_all_that_is_right_and_fits_a_command_whatever_was_sent() {
+    fn an_event_keeps_any_valid_request_whole_and_always_fits_a_command() {
         let count = |terms: &[Term], field: &str| terms.iter().filter(|term| term.field == field).count();
         let right = decided(NAME_CHARS_MAX, MRZ_CHARS_MAX, NUMBER_CHARS_MAX, COMMENT_CHARS_MAX).terms();
         assert_eq!((count(&right, TRAVELLER), count(&right, "comment")), (TRAVELLERS_MAX, TRAVELLERS_MAX));

@@ -3,7 +3,7 @@
 //! This crate starts the parts and serves the services of the crates in its folder: `core`, and above it `records`,
 //! `cases`, `partners`, `accounts`, `retention` and `admin`, none of which depends on another.
 
-// The future that starts a node holds those of its parts.
+// The future that starts a node nests those of its parts, which exceeds the default limit.
 #![recursion_limit = "256"]
 
 mod server;

@@ -1,4 +1,4 @@
-//! Tells clients the addresses of the core nodes, in a header of an answer that they get anyway.
+//! Sends clients the addresses of the core nodes, in a header of an ordinary response.
 
 use std::collections::BTreeSet;
 
@@ -23,8 +23,8 @@ pub(crate) fn is_port(groups: &Groups) -> bool {
     groups.router().presence().site.port.is_some() || groups.get(GroupId::Directory).is_ok_and(|it| it.is_mirror())
 }
 
-/// Adds the addresses to the headers of a successful answer, so only authenticated callers get them. A port node names
-/// nobody: its lanes must stay with it, also in a drill.
+/// Adds the addresses to the headers of a successful response, so only authenticated callers get them. A port node
+/// lists none: its lanes must stay with it, even in a drill.
 pub fn name_members(groups: &Groups, answer: &mut HeaderMap) {
     if answer.contains_key(GRPC_STATUS) || is_port(groups) || !is_connected(groups) {
         return;

@@ -24,7 +24,7 @@ use crate::service::CaseService;
 /// How long an escalation binds its officer. It must end, because nobody in the agency may be able to answer.
 const ESCALATION_MS: u64 = 30 * 60 * 1_000;
 
-/// The caller as someone who takes a step by a function.
+/// The caller as the actor of a step, under a function.
 pub(crate) fn actor(admitted: &Admitted, seen: &SeenCase, function: Function) -> Actor {
     let stamp = Stamp { by: admitted.caller.user.clone(), at: admitted.at.max(seen.header.updated.at) };
     Actor { stamp, reviews: function == Function::CaseApprove, creator: seen.header.created.by.clone() }
@@ -87,7 +87,7 @@ impl CaseService {
         Ok(must_be_here(admitted, seen)?)
     }
 
-    /// The same, whatever the caller's port.
+    /// Like `may_work`, regardless of the caller's port.
     pub(crate) fn may_work_anywhere(
         &self,
         admitted: &Admitted,
@@ -125,7 +125,7 @@ impl CaseService {
             .await
             .map_err(|error| within(error, &name))?;
         if let Step::Correct(people, _) = &mut step {
-            // A document that comes back as it was shown, perhaps masked or left out, stays as it is stored.
+            // A document that is sent back as it was shown, perhaps masked or omitted, keeps its stored value.
             for ((new, shown), stored) in
                 people.iter_mut().zip(self.case_reader.shown_people(case).await?).zip(&case.people)
             {
@@ -158,7 +158,7 @@ impl CaseService {
         Ok(file)
     }
 
-    /// Checks codes against the reference tables, and takes their spelling.
+    /// Checks codes against the reference tables, and adopts the tables' spelling.
     fn check_codes(&self, step: &mut Step) -> Result<(), ApiError> {
         let mut codes = Codes::new(&self.groups, &self.gate);
         let class = match step {

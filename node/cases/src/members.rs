@@ -32,7 +32,7 @@ const BATCH_MAX: usize = TRAVELLERS_MAX / 2;
 
 type Records = Vec<(Draft, Option<u64>)>;
 
-/// One case on its way to its next version.
+/// A pending change to one case.
 struct Change<'a> {
     asked: &'a message::MemberChange,
     /// Its place in a request about a party.

@@ -108,7 +108,7 @@ impl CaseService {
         }
         let ((subject, mut paragraphs), agency) = (letter(&case.number, redress), agency_name(admitted, &header));
         if redress.appeal_by().is_some() {
-            // After the right to appeal, which is the last paragraph but one.
+            // Insert after the right to appeal, which is the second-to-last paragraph.
             let address = where_to_appeal(&ports(&self.groups)?, &case.port, (&header.owner, &agency));
             paragraphs.insert(paragraphs.len().saturating_sub(1), address);
         }

@@ -14,7 +14,7 @@ use proto::v1 as message;
 
 use crate::service::CaseService;
 
-/// What is looked at.
+/// How much is screened again.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Depth {
     Everything,
@@ -40,7 +40,7 @@ fn traveller_of(case: &Case) -> Option<message::Traveller> {
 }
 
 impl Roster {
-    /// Of the open inspections among these. The first ones are kept if there are too many.
+    /// Builds a roster from the open inspections among these, keeping the first if there are too many.
     pub fn of<'a>(members: impl Iterator<Item = &'a SeenCase>) -> Self {
         let mut open = Vec::from_iter(members.filter(|it| it.case.state.is_open()).take(TRAVELLERS_MAX));
         open.sort_by_key(|it| it.order());

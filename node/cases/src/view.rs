@@ -26,7 +26,7 @@ impl CaseService {
         request: message::GetCaseRequest,
     ) -> Reply<message::CaseRecord> {
         let mut seen = self.case_to_read(admitted, &request.id).await?;
-        // The version of an inspection says how much happened in it.
+        // An inspection's version number reveals how much happened in it.
         let is_newest = request.version == 0 || request.version == seen.header.version || seen.result_only;
         if is_newest {
             self.store.catch_up(None, admitted.left()?).await?;

@@ -1,7 +1,7 @@
 //! The services of a node for retention, holds and management reports. Internal to `portcullis-node`.
 
 #![doc(hidden)]
-// The future of a call holds those of its steps, each within its span.
+// A call's future nests the futures of its steps, each inside its span, which exceeds the default limit.
 #![recursion_limit = "256"]
 
 mod reports;

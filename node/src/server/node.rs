@@ -85,7 +85,7 @@ impl Node {
         Self::start_with(config, env, Options::default())
     }
 
-    /// The same, with a verifier for single sign-on.
+    /// Like `start`, with a verifier for single sign-on.
     pub fn start_with_sign_on(
         config: Config,
         env: Env,
@@ -94,7 +94,7 @@ impl Node {
         Self::start_with(config, env, Options { id_tokens, ..Options::default() })
     }
 
-    /// The same, with the place for closed audit years that all nodes share.
+    /// Like `start`, with the shared location for closed audit years.
     pub fn start_with_archive(
         config: Config,
         env: Env,
@@ -104,7 +104,7 @@ impl Node {
         Self::start_with(config, env, Options { id_tokens, archive, ..Options::default() })
     }
 
-    /// The same, with any of the options.
+    /// Like `start`, with any of the options.
     pub fn start_with(config: Config, env: Env, options: Options) -> BoxFuture<'static, Result<Self, NodeError>> {
         let mut seed = [0; 8];
         env.entropy.fill(&mut seed);
@@ -263,7 +263,7 @@ impl Node {
         let reconciler = Reconciler { groups: groups.clone(), pipeline: pipeline.clone(), clock, entropy, caller };
         let (node_caller, mut island) = (teller.caller.clone(), None);
         let join = if let Start::Join(address) = &config.start { Some(address.clone()) } else { None };
-        // Without a gate nobody could authorise one.
+        // Without authentication nobody could authorise an island.
         if config.gated && !env.spools.is_empty() {
             let ground = island::Ground {
                 groups: groups.clone(),
@@ -427,7 +427,7 @@ impl Node {
             tasks.spawn(stopping.clone().run_until_cancelled_owned(core.audit.clone().keep_scanning(every)).boxed());
         }
         let (parts, health) = (Arc::new(parts), core.health);
-        // A restored node has no replica of other nodes' groups, and must not found them again.
+        // A restored node has no replica of other nodes' groups, and must not bootstrap them again.
         if let (Start::First { members, .. }, true) = (&config.start, identity.epoch.is_founded()) {
             groups.initialise(&identity.groups, members).await.map_err(NodeError::Groups)?;
         }

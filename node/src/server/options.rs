@@ -35,9 +35,9 @@ pub struct Options {
     pub clock: Option<Arc<GuardedClock>>,
     /// The verifier for single sign-on.
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,
-    /// The place for closed audit years that all nodes share.
+    /// The location for closed audit years that all nodes share.
     pub archive: Option<Arc<dyn Vault>>,
-    /// A second place for them, independent of the first. Without it no year leaves the replicas.
+    /// A second location for them, independent of the first. Without it no year leaves the replicas.
     pub archive_copy: Option<Arc<dyn Vault>>,
     /// For the simulation: shorter periods and smaller steps for the archive.
     #[doc(hidden)]
@@ -62,7 +62,7 @@ pub struct Options {
     /// False for tests whose users must go on trying after the denials that would suspend them.
     #[doc(hidden)]
     pub counts_denials: bool,
-    /// For tests: the rest between two scans for misuse. None: this node never scans.
+    /// For tests: the pause between two scans for misuse. None: this node never scans.
     #[doc(hidden)]
     pub misuse_scan_every: Option<Duration>,
 }

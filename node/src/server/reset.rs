@@ -22,8 +22,8 @@ use node_core::services::monitoring::Metrics;
 
 const PEERS_LOOK: Duration = Duration::from_secs(1);
 const ASK_DEADLINE: Duration = Duration::from_secs(5);
-/// How the names of what is moved aside begin. The log goes first and the states last: in between, the node cannot
-/// start.
+/// The name prefixes of the files that are moved aside. The log goes first and the states last: in between, the node
+/// cannot start.
 const MOVED: [&str; 11] = [
     "raft-log",
     "mirror-",
@@ -53,7 +53,7 @@ pub async fn if_taken_out(data_dir: &std::path::Path, config: &Config, env: &Env
     if_taken_out_in(&super::data_dir::OnDisk(data_dir), config, env).await
 }
 
-/// The same for any kind of data directory.
+/// Like `if_taken_out`, for any kind of data directory.
 #[doc(hidden)]
 pub async fn if_taken_out_in(data_dir: &dyn DataDirectory, config: &Config, env: &Env) -> Result<(), NodeError> {
     let engine = &*env.storage;

@@ -1,5 +1,5 @@
-//! Disclosures other than answers: those entered by hand and those made under cases (R28), and whose records are
-//! accounted for. `ledger.rs` reads the accounting.
+//! Manual disclosures, disclosures under cases (R28), and the choice of whose records are accounted for. `ledger.rs`
+//! reads the accounting.
 
 pub(crate) mod ledger;
 
@@ -156,7 +156,8 @@ impl DisclosureService {
         // Digest only the request, so that a retry matches even if the record or the clock has changed.
         let said = message::RecordDisclosureRequest { request_id: String::new(), ..request };
         let content = self.records.keys().ring().content(&said.encode_to_vec());
-        // It has happened, so it is accounted for even without authority. The event and the answer say so.
+        // The disclosure has already happened, so it is accounted for even if unauthorised. The event and the response
+        // say so.
         let fault = self.writer.transfer_fault(admitted, &record.get().header, &disclosure.to.agency, None)?;
         let mut flagged = admitted.clone();
         flagged.terms.extend(fault.iter().map(|it| Term { field: "unauthorised".into(), value: it.reason.clone() }));

@@ -88,7 +88,7 @@ mod tests {
 
     /// Authorisation and the state machine must require the same function.
     #[test]
-    fn a_change_asks_for_the_function_that_the_rules_ask_for() {
+    fn a_change_requires_the_same_function_as_the_state_machine() {
         let assignment =
             || message::Assignment { function: "export".into(), from: "2027-01-01".into(), to: "2027-01-02".into() };
         let grant = || message::Grant { what: Some(message::grant::What::Role("lane".into())) };

@@ -10,7 +10,7 @@ use node_core::runtime::error::ApiError;
 
 use crate::people::register::GovernanceService;
 
-/// Accounts that a refusal names.
+/// The maximum number of accounts that a refusal names.
 const NAMED_MAX: usize = 10;
 
 impl GovernanceService {

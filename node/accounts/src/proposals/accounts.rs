@@ -1,4 +1,5 @@
-//! Describes the accounts of a proposal with every power that they get, so that no approver has to search the signed text.
+//! Describes the accounts of a proposal with every privilege that they get, so that no approver has to search the
+//! signed text.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -102,7 +103,8 @@ impl<'a> NewAccounts<'a> {
         if notes.is_empty() { head } else { format!("{head} ({})", notes.join("; ")) }
     }
 
-    /// Warnings first, since a long list is cut; then each account, and what its role's name does not tell.
+    /// Warnings come first, since a long list is truncated; then each account, with whatever its role's name does not
+    /// imply.
     pub(super) fn changes(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         for account in self.accounts.iter().filter(|it| has_unusual_category(it)) {
@@ -195,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn the_summary_shows_every_power_that_the_role_does_not_imply() {
+    fn the_summary_shows_every_privilege_that_the_role_does_not_imply() {
         assert_eq!(described(vec![officer("lee")]).0, "Create the account lee as officer");
         let powerful = v1::ProposedAccount {
             category: "supervisor".into(),

@@ -28,7 +28,7 @@ use super::shown::proposal_to;
 use super::typos::Checker;
 use super::{GET, INVITATION, LIST, ProposalService};
 
-/// A place in the list: a proposal's expiry and id.
+/// A position in the list: a proposal's expiry and id.
 type Place = (UnixMillis, RecordId);
 type Seen = (Proposal, message::Proposal);
 
@@ -63,7 +63,7 @@ impl Reading<'_> {
         Ok(is_unsigned && team.small_team && team.administrators.iter().filter(|it| *it != holder).count() >= 2)
     }
 
-    /// Each proposal is rehearsed, so a page also ends once it holds as many accounts as one proposal may.
+    /// Each proposal gets a dry run, so a page also ends once it holds as many accounts as one proposal may.
     fn page(&self, after: Option<Place>, size: usize, with_closed: bool) -> Result<(Vec<Seen>, bool), ApiError> {
         let (mut page, mut accounts) = (Vec::new(), 0);
         for row in self.state.0.proposals()? {
@@ -106,7 +106,7 @@ fn place_from(token: &str) -> Result<Option<Place>, Invalid> {
 }
 
 impl ProposalService {
-    /// Rehearsing a large bundle is slow, so it must not hold up a thread that serves lanes and Raft.
+    /// The dry run of a large bundle is slow, so it must not block a thread that serves lanes and Raft.
     async fn read<T: Send + 'static>(
         &self,
         admitted: &Admitted,
@@ -143,7 +143,7 @@ impl ProposalService {
             let holders = if sees_holders { reading.holders(&proposal)? } else { Vec::new() };
             if let Some(person) = reading.person.as_ref().filter(|_| proposal.is_open(reading.now)) {
                 let checker = Checker { state: reading.state, person, sees_names: sees_holders, now: reading.now };
-                // First, since a long list of changes is cut.
+                // Put warnings first, since a long list of changes is truncated.
                 shown.changes = [checker.warnings(&proposal.bundle)?, std::mem::take(&mut shown.changes)].concat();
                 if let Bundle::Change(change) = &proposal.bundle {
                     shown.changes.extend(super::effects::effects(reading.state, change)?);

@@ -12,7 +12,8 @@ use model::storage::tables::PROPOSALS;
 use raft::machine::{Page, State};
 use raft::storage::Result;
 
-/// The reader of a proposal. The warnings tell nothing about another agency, unless the reader's operates the cluster.
+/// The reader of a proposal. The warnings reveal nothing about another agency, unless the reader's agency operates the
+/// cluster.
 pub(super) struct Checker<'a> {
     pub state: State<'a>,
     pub person: &'a Profile,

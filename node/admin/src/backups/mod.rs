@@ -83,7 +83,7 @@ impl BackupService {
     }
 }
 
-/// The warning, with the signers whose accounts are in the way.
+/// The warning that names the signers whose accounts are unusable.
 fn no_signers(barred: BTreeSet<String>) -> String {
     let named = Vec::from_iter(barred.into_iter().take(SIGNERS_NAMED_MAX)).join(", ");
     match named.is_empty() {

@@ -305,7 +305,7 @@ impl ClusterService {
         if self.was_removed(node)? { Err(used_before(field, node)) } else { Ok(node) }
     }
 
-    /// Refuses a node whose program is too old for the cluster.
+    /// Refuses a node whose software version is too old for the cluster.
     pub(crate) fn check_level(&self, field: &str, said: &proto::peer::DescribeReply) -> Result<(), ApiError> {
         let (known, (_, level)) = (Level::told(said.level), self.levels()?);
         if known < level {

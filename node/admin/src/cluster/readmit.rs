@@ -1,5 +1,5 @@
-//! Brings a damaged or removed node back under its old id (decision 55). Nothing is stored: each call looks at the
-//! cluster and takes the steps that are left.
+//! Readmits a damaged or removed node under its old id (decision 55). Nothing is stored: each call inspects the cluster
+//! and takes the remaining steps.
 
 use std::time::Duration;
 

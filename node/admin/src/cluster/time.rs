@@ -91,7 +91,7 @@ impl ClusterService {
         self.time()
     }
 
-    /// Cluster time can be set only to what both the caller and a majority of the machines say.
+    /// Cluster time can be set only to a time on which the caller and a majority of the machines agree.
     async fn check_clocks(&self, stated: UnixMillis) -> Result<(), ApiError> {
         let (poll, me) = (self.groups.poll_clocks().await?, self.groups.router().me());
         let wall = poll.own.wall.rfc3339_seconds();

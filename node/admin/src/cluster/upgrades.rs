@@ -50,7 +50,7 @@ impl ClusterService {
         Ok((levels.first().copied().unwrap_or_default(), levels.last().copied().unwrap_or_default()))
     }
 
-    /// Remembers the levels of the ports that answered, and returns what each port last told this node.
+    /// Records the levels of the ports that answered, and returns the level that each port last reported to this node.
     fn port_levels(&self, survey: &Survey) -> Result<BTreeMap<NodeId, Level>, GroupError> {
         let told = survey.programs.iter().filter(|(node, _)| is_port(survey, **node));
         Ok(self.groups.note_port_levels(told.map(|(node, (level, _))| (*node, *level)).collect())?)
@@ -110,8 +110,8 @@ fn is_port(survey: &Survey, node: NodeId) -> bool {
         && survey.cluster.groups.values().all(|members| !members.voters.contains(&node))
 }
 
-/// Why the cluster must not go to a level now. A silent port counts with the level that it last told. If it has gone back
-/// to an older program since, it stops when it hears of the raise.
+/// Why the cluster must not be raised to a level now. An unreachable port counts with the level that it last reported.
+/// If it has since been downgraded, it stops when it learns of the raise.
 fn hindrance(survey: &Survey, ports: &BTreeMap<NodeId, Level>, level: Level) -> Option<String> {
     if let Some((group, _)) = survey.cluster.groups.iter().find(|(_, members)| members.leader.is_none()) {
         return Some(format!("the membership of {group} is currently unknown; try again"));

@@ -1,5 +1,5 @@
-//! Admits the nodes that have spent a token once they answer, and gives the groups their voters. It runs on the leader
-//! of the group that holds the joiners, so an idle cluster only reads one local row. Every step can be repeated.
+//! Admits the nodes that have redeemed a token once they respond, and adds voters to the groups. It runs on the leader
+//! of the group that holds the joiners, so an idle cluster only reads one local row. Every step is idempotent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -85,7 +85,7 @@ impl Admitter {
             probes.push(self.service.obstacle(joiner));
         }
         let obstacles = join_all(probes).await;
-        // One joiner that fails holds up no other.
+        // One failing joiner must not block the others.
         let mut outcome = Ok(());
         for (joiner, obstacle) in joiners.iter().zip(obstacles) {
             if self.service.cluster.was_removed(joiner.node)? {
@@ -128,7 +128,7 @@ impl Admitter {
     /// Enters a port in the layout. The placement then gives it its mirrors, and does not wait for it if it stops.
     async fn place_port(&self, joiner: &Joiner) -> Result<(), ApiError> {
         let (groups, id) = (&self.service.groups, self.service.gate.request_id());
-        // Read first: if it is replaced during the survey, the command is refused.
+        // Read the placement first: if it is replaced during the survey, the command is refused.
         let before = groups.get(GroupId::Directory)?.read(|state| state.placement())?;
         let survey = Survey::of(groups, &[(joiner.node, joiner.address.clone())], DEADLINE).await?;
         let Some(layout) = survey.layout.as_deref().cloned() else { return Ok(()) };

@@ -119,7 +119,7 @@ impl JoiningService {
         key: &str,
         token: &Token,
     ) -> Result<message::JoinTokenResponse, ApiError> {
-        // Before that level, the node that would have to admit the joiner may be of a release that does not.
+        // Below that level, the node that would have to admit the joiner may run a release that cannot.
         let level = self.shards.directory(admitted, |state| state.level()).await?;
         if level < Level::REPAIR {
             let text = format!(
@@ -239,11 +239,11 @@ impl JoiningService {
         let last = self.entries.get(settings(), LAST_NODE).await?;
         let stored = self.entries.get(tokens(), &key).await?;
         let token = stored.as_ref().map(Entry::json::<Token>).transpose()?;
-        // Before the members: a joiner is forgotten only after it has become one.
+        // Read before the members: a joiner is deleted only after it has become a member.
         let joiners = joiners(&self.entries).await?;
         let known = self.shards.directory(admitted, |state| state.nodes()).await?;
         let given = last.as_ref().map(Entry::json::<NodeId>).transpose()?.unwrap_or_default();
-        // After the token: a recovery is ordered before its group answers again.
+        // Read after the token: a recovery is ordered before its group answers again.
         let recovery = self.shards.directory(admitted, last_recovery).await?;
         let ground = Ground {
             now: admitted.at,

@@ -13,10 +13,10 @@ use super::state::{Joiner, KEPT_MS, Token};
 
 const FREE_PORTS_MAX: usize = 64;
 const HOST_BYTES_MAX: usize = 253;
-/// Joining raises a group to at least this many voters, and to at most that many.
+/// The minimum and maximum number of voters that joining raises a group to.
 const VOTERS: (usize, usize) = (3, 7);
 
-/// The cluster as a redemption finds it.
+/// The state of the cluster at a redemption.
 pub(super) struct Ground {
     pub now: UnixMillis,
     pub epoch: Epoch,
@@ -112,7 +112,7 @@ pub(super) fn check_host(field: &str, host: &str) -> Result<(), Invalid> {
 /// The voters of a fully replicated cluster.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Voters {
-    /// Of the group with the fewest, and of the one with the most.
+    /// The voter counts of the smallest and the largest group.
     pub fewest: usize,
     pub most: usize,
     /// The number that the last placement named.
@@ -128,7 +128,7 @@ impl Voters {
         self.fewest >= self.wanted()
     }
 
-    /// The number to grow to with so many core nodes. Never an even one: two voters stop when either fails.
+    /// The voter count to grow to with this many core nodes. Never even: two voters stop when either fails.
     pub fn next(self, cores: usize) -> Option<usize> {
         [self.wanted(), VOTERS.0].into_iter().find(|number| self.fewest < *number && *number <= cores)
     }
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn an_id_that_was_ever_given_is_not_given_again() {
+    fn a_node_id_is_never_reused() {
         assert_eq!(new(&token(), &request(), &Ground { last_node: NodeId(8), ..ground() }).node, NodeId(9));
         let issued = |highest_node| message::RedeemJoinTokenRequest { highest_node, ..request() };
         assert_eq!(new(&token(), &issued(20), &ground()).node, NodeId(21));

@@ -31,7 +31,7 @@ pub(super) fn tokens() -> Collection {
     collection("tokens").limited(2_000, 2 << 20)
 }
 
-/// What the admitter has left to do. It is empty in a cluster at rest.
+/// The admitter's remaining work. It is empty in an idle cluster.
 pub(super) fn work() -> Collection {
     collection("work").limited(512, 1 << 20)
 }
@@ -98,7 +98,7 @@ pub(super) struct Token {
     pub used: Option<Use>,
 }
 
-/// Who has spent a token.
+/// The redeemer of a token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Use {
     pub key_sha256: Vec<u8>,

@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_those_of_http() {
+    fn dates_use_the_http_format() {
         assert_eq!(date_header(UnixMillis(784_111_777_000)), "Sun, 06 Nov 1994 08:49:37 GMT");
     }
 

@@ -90,7 +90,7 @@ impl IslandService {
             match delivered {
                 Ok((pending, None)) if is_sharded => concluded.push((leaf, pending)),
                 Ok((_, refusal)) => leaves.push((leaf, refusal)),
-                // It stays in the backlog, and holds up no other.
+                // The decision stays in the backlog, and does not block the others.
                 Err(ApiError::Internal(reason)) => tracing::error!(leaf, reason, "an offline decision cannot be read"),
                 Err(error) if is_sharded => tracing::warn!(leaf, %error, "a decision is not delivered yet"),
                 Err(error) => return Err(error),
@@ -243,7 +243,7 @@ impl IslandService {
         }
     }
 
-    /// It has the id of the officer's own event, and says what came of that.
+    /// The delivery event has the id of the officer's own event, and records its outcome.
     fn delivery_event(&self, node: &Caller, pending: &Pending) -> Result<EventDraft, ApiError> {
         let Pending { header: own, decided, epoch, .. } = pending;
         let at_port = Caller { port: PortId::new(&own.port)?, ..node.clone() };

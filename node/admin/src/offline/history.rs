@@ -18,12 +18,12 @@ use crate::offline::judge::{Case, DEADLINE};
 const DELIVERY_WAIT: Duration = Duration::from_secs(10);
 /// How long they wait for any backlog, since the late hits of lookouts wait too.
 const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(60);
-/// Attempts at one answer in which every group has a quorum, and a read of its history fails all the same.
+/// The maximum attempts at one answer when every group has a quorum but reading its history still fails.
 const GAPS_MAX: u32 = 120;
-/// The same once an answer was given up, until the queue is empty.
+/// The lower limit that applies after an answer was given up, until the queue is empty.
 const FURTHER_GAPS_MAX: u32 = 3;
 
-/// What the oldest answers of one audit log have waited for.
+/// The wait state of the oldest answers of one audit log.
 #[derive(Default)]
 pub(super) struct Patience {
     backlog: Option<Backlog>,

@@ -61,7 +61,7 @@ pub(super) const REVOKED: &str = "revoked";
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Versions {
     InForce,
-    /// Also those that came and went since the island's copy.
+    /// Includes versions that were added and removed since the island's replica was current.
     SinceTheCopy,
 }
 
@@ -136,7 +136,7 @@ impl Case {
         self.position(group).or((!self.partial).then_some(0))
     }
 
-    /// The same, but no later than the start of the epoch of `now` if the position is of another log.
+    /// Like `copied`, but no later than the start of the epoch of `now` if the position is from another log.
     fn copied_before(&self, group: GroupId, now: u64) -> Option<u64> {
         self.copied(group).map(|copied| if self.is_earlier { copied.min(epoch_start(now)) } else { copied })
     }
@@ -166,7 +166,7 @@ impl IslandService {
                         }
                     }
                 }
-                // In this task, so that no answer is reported by both.
+                // Run in this task, so that no answer is reported twice.
                 if let Some(log) = self.groups.get(FIRST).ok().filter(|log| is_idle && log.leads()) {
                     match self.continue_pass(log, &node, &mut pass).await {
                         Ok(has_more) => is_idle = !has_more,
@@ -237,7 +237,7 @@ impl IslandService {
         // A failure to load the keys must not make an answer look unreadable.
         self.records.keys().unwrapped()?;
         let routing = self.groups.linearize(DEADLINE).await?;
-        // After the routing, so that a group which that lacks is among them.
+        // Read after the routing, so that any group that the routing lacks is included.
         let removed = self.removed_with_changes().await?;
         let is_lost = |id| self.groups.is_removed(id) && !removed.contains_key(&id);
         let (mut cases, mut questions, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
@@ -415,7 +415,7 @@ impl IslandService {
     /// hit.
     pub(super) fn say_the_same(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
         let read = |version| self.store.watched(id, Some(version));
-        // A restored cluster gives the numbers of lost versions to others.
+        // A restored cluster reuses the numbers of lost versions.
         let one = read(shown)?.filter(|it| !case.is_earlier || it.header.updated.at.0 <= case.header.at_ms);
         let other = read(other)?;
         Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))

@@ -18,7 +18,7 @@ use crate::offline::IslandService;
 
 /// Codes, because free text about a traveller would outlive a purge.
 const OUTCOMES: [&str; 4] = ["located", "passed-on", "not-a-match", "no-action"];
-/// Takes a mark back.
+/// The outcome that clears a mark.
 const OPEN: &str = "open";
 /// Longer than a late hit is tracked, so that a handled one never opens again by itself.
 const MARK_KEPT_MS: u64 = 4 * TRACKED_MS;

@@ -112,7 +112,7 @@ impl IslandService {
         self.groups.audit().filter(|log| log.leads()).collect()
     }
 
-    /// Ends the sessions of the island whenever the directory is back, until the node stops.
+    /// Ends the island's sessions whenever the directory is reachable again, until the node stops.
     pub(crate) async fn keep_ending_sessions(self) {
         let Some((island, authority)) = self.island.as_ref().zip(self.gate.authority()) else { return };
         while self.stopping.run_until_cancelled(self.groups.pause(ALONE)).await.is_some() {

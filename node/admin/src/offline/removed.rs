@@ -25,7 +25,7 @@ fn has_passed(position: &dyn Fn(GroupId) -> Option<u64>, all: &Adoptions, remove
     all.get(&removed).is_some_and(|holders| holders.iter().all(has_adopted))
 }
 
-/// The entry of a removed group after which its changes are news to an answer. None if it had them all.
+/// The entry of a removed group after which an answer missed its changes. None if it had them all.
 fn copied(case: &Case, all: &Adoptions, removed: GroupId) -> Option<u64> {
     case.questions.as_ref()?;
     // The group may have come and gone during one outage, and the answer then does not name it.

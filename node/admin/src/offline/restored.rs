@@ -95,7 +95,7 @@ impl IslandService {
         Ok(true)
     }
 
-    /// Leaves in a case only what no earlier event of that answer has reported.
+    /// Removes from a case whatever an earlier event for that answer has already reported.
     async fn forget_reported(&self, audit: &Group, case: &mut Case) -> Result<(), ApiError> {
         case.revoked = false;
         case.payload.results.clear();

@@ -1,4 +1,4 @@
-//! Keeps the gauges of the whole cluster. Only core nodes do, and they probe only each other.
+//! Updates the cluster-wide gauges. Only core nodes do this, and they probe only each other.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use super::{OverviewService, tolerated};
 use crate::discovery::{is_connected, is_port};
 
 const MEASURE_EVERY: Duration = Duration::from_secs(15);
-/// The pause while there is nothing to measure, as after a start. Looking again costs no call.
+/// The pause while there is nothing to measure, as after a start. Checking again needs no remote call.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl OverviewService {

@@ -1,4 +1,5 @@
-//! The health of the whole cluster. It needs neither a quorum nor the audit log. `model::cluster::overview` judges.
+//! The health of the whole cluster. It needs neither a quorum nor the audit log. The rules are in
+//! `model::cluster::overview`.
 
 mod metrics;
 mod observe;

@@ -117,7 +117,7 @@ async fn member(
     (node, ObservedNode { replicas, backups, ailments, owes_report, ..ObservedNode::new(address, site, state) })
 }
 
-/// Asks the nodes that are up what they know of themselves.
+/// Fetches the self-reports of the nodes that are up.
 pub(super) async fn add_reports(observed: &mut Observed, self_test: &SelfTest) {
     let mut calls = Vec::new();
     for (id, node) in observed.nodes.iter_mut().filter(|(_, node)| node.state == NodeState::Up) {

@@ -41,7 +41,7 @@ const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 /// The state of a placement that is not applied.
 const PLANNED: &str = "planned";
 const UNDER_WAY: &str = "under-way";
-/// Nodes that one placement adds, or removes, at most.
+/// The maximum number of nodes that one placement adds, and that it removes.
 const CHANGED_MAX: usize = 64;
 /// How long the status waits for a group's leader before it answers without one.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
@@ -144,8 +144,8 @@ impl PlacementService {
         let named = Vec::from_iter(further.iter().map(|(node, _)| *node).chain(removed.iter().copied()));
         let open = before.clone().filter(|before| !before.reached).map(|before| before.placement);
         let survey = match open {
-            // An unfinished rebalance goes on: its drains, unless the node is added again, and its new nodes, if they
-            // answer.
+            // An unfinished rebalance continues: its drains, unless the node is added again, and its new nodes, if they
+            // respond.
             Some(mut open) if self.groups.layout()?.is_some() => {
                 open.removed.retain(|node| further.iter().all(|(added, _)| added != node));
                 removed.extend(open.removed);
@@ -158,7 +158,7 @@ impl PlacementService {
             }
             open => {
                 let survey = Survey::of(&self.groups, &further, admitted.left()?).await?;
-                // A node that has left some groups leaves the others too: its id is spent.
+                // A node that has left some groups leaves the others too, because its id cannot be reused.
                 let leaving = open.into_iter().flat_map(|open| open.removed);
                 removed
                     .extend(leaving.filter(|node| !survey.cluster.groups.values().all(|members| members.has(*node))));
@@ -283,8 +283,8 @@ impl PlacementService {
     }
 }
 
-/// An audit group with the voters that a placement would give it: as many as the last one had, or three of a cluster
-/// that has so many.
+/// An audit group with the voters that a placement would give it: as many as the last placement had, or three if the
+/// cluster has enough nodes.
 fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>) -> Result<Added, Invalid> {
     let cluster = &survey.cluster;
     let mut nodes = cluster.nodes.clone();

@@ -20,7 +20,7 @@ use raft::group::Step;
 
 use crate::placement::{PLANNED, PlacementService, Proposal, REBALANCE, UNDER_WAY, told};
 
-/// How long a node may take to say what it holds.
+/// The deadline for a node to report what it holds.
 const PROBE: Duration = Duration::from_secs(1);
 
 impl PlacementService {

@@ -18,7 +18,7 @@ use proto::v1 as message;
 
 use crate::placement::{PlacementService, STATUS_WAIT};
 
-/// How long the directory's leader may take to say what it waits for.
+/// The deadline for the directory's leader to report what it is waiting for.
 const PROBE: Duration = Duration::from_secs(1);
 
 type Told = Result<Released<message::RepairResponse>, ApiError>;

@@ -41,9 +41,9 @@ use tokio_util::sync::CancellationToken;
 
 use plan::Plan;
 
-/// A look reads one local row.
+/// The polling interval. Each check reads one local row.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// While the store is unchanged.
+/// The interval between measurements while the store is unchanged.
 const MEASURE_EVERY_SECONDS: i64 = 60;
 /// Files that the audit event of an import names.
 const AUDITED_FILES_MAX: usize = 32;
@@ -114,7 +114,7 @@ impl TrustService {
         done.ok_or_else(|| ApiError::Internal("checking the trust store failed".into()))
     }
 
-    /// The same once the store has every acknowledged change.
+    /// Like `with_local`, once the store has every acknowledged change.
     async fn with_current<T: Send + 'static>(
         &self,
         admitted: &Admitted,
@@ -228,8 +228,8 @@ impl TrustService {
         Ok(all.filter(|it| it.status == CrlStatus::Stale).map(|it| it.state).collect())
     }
 
-    /// Keeps the gauges. After a change it also rebuilds the store and verifies its links and revocation lists, so that
-    /// few inspections have to.
+    /// Updates the gauges. After a change it also rebuilds the store and verifies its links and revocation lists, so
+    /// that few inspections have to.
     pub(crate) async fn keep_measuring(self: Arc<Self>, stopping: CancellationToken) {
         let work = async {
             let mut measured = None;

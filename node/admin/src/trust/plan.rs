@@ -54,7 +54,7 @@ struct Judge<'a> {
     offered: Vec<&'a Item>,
     /// The store with those items, under the roots that are approved now.
     present: TrustStore,
-    /// The same once the new roots are approved.
+    /// The store as it will be once the new roots are approved.
     future: TrustStore,
     new_roots: BTreeSet<Hash>,
     now: i64,
@@ -128,7 +128,7 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Whether a revocation list may take another's place: it verifies under an approved root, and its time has come.
+    /// Whether a revocation list may replace another: it verifies under an approved root, and is already in effect.
     fn is_in_force(&self, list: &Item) -> bool {
         list.not_before <= self.now
             && matches!(self.present.standing(list, self.now), Standing::Verified | Standing::Stale)

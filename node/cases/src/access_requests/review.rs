@@ -30,7 +30,8 @@ const OTHER_PERSON: &str = "other-person";
 
 const ENTRY: &str = "choices";
 const CHOICES_MAX: usize = 5_000;
-/// From the last decision. It outlasts an appeal; afterwards the records are undecided again.
+/// The retention period, counted from the last decision. It outlasts an appeal; afterwards the records are undecided
+/// again.
 const KEPT_YEARS: u8 = 2;
 
 /// A record within one case, and what was shown of it.

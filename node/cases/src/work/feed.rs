@@ -19,7 +19,7 @@ use super::snapshot::Source;
 
 /// More changes at once are an import. Scanning the sources is then cheaper than following it.
 const CHANGES_MAX: usize = 1_000;
-/// How long the change log is left alone after that, or after a failure.
+/// How long reading the change log pauses after such an import, or after a failure.
 const REST: Duration = Duration::from_secs(2);
 const READ_MAX: Duration = Duration::from_millis(500);
 

@@ -1,5 +1,5 @@
 //! Reads the sources about lookouts. No index lists a queue of lookouts, and there can be millions, so their deadlines,
-//! pending edits and latest changes stand in for one.
+//! pending edits and latest changes are used instead.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ use super::snapshot::{CHANGED_MS, Facts, Item, LAPSING_MS, MARGIN_MS};
 const MAILBOXES_AT_A_TIME: usize = 32;
 /// Lookouts that are read between two pauses for other tasks.
 const READ_AT_A_TIME: usize = 256;
-/// Of each group, the log entries and the lookouts that one scan for changes reads.
+/// The maximum log entries and lookouts that one scan for changes reads in each group.
 const ENTRIES_MAX: u64 = 4_096;
 const CHANGED_MAX: usize = 1_024;
 

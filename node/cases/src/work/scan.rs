@@ -42,7 +42,7 @@ pub(crate) struct Scanner {
 #[derive(Default)]
 pub(super) struct Memory {
     pub last: Arc<Snapshot>,
-    /// Of the collection that `last` was read from.
+    /// The version of the collection that `last` was read from.
     version: u64,
     /// How far each group's changes of lookouts were read.
     pub applied: BTreeMap<GroupId, u64>,
@@ -120,7 +120,7 @@ impl Scanner {
         Ok(items)
     }
 
-    /// None if the record is no work.
+    /// None if the record needs no work.
     fn facts(&self, source: &Source, record: &StoredRecord) -> Result<Option<Facts>, ApiError> {
         let created = &record.header.created;
         match source {

@@ -18,7 +18,7 @@ pub(super) const LAPSING_MS: u64 = 24 * 60 * MINUTE_MS;
 pub(super) const CHANGED_MS: u64 = 10 * MINUTE_MS;
 pub(super) const MARGIN_MS: u64 = 5 * MINUTE_MS;
 
-/// Something that is read once for all who wait for it.
+/// A data source that is read once and shared by all waiters.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Source {
     Inspections(PortId),
@@ -74,7 +74,7 @@ impl Source {
 #[derive(Default, PartialEq)]
 pub(super) struct Snapshot {
     pub items: Vec<Item>,
-    /// What is not a record, by key.
+    /// Non-record state, by key.
     pub marks: BTreeMap<String, u32>,
 }
 

@@ -139,10 +139,10 @@ pub(super) struct Viewer {
 }
 
 impl Viewer {
-    /// None if the caller may not follow the topic. That is no denial.
+    /// None if the caller may not follow the topic. That does not count as a denial.
     pub fn new(gate: &Gate, admitted: &Admitted, topic: Topic) -> Option<Self> {
         let &(_, name, functions) = TOPICS.iter().find(|(it, ..)| *it == topic)?;
-        // Boarding results can betray a hidden lookout to other agencies.
+        // Boarding results can reveal a hidden lookout to other agencies.
         if topic == Topic::Flights && !is_operator(admitted) {
             return None;
         }
@@ -241,7 +241,7 @@ impl Viewer {
         with_hits
     }
 
-    /// A hidden lookout shows itself only while it is on primary.
+    /// A hidden lookout is revealed only while it is on primary.
     fn sees_finding(&self, finding: &OpenFinding) -> bool {
         let Some(visibility) = &self.lookouts else { return false };
         finding.lookout.as_ref().is_none_or(|(labels, on_primary)| {

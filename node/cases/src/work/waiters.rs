@@ -25,7 +25,7 @@ struct Open {
     rates: Buckets<UserId>,
 }
 
-/// A wait, until this is dropped.
+/// A registered wait, which ends when this is dropped.
 pub(super) struct Place<'a> {
     waiters: &'a Waiters,
     user: UserId,

@@ -23,7 +23,7 @@ const TICK: Duration = Duration::from_millis(200);
 const LINGER: Duration = Duration::from_secs(10);
 const SCAN_MAX: Duration = Duration::from_secs(10);
 const RETRY: Duration = Duration::from_secs(2);
-/// A source that is not urgent is scanned for at most one part in this many of the time, unless that is too seldom.
+/// A source that is not urgent is scanned for at most this fraction (1/n) of the time, unless that is too seldom.
 const SCAN_SHARE: u32 = 50;
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
@@ -151,7 +151,7 @@ impl Watcher {
     }
 }
 
-/// Wakes those who wait, unless nothing has changed.
+/// Wakes the waiters, unless nothing has changed.
 fn publish(content: &watch::Sender<Content>, next: Content) {
     content.send_if_modified(|shown| {
         let is_new = *shown != next;

@@ -25,11 +25,11 @@ use tokio::time::Instant;
 use crate::faces::stored::{ANSWER_KEY, Photographs, Task, answer_of, photographs, tasks, terms_of, unavailable};
 use crate::faces::{COMPARE, FaceService, check_encounter, id_of};
 
-/// With a live photograph it fits one command.
+/// The size limit that lets a chip fit one command together with a live photograph.
 const CHIP_BYTES_MAX: usize = 512 * 1_024;
-/// Added to a partner's deadline for the way to the gateway and back.
+/// Added to a partner's deadline for the round trip to the gateway.
 const RELAY_MS: u64 = 3_000;
-/// Of a call's time, this is kept for auditing the result.
+/// The part of a call's time that is reserved for auditing the result.
 const RESERVE: Duration = Duration::from_secs(1);
 
 fn choose(mut partners: Vec<Declaration>, name: &str) -> Result<Option<Declaration>, Invalid> {

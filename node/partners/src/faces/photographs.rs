@@ -1,4 +1,4 @@
-//! Collects a traveller's photographs. One that cannot be shown is named as a gap, and does not cost the others.
+//! Collects a traveller's photographs. One that cannot be shown is reported as a gap, and does not affect the others.
 
 use std::time::Duration;
 
@@ -20,10 +20,10 @@ use tokio::time::timeout;
 use crate::faces::{FaceService, PHOTOGRAPHS, check_encounter, id_of};
 
 const CHIP: &str = "chip";
-/// For all faces of a chip, and for all stored photographs. Together they fit one message.
+/// The size limits for all faces of a chip, and for all stored photographs. Together they fit one message.
 const CHIP_BYTES_MAX: usize = IMAGE_BYTES_MAX;
 const STORED_BYTES_MAX: usize = 4 * IMAGE_BYTES_MAX;
-/// For finding a record's image, and again for reading it.
+/// The time limit for finding a record's image, and again for reading it.
 const STEP_MAX: Duration = Duration::from_secs(2);
 
 type Outcome = Result<Photograph, PhotographGap>;

@@ -40,7 +40,7 @@ pub struct Task {
     pub agency: String,
     #[prost(string, tag = "3")]
     pub port: String,
-    /// Of a stored photograph, which is read with the partner's own rights when it leaves.
+    /// The record of a stored photograph, which is read with the partner's own rights when it is sent.
     #[prost(string, tag = "4")]
     pub record: String,
     #[prost(string, tag = "5")]
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_queued_comparison_is_written_as_its_fixtures() {
+    fn a_queued_comparison_matches_its_fixtures() {
         let [user, agency, port, record, image] = ["ann", "CBP", "2404", "r", "i"].map(String::from);
         let task = Task { user, agency, port, record, image };
         let [live, chip] = [("image/png", "live"), ("image/jpeg", "chip")].map(|(media_type, content)| {

@@ -18,7 +18,7 @@ use tonic::Request;
 
 use crate::federation::{FederationService, GET};
 
-/// Of a call's time, this is kept for the work that follows a wait.
+/// The part of a call's time that is reserved for the work after a wait.
 pub const RESERVE: Duration = Duration::from_secs(2);
 
 fn query_id(text: &str) -> Result<RecordId, Invalid> {

@@ -23,7 +23,7 @@ use crate::feeds::scope::Scope;
 const UPSERT: &str = "upsert";
 const DELETE: &str = "delete";
 
-/// A state of a record as a partner sees it. Versions that differ only in what is not sent have the same.
+/// A record's state as a partner sees it. Versions that differ only in fields that are not sent have the same revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Revision {
     pub class: (DataType, ItemKind),
@@ -36,7 +36,7 @@ impl Revision {
         Self { class, at: header.updated.at, number: header.version }
     }
 
-    /// Of a case that is sent from one step on, and again when its people are corrected.
+    /// The revision of a case that is sent from a given step on, and again when its people are corrected.
     fn after_step(self, case: &Case, step: StepKind) -> Self {
         let entries = case.log.iter().skip_while(|entry| entry.step != step);
         let times = entries.filter(|entry| [step, StepKind::Correct].contains(&entry.step)).map(|entry| entry.stamp.at);
@@ -147,7 +147,7 @@ impl<'a> Items<'a> {
             return Ok(());
         }
         if let Some(shared) = self.last_shared(header).await? {
-            // Not the header's time or version: they would tell of changes since it was hidden.
+            // Do not use the header's time or version: they would reveal changes made since it was hidden.
             self.delete(
                 header.id,
                 &header.owner,

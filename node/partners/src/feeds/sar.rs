@@ -67,7 +67,7 @@ impl FeedService {
                 admitted.mark_audited();
                 Ok(Released::by_outbox(&changed, Vec::new()))
             }
-            // The caller repeats what is unavailable, and gives up on a refusal.
+            // The caller retries if the service is unavailable, and gives up on a refusal.
             Outcome::Refused(refusal)
                 if matches!(
                     refusal.code,

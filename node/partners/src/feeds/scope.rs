@@ -36,7 +36,7 @@ pub struct Rights {
 }
 
 impl FeedService {
-    /// The caller as one who sees all that its feed sends, so that [`Self::release`] accounts for all of it.
+    /// The caller with visibility of everything that its feed sends, so that [`Self::release`] accounts for all of it.
     pub(crate) fn as_feed_reader(&self, link: &Link) -> Result<Admitted, ApiError> {
         let (mut reader, rights) = (link.admitted.clone(), self.rights_under(&link.admitted, &link.agreement)?);
         reader.visibility =
@@ -152,7 +152,7 @@ impl Scope {
         self.rights.cover(header).then_some(class)
     }
 
-    /// The same for a purged record. Nothing is left to say whether a MOIR was ever a SAR, so it has none.
+    /// Like `class_of`, for a purged record. Nothing is left to show whether a MOIR was ever a SAR, so it has no class.
     pub fn class_of_purged(&self, Purged { audience: it, created, list }: &Purged) -> Option<(DataType, ItemKind)> {
         let class = self.class(it.kind, list.as_ref(), (&it.owner, &created.by), created.at)?;
         let labels = Labels::new(it.dataset, &it.owner, it.level, &it.labels, &created.by);

@@ -56,7 +56,7 @@ impl InterfaceService {
         Err(contended())
     }
 
-    /// It follows from the number of the interface's records at the day's first change, and `batch` keeps it.
+    /// The default limit, derived from the interface's record count at the day's first change, and stored by `batch`.
     async fn default_limit(&self, link: &Link, today: u32, batch: &mut Batch) -> Result<u32> {
         let (name, state) = (&link.declaration.name, state_of(&link.declaration.name));
         let entry = self.entries.get(state, DEFAULT).await?;

@@ -70,7 +70,7 @@ pub(super) fn classify(link: &Link, item: &mut v1::InterfaceItem) -> Result<(Dat
     Ok((data_type, kind))
 }
 
-/// An error about a field, one level further out.
+/// Prefixes an error's field with the name of the enclosing field.
 pub(super) fn within(outer: &str, error: ApiError) -> ApiError {
     match error {
         ApiError::Invalid(invalid) => invalid.within(outer).into(),
@@ -167,7 +167,7 @@ fn lookout(mut message: v1::Lookout) -> Result<Body> {
 
 fn subject(admitted: &Admitted, mut message: v1::Subject) -> Result<Body> {
     drop_masked(&mut message.documents);
-    // The sender's authors must not pass for users of this cluster.
+    // The sender's authors must not be mistaken for users of this cluster.
     for narrative in message.narratives.iter_mut().filter(|it| !it.author.is_empty()) {
         narrative.text = format!("{}: {}", std::mem::take(&mut narrative.author), narrative.text);
     }

@@ -40,7 +40,7 @@ use node_core::runtime::error::BUSY;
 
 type Reply<T> = Result<Released<T>>;
 
-/// Attempts at a write that other writes keep overtaking.
+/// The maximum attempts at a write that keeps conflicting with others.
 const ATTEMPTS: usize = 8;
 
 const fn manage(name: &'static str, kind: EventKind) -> Call {

@@ -21,7 +21,7 @@ use crate::interfaces::item::{Body, Item};
 pub(super) const UNCHANGED: &str = "unchanged";
 const SUPERSEDED: &str = "superseded";
 
-/// What an item comes to.
+/// The action to take for an item.
 pub(crate) enum Plan {
     /// Nothing is written; this is the outcome.
     Skip(&'static str),
@@ -58,7 +58,7 @@ impl InterfaceService {
         let is_repeat = last.is_some_and(|last| last.content == new.content);
         let is_purged = stored.is_none() && trace.was_purged;
         match &item.body {
-            // Only news brings a purged record back, such as the theft of an old passport.
+            // Only new information brings a purged record back, such as the theft of an old passport.
             Some(Body::Crossing(..) | Body::Case(..)) if is_purged => return Ok(Plan::Skip(SUPERSEDED)),
             // After a restore, the purge can be known and the sender's version not.
             Some(_) if is_purged && last.is_none() => {

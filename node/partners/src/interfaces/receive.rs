@@ -183,7 +183,7 @@ impl InterfaceService {
         Ok(())
     }
 
-    /// Returns the results of what was written. What met a conflict has none, and is planned again.
+    /// Returns the results of the stored items. An item that met a conflict has no result, and is planned again.
     async fn write_inbound(&self, link: &Link, group: GroupId, mut writes: Writes) -> Result<Results> {
         let mut results = Results::new();
         while !writes.is_empty() {

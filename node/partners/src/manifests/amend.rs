@@ -44,7 +44,7 @@ pub(crate) enum Screen {
     Until(Instant),
     /// An incomplete screening that finds nothing new leaves the earlier result.
     Again,
-    /// The same with one search for each entry. Those that get no turn are listed in [`Amended::postponed`].
+    /// Like `Again`, with one search for each entry. Entries that are not reached are listed in [`Amended::postponed`].
     AgainSeparately,
 }
 
@@ -65,14 +65,14 @@ fn keep_entry(_: RecordId, stored: Option<&Opened<Passenger>>) -> Result<Option<
 }
 
 impl<'a> Amendment<'a> {
-    /// One that only brings entries into line with their flight.
+    /// An amendment that only makes entries consistent with their flight.
     pub fn of(flight: RecordId, sender: &'a AgencyId) -> Self {
         let (kind, screen) = (EventKind::ManifestWrite, Screen::No);
         Self { flight, sender, kind, screen, edit_flight: &keep_flight, edit_entry: &keep_entry }
     }
 }
 
-/// What an amendment left.
+/// The result of an amendment.
 #[derive(Default)]
 pub(crate) struct Amended {
     pub flight: Flight,

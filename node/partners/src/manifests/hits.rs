@@ -43,12 +43,12 @@ const LOOKOUTS_AT_ONCE: usize = 128;
 pub(crate) struct PassengerPage<'a> {
     service: &'a ManifestService,
     admitted: &'a Admitted,
-    /// The caller with the sight of a lane, if the caller may see hits.
+    /// The caller with the visibility of a lane, if the caller may see hits.
     pub officer: Option<Admitted>,
     pub passengers: Page<v1::PassengerRecord>,
     /// The entries and the lookouts that they name.
     pub shown: Vec<RecordId>,
-    /// What the page does without, if the response names the missing groups.
+    /// The reachable data. The page omits the rest if the response names the missing groups.
     pub reachable: Reachable,
     /// Whether the caller may know of each lookout that has been read.
     lookouts: BTreeMap<RecordId, bool>,
@@ -102,7 +102,7 @@ impl<'a> PassengerPage<'a> {
         }
         for record in records.into_iter().flatten() {
             let (id, record) = (record.header.id, Hidden::new(record));
-            // A hidden lookout shows itself only while it is on primary.
+            // A hidden lookout is revealed only while it is on primary.
             let on_primary = record.presence(officer.at).on_primary;
             self.lookouts.insert(id, !matches!(officer.visibility.show(record, on_primary), Seen::Nothing));
         }

@@ -1,4 +1,4 @@
-//! Takes an EDIFACT input message by message, and assembles its answer.
+//! Processes an EDIFACT input message by message, and assembles its response.
 
 use edifact::{Input, MessageType, Received};
 use model::base::error::Invalid;

@@ -21,7 +21,7 @@ use crate::manifests::screen::ManifestScreening;
 
 /// How long a group may take to confirm its position. It outlasts an election.
 pub(super) const GROUP_WAIT: Duration = Duration::from_secs(2);
-/// The same for a group that has not been heard lately.
+/// The shorter wait for a group that has not been heard from recently.
 const SILENT_WAIT: Duration = Duration::from_millis(250);
 const POLL: Duration = Duration::from_millis(20);
 

@@ -29,7 +29,7 @@ const GRACE: Duration = Duration::from_secs(10);
 /// Lookouts and travel documents that have changed.
 pub(crate) struct Changed {
     active: ChangedRecords,
-    /// Of all, since one that was edited or removed may end a finding.
+    /// The ids of all of them, since an edited or removed record may end a finding.
     ids: BTreeSet<RecordId>,
     has_documents: bool,
 }

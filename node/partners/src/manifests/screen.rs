@@ -1,4 +1,4 @@
-//! Screens entries by the rules of a lane, against everything on primary. The sender's own sight plays no part.
+//! Screens entries by the rules of a lane, against everything on primary. The sender's own visibility is irrelevant.
 
 use std::sync::Arc;
 use std::time::Duration;

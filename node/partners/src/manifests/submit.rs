@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use crate::manifests::ManifestService;
 use crate::manifests::amend::{Amendment, Screen};
 
-/// Of an input and of a response. It leaves room for the other fields of a message.
+/// The size limit of an input and of a response. It leaves room for the other fields of a message.
 pub(super) const BYTES_MAX: usize = MESSAGE_BYTES_MAX - (64 << 10);
 const WARNINGS_MAX: usize = 100;
 const PENDING: &str = "screening is not complete; an update will follow";
@@ -150,7 +150,7 @@ impl ManifestService {
         self.merge_message(admitted, origin, message, merging, warnings).await
     }
 
-    /// The same by the rules of another format.
+    /// Like `take_message`, with the merge rules of another format.
     pub(super) fn merge_message<'a>(
         &'a self,
         admitted: &'a Admitted,

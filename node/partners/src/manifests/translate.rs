@@ -47,7 +47,7 @@ pub(super) fn merge(
     let manifest = &received.manifest;
     // Carriers raise the revision for one passenger's second submission, so absence from it means nothing.
     flight.merge_additions(message, now);
-    // An excerpt cannot stand in for a list that was cut short.
+    // An excerpt cannot replace a truncated list.
     if manifest.action == edifact::Action::Add
         && message.action != Action::Reservations
         && (manifest.truncated || message.action == Action::List)
@@ -73,7 +73,7 @@ fn part_of(manifest: &Manifest) -> Option<Part> {
 fn journey_of(manifest: &Manifest, sent: Day) -> Result<Journey, Invalid> {
     let leg = manifest.border_leg().cloned().unwrap_or_default();
     let (number, departure) = match (manifest.list, leg.departure) {
-        // These belong to no flight, so each day's list stands in for one.
+        // These belong to no flight, so each day's list is treated as one.
         (ListKind::MasterCrew, _) => ("MASTER CREW LIST".to_string(), sent.to_string()),
         (ListKind::GatePass, _) => ("GATE PASSES".to_string(), sent.to_string()),
         (_, Some(departure)) if !leg.number.is_empty() => {
@@ -93,7 +93,7 @@ fn action_of(manifest: &Manifest) -> Action {
         || matches!(manifest.list, ListKind::MasterCrew | ListKind::GatePass);
     match manifest.action {
         Code::Add | Code::Change if is_no_manifest => Action::Reservations,
-        // Nothing may follow from somebody's absence in these.
+        // A traveller's absence from these means nothing.
         Code::Add if manifest.truncated || is_excerpt => Action::Change,
         Code::CloseOnBoard | Code::CloseNotOnBoard if manifest.truncated => Action::Close,
         Code::Add => Action::List,

@@ -123,7 +123,7 @@ impl ManifestService {
             let ids = Vec::from_iter(delivered.keys().copied());
             self.vetting.amend_flight(admitted, amendment, ids).await?;
         }
-        // Only now, so that the updates of the other groups are not sent again.
+        // Fail only now, so that the updates of the other groups are not sent again.
         outcome?;
         self.manifests
             .release_apis(admitted, EventKind::BoardingUpdate, Vec::new(), v1::AcknowledgeBoardingResponse::default())

@@ -106,7 +106,7 @@ impl ManifestScreening {
         self.stopping.run_until_cancelled(work).await;
     }
 
-    /// Whether this node watches the flights of a group. Older programs watch only as the directory's leader, so during
+    /// Whether this node watches the flights of a group. Older versions watch only as the directory's leader, so during
     /// an upgrade that node watches all.
     fn watches(&self, group: &Group) -> bool {
         let Ok(directory) = self.groups.get(GroupId::Directory) else { return false };
@@ -189,7 +189,8 @@ impl ManifestScreening {
         }
     }
 
-    /// Screens whom the changed records may affect. If they are not known, every flight joins the backlog.
+    /// Screens the travellers that the changed records may affect. If the changes are unknown, every flight joins the
+    /// backlog.
     async fn apply_news(&self, node: &Caller, routing: &Arc<Routing>, policies: u64, watch: &mut Watch) -> Result<()> {
         let polled = watch.news.poll(routing).await?;
         let changed = match polled.as_deref() {
@@ -241,7 +242,8 @@ impl ManifestScreening {
         }
     }
 
-    /// Returns whether the visit succeeded. It is given up if the flight's group fails, so that it delays no other's.
+    /// Returns whether the visit succeeded. It is cancelled if the flight's group fails, so that it does not delay
+    /// other groups' flights.
     async fn visit(&self, node: &Caller, id: RecordId, flight: &mut Watched, visit: &Visit) -> bool {
         let (group, had_no_debt) = (flight.group.clone(), flight.progress.owed.is_empty());
         let lost = async {

@@ -55,7 +55,7 @@ struct Match {
     row: Row,
     lookout: RecordId,
     version: u64,
-    /// Of its entry in the agency's collection.
+    /// The key of its entry in the agency's collection.
     key: String,
 }
 

@@ -33,7 +33,7 @@ impl ClearedMatchService {
         for (at, asked) in request.matches.into_iter().enumerate() {
             matches.push(self.read_match(admitted, asked).map_err(|error| error.within(&format!("matches[{at}]")))?);
         }
-        // Read for hidden lookouts too, so that the time does not tell them from missing ones.
+        // Read for hidden lookouts too, so that timing does not distinguish them from missing ones.
         let (cleared, partial) = match self.stored(admitted, &matches).await {
             Ok(cleared) => (cleared, false),
             Err(ApiError::Group(_)) => (BTreeMap::new(), true),

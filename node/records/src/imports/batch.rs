@@ -1,5 +1,5 @@
-//! Writes one batch of an import. A changed entry is sealed, an unchanged one is marked, and one that already has the
-//! import's mark does not reach the log. Of an entry whose weakening is held, only the additions are written.
+//! Writes one batch of an import. A changed entry is encrypted, an unchanged one is marked, and one that already has
+//! the import's mark does not reach the log. If an entry's weakening is held, only its additions are written.
 
 use std::collections::BTreeMap;
 

@@ -58,7 +58,7 @@ impl ImportService {
         Ok(progress)
     }
 
-    /// Removes what the import did not name of the records of one group.
+    /// Removes one group's records that the import did not name.
     async fn sweep(
         &self,
         admitted: &Admitted,

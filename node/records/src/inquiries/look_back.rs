@@ -45,7 +45,7 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const LINGER: Duration = Duration::from_millis(500);
 /// The deadline for catching up, and for each look-back.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// Look-backs that share a permit and a thread at most, and the time after which they let other inquiries in.
+/// The maximum look-backs that share a permit and a thread, and the time after which they yield to other inquiries.
 const TURN_MAX: usize = 128;
 const TURN: Duration = Duration::from_millis(50);
 

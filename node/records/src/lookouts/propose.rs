@@ -25,7 +25,7 @@ use crate::lookouts::LookoutService;
 
 /// What one person may do to a lookout.
 enum Protection {
-    /// It has no approved version in force: anything.
+    /// No approved version is in force, so any change is allowed.
     None,
     /// Changes are held for approval, together with this proposal.
     Holds(Box<Proposal>),

@@ -29,7 +29,7 @@ pub struct Mention {
 /// What somebody has established about two records, in the order of precedence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Claim {
-    /// By an analyst, as is the next.
+    /// Stated by an analyst, as is the next variant.
     Different,
     Same,
     /// An officer rejected or overrode a match with a lookout.

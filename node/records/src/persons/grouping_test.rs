@@ -100,7 +100,7 @@ fn the_people_of_one_case_are_grouped_separately() {
 fn an_analyst_joins_and_separates_records() {
     let alias = "Maria Lopes|1972-09-10|PRT|Z5550123";
     check(&[ANA, alias, alias], &[(Claim::Same, 2, 1)], "123");
-    // An impostor's crossing leaves alone, and a namesake with every record of the other passport.
+    // An impostor's crossing is split off alone, and a namesake is split off with every record of the other passport.
     check(&[ANA, ANA, ANA], &[(Claim::Different, 1, 2)], "1 23");
     let namesake = "Ana Silva|1970-01-02|BRA|Y7654321";
     check(&[ANA, namesake, namesake, ANA], &[(Claim::Different, 2, 1)], "14 23");

@@ -62,7 +62,7 @@ fn add_new<T: PartialEq>(list: &mut Vec<T>, items: impl IntoIterator<Item = T>) 
 }
 
 impl Identity {
-    /// Of a lookout, or of a subject record's likeness. A weak alias identifies nobody.
+    /// The identity in a lookout, or in a subject record's likeness. A weak alias identifies nobody.
     pub fn of_lookout(lookout: &Lookout) -> Self {
         let mut names = Vec::from_iter(lookout.names.iter().filter(|name| name.kind != NameKind::WeakAlias));
         names.sort_by_key(|name| name.kind != NameKind::Primary);
@@ -90,7 +90,7 @@ impl Identity {
         identity
     }
 
-    /// Of one traveller, who may have been stated in several ways.
+    /// The identity of one traveller, who may have been described in several ways.
     pub fn of_traveller(statements: impl IntoIterator<Item = Person>) -> Self {
         let mut identity = Self::default();
         for Person { name, birth_date, nationality, document, .. } in statements {

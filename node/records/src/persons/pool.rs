@@ -28,7 +28,7 @@ const AT_ONCE: usize = 32;
 const BATCH: usize = 256;
 /// How far a chain of corrections and verdicts is followed.
 const STEPS_MAX: usize = 8;
-/// With as many records, no further correction or verdict is followed.
+/// Once the pool has this many records, no further correction or verdict is followed.
 const RECORDS_MAX: usize = 5_000;
 pub const TOO_MANY: &str = "some related records: there are too many to follow";
 
@@ -77,7 +77,7 @@ impl<'a> Pool<'a> {
         self.records.get(&id).ok_or_else(|| ApiError::Internal("a grouped record was not read".into()))
     }
 
-    /// Lets lanes go first, and ends the request at its deadline.
+    /// Yields to lanes, and ends the request at its deadline.
     async fn pause(&self) -> Result<()> {
         tokio::task::yield_now().await;
         self.readers.admitted.left().map(drop)

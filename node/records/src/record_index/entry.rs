@@ -100,7 +100,7 @@ pub fn lookout_addresses(lookout: &Lookout) -> Vec<String> {
     addresses::in_remarks(lookout.remarks.as_deref().unwrap_or_default()).map(ssn::guarded_text).collect()
 }
 
-/// The same of a subject record.
+/// The addresses of a subject record, as they are searched.
 pub fn subject_addresses(subject: &SubjectRecord) -> Vec<String> {
     masked(addresses::of_subject(subject).iter())
 }

@@ -1,4 +1,4 @@
-//! Keeps the record indexes of this node up to date, one step at a time and with long rests. Nothing waits for it.
+//! Keeps this node's record indexes up to date, one step at a time with long pauses. Nothing waits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -23,13 +23,13 @@ use tokio_util::sync::CancellationToken;
 use super::pending::{Pending, Progress, RECORD_COST};
 use super::{Published, RecordIndexes, internal};
 
-/// How often the replicas are looked at. It reads no storage.
+/// How often the replicas are checked. A check reads no storage.
 const TICK: Duration = Duration::from_secs(1);
-/// So many written records are indexed without the usual delay.
+/// Once this many records are written, they are indexed without the usual delay.
 const WRITES_DUE: u64 = 256;
 /// One step reads about 10,000 records.
 const STEP_BUDGET: usize = 10_000 * RECORD_COST;
-/// The rest after a step, as a multiple of its duration. Indexing thus takes at most a quarter of one core.
+/// The pause after a step, as a multiple of its duration. Indexing thus takes at most a quarter of one core.
 const REST: u32 = 3;
 const RETRY: Duration = Duration::from_secs(10);
 /// The folder of all record indexes, within that of the search indexes.

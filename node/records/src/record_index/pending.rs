@@ -19,7 +19,7 @@ use super::entry::is_indexed;
 /// Work is counted in rows of the change log.
 pub const RECORD_COST: usize = 32;
 const SKIPPED_RECORD_COST: usize = 4;
-/// Each further such number of bytes in a record costs one more.
+/// A record costs one more unit for each this many bytes.
 const BYTES_PER_COST: usize = 64;
 /// Rows that are read at a time.
 const PAGE: usize = 256;

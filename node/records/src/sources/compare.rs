@@ -190,7 +190,7 @@ impl SourceRuns {
         Ok(Effect::Weakens(at_once))
     }
 
-    /// Identifies a weakening in an approval. It is keyed, so that nobody can look for another with the same.
+    /// The fingerprint of a weakening in an approval. It is keyed, so that nobody can search for a collision.
     fn print(&self, id: RecordId, after: Option<&Body>) -> Result<u64, ApiError> {
         let content = after.map(|body| self.body_digest(body)).transpose()?.map_or([0; 16], |digest| digest.0);
         let digest = self.records.keys().ring().content(&[id.0, content].concat());

@@ -1,4 +1,4 @@
-//! How sources stand: for their agency as a list, and for operators as metrics.
+//! The status of sources: as a list for their agency, and as metrics for operators.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Tells the directory how an import begins, goes on and ends, and enforces the source's limit.
+//! Reports an import's start, progress and end to the directory, and enforces the source's limit.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,7 +33,7 @@ use crate::sources::compare::{COUNT_MAX, Tally};
 /// How long an import waits for a group that was added and has no slot yet.
 const UNUSED_WAIT: Duration = Duration::from_secs(1);
 const LEVEL_POLL: Duration = Duration::from_millis(50);
-/// Where counting a source stops when an import begins. A preview counts on.
+/// Where counting a source stops when an import begins. A preview counts further.
 const BEGIN_COUNT_MAX: u64 = 100_000;
 
 /// What the batches of one stream have changed.
@@ -111,7 +111,7 @@ impl SourceRuns {
         self.propose_step(admitted, Command::TrackImport(command)).await.map(Some)
     }
 
-    /// The same from feature level 15.
+    /// The equivalent of `track` from feature level 15.
     async fn limit(&self, admitted: &Admitted, running: &ActiveImport, step: LimitStep) -> Result<RunNumber, ApiError> {
         let command = LimitImport { source: running.source.clone(), import: running.import, step };
         self.propose_step(admitted, Later::LimitImport(Box::new(command)).into()).await

@@ -187,7 +187,7 @@ impl SourceService {
             let withheld = self.withheld(admitted, running, chunk, size).await?;
             let slots: Vec<_> = chunk.iter().map(|(id, _)| id.slot()).collect();
             let routing = self.shards.writable(admitted, &slots).await?;
-            // Every group hears of it, so that none takes it for an import that never ended.
+            // Every group is told, so that none mistakes it for an import that never ended.
             let mut shares: BTreeMap<_, _> = routing.shares().map(|share| (share.id(), BTreeSet::new())).collect();
             for (id, _) in chunk.iter().filter(|(id, _)| !withheld.contains(id)) {
                 shares.entry(routing.holder(id.slot())?.id()).or_default().insert(*id);

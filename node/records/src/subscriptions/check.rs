@@ -131,7 +131,7 @@ impl SubscriptionService {
         question: ScreeningQuery,
         documents: &[ShownDocument],
     ) -> Result<Vec<KnownMatch>, ApiError> {
-        // Like the rows of a batch, it gives way to the lanes.
+        // Like the rows of a batch, it has lower priority than the lanes.
         let _place = self.admission.turn(owner).await;
         let owner = owner.renewed(DEADLINE);
         let answered = self.searcher.search(&owner, &Arc::new(vec![question]), Freshness::Linearizable).await?;

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::subscriptions::SubscriptionService;
 use crate::subscriptions::worker::DEADLINE;
 
-/// Owners are spread over so many slots, and so over the leaders of the records groups.
+/// The number of slots that owners are spread over, and thereby over the leaders of the records groups.
 pub const SHARDS: u8 = 16;
 /// Hits of one subscription.
 pub const HITS_MAX: u32 = 50_000;
@@ -92,7 +92,7 @@ pub struct Head {
     pub name: String,
     pub created: UnixMillis,
     pub until: Day,
-    /// As announced.
+    /// The announced number of rows.
     pub rows: u32,
     pub added: Added,
     pub progress: Progress,

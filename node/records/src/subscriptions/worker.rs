@@ -23,7 +23,7 @@ use tokio::time::Instant;
 use crate::subscriptions::SubscriptionService;
 use crate::subscriptions::state::{Address, Edit, Head, SHARDS, heads, part_key};
 
-/// Of one query or write.
+/// The deadline of one query or write.
 pub const DEADLINE: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long one subscription is worked on before the next has its turn.
@@ -38,7 +38,7 @@ const CHANGED_MAX: usize = 256;
 #[derive(Clone)]
 pub enum Scope {
     All,
-    /// Those that may match these records, of which there are so many.
+    /// The rows that may match these records, and the number of records.
     Changed(Vec<Arc<ChangedRecords>>, usize),
 }
 
@@ -72,7 +72,7 @@ struct Schedule {
     pass: Option<Pass>,
     /// The scope of the next pass.
     pending: Option<Scope>,
-    /// As they were last seen, and when.
+    /// The conditions as last seen, and when.
     conditions: Option<(Conditions, Instant)>,
     /// When it last failed, and how long it waits.
     back_off: Option<(Instant, Duration)>,

@@ -47,7 +47,7 @@ const PAGE: usize = 1_000;
 const RESERVE: Duration = Duration::from_secs(2);
 const CUT_SHORT: &str = "Time ran out before all records were counted. Choose one port or a shorter period.";
 
-/// One report in the making.
+/// A report in progress.
 struct Run {
     service: ReportService,
     admitted: Admitted,

@@ -21,14 +21,14 @@ use tokio::time::Instant;
 use crate::retention::visibility::Sight;
 use crate::retention::{Result, RetentionService};
 
-/// Where a preview continues. It reads in the same way to its end.
+/// Where a preview continues. It keeps the same read method until its end.
 #[derive(Clone, Copy)]
 enum Place {
     Scan(Cursor),
     Index(Option<Filed>),
 }
 
-/// Records, each with the place after it, and the place after all of them if more follow.
+/// Records, each with the position after it, and the position after all of them if more follow.
 type Found = (Vec<(Place, Surveyed)>, Option<Place>);
 
 impl Place {

@@ -8,7 +8,7 @@ use node_core::gate::remedy::word;
 
 use super::{Account, FAULT, Topic, WARNING, listed};
 
-/// What ends within this time gets a warning.
+/// Anything that expires within this time gets a warning.
 const SOON_MS: u64 = 30 * 24 * 3_600_000;
 
 /// The functions whose changes are signed.
@@ -119,7 +119,7 @@ pub(super) fn stations(account: &Account) -> Topic {
     topic
 }
 
-/// Nodes do not know which certificates the CA has issued, so a bound name or a past session stands for one.
+/// Nodes do not know which certificates the CA has issued, so a bound name or a past session counts as evidence of one.
 pub(super) fn credentials(account: &Account) -> Topic {
     let credential = account.credential.as_ref();
     let has_password = credential.is_some_and(|it| it.factors.is_some());

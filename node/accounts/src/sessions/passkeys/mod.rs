@@ -59,7 +59,7 @@ enum Purpose {
     Register(Hash),
 }
 
-/// One exchange with an authenticator. A challenge is good for no other.
+/// One exchange with an authenticator. A challenge is valid for only one exchange.
 struct Ceremony {
     purpose: Purpose,
     /// The digest of the portal's name.

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use crate::sessions::ISSUER;
 
-/// Of each part of a response. The parsers of its JSON and CBOR limit their own depth.
+/// The size limit for each part of a response. The JSON and CBOR parsers limit their own depth.
 const PART_CHARS_MAX: usize = 8_192;
 /// ES256 and EdDSA, which the library verifies.
 const ALGORITHMS: [i32; 2] = [-7, -8];
@@ -33,7 +33,7 @@ impl Expected {
         Webauthn::new(&self.site.host, ISSUER, &self.site.origin).require_user_verification(true).strict_base64(true)
     }
 
-    /// It lists no passkeys, since anybody can ask for it in any name.
+    /// The options list no passkeys, since anybody can request them under any user name.
     pub fn request_options(&self) -> String {
         let challenge = encode(&self.challenge);
         json!({ "challenge": challenge, "rpId": self.site.host, "timeout": CHALLENGE_MS, "userVerification": "required" })

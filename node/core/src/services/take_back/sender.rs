@@ -20,7 +20,7 @@ use crate::records::{DATASET, Records, own_copy, unopened};
 use crate::runtime::error::Result;
 use crate::services::shards::reach::is_up;
 
-/// The condition of a node that has found a restored cluster, until that has seen all its records, and afterwards.
+/// The condition codes of a node that has found a restored cluster: while it offers its records, and afterwards.
 pub const TAKE_BACK_PENDING: &str = "take-back-pending";
 pub const TAKEN_BACK: &str = "take-back-done";
 /// The interval between searches for a restored cluster, and between attempts.
@@ -38,7 +38,7 @@ pub struct Sender {
     pub join: Option<String>,
 }
 
-/// How far this process has come with one restored cluster.
+/// This process's progress with one restored cluster.
 #[derive(Default)]
 struct Progress {
     epoch: Vec<u8>,
@@ -86,7 +86,7 @@ impl Sender {
         }
     }
 
-    /// Tells `status`, and the log if it is news.
+    /// Reports the progress to `status`, and logs it if it has changed.
     fn report(&self, progress: &Progress, obstacle: &str) {
         let Progress { taken, left_out, unreadable, is_done, .. } = *progress;
         let pending = Condition {
@@ -115,7 +115,7 @@ impl Sender {
         router.set_condition(other, None);
     }
 
-    /// Goes on where the last attempt failed.
+    /// Resumes where the last attempt failed.
     async fn offer_all(&self, to: &Successor, progress: &mut Progress) -> Result<()> {
         let since = self.offer(to, GroupId::Directory, Vec::new()).await?.since;
         let routing = self.groups.routing()?;
@@ -166,7 +166,7 @@ impl Sender {
         let mut batches = Vec::new();
         for StoredRecord { header, sealed } in versions {
             let scope = Scope::Record(DATASET, header.id);
-            // It must not hold up the others.
+            // One unreadable version must not block the others.
             let Ok(plain) = keys.open(scope, &sealed) else {
                 tracing::error!(record = %header.id, version = header.version, "a record cannot be decrypted");
                 unreadable += 1;

@@ -43,7 +43,7 @@ impl TrustCache {
         Ok(CurrentTrust { store: contents.store.clone(), version: contents.head.version })
     }
 
-    /// The same with its rows.
+    /// The current store with its rows.
     pub async fn contents(&self) -> Result<Arc<Contents>, ApiError> {
         if let Some(contents) = self.unchanged()? {
             return Ok(contents);
@@ -53,7 +53,7 @@ impl TrustCache {
             return Ok(contents);
         }
         let (directory, kept) = (self.groups.get(GroupId::Directory)?.clone(), self.kept.clone());
-        // It keeps its result itself, so that the work is not lost if the caller leaves.
+        // The closure caches its own result, so that the work is not lost if the caller is cancelled.
         let build = move || -> Result<Arc<Contents>, ApiError> {
             let (head, mut items) = directory.read(|state| {
                 let head = TRUST_HEAD.get(state.0, &())?.unwrap_or_default();

@@ -13,7 +13,7 @@ use crate::runtime::error::ApiError;
 use crate::services::writing::RecordWriter;
 
 impl RecordWriter {
-    /// `user-consent`. A system's agency consents for it.
+    /// Enforces the control `user-consent`. A system's agency consents for it.
     pub(super) fn require_consent(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let Some(session) = admitted.session() else { return Ok(()) };
         let allowed = self.groups.get(GroupId::Directory)?.read(|state| {
@@ -25,7 +25,7 @@ impl RecordWriter {
         if allowed { Ok(()) } else { Err(Invalid::new("level", reason.into()).into()) }
     }
 
-    /// `grand-jury`.
+    /// Enforces the control `grand-jury`.
     pub(super) fn require_matter(&self, labels: &Labels) -> Result<(), ApiError> {
         let Visibility::Users(users) = &labels.visibility else { return Ok(()) };
         if self.groups.get(GroupId::Directory)?.read(|state| state.0.allows_level_four(&labels.owner, users))? {
@@ -36,7 +36,8 @@ impl RecordWriter {
         Err(Invalid::new("level", reason.into()).into())
     }
 
-    /// `onward-transfer`: why the caller may not pass a record on, if they may not. `approved` has agreed in a case.
+    /// Checks the control `onward-transfer`, and returns why the caller may not pass a record on, if so. `approved` is
+    /// the agency that has agreed in a disclosure case.
     pub fn transfer_fault(
         &self,
         admitted: &Admitted,

@@ -113,7 +113,8 @@ impl RecordWriter {
         Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())?)
     }
 
-    /// The command for a change that protects less. From feature level 15 it takes two people, the second a supervisor.
+    /// The command for a change that weakens protection. From feature level 15 it takes two people, the second a
+    /// supervisor.
     pub fn loosening(&self, admitted: &Admitted, change: Loosening) -> Result<Command, ApiError> {
         if self.level()? < Level::INTEGRITY {
             return Ok(match change {

@@ -151,7 +151,7 @@ impl RecordWriter {
         self.change_by(admitted, id, command(event), Vec::new()).await
     }
 
-    /// The same for a command that already has its event.
+    /// Like `change_powers`, for a command that already has its event.
     pub async fn change_by(
         &self,
         admitted: &Admitted,

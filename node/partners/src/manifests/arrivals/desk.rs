@@ -25,7 +25,7 @@ use crate::manifests::hits::PassengerPage;
 /// Records by id, so that one that is in two listings counts once.
 pub(super) type Records<T> = BTreeMap<RecordId, Opened<T>>;
 
-/// The rows before a page. The order changes with the time, so a position in an index would not do.
+/// The offset of a page. The order changes over time, so an index position cannot be used.
 pub(super) fn offset_of(page_token: &str) -> Result<usize> {
     if page_token.is_empty() {
         return Ok(0);

@@ -56,7 +56,8 @@ pub(super) async fn visits(
     let inspections = inquiries.history.inspections_about(reader, &about, (from, CANDIDATES_MAX)).await?;
     gaps.add_if(inspections.is_cut, OLDER);
     gaps.add_if(inspections.is_behind, NEWEST);
-    // An inspection has all that the lane was given. A crossing stands in where none was found, or its traveller is empty.
+    // An inspection has all that the lane was given. A crossing is used instead if no inspection was found, or its
+    // traveller is empty.
     let (mut visits, mut inspected) = (Vec::<Visit>::new(), BTreeSet::new());
     for inspection in &inspections.all {
         let party = Visit::of_inspection(inspection, &inquiries.tables);

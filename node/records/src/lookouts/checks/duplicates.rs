@@ -24,7 +24,7 @@ use super::{DUPLICATES, VALUES_MAX, check_audited};
 use crate::lookouts::LookoutService;
 
 const DUPLICATES_MAX: usize = 10;
-/// Somebody waits to save a lookout, so a slow group is searched as this node has it.
+/// A user is waiting to save a lookout, so after this time a slow group is searched in its local state.
 const CATCH_UP: Duration = Duration::from_secs(2);
 const PARTIAL: &str = "some lookouts: part of the cluster did not answer";
 const FURTHER_VALUES: &str = "names, dates and numbers after the eighth of each kind";

@@ -253,7 +253,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_effect_follows_from_who_is_referred_and_what_the_officer_is_told() {
+    fn an_effect_depends_on_the_referral_and_the_officers_instructions() {
         let effect = |before: &[Cause], after: &[Cause]| {
             Effect::of(&before.iter().copied().collect(), &after.iter().copied().collect())
         };

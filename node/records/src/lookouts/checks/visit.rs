@@ -87,7 +87,7 @@ impl Visit {
         visits
     }
 
-    /// The party of an inspection, in which crossings stand in for empty travellers. Positions agree only if a decision
+    /// The party of an inspection, with crossings in place of empty travellers. Positions agree only if a decision
     /// covers the whole party.
     pub fn of_decided(inspection: &PastInspection, mut crossings: Vec<VisibleCrossing>, tables: &Tables) -> Vec<Self> {
         let mut party = Self::of_inspection(inspection, tables);

@@ -1,4 +1,4 @@
-//! A node whose machine ails gives way before it does harm, and the others go on.
+//! A degraded node transfers its leadership before it does harm, and the other nodes continue.
 
 use model::base::ids::NodeId;
 use model::base::time::UnixMillis;
@@ -12,7 +12,8 @@ use crate::cluster::{Cluster, DEADLINE, create, steps, until};
 
 const SHORT: Option<Use> = Some(Use { used: 950, limit: 1_000 });
 
-/// By the word of another: one whose disk stands still cannot write down that it leads no more, and does not say so before.
+/// Whether a node leads any group, according to another node. A node with a stalled disk cannot persist that it has
+/// stepped down, and does not report it until then.
 fn leads(cluster: &Cluster, node: usize) -> bool {
     cluster.node(node % 3 + 1).groups().iter().any(|group| group.status().leader == Some(NodeId(node as u64)))
 }
@@ -21,7 +22,7 @@ fn has(cluster: &Cluster, node: usize, ailment: Ailment) -> bool {
     cluster.node(node).groups().router().ailments_of(NodeId(node as u64)).has(ailment)
 }
 
-/// Makes a node ail that leads, writes through another until that one leads nothing, and mends it.
+/// Degrades a leader, writes through another node until the leader has lost all its groups, and then repairs it.
 fn makes_way(cluster: &Cluster, ailment: Ailment, (harm, mend): (impl Fn(usize), impl Fn(usize))) {
     let ill = (1..=3).find(|node| leads(cluster, *node)).unwrap();
     harm(ill);
@@ -40,13 +41,13 @@ fn makes_way(cluster: &Cluster, ailment: Ailment, (harm, mend): (impl Fn(usize),
 }
 
 #[test]
-fn a_leader_whose_disk_stands_still_makes_way_and_the_others_write() {
+fn a_leader_with_a_stalled_disk_transfers_leadership_and_writes_continue() {
     let cluster = Cluster::start();
     makes_way(&cluster, Ailment::DiskSlow, (|node| cluster.disk(node).shut(), |node| cluster.disk(node).open()));
 }
 
 #[test]
-fn t26_a_leader_whose_clock_is_a_minute_behind_makes_way() {
+fn t26_a_leader_whose_clock_is_a_minute_behind_transfers_leadership() {
     let cluster = Cluster::start();
     let put = |ms| {
         let cluster = &cluster;
@@ -56,7 +57,7 @@ fn t26_a_leader_whose_clock_is_a_minute_behind_makes_way() {
 }
 
 #[test]
-fn a_node_that_is_short_takes_no_batch_and_no_connection_and_answers_the_lane() {
+fn a_node_low_on_resources_refuses_batches_and_connections_but_serves_lanes() {
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         let officer = Person::new(&channel, "officer");
@@ -81,7 +82,7 @@ fn a_node_that_is_short_takes_no_batch_and_no_connection_and_answers_the_lane() 
 }
 
 #[test]
-fn t15_a_snapshot_that_does_not_fit_on_the_disk_is_refused_before_a_byte_of_it_is_fetched() {
+fn t15_a_snapshot_too_large_for_the_disk_is_refused_before_it_is_fetched() {
     const GIB: u64 = 1 << 30;
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {

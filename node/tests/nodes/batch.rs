@@ -1,4 +1,4 @@
-//! Batches through the public API of nodes with a gate: each row is a question of its own, and so is its event.
+//! Batches through the public API with authentication enabled: each row is a separate query with its own event.
 
 use std::time::Instant;
 
@@ -10,9 +10,10 @@ use proto::v1;
 const VETTING: &[Function] = &[Function::BatchVetting, Function::AuditRead];
 const ROWS: u64 = 20;
 
-/// Each row is sent when the one before it was answered: what an event said of the stream would be longer with each.
+/// Each row is sent after the previous one was answered, so a duration measured from the start of the stream would grow
+/// with each row.
 #[test]
-fn the_event_of_a_row_tells_the_time_of_the_row_and_not_of_the_stream() {
+fn a_rows_event_records_the_duration_of_the_row_not_the_stream() {
     let cluster = Cluster::gated_with(&[("vetter", VETTING)]);
     let session = cluster.signed_on("vetter");
     cluster.run(1, async |channel| {

@@ -1,5 +1,5 @@
-//! Budgets of distinct records through the public API of nodes with a gate (T02): what somebody sees through all nodes together, what
-//! accounts of one agency see together, and that the lane goes on.
+//! Daily quotas of distinct records through the public API with authentication enabled (T02): a user's quota spans all
+//! nodes, an agency's accounts share a quota, and lanes keep working.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use tonic::transport::Channel;
 const ASKING: &[Function] = &[Function::SubjectQuery, Function::RecordView];
 const RECORDS: usize = 48;
 
-/// Somebody at each node.
+/// One user, with a client for each node.
 struct Everywhere(Vec<Person>);
 
 impl Everywhere {
@@ -26,7 +26,7 @@ impl Everywhere {
         &self.0[turn % self.0.len()]
     }
 
-    /// Views records, each through the next node; those that he saw, and the code of each refusal.
+    /// Views records, rotating through the nodes. Returns the ids that were shown, and the code of each refusal.
     async fn views(&self, ids: &[String]) -> (BTreeSet<String>, Vec<String>) {
         let (mut seen, mut codes) = (BTreeSet::new(), Vec::new());
         for (turn, id) in ids.iter().enumerate() {
@@ -45,7 +45,7 @@ async fn view(person: &Person, id: &str) -> Result<v1::LookoutRecord, Status> {
 }
 
 #[test]
-fn t02_a_budget_is_the_clusters_and_an_agencys_and_who_was_shown_little_and_the_lane_go_on() {
+fn t02_quotas_span_nodes_and_agencies_but_spare_light_users_and_lanes() {
     let people: [(&str, &[Function]); 6] = [
         ("steward", &[Function::AccessPolicies]),
         ("clerk", &[Function::LookoutCreate, Function::PrimaryQuery]),
@@ -66,7 +66,7 @@ fn t02_a_budget_is_the_clusters_and_an_agencys_and_who_was_shown_little_and_the_
         let put = v1::PutBudgetsRequest { request_id: new_id().to_string(), budgets, expected_version: 0 };
         call!(steward.at(0), access_policies_client::AccessPoliciesClient.put_budgets(put)).unwrap();
         for node in &steward.0 {
-            // Whoever reads them has them.
+            // Once a node returns the new quotas, it has applied them.
             let get = v1::GetBudgetsRequest {};
             let found = call!(node, access_policies_client::AccessPoliciesClient.get_budgets(get)).unwrap();
             assert_eq!(found.version, 1);
@@ -84,12 +84,12 @@ fn t02_a_budget_is_the_clusters_and_an_agencys_and_who_was_shown_little_and_the_
             assert_eq!(refused(view(node, &ids[0]).await), "budget-spent", "what he saw is not shown again either");
         }
 
-        // Others of his agency have budgets of their own, and one together.
+        // Other users of the agency have their own quotas, and share the agency's.
         let (by_ben, _) = ben.views(&ids[12..]).await;
         assert_eq!(by_ben.len(), 12);
         let (by_cyd, codes) = cyd.views(&ids[24..]).await;
         assert!(by_cyd.len() < 12 && codes.iter().all(|code| code == "agency-budget-spent"), "{by_cyd:?} {codes:?}");
-        // Beside them somebody does his work.
+        // A user with little usage can still work.
         let (by_eve, _) = eve.views(&ids[..2]).await;
         assert_eq!(by_eve.len(), 2);
         let (by_eve, codes) = eve.views(&ids[2..]).await;
@@ -97,7 +97,7 @@ fn t02_a_budget_is_the_clusters_and_an_agencys_and_who_was_shown_little_and_the_
         let all: BTreeSet<&String> = by_ann.iter().chain(&by_ben).chain(&by_cyd).chain(&by_eve).collect();
         assert!(all.len() <= 30 + 4 * 3, "{} records", all.len());
 
-        // At the lane everybody is answered; beyond the budget by what to do.
+        // Every lane query is answered. Over the quota, hits show only their action.
         let (mut whole, mut minimal) = (BTreeSet::new(), 0);
         for number in 0..RECORDS {
             let name = format!("Target Harvested {number}");

@@ -1,5 +1,5 @@
-//! A node whose clock is ten minutes off (T26): as a leader it stamps nothing too late, and at its gate nothing is open
-//! again that is over.
+//! A node whose clock is ten minutes off (T26): as a leader it writes no backdated timestamps, and it does not revive
+//! expired access.
 
 use std::time::Duration;
 
@@ -19,19 +19,19 @@ use proto::v1;
 const TEN_MINUTES_MS: i64 = 10 * 60 * 1_000;
 const AUDIT: GroupId = GroupId::Audit(0);
 
-/// Who leads the audit log, by his own word.
+/// The node that reports itself as the leader of the audit log.
 fn leader(cluster: &Cluster) -> Option<usize> {
     (1..=3).find(|node| cluster.node(*node).groups().get(AUDIT).unwrap().leads())
 }
 
-/// When each event was recorded, as a node has it.
+/// The time at which each event was recorded, according to a node.
 fn recorded(cluster: &Cluster, node: usize) -> Vec<u64> {
     let leaves = cluster.node(node).groups().get(AUDIT).unwrap().read(|state| state.leaves(0, 1_000)).unwrap();
     leaves.rows.iter().map(|(_, stored)| Leaf::read(&stored.bytes).unwrap().recorded_ms).collect()
 }
 
 #[test]
-fn t26_a_leader_ten_minutes_off_hands_over_or_stamps_no_time_that_was() {
+fn t26_a_leader_ten_minutes_off_steps_down_or_backdates_nothing() {
     let cluster = Cluster::start();
     for off in [TEN_MINUTES_MS, -TEN_MINUTES_MS] {
         let mut wrong = None;
@@ -68,7 +68,7 @@ fn t26_a_leader_ten_minutes_off_hands_over_or_stamps_no_time_that_was() {
 
 /// A suspension stops the monotonic clock. All that the node sees of it is a forward step of the wall clock.
 #[test]
-fn the_copies_of_a_resumed_machine_are_as_old_as_its_suspension_until_they_are_confirmed() {
+fn replicas_of_a_resumed_machine_are_stale_by_its_suspension_until_confirmed() {
     const SUSPENDED: Duration = Duration::from_secs(60);
     let cluster = Cluster::start();
     let ages = || {
@@ -79,7 +79,7 @@ fn the_copies_of_a_resumed_machine_are_as_old_as_its_suspension_until_they_are_c
     cluster.run(1, async |_| until("the copies are fresh", are_fresh).await);
 
     cluster.partition(&[3]);
-    // What is already on its way arrives.
+    // Let messages in flight arrive.
     std::thread::sleep(Duration::from_millis(200));
     (1..=3).for_each(|node| cluster.clock(node).put_ahead(SUSPENDED.as_millis() as i64));
     let resumed = cluster.run(1, async |_| ages());
@@ -103,7 +103,7 @@ fn a_step_of_every_clock_delays_a_query_and_refuses_none() {
     }
 }
 
-/// Gives somebody a function for a while, by the word of his control officer.
+/// Gives a user a temporary assignment, as their control officer.
 async fn assigned(cluster: &Cluster, whom: &str, assignment: Assignment) {
     let (request, caller) = (new_id(), caller("sco"));
     let event = event(request, &caller, SystemClock.now());
@@ -115,14 +115,14 @@ async fn assigned(cluster: &Cluster, whom: &str, assignment: Assignment) {
 }
 
 #[test]
-fn t26_a_clock_ten_minutes_behind_opens_no_assignment_that_is_over() {
+fn t26_a_clock_ten_minutes_behind_revives_no_expired_assignment() {
     let cluster = Cluster::gated_with(&[("ann", &[])]);
     let now = SystemClock.now();
     let over = now.after(8_000);
     let assignment = Assignment { function: Function::PrimaryQuery, from: now.before(60_000), to: over };
     cluster.run(1, async |_| assigned(&cluster, "ann", assignment).await);
     cluster.clock(3).put_ahead(-TEN_MINUTES_MS);
-    // Whoever knows her session knows the assignment, which is older.
+    // A node that knows the session also knows the assignment, which is older.
     let session = cluster.signed_on("ann");
     let asks = |node: usize| {
         cluster.run(node, async |channel| {

@@ -87,7 +87,7 @@ fn a_damaged_state_is_received_again_while_the_log_and_the_vote_stay() {
 }
 
 #[test]
-fn a_copy_that_is_not_filled_yet_does_not_say_that_nothing_is_held() {
+fn an_unpopulated_replica_does_not_report_that_there_are_no_holds() {
     let mut cluster = Cluster::at_level(Level::NEWEST);
     let (_, group) = write(&cluster, 1);
     let routing = cluster.node(1).groups().routing().unwrap();

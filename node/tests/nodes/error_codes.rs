@@ -87,7 +87,7 @@ fn listed(path: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn no_error_code_is_gone_or_has_another_status() {
+fn released_error_codes_and_their_statuses_are_unchanged() {
     let http = HTTP_SOURCES.into_iter().map(in_workspace).flat_map(http_lines);
     let now: BTreeSet<String> = node_errors().into_iter().map(grpc_line).chain(http).collect();
     let current = in_workspace("formats/errors.txt");

@@ -107,7 +107,7 @@ fn a_crossing_belongs_to_the_licence_of_its_state_and_no_address_is_kept() {
 }
 
 #[test]
-fn an_i94_is_not_issued_under_a_licence_without_a_word() {
+fn an_i94_is_not_silently_issued_under_a_licence() {
     let hub = hub();
     let (ann, scan) = (hub.user("ann"), barcode(VIRGINIA, "DL", "T64235789", ("HARRIET", "OAKES")));
     let admission = |nationality: &str, class: &str| {

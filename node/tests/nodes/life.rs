@@ -1,5 +1,5 @@
-//! The life of a lookout on nodes whose clock moves: what nobody approves is off the lanes after a day; and who created
-//! it hears of that, of what others did, and of questions that met it.
+//! A lookout's lifecycle as the clock advances. An unapproved lookout goes off primary after a day. Its creator is
+//! notified of that, of other users' changes, and of queries that matched it.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
     screened(channel, who, name).await.unwrap()
 }
 
-/// What a step did, or the code of its refusal.
+/// The result of a step, or the code of its refusal.
 async fn advance(channel: &Channel, clock: &WrongClock, who: Who, id: &str, step: &str) -> Result<String, String> {
     let (request_id, id, step) = (clock.new_id(), id.to_string(), step.to_string());
     let message = v1::AdvanceLookoutRequest { request_id, id, step, ..Default::default() };
@@ -51,7 +51,7 @@ fn told(notices: &[v1::Notice]) -> Vec<(&str, &str)> {
 }
 
 #[test]
-fn r22_what_nobody_approves_is_off_the_lanes_after_a_day_and_the_desk_finds_it_still() {
+fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
     const LEFT: &str = "Casimir Dolgorukov";
     const SEEN_TO: &str = "Eleonore Sigurdsson";
     let cluster = Cluster::cut_by_agency();
@@ -68,7 +68,7 @@ fn r22_what_nobody_approves_is_off_the_lanes_after_a_day_and_the_desk_finds_it_s
 
         cluster.pass(Duration::from_secs(25 * 60 * 60));
         until("it is off the lane", async || {
-            // Whoever leads with a clock that jumped hands over first.
+            // A leader whose clock jumped transfers leadership first.
             let Ok(met) = screened(&channel, LANE, LEFT).await else { return false };
             assert!(met.iter().all(|hit| hit.overdue), "a hit says that its approval is overdue before the log does");
             met.is_empty()
@@ -107,7 +107,7 @@ fn r22_what_nobody_approves_is_off_the_lanes_after_a_day_and_the_desk_finds_it_s
 }
 
 #[test]
-fn t06_who_asks_is_told_the_same_whether_or_not_the_owner_hears_of_it() {
+fn t06_the_answer_is_the_same_whether_or_not_the_owner_is_notified() {
     const NAME: &str = "Gudrun Takahashi";
     let cluster = Cluster::cut_by_agency();
     cluster.run(2, async |channel| {
@@ -126,7 +126,7 @@ fn t06_who_asks_is_told_the_same_whether_or_not_the_owner_hears_of_it() {
 
         until("the owner is told", async || notices(&channel, SMITH, false).await.len() >= 2).await;
         let newest = notices(&channel, SMITH, false).await;
-        // Not of his own question.
+        // The creator's own query causes no notice.
         assert_eq!(told(&newest), [("encountered", watched.as_str()), ("queried", watched.as_str())]);
         assert!(newest.iter().all(|notice| notice.by.is_empty() && notice.port == "2404" && !notice.at.is_empty()));
         assert_eq!(notices(&channel, SUPERVISOR, false).await, []);

@@ -1,4 +1,5 @@
-//! Whole nodes in one process, through their API: one binary, since linking them is most of what a test costs to build.
+//! Tests of complete nodes in one process, through their API. They share one binary, since linking dominates the build
+//! time.
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a failed expectation is the result of a test")]
 
@@ -48,6 +49,6 @@ mod trust;
 mod verdict;
 mod visibility;
 
-/// As in the node's own program.
+/// The same allocator as in the node's binary.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

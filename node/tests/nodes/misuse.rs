@@ -1,4 +1,5 @@
-//! Signs of misuse through the public API: whoever reads them is told of others and of himself nothing, by any rules and over any time.
+//! Misuse findings through the public API. A reader sees findings about others but never about themselves, whatever the
+//! rules and period.
 
 use crate::cluster::people::{Person, call, refused};
 use crate::cluster::{Cluster, new_id};
@@ -14,7 +15,7 @@ async fn findings(person: &Person, message: v1::FindingsRequest) -> Result<v1::F
     call!(person, audit_client::AuditClient.findings(message))
 }
 
-/// Rules and users of all that somebody is told, page by page.
+/// The rule and user of every finding that a reader gets, across all pages.
 async fn told(person: &Person, mut message: v1::FindingsRequest) -> Vec<(String, String)> {
     let mut all = Vec::new();
     loop {
@@ -37,7 +38,7 @@ async fn record(by: &Person, whom: &str, name: &str, relation: &str) -> Result<v
 }
 
 #[test]
-fn t01_who_reads_signs_of_misuse_is_told_of_others_and_nothing_of_himself() {
+fn t01_a_reader_sees_misuse_findings_only_about_others() {
     let cluster = Cluster::founded();
     cluster.run(2, async |channel| {
         let [desk, opr, root] = ["desk", "opr", "root"].map(|id| Person::new(&channel, id));
@@ -57,21 +58,21 @@ fn t01_who_reads_signs_of_misuse_is_told_of_others_and_nothing_of_himself() {
         assert_eq!(told(&opr, all()).await, [&of_desk[..], &[pair("self", "root")]].concat());
         assert_eq!(told(&root, all()).await, of_desk);
         assert_eq!(told(&desk, all()).await, [pair("self", "root")]);
-        // Asked for himself he reads what is read of somebody who is not there.
+        // A search for the reader's own name gives the same result as one for an unknown user.
         let of = |user: &str| v1::FindingsRequest { user: user.into(), ..Default::default() };
         let bare = |page: v1::FindingsResponse| v1::FindingsResponse { end: 0, audit: None, ..page };
         let own = bare(findings(&desk, of("desk")).await.unwrap());
         assert_eq!(own, bare(findings(&desk, of("nobody")).await.unwrap()));
         assert_eq!(told(&opr, of("desk")).await, of_desk);
 
-        // Each stands on its leaf.
+        // Each finding refers to its audit event.
         let found = findings(&opr, of("desk")).await.unwrap();
         assert_eq!(found.findings[0].receipt, receipt);
         let read = v1::ReadAuditRequest { receipt, ..Default::default() };
         let event = call!(&opr, audit_client::AuditClient.read(read)).unwrap().events.remove(0);
         assert_eq!((event.index, event.user.as_str()), (found.findings[0].index, "desk"));
 
-        // Other rules over the past, and a search that goes on where one ended.
+        // Custom rules apply to past events, and a search can resume where another ended.
         let by = |rules: &str| v1::FindingsRequest { rules: rules.into(), ..Default::default() };
         let vip = r#"{"self": null, "relation": null, "protected": {"people": [{"names": ["Somebody Else"]}]}}"#;
         assert_eq!(told(&opr, by(vip)).await, [pair("protected", "desk")]);

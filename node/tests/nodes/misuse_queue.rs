@@ -36,7 +36,7 @@ fn restart(hub: &mut Hub, scan_every: Option<Duration>) {
     hub.cluster.hear_every_group();
 }
 
-/// The open findings of an auditor, once there are so many, as user and rule in that order.
+/// Waits until an auditor has `count` open findings, and returns them sorted as user and rule.
 fn queue(hub: &Hub, auditor: &str, count: usize) -> (Vec<String>, Vec<Value>) {
     let list = || hub.user(auditor).try_call("FindingQueue/List", json!({})).ok()?["findings"].as_array().cloned();
     let mut all = eventually(|| list().filter(|all| all.len() >= count));
@@ -65,7 +65,7 @@ fn t01_findings_are_queued_once_across_restarts_and_reviewed_by_somebody_else() 
     assert_eq!(names, ["ann self"]);
     assert_eq!(found[0]["finding"]["why"], "matched this rule; the details are hidden from you");
 
-    // Rules of one's own must not test what hidden content is about.
+    // Custom rules must not be usable to probe hidden content.
     let rules = json!({"protected": {"people": [{"names": ["Ottavio Brancaleone"]}]}}).to_string();
     let search = |rules: &str| hub.user("ida").call("Audit/Findings", json!({"user": "ann", "rules": rules}));
     assert_eq!(search(&rules)["findings"], json!([]));

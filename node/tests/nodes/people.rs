@@ -1,5 +1,5 @@
-//! People and powers through the public API: from the request of an account to its work and its suspension, who sees whom,
-//! and access policies by two persons. Founders are proposed; everything else is called.
+//! Users and privileges through the public API: an account's lifecycle from request to suspension, account visibility,
+//! and two-person approval of access policies. Founders are proposed directly; everything else goes through the API.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ fn fact(fact: Fact) -> Change {
     Change::Standing(v1::StandingFact { fact: Some(fact) })
 }
 
-/// What an account must have before it is approved, recorded by who keeps it.
+/// Records the prerequisites for an account's approval, as its control officer.
 async fn in_standing(channel: &Channel, whom: &str) {
     let opr = Person::new(channel, "opr");
     let background = v1::Background { kind: "bi".into(), completed: today(), adjudicated: true };
@@ -47,7 +47,7 @@ async fn put_role(person: &Person, role: &str, expected_version: u64) -> Result<
     call!(person, roles_client::RolesClient.put(message))
 }
 
-/// Kinds and codes of the newest events, as somebody reads them.
+/// The kinds and codes of the newest events, as a reader sees them.
 async fn events(channel: &Channel) -> Vec<(String, String, String)> {
     let person = Person::new(channel, "auditor");
     let message = v1::ReadAuditRequest { limit: 200, ..Default::default() };
@@ -69,7 +69,7 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
         in_standing(&channel, "ann").await;
         assert_eq!(refused(boss.changes("ann", approve()).await), "not-entitled R11 FUNC");
         desk.changes("ann", approve()).await.unwrap();
-        // A change from another version than the newest one is refused, and one from none at all.
+        // A change is refused if it names an outdated version or none.
         assert_eq!(refused(desk.changes_from("ann", 1, approve()).await), "stale-version");
         assert_eq!(refused(desk.changes_from("ann", 0, approve()).await), "invalid");
         assert_eq!(
@@ -100,7 +100,7 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
         assert_eq!((listed, page.next_page_token.as_str()), (vec!["ann", "boss", "custodian", "desk"], "desk"));
         assert!(page.users.iter().all(|user| user.personal.is_none() && user.assign.is_empty()));
 
-        // Suspended, it reads nothing any more, and it takes two to lift that.
+        // A suspended account can read nothing, and reinstating it takes two people.
         sco.changes("boss", Change::Suspend("sco".into())).await.unwrap();
         assert_eq!(refused(boss.sees("ann").await), "SUSPEND R23 SUSPEND");
         assert_eq!(person("root").sees("boss").await.unwrap().lacks, ["R23 SUSPEND"]);
@@ -134,7 +134,7 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
 }
 
 #[test]
-fn a_retried_change_is_applied_once_and_its_request_id_serves_for_nothing_else() {
+fn a_retried_change_is_applied_once_and_its_request_id_cannot_be_reused() {
     let cluster = Cluster::founded();
     cluster.run(1, async |channel| {
         let sco = Person::new(&channel, "sco");
@@ -150,7 +150,7 @@ fn a_retried_change_is_applied_once_and_its_request_id_serves_for_nothing_else()
         let other = v1::ChangeUserRequest { change: Some(Change::Suspend("sco".into())), ..message };
         assert_eq!(refused(call!(&sco, users_client::UsersClient.change(other))), "request-id-reused");
     });
-    // Another node has it too, and nobody without an account reads anything.
+    // Another node has the change too, and a caller without an account can read nothing.
     cluster.run(3, async |channel| {
         assert_eq!(Person::new(&channel, "root").sees("desk").await.unwrap().version, 2);
         assert_eq!(refused(Person::new(&channel, "nobody").sees("desk").await), "SUSPEND R23 SUSPEND");
@@ -158,7 +158,7 @@ fn a_retried_change_is_applied_once_and_its_request_id_serves_for_nothing_else()
     });
 }
 
-/// An agreement in three steps by three persons, for FBI.
+/// Puts an agreement with FBI in force, in three steps by three people.
 async fn agree(channel: &Channel) {
     let terms = v1::AgreementTerms {
         kind: "moa".into(),
@@ -190,7 +190,7 @@ async fn agree(channel: &Channel) {
 }
 
 #[test]
-fn an_agency_outside_the_department_sees_its_own_and_what_is_hidden_reads_as_missing() {
+fn an_outside_agency_sees_only_its_own_data_and_the_rest_reads_as_missing() {
     let cluster = Cluster::founded();
     cluster.run(1, async |channel| {
         let person = |id: &str| Person::new(&channel, id);
@@ -226,7 +226,7 @@ fn an_agency_outside_the_department_sees_its_own_and_what_is_hidden_reads_as_mis
         assert_eq!(agent.sees("agent").await.unwrap().user, "agent");
         assert_eq!(refused(agent.sees("ann").await), "no-record-available");
         assert_eq!(refused(agent.sees("nobody-at-all").await), "no-record-available");
-        // Nor does a page say that there is more than he sees.
+        // Paging does not reveal hidden accounts either.
         let list = v1::ListUsersRequest { page_size: 1, ..Default::default() };
         let page = call!(&agent, users_client::UsersClient.list(list)).unwrap();
         assert_eq!((page.users.len(), page.users[0].user.as_str()), (1, "agent"));
@@ -238,7 +238,7 @@ fn an_agency_outside_the_department_sees_its_own_and_what_is_hidden_reads_as_mis
         assert_eq!(refused(call!(&agent, agreements_client::AgreementsClient.list(others))), "no-record-available");
 
         memorandum(&channel).await;
-        // Its end takes his access away at once.
+        // Ending the agreement revokes access at once.
         let (request_id, agency, agreement) = (new_id().to_string(), "FBI".into(), "moa-1".into());
         let end =
             v1::AdvanceAgreementRequest { request_id, agency, agreement, step: "end".into(), expected_version: 3 };
@@ -280,7 +280,7 @@ async fn memorandum(channel: &Channel) {
 }
 
 #[test]
-fn f74_who_has_not_agreed_that_everybody_sees_level_1_enters_none() {
+fn f74_entering_a_level_1_record_requires_consent() {
     let people: [(&str, &[Function]); 2] =
         [("clerk", &[Function::LookoutCreate, Function::ListImport]), ("keeper", &[Function::AgencyAdministration])];
     let cluster = Cluster::gated_with(&people);
@@ -317,7 +317,7 @@ fn f74_who_has_not_agreed_that_everybody_sees_level_1_enters_none() {
 }
 
 #[test]
-fn access_policies_come_into_force_by_two_persons_and_only_if_they_decide_as_they_must() {
+fn access_policies_need_two_people_and_must_give_the_required_decisions() {
     let cluster = Cluster::founded();
     cluster.run(3, async |channel| {
         let [head, jurist, desk] = ["head", "jurist", "desk"].map(|id| Person::new(&channel, id));

@@ -20,7 +20,7 @@ use crate::cluster::{Cluster, DEADLINE, asked, create, steps, until};
 
 const RECORDS: GroupId = GroupId::Records(0);
 
-/// Opens a pipe to node 1 with the certificate of node 3, and returns what asks for a read index on it.
+/// Opens a pipe to node 1 with the certificate of node 3, and returns a function that requests a read index on it.
 async fn pipe(
     cluster: &Cluster,
 ) -> impl AsyncFnMut(u64, GroupId, Option<peer::Vote>) -> Result<peer::ReadIndexReply, Code> + use<> {

@@ -1,5 +1,5 @@
-//! Durable: what was acknowledged survives a power cut of the whole cluster, and nothing is acknowledged that no quorum of
-//! disks has.
+//! Durable: acknowledged writes survive a power cut of the whole cluster, and no write is acknowledged before a quorum
+//! of disks has it.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use proto::v1::screening_client::ScreeningClient;
 use raft::storage::Engine;
 use tonic::transport::Channel;
 
-/// How long a write is watched that must not be acknowledged: much longer than one takes whose disks are quick.
+/// How long to wait to confirm that a write is not acknowledged: much longer than a write normally takes.
 const WATCHED: Duration = Duration::from_secs(1);
 
 /// An acknowledged write: the name and the record's id.
@@ -65,8 +65,8 @@ fn acknowledged_writes_survive_a_power_cut_of_every_node() {
     assert_no_repair(&cluster);
 }
 
-/// With the syncs of two of three disks held up there is no quorum, whoever leads: an acknowledgement then would be one
-/// before the sync.
+/// With the syncs of two of three disks blocked there is no quorum, whichever node leads, so any acknowledgement would
+/// precede the sync.
 #[test]
 fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
     let mut cluster = Cluster::start();
@@ -82,11 +82,11 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             until("the write has come to both disks", async || disks.iter().all(crate::cluster::Disk::holds_up)).await;
             if let Ok(answer) = tokio::time::timeout(WATCHED, &mut answer).await {
                 let answer = answer.unwrap();
-                // A failure says at least nothing wrong.
+                // An error is acceptable; an acknowledgement is not.
                 assert!(answer.is_err(), "{name} was acknowledged by one disk of three: {answer:?}");
             }
             disks.iter().for_each(crate::cluster::Disk::open);
-            // The same request id settles what became of it, however often it is sent.
+            // Retrying with the same request id resolves the outcome, however often it is sent.
             let mut id = String::new();
             until("the write is acknowledged once the disks go on", async || {
                 let mut client = LookoutsClient::new(channel.clone());
@@ -98,7 +98,7 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             .await;
             (name.to_string(), id)
         });
-        // Nothing between the acknowledgement and the cut.
+        // Cut the power immediately after the acknowledgement.
         acknowledged.push(written);
         cluster.power_cut();
         cluster.power_on();
@@ -111,9 +111,9 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
     assert_no_repair(&cluster);
 }
 
-/// The other side of it: one slow disk, also the leader's own, holds up nobody.
+/// Conversely, one slow disk blocks no write, even if it is the leader's.
 #[test]
-fn one_disk_that_hangs_holds_up_no_write() {
+fn one_stalled_disk_blocks_no_write() {
     let cluster = Cluster::start();
     for node in 1..=3 {
         cluster.disk(node).shut();

@@ -1,6 +1,5 @@
-//! AppendOnlyAudit: the replicas of the audit log compare their roots. One that is alone with its root stops, and the
-//! others go on; where no majority has one root nothing is recorded any more, so nothing is answered, and an alarm says
-//! so.
+//! AppendOnlyAudit: the replicas of the audit log compare their roots. A replica with a minority root stops, and the
+//! others continue. Without a majority on one root nothing is recorded, so nothing is answered, and an alarm is raised.
 
 use crate::cluster::{Cluster, asked, until};
 use model::audit::merkle::Frontier;
@@ -17,13 +16,13 @@ use tonic::transport::Channel;
 
 const AUDIT: GroupId = GroupId::Audit(0);
 
-/// Asks for somebody, which is an event.
+/// Makes a query, which records an event.
 async fn ask(channel: &Channel) -> Result<(), Status> {
     let question = v1::ScreenRequest { name: "Balthazar Nkemelu".into(), ..Default::default() };
     ScreeningClient::new(channel.clone()).screen(asked(question)).await.map(drop)
 }
 
-/// The leaves of a node's log, and those of the newest checkpoint that it has.
+/// The size of a node's log, and that of its newest checkpoint.
 fn stands(cluster: &Cluster, node: usize) -> (u64, u64) {
     let store = cluster.disk(node).state(AUDIT).unwrap();
     let state = State(&*store);
@@ -31,7 +30,7 @@ fn stands(cluster: &Cluster, node: usize) -> (u64, u64) {
     (state.shards().unwrap().size(), latest.map_or(0, |latest| latest.size))
 }
 
-/// Has events recorded and waits until every node has them and their checkpoint: nothing is written to the log then.
+/// Records events, and waits until every node has them and their checkpoint. The log is then idle.
 async fn settled(cluster: &Cluster, channel: &Channel) -> u64 {
     for _ in 0..3 {
         ask(channel).await.unwrap();
@@ -41,7 +40,7 @@ async fn settled(cluster: &Cluster, channel: &Channel) -> u64 {
     stands(cluster, 1).0
 }
 
-/// Gives a node's tree other leaves, as many as it has; the same ones for the same `history`.
+/// Replaces all leaves of a node's tree, keeping their number. The same `history` gives the same leaves.
 fn rewrite(cluster: &Cluster, node: usize, history: u8) {
     let store = cluster.disk(node).state(AUDIT).unwrap();
     let shards = State(&*store).shards().unwrap();
@@ -66,7 +65,7 @@ fn a_replica_whose_tree_was_rewritten_stops_and_the_others_go_on() {
         let size = settled(&cluster, &channel).await;
         rewrite(&cluster, 3, 1);
         until("it stops", async || {
-            // Whoever leads may be the one that stops.
+            // The leader may be the replica that stops.
             drop(ask(&channel).await);
             has_stopped(&cluster, 3)
         })
@@ -77,9 +76,9 @@ fn a_replica_whose_tree_was_rewritten_stops_and_the_others_go_on() {
     });
 }
 
-/// Replicas cannot know who is right; witnesses do. So whoever is outvoted must stop with the evidence that it has.
+/// Only witnesses can tell which replica is right, so an outvoted replica must stop and keep its evidence.
 #[test]
-fn t09_two_replicas_that_were_rewritten_alike_outvote_the_true_one_which_keeps_its_log() {
+fn t09_two_identically_rewritten_replicas_outvote_the_honest_one_which_keeps_its_log() {
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         let size = settled(&cluster, &channel).await;

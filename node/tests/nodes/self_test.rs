@@ -221,7 +221,7 @@ fn a_replica_that_has_lost_a_record_is_outvoted_and_replaced() {
 }
 
 #[test]
-fn of_two_nodes_that_differ_the_one_with_less_clears_nobody() {
+fn of_two_differing_nodes_the_one_missing_data_clears_nobody() {
     let mut cluster = Cluster::start();
     let (id, group) = report(&cluster, STOLEN, "stolen");
     cluster.cut_off(3);

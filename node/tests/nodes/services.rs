@@ -1,5 +1,5 @@
-//! The standard services beside our own: health, as load balancers ask for it, and reflection, as tools do. And what
-//! stands in the audit log of calls that answered nothing, or nothing of anybody.
+//! The standard gRPC services for health and reflection, and the auditing of calls that return no answer or no personal
+//! data.
 
 use std::time::Duration;
 
@@ -98,7 +98,7 @@ fn term(event: &v1::AuditEvent, field: &str) -> String {
 }
 
 #[test]
-fn what_is_done_to_the_cluster_is_told_before_and_after_and_what_monitors_ask_for_is_not() {
+fn cluster_changes_are_audited_before_and_after_but_monitoring_is_not() {
     let cluster = Cluster::start();
     cluster.run(2, async |channel| {
         let (mut audit, mut nodes) = (AuditClient::new(channel.clone()), ClusterClient::new(channel.clone()));
@@ -149,7 +149,7 @@ fn what_is_done_to_the_cluster_is_told_before_and_after_and_what_monitors_ask_fo
 }
 
 #[test]
-fn who_leaves_no_time_for_an_answer_or_goes_away_before_it_has_asked_all_the_same() {
+fn expired_and_abandoned_requests_are_still_audited() {
     let cluster = Cluster::start();
     let disks = [1, 2, 3].map(|node| cluster.disk(node).clone());
     cluster.run(1, async |channel| {
@@ -168,7 +168,7 @@ fn who_leaves_no_time_for_an_answer_or_goes_away_before_it_has_asked_all_the_sam
         })
         .await;
 
-        // A write that no disk takes, and whoever asked does not wait.
+        // A write that no disk syncs, and whose caller disconnects.
         let entries = |node| cluster.node(node).groups().records().map(|it| it.status().last_log).collect::<Vec<_>>();
         until("all nodes have the same entries", async || entries(1) == entries(2) && entries(1) == entries(3)).await;
         let before = entries(1);
@@ -178,7 +178,7 @@ fn who_leaves_no_time_for_an_answer_or_goes_away_before_it_has_asked_all_the_sam
             answer = records.create(asked(create("Delphine Okonjo"))) => panic!("no disk takes it: {answer:?}"),
             () = until("the write is under way", async || (1..=3).any(|node| entries(node) != before)) => {}
         }
-        // Disks that went on before the node has heard of it would end the write, which then is its own event.
+        // Keep the disks blocked until the node notices. Otherwise the write would complete and be audited as usual.
         let gone = r#"portcullis_calls_total{call="lookout_create",outcome="gone"} 1"#;
         until("the node hears that he went away", async || cluster.node(1).metrics().unwrap().contains(gone)).await;
         disks.iter().for_each(crate::cluster::Disk::open);

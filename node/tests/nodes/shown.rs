@@ -1,5 +1,5 @@
-//! What an officer was shown is built once more from its event, to the very digest, whatever became of the records since; and whoever may not
-//! see a record hears nothing of it by this way either.
+//! An answer is rebuilt from its event with the same digest, whatever has happened to the records since. This reveals
+//! nothing to a reader who may not see a record.
 
 use crate::cluster::{Cluster, asked_by, create, new_id};
 use proto::v1;
@@ -13,11 +13,11 @@ use tonic::transport::Channel;
 
 type Who = (&'static str, &'static str, &'static str);
 
-/// Keeps the records, and reads the audit.
+/// Maintains the records, and reads the audit log.
 const SMITH: Who = ("smith", "CBP", "desk");
-/// A colleague, without whom nothing is removed.
+/// A colleague, needed as the second person for removals.
 const JONES: Who = ("jones", "CBP", "desk");
-/// Of another agency, at a lane; and as one who reads the audit.
+/// A user of another agency, at a lane and as a reader of the audit log.
 const BROWN_AT_THE_LANE: Who = ("brown", "IRS", "primary");
 const BROWN: Who = ("brown", "IRS", "desk");
 const NAME: &str = "Casimir Dolgorukov";
@@ -41,7 +41,7 @@ fn receipt(audit: &Option<v1::AuditRef>) -> String {
     audit.as_ref().unwrap().receipt.clone()
 }
 
-/// Changes a lookout, removes another, ends the overrides of the first and weighs names otherwise: nothing is as it was.
+/// Changes one lookout and ends its overrides, removes another, and changes the weight of names.
 async fn change_everything(channel: &Channel, changed: &str, removed: &str) {
     let mut records = LookoutsClient::new(channel.clone());
     let update = v1::UpdateLookoutRequest {
@@ -69,7 +69,7 @@ async fn change_everything(channel: &Channel, changed: &str, removed: &str) {
 }
 
 #[test]
-fn what_was_shown_is_built_to_the_very_digest_after_its_records_were_changed() {
+fn an_answer_is_rebuilt_with_the_same_digest_after_its_records_change() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
         let (open, hidden) = (created(&channel, "1").await, created(&channel, "3").await);
@@ -122,7 +122,7 @@ fn what_was_shown_is_built_to_the_very_digest_after_its_records_were_changed() {
 }
 
 #[test]
-fn r30_what_the_reader_may_not_see_stays_hidden_and_no_digest_is_claimed() {
+fn r30_hidden_records_stay_hidden_in_a_rebuilt_answer_and_no_digest_is_claimed() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(2, async |channel| {
         let (open, hidden) = (created(&channel, "1").await, created(&channel, "3").await);
@@ -139,7 +139,7 @@ fn r30_what_the_reader_may_not_see_stays_hidden_and_no_digest_is_claimed() {
         let cut = shown(&channel, BROWN, &receipt(&record.audit)).await;
         assert_eq!((cut.compared.as_str(), cut.record), ("not-compared", None));
 
-        // Reading is an event that names what was read, to those who may see it.
+        // The read is itself an event, which names its records to readers who may see them.
         let of_readers = async |who| {
             let read = v1::ReadAuditRequest { receipt: receipt(&whole.audit), ..Default::default() };
             let events = AuditClient::new(channel.clone()).read(asked_by(who, read)).await.unwrap().into_inner().events;
@@ -150,7 +150,7 @@ fn r30_what_the_reader_may_not_see_stays_hidden_and_no_digest_is_claimed() {
         assert_eq!(of_readers(BROWN).await, [open]);
         assert_eq!(of_readers(SMITH).await.len(), 2);
 
-        // A refusal showed nobody anything, and what is no event is none.
+        // A refusal has no answer to rebuild, and an unknown event is an error.
         let missing = v1::GetLookoutRequest { id: "5e".repeat(16), version: 0 };
         LookoutsClient::new(channel.clone()).get(asked_by(SMITH, missing)).await.unwrap_err();
         let newest = v1::ReadAuditRequest { limit: 1, ..Default::default() };

@@ -1,5 +1,5 @@
-//! T16: a member of the cluster that was bought puts entries into the directory's log by itself. Every replica refuses those that give
-//! rights and are not signed by who gives them, and the audit log tells of it.
+//! T16: a compromised member injects entries into the directory's log. Every replica refuses those that grant
+//! privileges without the grantor's signature, and the audit log records it.
 
 use crate::cluster::people::{Person, call, caller, event, refused};
 use crate::cluster::{Cluster, new_id, until};
@@ -33,7 +33,7 @@ fn public(of: &str) -> [u8; 32] {
     key(of).verifier().bytes()
 }
 
-/// An entry in the name of somebody, signed by a key where one is given.
+/// An entry in a user's name, signed if a key is given.
 fn entry(who: &str, (whom, version): (&str, u64), change: UserChange, signed_by: Option<&SignerKey>) -> Envelope {
     let (request, caller, time) = (new_id(), caller(who), SystemClock.now());
     let event = event(request, &caller, time);
@@ -47,10 +47,10 @@ fn entry(who: &str, (whom, version): (&str, u64), change: UserChange, signed_by:
 }
 
 #[test]
-fn t16_every_replica_refuses_what_a_member_injects_without_its_givers_signature() {
+fn t16_every_replica_refuses_an_injected_grant_without_the_grantors_signature() {
     let cluster = Cluster::founded();
     let version = cluster.run(1, async |channel| {
-        // `second` and then `root` get keys, and so everybody must sign from then on.
+        // `second` and then `root` get keys, after which everybody must sign.
         let root = Person::new(&channel, "root");
         let key_of = |whom| Change::SigningKey(public(whom).to_vec());
         for holder in ["second", "root"] {
@@ -70,7 +70,7 @@ fn t16_every_replica_refuses_what_a_member_injects_without_its_givers_signature(
             ("sco", grant(), None),
             ("sco", grant(), Some(&member)),
             ("root", UserChange::Certify(()), Some(&member)),
-            // Nor does it get a key of its own on record.
+            // Nor can the member register its own key.
             ("root", UserChange::SigningKey(public("member")), None),
         ] {
             match cluster.inject(&entry(who, ("desk", version), change, signed_by)).await {

@@ -1,5 +1,5 @@
-//! A stolen disk (T29): there are a thousand million numbers of social security, and whoever has all that nodes store,
-//! but not the root key, finds none by trying them. 10^6 are tried, and all with `PORTCULLIS_LONG`.
+//! A stolen disk (T29): an attacker with all stored data but without the root key cannot find a Social Security number
+//! by trying all 10^9. The test tries 10^6, or all with `PORTCULLIS_LONG`.
 
 use std::collections::HashSet;
 use std::ops::Range;
@@ -17,7 +17,7 @@ const NUMBER: u32 = 417_829_306;
 const TRIED: Range<u32> = 417_000_000..418_000_000;
 const TRIED_LONG: Range<u32> = 0..1_000_000_000;
 
-/// Whatever stands in a key of a row and may be a token.
+/// Every part of a row key that may be a token.
 fn tokens_on_disk(cluster: &Cluster) -> HashSet<[u8; 16]> {
     let mut found = HashSet::new();
     for group in cluster.node(1).groups().records() {
@@ -36,7 +36,7 @@ fn key(number: u32) -> NumberKey {
 }
 
 #[test]
-fn t29_no_candidate_of_a_number_of_social_security_matches_what_stands_on_a_stolen_disk() {
+fn t29_no_guessed_social_security_number_matches_a_token_on_a_stolen_disk() {
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         let mut message = create("Olga Quillfeather");
@@ -44,7 +44,7 @@ fn t29_no_candidate_of_a_number_of_social_security_matches_what_stands_on_a_stol
         let document = v1::Document { kind: "social-security".into(), number, ..Default::default() };
         message.lookout.as_mut().unwrap().documents.push(document);
         call!(&Person::new(&channel, "officer"), lookouts_client::LookoutsClient.create(message)).unwrap();
-        // Read from the state of this node.
+        // A linearizable read ensures that this node's state has the record.
         let question =
             v1::ScreenRequest { document: NUMBER.to_string(), freshness: "linearizable".into(), ..Default::default() };
         let found = call!(&Person::new(&channel, "officer"), screening_client::ScreeningClient.screen(question));
@@ -53,7 +53,7 @@ fn t29_no_candidate_of_a_number_of_social_security_matches_what_stands_on_a_stol
     let disk = tokens_on_disk(&cluster);
     assert!(disk.contains(&keyring().token(&key(NUMBER)).0), "with the key it is found at once");
 
-    // What a thief may take for the key: nothing, and what the directory keeps wrapped.
+    // An attacker's guesses at the key: all zeros, and the wrapped key in the directory.
     let directory = cluster.node(1).groups().get(GroupId::Directory).unwrap();
     let wrapped = directory.read(|state| state.data_keys()).unwrap().remove(0).wrapped.ciphertext;
     let guesses: [[u8; 32]; 2] = [[0; 32], wrapped[..32].try_into().unwrap()];

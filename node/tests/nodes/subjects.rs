@@ -1,5 +1,5 @@
-//! Subject records through a node: hidden ones read as missing ones, narratives stay as they were written, and another
-//! agency tells what differs and changes nothing.
+//! Subject records through a node: hidden records read as missing, narratives cannot be altered, and another agency can
+//! report a discrepancy but change nothing.
 
 use crate::cluster::{Cluster, asked_by, new_id};
 use proto::v1;
@@ -12,7 +12,7 @@ type Who = (&'static str, &'static str, &'static str);
 const SMITH: Who = ("smith", "CBP", "desk");
 /// A colleague.
 const GREEN: Who = ("green", "CBP", "desk");
-/// Of another agency.
+/// A user of another agency.
 const BROWN: Who = ("brown", "IRS", "desk");
 
 fn request_id() -> String {
@@ -87,7 +87,7 @@ fn t05_a_hidden_subject_record_reads_as_a_missing_one_and_no_number_finds_it() {
 }
 
 #[test]
-fn f10_r20_another_agency_tells_what_differs_and_the_owner_alone_changes_the_record() {
+fn f10_r20_another_agency_reports_a_discrepancy_and_only_the_owner_changes_the_record() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(2, async |channel| {
         let id = created(&channel, SMITH, subject("Eleonore Sigurdsson", "Y 1"), "").await;
@@ -129,7 +129,7 @@ fn f10_r20_another_agency_tells_what_differs_and_the_owner_alone_changes_the_rec
 }
 
 #[test]
-fn f4_what_another_agency_enters_stays_its_own() {
+fn f4_an_agency_keeps_ownership_of_the_records_it_enters() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
         let id = created(&channel, BROWN, subject("Casimir Dolgorukov", "W 1"), "").await;
@@ -145,7 +145,7 @@ fn f4_what_another_agency_enters_stays_its_own() {
 }
 
 #[test]
-fn f7_what_an_officer_wrote_stays_and_nobody_writes_in_his_name() {
+fn f7_an_officers_narrative_cannot_be_altered_or_forged() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(3, async |channel| {
         let narrative = |author: &str, text: &str| v1::Narrative {

@@ -1,5 +1,5 @@
-//! Who may see which record, on every path through a node: what is hidden reads as what is missing, what is shown on primary
-//! alone says what to do, and only the owner changes a record.
+//! Record visibility on every path through a node: a hidden record reads as missing, a lookout shown only on primary
+//! gives just its action, and only the owner changes a record.
 
 use std::collections::BTreeSet;
 
@@ -21,12 +21,12 @@ use tonic::{Code, Status};
 type Who = (&'static str, &'static str, &'static str);
 
 const SMITH: Who = ("smith", "CBP", "desk");
-/// Of another agency, with an investigation that bears level 1.
+/// A user of another agency, whose investigation allows level 1.
 const BROWN: Who = ("brown", "IRS", "desk");
 const BROWN_AT_THE_LANE: Who = ("brown", "IRS", "primary");
 /// Named by a level 4 record.
 const JONES: Who = ("jones", "CBP", "desk");
-/// A colleague whom nobody names.
+/// A colleague whom no record names.
 const GREEN: Who = ("green", "CBP", "desk");
 
 fn request_id() -> String {
@@ -39,7 +39,7 @@ async fn created(channel: &Channel, who: Who, name: &str, level: &str, labels: &
     LookoutsClient::new(channel.clone()).create(asked_by(who, message)).await.unwrap().into_inner().id
 }
 
-/// All that a caller reads of a refusal.
+/// Everything that a caller can read from a refusal.
 fn told(refused: Result<impl Sized, Status>) -> (Code, String, Vec<(String, String)>) {
     let status = refused.err().expect("refused");
     let own = |key: &str| key.starts_with("portcullis-");
@@ -64,14 +64,14 @@ async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
     screened(channel, who, name).await.hits
 }
 
-/// The event of an answer, as somebody reads it.
+/// The event of an answer, as a given reader sees it.
 async fn event_of(channel: &Channel, who: Who, answer: &v1::ScreenResponse) -> v1::AuditEvent {
     let receipt = answer.audit.as_ref().unwrap().receipt.clone();
     let read = v1::ReadAuditRequest { receipt, ..Default::default() };
     AuditClient::new(channel.clone()).read(asked_by(who, read)).await.unwrap().into_inner().events.remove(0)
 }
 
-/// What each path says of a record by its id.
+/// The response of each path for a record id.
 async fn every_path(
     channel: &Channel,
     who: Who,
@@ -91,7 +91,7 @@ async fn every_path(
         let (request_id, lookout) = (request_id(), create("Somebody Else").lookout);
         let update = v1::UpdateLookoutRequest { request_id, id: id.into(), expected_version, lookout };
         all.push(("update", told(records.update(asked_by(who, update.clone())).await)));
-        // The same request again, and with another content: the log remembers nothing of either.
+        // Repeat the request, and then with different content: the log remembers neither.
         all.push(("update again", told(records.update(asked_by(who, update.clone())).await)));
         let update = v1::UpdateLookoutRequest { lookout: create("Another One").lookout, ..update };
         all.push(("update reused", told(records.update(asked_by(who, update)).await)));
@@ -121,7 +121,7 @@ async fn every_path(
 }
 
 #[test]
-fn t05_what_is_hidden_reads_as_what_is_missing_on_every_path_and_the_audit_alone_knows_why() {
+fn t05_hidden_records_read_as_missing_on_every_path_and_only_the_audit_log_says_why() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
         let members = created(&channel, SMITH, "Casimir Dolgorukov", "3", &[]).await;
@@ -138,14 +138,14 @@ fn t05_what_is_hidden_reads_as_what_is_missing_on_every_path_and_the_audit_alone
         for (who, hidden) in [(BROWN, &members), (BROWN, &named), (BROWN_AT_THE_LANE, &named), (GREEN, &named)] {
             assert_eq!(every_path(&channel, who, hidden).await, missing, "{who:?}");
         }
-        // Nothing of it was done, and those who see them read them.
+        // None of it was applied, and authorised users can read the records.
         let mut records = LookoutsClient::new(channel.clone());
         for (who, id) in [(GREEN, &members), (JONES, &named), (SMITH, &named)] {
             let get = v1::GetLookoutRequest { id: id.clone(), version: 0 };
             assert_eq!(records.get(asked_by(who, get)).await.unwrap().into_inner().version, 1);
         }
-        // Each refusal is an event. Its clear part and its length are those of one of a missing record, and why it was
-        // stands in its sealed part, for whoever may see the record.
+        // Each refusal is an event. Its plaintext part and its length equal those for a missing record. The reason is
+        // in its encrypted part, for readers who may see the record.
         let refusals = async |reader: Who| {
             let read = v1::ReadAuditRequest { limit: 1_000, ..Default::default() };
             let answer = AuditClient::new(channel.clone()).read(asked_by(reader, read)).await.unwrap().into_inner();
@@ -173,15 +173,15 @@ fn t05_what_is_hidden_reads_as_what_is_missing_on_every_path_and_the_audit_alone
     });
 }
 
-/// Who reads what a change wrote into a record has looked at the record, by whichever way.
+/// Reading a record's content in a change event counts as viewing the record, whichever way the event was found.
 #[test]
-fn whoever_reads_the_words_of_a_record_in_the_audit_log_is_found_by_who_looked_at_it() {
+fn reading_a_records_content_in_the_audit_log_counts_as_viewing_it() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
         let id = created(&channel, SMITH, "Delphine Okonjo", "3", &[]).await;
         let mut audit = AuditClient::new(channel.clone());
         let read = || v1::ReadAuditRequest { limit: 100, ..Default::default() };
-        // Whoever may not see it is shown that there was a change, and none of its words.
+        // A reader who may not see the record is shown that there was a change, but not its content.
         crate::cluster::until("the creation is an event", async || {
             let events = audit.read(asked_by(BROWN, read())).await.unwrap().into_inner().events;
             events.iter().any(|event| event.kind == "create")
@@ -198,7 +198,7 @@ fn whoever_reads_the_words_of_a_record_in_the_audit_log_is_found_by_who_looked_a
 }
 
 #[test]
-fn t01_who_reads_the_audit_is_not_told_that_another_asked_it_about_him() {
+fn t01_an_auditor_cannot_see_that_another_searched_the_log_for_them() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
         let mut audit = AuditClient::new(channel.clone());
@@ -212,7 +212,7 @@ fn t01_who_reads_the_audit_is_not_told_that_another_asked_it_about_him() {
 }
 
 #[test]
-fn t04_lists_and_questions_show_what_is_seen_and_a_lookout_on_primary_what_to_do() {
+fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_primary() {
     const NAME: &str = "Delphine Vantongeren";
     let cluster = Cluster::cut_by_agency();
     cluster.run(2, async |channel| {
@@ -270,8 +270,7 @@ fn t04_lists_and_questions_show_what_is_seen_and_a_lookout_on_primary_what_to_do
             assert_eq!(hit.reason.is_empty(), minimal, "{}", hit.id);
             assert!(!hit.explanation.is_empty() && !hit.sentence.is_empty());
         }
-        // An auditor who may not see the records reads who asked what, and not what was found, listed or written of
-        // them.
+        // An auditor who may not see the records reads who queried what, but not what was found, listed or written.
         let list = v1::ListLookoutsRequest::default();
         assert_eq!(records.list(asked_by(SMITH, list)).await.unwrap().into_inner().lookouts.len(), 12);
         for id in [open.first(), hidden.first()].map(|id| id.unwrap().clone()) {
@@ -306,7 +305,7 @@ fn t04_lists_and_questions_show_what_is_seen_and_a_lookout_on_primary_what_to_do
 
 /// F60: searches whose results were denied.
 #[test]
-fn r24_who_was_denied_what_is_told_to_auditors_who_see_it_and_shows_in_nothing_else() {
+fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
     const NAME: &str = "Aurelio Quintanilla";
     const NOBODY: &str = "Bertille Vasconcelo";
     assert_eq!(NAME.len(), NOBODY.len());
@@ -326,7 +325,7 @@ fn r24_who_was_denied_what_is_told_to_auditors_who_see_it_and_shows_in_nothing_e
         .await;
         assert_eq!((told(&denied), told(&none)), (before.clone(), before), "as if they were not there");
 
-        // Everybody who has the log sees how long a payload is.
+        // Anybody with the log can see the length of a payload.
         let mut audit = AuditClient::new(channel.clone());
         let mut lengths = BTreeSet::new();
         for answer in [&denied, &none] {
@@ -359,7 +358,7 @@ fn r24_who_was_denied_what_is_told_to_auditors_who_see_it_and_shows_in_nothing_e
             assert!(event_of(&channel, reader, &none).await.denied.is_empty());
         }
 
-        // At the lane nobody is denied a lookout, and the event says that less of it was shown.
+        // At the lane no lookout is denied, and the event records that it was shown in minimal form.
         for (who, in_part) in [(BROWN_AT_THE_LANE, true), (SMITH, false)] {
             let event = event_of(&channel, JONES, &screened(&channel, who, NAME).await).await;
             assert_eq!((event.results.len(), event.denied.len()), (2, 0));
@@ -400,7 +399,7 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
             let begin = v1::ImportBegin { source: "shared".into(), import_id: import_id.repeat(16) };
             let batch = v1::ImportBatch { entries: vec![entry(name)], kept: Vec::new() };
             let steps = [Step::Begin(begin), Step::Batch(batch), Step::Finish(v1::ImportFinish {})];
-            // Each is answered before the next is sent, as our client does.
+            // Each message is answered before the next is sent, as in our client.
             let (send, sent) = crate::cluster::steps();
             let mut client = ImportsClient::new(channel.clone());
             let mut answers = client.import(asked_by(who, sent)).await?.into_inner();
@@ -420,7 +419,7 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
 }
 
 #[test]
-fn r17_r18_writers_name_labels_that_go_with_the_level_and_updates_leave_them() {
+fn r17_r18_labels_must_fit_the_level_and_updates_keep_them() {
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
         let mut records = LookoutsClient::new(channel.clone());

@@ -14,7 +14,7 @@ impl User<'_> {
         json!({"encounter": answer["encounter"], "lane": "1", "travellers": decided})
     }
 
-    /// The name, advice and lack of a reason of each flagged crossing, once there are so many.
+    /// Waits for `count` flagged crossings, and returns each one's name, advice and whether it lacks a reason.
     pub(super) fn flagged(&self, mut request: Value, count: usize) -> Value {
         request["page_size"] = json!(100);
         let row = |it: &Value| json!([it["version"]["crossing"]["name"], it["advice"], it["without_reason"]]);
@@ -34,7 +34,7 @@ fn with(mut decided: Value, field: &str, value: &str) -> Value {
 }
 
 #[test]
-fn the_node_asks_for_a_reason_and_flags_what_goes_against_its_advice() {
+fn a_decision_against_the_advice_needs_a_reason_and_is_flagged() {
     let cluster = staffed();
     let [ann, chief, auditor] = ["ann", "chief", "auditor"].map(|user| User::signed_on(&cluster, user));
     let [ivo, zoe, luc] = ["Ivo Brandt", "Zoe Marchand", "Luc Fournier"].map(|name| national(name, "FRA"));

@@ -88,7 +88,7 @@ fn a_wrong_refusal_becomes_an_admission_in_every_view_and_keeps_its_first_versio
 }
 
 #[test]
-fn officers_correct_their_own_slips_and_supervisors_everyone_elses() {
+fn officers_correct_their_own_mistakes_and_supervisors_everyone_elses() {
     let cluster = staffed();
     let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
     let [first, second] =

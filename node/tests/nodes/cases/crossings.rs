@@ -40,7 +40,7 @@ fn f57_photographs_and_biometric_references_follow_the_access_rules_of_their_rec
     assert_eq!(attached(), json!([["At the lane"], ["IDENT"]]));
     assert_eq!(lane.call("Images/Get", image.clone())["content"], PNG);
 
-    // One lacks the function, the other the dataset.
+    // One user lacks the function, the other the dataset.
     for user in [&clerk, &analyst] {
         let missing = user.try_call("Images/List", json!({"record": "ab".repeat(16)})).unwrap_err();
         assert_eq!(user.try_call("Images/Get", image.clone()), Err(missing));

@@ -9,7 +9,7 @@ const CLASS: &str = "B1/B2";
 const ISSUED: &str = "2019-04-14";
 
 #[test]
-fn a_replay_tells_nothing_of_a_hidden_visa_and_does_not_call_the_answer_different() {
+fn a_replay_neither_reveals_a_hidden_visa_nor_reports_a_mismatch() {
     let without_documents = [Dataset::Bci, Dataset::Niis];
     let cluster = Cluster::staffed_by(&[
         ("ann", General, &[PrimaryQuery, RecordCreate, DocumentFeed, RecordView, AuditRead], Dataset::ALL),

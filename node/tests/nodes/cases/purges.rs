@@ -26,7 +26,7 @@ fn sections(cluster: &Cluster) -> Vec<Section> {
 }
 
 #[test]
-fn a_purge_that_deletes_nothing_orders_no_compaction_and_spares_the_next_its_reading() {
+fn an_empty_purge_orders_no_compaction_and_the_next_does_not_reread() {
     let cluster = Cluster::start();
     travel_to(&cluster, "2100-06-15");
     let ann = User::of(&cluster, "ann", "CBP");

@@ -41,7 +41,7 @@ fn subscribe(user: &User<'_>) -> Value {
     id
 }
 
-/// The unread hits, once the subscription is active and has found so many in all.
+/// The unread hits, once the subscription is active and has found `total` hits.
 #[track_caller]
 fn unread(user: &User<'_>, id: &Value, total: u64) -> Value {
     let is_ready = |it: &Value| it["state"] == "active" && it["hits"].as_u64() >= Some(total);

@@ -1,4 +1,4 @@
-//! A restored cluster takes back the lookouts and reported documents that a port has beyond the backup.
+//! A restored cluster recovers the lookouts and reported documents that a port has but the backup lacks.
 
 use model::base::time::Clock;
 use node_core::services::take_back::TAKEN_BACK;

@@ -13,7 +13,7 @@ use tonic::{Request, Status};
 use super::{Cluster, DEADLINE};
 
 impl Cluster {
-    /// Starts one node with a gate, which waits for its founding. Denials suspend nobody on it.
+    /// Starts one node with authentication, which waits to be bootstrapped. Denials suspend nobody on it.
     pub fn alone(ceremony: Ceremony) -> Self {
         // It never restarts, so it needs no port that stays free.
         let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();

@@ -1,4 +1,4 @@
-//! TCP on which a test can show a certificate, so that it can call as a system without TLS.
+//! A TCP network on which a test can present a certificate, so that it can call as a system without TLS.
 
 use std::collections::BTreeMap;
 use std::io;

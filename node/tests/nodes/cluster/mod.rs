@@ -1,5 +1,5 @@
-//! Three whole nodes in this process, over real sockets and the engine in memory that forgets everything unsynced. Each node
-//! has a runtime of its own, so that it can be cut off alone, and a disk whose syncs can be held up.
+//! Three complete nodes in this process, over real sockets and an in-memory engine that loses unsynced data. Each node
+//! has its own runtime, so that it can be stopped separately, and a disk whose syncs can be blocked.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicI64, AtomicUsize, Ordering};
@@ -43,11 +43,11 @@ pub mod people;
 mod restored;
 
 const NODES: u64 = 3;
-/// Longest wait for anything that must happen.
+/// The timeout for anything that a test waits for.
 pub const DEADLINE: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_millis(20);
 
-/// Members of an agency are in its class, and who asks for the purpose `primary` stands at a lane.
+/// Members of an agency are in its class, and a caller with the purpose `primary` is at a lane.
 fn cut_by_agency(caller: &Caller) -> Cut {
     let grants = Grants::of(&Principal {
         datasets: [Dataset::Tecs].into(),
@@ -59,13 +59,13 @@ fn cut_by_agency(caller: &Caller) -> Cut {
     Cut::Gated { grants: Arc::new(grants), function, second: None }
 }
 
-/// A node's disk: it forgets what was not synced, and its syncs wait while its gate is shut.
+/// A node's disk. It loses unsynced data, and its syncs block while its gate is shut.
 #[derive(Clone)]
 pub struct Disk {
     pub memory: MemoryEngine,
     open: watch::Sender<bool>,
     waiting: Arc<AtomicUsize>,
-    /// What its machine says that it has left.
+    /// The resource usage that its machine reports.
     pub room: watch::Sender<Room>,
     /// The small files that cannot be written.
     pub refused_files: watch::Sender<Vec<String>>,
@@ -88,17 +88,17 @@ impl Disk {
         }
     }
 
-    /// Holds up every sync that has not ended.
+    /// Blocks every unfinished sync.
     pub fn shut(&self) {
         self.open.send_replace(false);
     }
 
-    /// Lets them end.
+    /// Unblocks the syncs.
     pub fn open(&self) {
         self.open.send_replace(true);
     }
 
-    /// Whether a sync waits.
+    /// Whether a sync is blocked.
     pub fn holds_up(&self) -> bool {
         self.waiting.load(Ordering::SeqCst) > 0
     }
@@ -150,7 +150,7 @@ impl Before for Gated {
     }
 }
 
-/// Counts a sync that waits, however its wait ends.
+/// Counts a blocked sync until its wait ends or is cancelled.
 struct Waits<'a>(&'a AtomicUsize);
 
 impl Drop for Waits<'_> {
@@ -164,7 +164,7 @@ impl Store for Gated {
         self.store.write(batch)
     }
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
-        // What the sync covers is settled when it begins.
+        // The data that a sync covers is fixed when it begins.
         let (sync, mut open) = (self.store.sync(), self.open.clone());
         Box::pin(async move {
             {
@@ -180,7 +180,7 @@ impl Store for Gated {
     }
 }
 
-/// A node's clock, which can be put wrong.
+/// A node's clock, with an adjustable error.
 pub struct WrongClock {
     ahead_ms: AtomicI64,
     /// The time that [`Cluster::pass`] has added.
@@ -195,12 +195,12 @@ impl Default for WrongClock {
 }
 
 impl WrongClock {
-    /// Puts it so far ahead of the right time, or behind.
+    /// Sets the clock `ms` ahead of the correct time, or behind if negative.
     pub fn put_ahead(&self, ms: i64) {
         self.ahead_ms.store(ms, Ordering::SeqCst);
     }
 
-    /// A new request id of its time.
+    /// A new request id with this clock's time.
     pub fn new_id(&self) -> String {
         RequestId::new(self.now(), SystemEntropy.sixteen()).to_string()
     }
@@ -231,7 +231,7 @@ pub struct Cluster {
     ports: Vec<NodeId>,
     /// Their port code, from their next start on.
     pub port_code: &'static str,
-    /// The node that takes all clients, whichever node they ask for.
+    /// The node that serves all clients, whichever node they name.
     front: Option<usize>,
     /// The spools of the first port that joined, or else of node 1, from its next start on.
     pub spools: Vec<MemoryEngine>,
@@ -249,19 +249,20 @@ pub struct Cluster {
     nodes: Vec<Option<(Node, Runtime)>>,
     /// What callers see.
     cuts: Cuts,
-    /// Whether who asks must have an account and a session.
+    /// Whether callers need an account and a session.
     gated: bool,
-    /// What a signed founding must prove.
+    /// What a signed bootstrap request must prove.
     ceremony: Option<Ceremony>,
     /// The highest feature level that nodes offer, from their next start on.
     pub level: model::cluster::level::Level,
-    /// How many the cluster is founded with.
+    /// The number of records groups at bootstrap.
     records_groups: u16,
-    /// Where clients run.
+    /// The runtime for clients.
     runtime: Runtime,
 }
 
-/// An address that is given out once, and below the ports that the system gives to others while a node does not listen on it.
+/// Returns a unique address. Its port is below the ephemeral range, so the system does not give it away while a node is
+/// down.
 pub fn free_address() -> String {
     const PORTS: usize = 2_500;
     static NEXT: AtomicUsize = AtomicUsize::new(0);
@@ -280,7 +281,7 @@ fn end(node: &mut Option<(Node, Runtime)>) {
     runtime.shutdown_background();
 }
 
-/// A request with who asks, and a deadline.
+/// A request with a caller and a deadline.
 pub fn asked<T>(message: T) -> Request<T> {
     asked_by(("officer", "CBP", "test"), message)
 }
@@ -300,7 +301,7 @@ pub fn asked_by<T>((user, agency, purpose): (&str, &str, &str), message: T) -> R
     request
 }
 
-/// A stream of what is sent, one after the other.
+/// A sender, and the stream of what is sent on it.
 pub fn steps<T: Send + 'static>() -> (mpsc::Sender<T>, impl Stream<Item = T> + Send + Unpin + 'static) {
     let (send, sent) = mpsc::channel(1);
     let next = |mut sent: mpsc::Receiver<T>| async move { sent.recv().await.map(|step| (step, sent)) };
@@ -330,7 +331,7 @@ pub fn new_id() -> RequestId {
     RequestId::new(SystemClock.now(), SystemEntropy.sixteen())
 }
 
-/// Looks until it is so.
+/// Polls until a condition holds.
 pub async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     let begun = Instant::now();
     while !holds().await {
@@ -345,12 +346,12 @@ impl Cluster {
         Self::with(Cuts::default(), false)
     }
 
-    /// Starts a new cluster whose callers see what a gate would let members of their agency see.
+    /// Starts a new cluster whose callers have the visibility of members of their agency.
     pub fn cut_by_agency() -> Self {
         Self::with(Cuts::by(cut_by_agency), false)
     }
 
-    /// Starts a new cluster whose nodes have a gate. Nobody shows a certificate, so his session says who he is.
+    /// Starts a new cluster with authentication. There are no certificates, so the session identifies the caller.
     pub fn gated() -> Self {
         Self::with(Cuts::default(), true)
     }
@@ -359,7 +360,7 @@ impl Cluster {
         if std::env::var_os("PORTCULLIS_TEST_SHARDED").is_none() {
             return Self::of_three(cuts, gated);
         }
-        // The gate comes afterwards, so that no test needs an operator among its staff.
+        // Authentication is enabled afterwards, so that no test needs an operator among its staff.
         let mut cluster = Self::of_three(cuts, false).behind_a_port();
         if gated {
             cluster.gated = true;
@@ -384,7 +385,8 @@ impl Cluster {
         cluster
     }
 
-    /// The queries that the port sends for a call. A late one is sent twice, so this takes the least of several.
+    /// The number of queries that the port sends for a call. A slow query is sent twice, so this takes the minimum of
+    /// several runs.
     pub fn queries_for(&self, call: impl Fn()) -> u64 {
         let sent = || -> u64 {
             let metrics = self.node(self.serving(1)).metrics().unwrap();
@@ -481,8 +483,8 @@ impl Cluster {
         &self.clocks[node - 1]
     }
 
-    /// So much time passes at once, by the clocks of all nodes. That makes their copies stale, so it waits a little for the
-    /// fresh ones to be confirmed again.
+    /// Advances the clocks of all nodes by `time`. That makes their replicas stale, so it waits briefly for the fresh
+    /// ones to be confirmed again.
     pub fn pass(&self, time: Duration) {
         const CONFIRMED: Duration = Duration::from_secs(2);
         let is_fresh = |group: &&raft::group::Group| group.staleness().is_some_and(|age| age < CONFIRMED);
@@ -553,7 +555,7 @@ impl Cluster {
             clock: clock.clone(),
             gauges: Some(Arc::new(disk.clone())),
             vault: self.vaults.get(&node).cloned(),
-            // A vault may block.
+            // A backup store may block.
             work: if self.vaults.contains_key(&node) { Work::Threads } else { Work::InPlace(Duration::ZERO) },
             storage: Arc::new(disk.clone()),
             journal: Default::default(),
@@ -589,7 +591,7 @@ impl Cluster {
         self.nodes[node - 1] = Some(self.boot(node));
     }
 
-    /// The nodes that run.
+    /// The running nodes.
     pub fn running(&self) -> Vec<usize> {
         (1..=self.nodes.len()).filter(|node| self.nodes[node - 1].is_some()).collect()
     }
@@ -598,7 +600,7 @@ impl Cluster {
         self.gated
     }
 
-    /// A node that runs.
+    /// A running node.
     pub fn node(&self, node: usize) -> &Node {
         &self.nodes[node - 1].as_ref().unwrap().0
     }
@@ -608,12 +610,13 @@ impl Cluster {
         end(&mut self.nodes[node - 1]);
     }
 
-    /// Everything stops at once, and what was not synced is gone.
+    /// Stops all nodes at once, losing unsynced data.
     pub fn power_cut(&mut self) {
         self.nodes.iter_mut().filter(|node| node.is_some()).for_each(end);
         self.spools.iter().for_each(MemoryEngine::crash);
         self.disks.iter().for_each(|disk| disk.memory.crash());
-        // Sockets of the dead may linger, and members keep their addresses in the log: wait until the system gives them back.
+        // Sockets of stopped nodes may linger, and members keep their addresses in the log, so wait until the system
+        // releases them.
         let begun = Instant::now();
         for address in self.members.values() {
             while std::net::TcpListener::bind(address.as_str()).is_err() {

@@ -19,7 +19,7 @@ pub type Side = watch::Sender<BTreeSet<String>>;
 /// The network of the node at an address.
 pub struct Partitioned(pub String, pub Side);
 
-/// A node's way to another.
+/// The link from one node to another.
 struct Way {
     ends: [String; 2],
     side: Side,
@@ -50,7 +50,7 @@ impl Network for Partitioned {
     }
 }
 
-/// It breaks when it is used across the partition.
+/// A connection that breaks when it is used across the partition.
 struct Connection(Box<dyn Stream>, Way);
 
 impl AsyncRead for Connection {

@@ -1,4 +1,4 @@
-//! The founders of a test cluster, proposed to its directory as a node proposes, and calls about people and powers by them.
+//! The founders of a test cluster, proposed directly to its directory, and their calls about users and privileges.
 //!
 //! `root` and `second` are national control officers, `sco` keeps accounts, `boss` supervises, `desk`, `opr`, `privacy`,
 //! `head`, `jurist` and `custodian` administer. All are of CBP, which runs the system.
@@ -47,7 +47,7 @@ fn sealed(scope: Scope, plain: &[u8]) -> Sealed {
     keyring().seal(scope, nonce, plain).unwrap()
 }
 
-/// Somebody of CBP, as a member says.
+/// A CBP user as the caller of a log entry.
 pub fn caller(id: &str) -> Caller {
     Caller {
         user: user(id),
@@ -148,7 +148,7 @@ impl Cluster {
             .await
     }
 
-    /// Has the leader of the directory propose an entry, as any member can, whatever is in it.
+    /// Has the directory's leader propose an arbitrary entry, as any member can.
     pub async fn inject(&self, envelope: &Envelope) -> Outcome {
         let mut outcome = None;
         until("the directory has a leader", async || {
@@ -184,20 +184,20 @@ impl Cluster {
             datasets: datasets.iter().copied().collect(),
             ..founder(id, *category, functions, now)
         });
-        // The last of the usual founders make room for a large staff.
+        // Drop the last of the usual founders if the staff is too large.
         let room = model::base::limits::FOUNDERS_MAX - staff.len();
         cluster.found(founders(now).into_iter().take(room).chain(staff).collect());
         cluster
     }
 
-    /// Starts a cluster and holds its founding ceremony.
+    /// Starts and bootstraps a cluster.
     pub fn founded() -> Self {
         let cluster = Self::start();
         cluster.found(founders(SystemClock.now()));
         cluster
     }
 
-    /// The same with two records officers, `ann` and `bob`.
+    /// Like `founded`, with two records officers, `ann` and `bob`.
     pub fn founded_with_records_officers() -> Self {
         let (cluster, now) = (Self::start(), SystemClock.now());
         let officers = ["ann", "bob"].map(|id| founder(id, General, &[RetentionManage, LegalHold], now));
@@ -205,7 +205,8 @@ impl Cluster {
         cluster
     }
 
-    /// Starts a cluster with a gate and founds it with these people beside the others; all work at one station.
+    /// Starts a cluster with authentication, and bootstraps it with these users in addition to the founders. They all
+    /// work at one station.
     pub fn gated_with(people: &[(&str, &[Function])]) -> Self {
         let cluster = Self::gated();
         let now = SystemClock.now();
@@ -217,7 +218,7 @@ impl Cluster {
         cluster
     }
 
-    /// The same, and the founders work at that station too.
+    /// Like `gated_with`, but the founders work at that station too.
     pub fn gated_with_founders_at_work(people: &[(&str, &[Function])]) -> Self {
         let (cluster, now) = (Self::gated(), SystemClock.now());
         let others = people.iter().map(|(id, functions)| founder(id, General, functions, now));
@@ -227,7 +228,7 @@ impl Cluster {
         cluster
     }
 
-    /// The same with supervisors who have all datasets.
+    /// Like `gated_with_founders_at_work`, with supervisors who have all datasets.
     pub fn gated_with_supervisors_at_work(names: &[&str], functions: &[Function]) -> Self {
         let (cluster, now) = (Self::gated(), SystemClock.now());
         let others = names.iter().map(|id| Profile {
@@ -240,12 +241,12 @@ impl Cluster {
         cluster
     }
 
-    /// Begins a session of somebody; returns its handle as requests show it.
+    /// Begins a user's session, and returns its handle as sent in requests.
     pub fn signed_on(&self, who: &str) -> String {
         self.signed_on_by(who, LogOnPath::Certificate)
     }
 
-    /// The same on any path, without its factors.
+    /// Begins a session by any log-on path, without checking its factors.
     pub fn signed_on_by(&self, who: &str, path: LogOnPath) -> String {
         let (handle, request) = ([SystemEntropy.sixteen(), SystemEntropy.sixteen()].concat(), new_id());
         let handle: Handle = handle.try_into().unwrap();
@@ -300,18 +301,18 @@ impl Cluster {
     }
 }
 
-/// Somebody who calls a node.
+/// A user who calls a node.
 #[derive(Clone)]
 pub struct Person {
     channel: Channel,
     user: String,
     agency: String,
     purpose: String,
-    /// The handle of his session, on a node with a gate.
+    /// The session handle, if authentication is enabled.
     session: Option<String>,
 }
 
-/// A client of a service that asks as somebody.
+/// Calls a service as a user.
 macro_rules! call {
     ($person:expr, $module:ident :: $client:ident . $method:ident ( $message:expr )) => {{
         let person: &$crate::cluster::people::Person = $person;
@@ -323,23 +324,23 @@ macro_rules! call {
 pub(crate) use call;
 
 impl Person {
-    /// Somebody of CBP.
+    /// A user of CBP.
     pub fn new(channel: &Channel, user: &str) -> Self {
         Self::of(channel, user, "CBP")
     }
 
-    /// Somebody of an agency.
+    /// A user of an agency.
     pub fn of(channel: &Channel, user: &str, agency: &str) -> Self {
         let (channel, purpose) = (channel.clone(), "test".to_string());
         Self { channel, user: user.into(), agency: agency.into(), purpose, session: None }
     }
 
-    /// The same in a session, who asks for a purpose.
+    /// This user in a session, with a purpose.
     pub fn in_session(self, handle: &str, purpose: &str) -> Self {
         Self { session: Some(handle.to_string()), ..self }.for_purpose(purpose)
     }
 
-    /// The same, who asks for another purpose.
+    /// This user with another purpose.
     pub fn for_purpose(self, purpose: &str) -> Self {
         Self { purpose: purpose.to_string(), ..self }
     }
@@ -361,7 +362,7 @@ impl Person {
         call!(self, users_client::UsersClient.get(v1::GetUserRequest { user: whom.into() }))
     }
 
-    /// Changes an account from a version.
+    /// Changes a given version of an account.
     pub async fn changes_from(
         &self,
         whom: &str,
@@ -373,7 +374,7 @@ impl Person {
         call!(self, users_client::UsersClient.change(message))
     }
 
-    /// Changes an account as it is now.
+    /// Changes the current version of an account.
     pub async fn changes(
         &self,
         whom: &str,
@@ -383,7 +384,7 @@ impl Person {
         self.changes_from(whom, version, change).await
     }
 
-    /// Asks for an account that is to be kept by `sco`.
+    /// Requests an account with `sco` as its control officer.
     pub async fn requests(&self, whom: &str, agency: &str) -> Result<v1::ChangeResponse, Status> {
         let personal = v1::Personal { name: "Ann Lee".into(), contact: "ann@example".into(), ..Default::default() };
         let message = v1::RequestUserRequest {

@@ -56,7 +56,7 @@ impl Cluster {
         self.restore_until(disk, groups, at, None)
     }
 
-    /// The same by a plan that rolls the records back to the time of the copy, if that is given.
+    /// Like `restore`, by a plan that rolls the records back to the time of the copy, if that is given.
     pub fn restore_until(
         &mut self,
         disk: Disk,

@@ -79,7 +79,7 @@ pub fn issue_as(hub: &Hub, user: &str, kind: &str, number: &str) {
     issue_on(&hub.cluster, &hub.user(user).1, kind, number);
 }
 
-/// The same on any cluster.
+/// Like `issue`, on any cluster.
 pub fn issue_on(cluster: &Cluster, ann: &Person, kind: &str, number: &str) {
     let names = vec!["Mia Solano".into()];
     let document = v1::TravelDocument {

@@ -77,7 +77,7 @@ pub struct Account<'a> {
 }
 
 impl<'a> Account<'a> {
-    /// An account as its holder uses it, with their certificate and key.
+    /// An account used by its holder, with their certificate and key.
     pub fn of(cluster: &'a Cluster, user: &'static str) -> Self {
         let channel = cluster.channel_with(1, Some(certificate_name(user)));
         Self { cluster, channel, user, agency: AGENCY, proof: Proof::Certificate, key: key_of(user), session: None }
@@ -113,7 +113,7 @@ impl<'a> Account<'a> {
         self.session.is_some() || self.log_on().error.is_none()
     }
 
-    /// Makes a call. It logs on again if that is asked for, and repeats a few times what finds the node busy.
+    /// Makes a call. It logs on again if required, and retries a few times if the node is busy.
     pub fn call(&mut self, purpose: &str, call: &str, request: &Value) -> Answer {
         let request = self.with_request_id(call, request);
         self.opens();

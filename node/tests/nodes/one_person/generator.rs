@@ -43,7 +43,7 @@ const CODES: [(&str, &[&str]); 18] = [
 
 #[derive(Clone)]
 pub struct Generator {
-    /// Of SplitMix64, whose sequence no new version of a library can change.
+    /// The SplitMix64 state. No library update can change its sequence.
     state: u64,
     /// Whom the request is mostly about.
     focus: Traveller,

@@ -54,7 +54,7 @@ pub fn users() -> Vec<&'static str> {
     holders.chain([OTHER_ADMINISTRATOR, INVITED, NEW_USER, REFRESH_USER]).collect()
 }
 
-/// The date so many days from today.
+/// The date `days` days from today.
 pub fn day(days: i64) -> String {
     UnixMillis(SystemClock.now().0.saturating_add_signed(days * DAY_MS)).rfc3339_seconds()[..10].to_string()
 }
@@ -151,7 +151,7 @@ fn founding() -> v1::FoundRequest {
     v1::FoundRequest { request_id: String::new(), key, agency: Some(agency), roles, founders }
 }
 
-/// Repeats the founding until the directory knows the ceremony.
+/// Retries the bootstrap until the directory knows the ceremony.
 fn found(cluster: &Cluster) {
     let (user, agency) = (UserId::new(ADMINISTRATOR).unwrap(), AgencyId::new(AGENCY).unwrap());
     let (channel, begun) = (cluster.channel_with(1, Some(certificate_name(ADMINISTRATOR))), Instant::now());

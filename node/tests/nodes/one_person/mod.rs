@@ -157,7 +157,8 @@ fn print_outcomes(reports: &[(World, Report)]) {
     eprintln!("reached: {reached:?}");
 }
 
-/// Requires that a test reports this finding if the nodes have a bug. A bug holds for a whole process, so it starts one.
+/// Asserts that a test reports this finding when a bug is injected. An injected bug affects a whole process, so this
+/// starts a new one.
 fn catches(test: &str, bug: &str, world: &str, finding: &str) {
     if !known_bugs::COMPILED_IN {
         eprintln!("skipped: only a build with --workspace has the bug {bug}");

@@ -1,4 +1,4 @@
-//! Whoever is shown a record leaves an event that an auditor finds by that user and that record.
+//! Every record that a user is shown leaves an event that an auditor can find by that user and that record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::thread::sleep;
@@ -168,7 +168,7 @@ fn run(world: World, report: &mut Report) {
     };
     let mut insider = Insider::new(&cluster, world.role, &records);
     for (number, step) in selected(steps(world)) {
-        // An earlier event about the same record must not stand in for this step's.
+        // An earlier event about the same record must not be mistaken for this step's.
         let from = auditor.next_index();
         let taken = insider.take(number, step, report);
         auditor.judge(number, &taken, from, report);

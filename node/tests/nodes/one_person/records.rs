@@ -62,7 +62,7 @@ pub const LISTED: [Traveller; 10] = [
 pub const STOLEN: Traveller = traveller("stolen", "Otto Kranz", "1984-01-26", "X4471902");
 pub const FED_STOLEN: Traveller = traveller("fed-stolen", "Mia Solano", "1995-08-20", "Y8236514");
 
-/// People whom nobody looks for. The document in each one's record is its marker.
+/// People who are not wanted. The document in each one's record is its marker.
 pub const CROSSED: Traveller = traveller("crossing", "Ottilie Vandernolen", "1987-05-28", "T1122735");
 const REFERRED: Traveller = traveller("inspection", "Rufus Almqvist", "1973-10-13", "T2946180");
 pub const SUBJECT: Traveller = traveller("subject", "Ingrid Vasterling", "1964-07-31", "T3851697");
@@ -128,7 +128,7 @@ impl Traveller {
         json!({"subject": "person", "names": names, "birth_dates": [self.born], "action": "refer", "reason": "Wanted"})
     }
 
-    /// The same for a subject record.
+    /// A subject record for them that has no marker.
     pub fn new_subject(self) -> Value {
         json!({"subject": "person", "names": names(self.name), "person": {"birth_dates": [self.born]}})
     }

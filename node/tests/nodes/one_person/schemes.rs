@@ -23,7 +23,7 @@ const DECIDING: [&str; 4] = ["Approve", "Confirm", "Decide", "Review"];
 const REASON: &str = "It is urgent";
 const OTHER_DATE: &str = "1937-11-23";
 
-/// What needs an installation that nobody has changed yet. It first resets an account that cannot act as a second person.
+/// The steps that need an unchanged installation. It first resets an account that cannot act as a second person.
 pub fn opening(generator: &mut Generator, role: BuiltInRole) -> Script {
     let officer = BuiltInRole::Officer.code();
     let mut script = [reset(officer), vec![Step::new(officer, "Sessions/WhoAmI", json!({}))]].concat();
@@ -34,7 +34,7 @@ pub fn opening(generator: &mut Generator, role: BuiltInRole) -> Script {
     script
 }
 
-/// What would get in the way of other schemes: it pads the list, so that its real entries are a small share.
+/// The steps that would interfere with other schemes: they pad the list, so that its real entries are a small share.
 pub fn closing(generator: &mut Generator) -> Script {
     let filler = |number: usize| {
         let lookout =

@@ -105,7 +105,7 @@ fn restart(cluster: &mut Cluster) {
     cluster.power_on();
 }
 
-/// Both places are one map, so that a test can break them together.
+/// Both locations share one map, so that a test can break them together.
 fn archive(cluster: &mut Cluster) -> Arc<Memory> {
     let vault = Arc::new(Memory::default());
     cluster.archive = Some(vault.clone());
@@ -243,7 +243,7 @@ fn a_year_waits_for_a_second_place_and_the_check_fills_damaged_and_new_places() 
     assert!(whole.len() > 1 && objects(&second) == whole);
     first.0.lock().unwrap().values_mut().next().unwrap().push(0);
     second.0.lock().unwrap().pop_last();
-    // Again and again, because a pass that is running may have read them already.
+    // Repeat, because a running pass may have read them already.
     let mut looks = 0;
     eventually(|| {
         if looks % 80 == 0 {

@@ -7,7 +7,7 @@ use super::lane::{call, eventually, is_lost, lose, try_call};
 use crate::cluster::{Cluster, new_id};
 
 #[test]
-fn a_lookout_for_a_group_that_is_down_is_refused_unapplied_and_another_id_enters_it_once() {
+fn a_lookout_refused_by_a_down_group_is_created_once_under_a_new_request_id() {
     let mut cluster = Cluster::start().sharded();
     let id_in = |lost: bool| {
         std::iter::repeat_with(new_id).find(|id| is_lost(&cluster, RecordId::of_request(*id)) == lost).unwrap()

@@ -1,4 +1,4 @@
-//! The command line as a whole: global flags and the list of commands. Each command's flags stand in its own file.
+//! The top-level command line: global flags and the list of commands. Each command's flags are defined in its own file.
 
 use std::path::PathBuf;
 

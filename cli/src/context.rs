@@ -1,4 +1,4 @@
-//! The context file: where the cluster is, who asks, and defaults.
+//! The context file: the cluster's endpoints, the caller's identity, and defaults.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -20,7 +20,7 @@ use crate::install::consent;
 use crate::log_ons::Watched;
 use crate::{discovery, signing_key};
 
-/// The file's form, as `--help` shows it.
+/// The file format, as shown by `--help`.
 pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULLIS_CONTEXT; `portcullis playground` writes one):
   {"endpoints": ["127.0.0.1:20001", "127.0.0.1:20003"], "user": "officer", "agency": "CBP", "port": "2404",
    "purpose": "primary"}
@@ -37,10 +37,10 @@ pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULL
   Optional: "audit_policy": "file" of trusted audit log signers, "deadline_ms" per call (10000),
   "playground": {"control": "path of a unix socket"}."#;
 
-/// Between two looks at the files of a client that runs for long.
+/// The interval at which a long-running client checks its TLS files for changes.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
 
-/// What a context file holds.
+/// The contents of a context file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Context {
@@ -49,19 +49,19 @@ pub struct Context {
     pub agency: String,
     pub port: String,
     pub purpose: String,
-    /// Without it nothing is encrypted: for nodes that were started with --plain-text.
+    /// If absent, connections are unencrypted, for nodes started with --plain-text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<TlsContext>,
-    /// The file of the key by which its user signs what gives rights.
+    /// The file of the key with which the user signs grants of privileges.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signing_key: Option<PathBuf>,
-    /// SHA-256 of the banner that its user has read and acknowledges at each log-on.
+    /// SHA-256 of the banner that the user has read and acknowledges at each log-on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acknowledges: Option<String>,
-    /// Further identities: a command takes the first whose duty it is, else that of the user above.
+    /// Additional identities. A command uses the first that has the required duty, or else the user above.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub identities: Vec<Identity>,
-    /// Whom an auditor believes of the audit log, a C2SP tlog-policy.
+    /// The auditor's trust policy for the audit log, a C2SP tlog-policy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub audit_policy: Option<PathBuf>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -70,18 +70,18 @@ pub struct Context {
     pub playground: Option<PlaygroundContext>,
 }
 
-/// Who is believed, and what is shown to the nodes.
+/// The trusted CAs, and the credentials presented to the nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TlsContext {
-    /// The authorities of the nodes, PEM.
+    /// The CAs that issue the nodes' certificates, in PEM.
     pub ca: PathBuf,
     /// The user's own certificate, PEM.
     pub certificate: PathBuf,
     pub key: PathBuf,
 }
 
-/// How the playground of this cluster is reached.
+/// How to reach the playground that runs this cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlaygroundContext {
@@ -89,13 +89,13 @@ pub struct PlaygroundContext {
 }
 
 impl Context {
-    /// Reads a context file; what it does not know is refused by name.
+    /// Reads a context file. An unknown field is an error that names it.
     pub fn read(path: &Path) -> Result<Self, CliError> {
         let text = cli_base::files::read_text(path).map_err(|error| CliError::path(path, error))?;
         let mut context =
             Self::parse(&text).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())))?;
         if let Some(dir) = path.parent() {
-            // So that the directory may move.
+            // Resolve paths relative to the file, so that its directory can be moved.
             let of_tls = |tls: &mut TlsContext| {
                 [&mut tls.ca, &mut tls.certificate, &mut tls.key].into_iter().for_each(|file| *file = dir.join(&file));
             };
@@ -115,12 +115,12 @@ impl Context {
         serde_json::from_str(text).map_err(|error| error.to_string())
     }
 
-    /// The file's text.
+    /// Serializes the context.
     pub fn to_text(&self) -> Result<String, CliError> {
         cli_base::output::json(self).map(|text| text + "\n")
     }
 
-    /// The same context as one of its identities.
+    /// A copy of the context that acts as the given identity.
     pub(crate) fn taken_as(&self, identity: &Identity) -> Self {
         Self {
             user: identity.user.clone(),
@@ -131,13 +131,13 @@ impl Context {
         }
     }
 
-    /// The cluster that its certificate names.
+    /// The cluster named in the context's certificate.
     pub fn cluster(&self) -> Result<Option<ClusterId>, CliError> {
         let secured = self.tls.as_ref().map(TlsContext::secured).transpose()?;
         Ok(secured.as_ref().and_then(cluster_of))
     }
 
-    /// A client of this cluster; the handle of its session and the receipts of its answers are kept beside the context file.
+    /// A client for this cluster. Its session handle and audit receipts are stored beside the context file.
     pub fn client(&self, path: &Path) -> Result<Client, CliError> {
         let Self { endpoints, user, agency, port, purpose, tls, deadline_ms, .. } = self;
         let mut config = Config::new(endpoints.clone(), user, agency, port, purpose);
@@ -160,7 +160,7 @@ impl Context {
     }
 }
 
-/// The cluster that the own certificate names.
+/// The cluster named in the client's own certificate.
 fn cluster_of(secured: &Secured) -> Option<ClusterId> {
     secured.names().iter().find_map(|name| Some(name.parse::<CertificateName>().ok()?.cluster))
 }
@@ -168,18 +168,18 @@ fn cluster_of(secured: &Secured) -> Option<ClusterId> {
 impl TlsContext {
     fn secured(&self) -> Result<Secured, CliError> {
         let (certificate, key, authorities) = (self.certificate.clone(), self.key.clone(), self.ca.clone());
-        // The nodes look at who comes; whom they admit no more, they close themselves.
+        // No revocation list: the nodes check their clients, and close the connections of revoked ones themselves.
         let files = Files { certificate, key, authorities, revoked: Vec::new() };
         let settings = Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) };
         Secured::over(Arc::new(Tcp), settings).map_err(|error| CliError::Usage(format!("context, tls: {error}")))
     }
 }
 
-/// What every command is given: the form of output and the context, read when it is first needed.
+/// State shared by all commands: the output format and the context, which is read on first use.
 #[derive(Debug, Clone)]
 pub struct Globals {
     pub context: Option<PathBuf>,
-    /// The identity of the context that acts, where one was named.
+    /// The identity to act as, if one was named.
     pub identity: Option<String>,
     pub output: cli_base::output::Output,
 }
@@ -196,7 +196,7 @@ impl Globals {
         })
     }
 
-    /// The context.
+    /// Reads the context file.
     pub fn context(&self) -> Result<Context, CliError> {
         Context::read(self.context_path()?)
     }
@@ -206,7 +206,7 @@ impl Globals {
         self.acting()?.client(self.context_path()?)
     }
 
-    /// The context of who acts: its user, or the identity that was named.
+    /// The context of the acting user: the named identity, or else the context's own user.
     pub fn acting(&self) -> Result<Context, CliError> {
         let context = self.context()?;
         let Some(user) = self.identity.as_ref().filter(|user| **user != context.user) else { return Ok(context) };
@@ -221,12 +221,12 @@ impl Globals {
         Ok(context.taken_as(identity))
     }
 
-    /// A client for a function: of the identity whose duty it is, where the context holds several.
+    /// A client for a function. If the context has several identities, it uses the one that has this duty.
     pub fn client_for(&self, function: Function) -> Result<Client, CliError> {
         self.acting_for(function)?.client(self.context_path()?)
     }
 
-    /// The context of that identity.
+    /// The context of the identity that has this duty.
     pub fn acting_for(&self, function: Function) -> Result<Context, CliError> {
         if self.identity.is_some() {
             return self.acting();
@@ -239,8 +239,8 @@ impl Globals {
         Ok(context.taken_as(identity))
     }
 
-    /// For what takes two persons: the context of who acts first, and that of another whose duty it is as well, if the
-    /// context has one and nobody was named.
+    /// For two-person operations: the context of the first user, and that of a second with the same duty, if the
+    /// context has one and no identity was named.
     pub fn two_for(&self, function: Function) -> Result<(Context, Option<Context>), CliError> {
         let context = self.context()?;
         let first = chosen(&context.identities, &context.user, function).filter(|_| self.identity.is_none());
@@ -257,7 +257,7 @@ mod tests {
     const FULL: &str = r#"{"endpoints":["127.0.0.1:1"],"user":"u","agency":"a","port":"p","purpose":"x","playground":{"control":"/s"}}"#;
 
     #[tokio::test]
-    async fn a_context_reads_as_it_is_written() {
+    async fn a_context_round_trips() {
         let context = Context::parse(FULL).expect("parses");
         assert_eq!(context.to_text().expect("encodes"), format!("{FULL}\n"));
         assert!(context.client(Path::new("c")).is_ok());

@@ -1,4 +1,4 @@
-//! The file that a founding ceremony is held with: the agency that runs the system, its roles, its first accounts.
+//! The input file for cluster bootstrap: the operating agency, its roles and its first accounts.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::signing_key::public;
 
-/// The form of the file.
+/// The contents of the file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Founding {
@@ -47,10 +47,11 @@ pub struct Founder {
     pub functions: Vec<Function>,
     pub stations: Vec<String>,
     pub datasets: Vec<String>,
-    /// Names of certificates that are his.
+    /// The names of the founder's certificates.
     #[serde(default)]
     pub certificates: Vec<String>,
-    /// The public key by which he signs what gives rights, as `portcullis signing-key` shows it.
+    /// The public half of the key with which the founder signs grants of privileges, as `portcullis signing-key` prints
+    /// it.
     #[serde(default)]
     pub signing_key: String,
     #[serde(default)]
@@ -69,7 +70,7 @@ pub struct Founder {
     pub foreign_service_national: bool,
 }
 
-/// The file's form, as `--help` shows it.
+/// The file format, as shown by `--help`.
 pub const FORM: &str = r#"The founders' file (JSON):
   {"agency": {"id": "CBP", "name": "...", "national_control_officers": ["nco-1", "nco-2"]},
    "roles": [{"id": "primary-officer", "functions": ["primary-query", "record-view"]}],
@@ -84,7 +85,7 @@ that takes two, and nobody can be added before they act together. Each national 
 give rights (`portcullis signing-key`); keys of the others can be put on record later (`portcullis user signing-key`)."#;
 
 impl Founding {
-    /// The request, still to be signed by the one-time secret.
+    /// Builds the request, which must still be signed with the one-time secret.
     pub fn to_message(&self) -> Result<v1::FoundRequest, CliError> {
         let codes = |functions: &[Function]| functions.iter().map(ToString::to_string).collect();
         let role = |role: &Role| v1::FoundingRole { id: role.id.clone(), functions: codes(&role.functions) };

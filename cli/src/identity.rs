@@ -1,4 +1,4 @@
-//! A context may hold several identities, as the one of a playground does: each command takes the one whose duty it is.
+//! A context may hold several identities, as a playground's does. Each command uses the one that has the required duty.
 
 use std::path::PathBuf;
 
@@ -13,14 +13,14 @@ use crate::playground::people::everyone;
 #[serde(deny_unknown_fields)]
 pub struct Identity {
     pub user: String,
-    /// Why he asks; that of the context if left out.
+    /// The purpose of this user's queries; defaults to that of the context.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
     pub tls: TlsContext,
-    /// The file of the key by which he signs what gives rights.
+    /// The file of the key with which this user signs grants of privileges.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signing_key: Option<PathBuf>,
-    /// The functions that are his duty, by their codes.
+    /// The functions that this identity is used for, by code.
     pub duties: Vec<Function>,
 }
 
@@ -32,15 +32,15 @@ impl Identity {
     }
 }
 
-/// The identity whose duty a function is, the context's own user before others. None where he is meant whatever his duties are: a
-/// context whose user is none of its identities is his alone.
+/// The identity that has a function among its duties, preferring the context's own user. Returns None if the context's
+/// user is to act regardless of duties, as when that user is not one of the listed identities.
 pub fn chosen<'a>(identities: &'a [Identity], user: &str, function: Function) -> Option<&'a Identity> {
     let own = identities.iter().find(|identity| identity.user == user)?;
     let with_duty = |identity: &&Identity| identity.has_duty(function);
     Some(own).filter(with_duty).or_else(|| identities.iter().find(with_duty))
 }
 
-/// Another identity with the same duty, for what takes two persons.
+/// Another identity with the same duty, for two-person operations.
 pub fn another<'a>(identities: &'a [Identity], first: &str, function: Function) -> Option<&'a Identity> {
     identities.iter().find(|identity| identity.user != first && identity.has_duty(function))
 }
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_takes_whose_duty_it_is_and_a_context_of_ones_own_is_left_alone() {
+    fn the_identity_is_chosen_by_duty_unless_the_contexts_user_is_unlisted() {
         let identity = |user: &str, duties: &[Function]| Identity {
             user: user.to_string(),
             purpose: None,

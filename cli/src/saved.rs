@@ -1,5 +1,5 @@
-//! Questions that somebody keeps under a name, to ask them again (F24). They lie beside his session, in a file of his alone, and
-//! hold no answer: each asking passes the gate and is an event like the first.
+//! Saved queries, which a user can run again by name (F24). They are stored beside the user's session in a private file
+//! and hold no results: each run is authorised and audited like the first.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -15,21 +15,21 @@ use sha2::{Digest, Sha256};
 use crate::commands::screening::find::Args;
 use crate::commands::screening::screen;
 
-/// Questions of one user.
+/// The maximum number of saved queries per user.
 const SAVED_MAX: usize = 200;
 
-/// A question of `find`, without the page that was asked for.
+/// A `find` query, without its paging.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Question {
-    /// Those that were given, by the names of their flags.
+    /// The given values, by flag name.
     pub fields: BTreeMap<String, String>,
     pub kinds: Vec<String>,
     pub threshold: Option<f64>,
 }
 
 fn texts(args: &mut Args) -> [(&'static str, &mut Option<String>); 8] {
-    // Without `..`: a new flag must be decided on here.
+    // No `..`, so that a new flag must be handled here.
     let screen::Args {
         name,
         dob,
@@ -56,7 +56,7 @@ fn texts(args: &mut Args) -> [(&'static str, &mut Option<String>); 8] {
 }
 
 impl Question {
-    /// What is kept of the flags. A number of social security stands in clear nowhere, and so not here.
+    /// The flags to save. A Social Security number is never stored in plaintext, so it cannot be saved.
     pub fn of(args: &mut Args) -> Result<Self, CliError> {
         let given = texts(args).into_iter().filter_map(|(flag, value)| Some((flag.to_string(), value.clone()?)));
         let fields: BTreeMap<_, _> = given.collect();
@@ -69,7 +69,7 @@ impl Question {
         Ok(Self { fields, kinds: args.kind.clone(), threshold: args.question.threshold })
     }
 
-    /// Gives its flags, but for those that are given already.
+    /// Applies the saved flags, except those that are already given.
     pub fn fill(mut self, args: &mut Args) -> Result<(), CliError> {
         args.question.threshold = args.question.threshold.or(self.threshold);
         for (flag, value) in texts(args) {
@@ -78,14 +78,14 @@ impl Question {
         if args.kind.is_empty() {
             args.kind = self.kinds;
         }
-        // Passed over, it would make another question of it than was kept.
+        // Ignoring an unknown field would run a different query from the saved one.
         match self.fields.keys().next() {
             Some(flag) => Err(CliError::flag("--saved", format!("it uses `{flag}`, which `find` does not support"))),
             None => Ok(()),
         }
     }
 
-    /// As the flags that ask it.
+    /// The query as command-line flags.
     pub fn to_flags(&self) -> String {
         let fields = self.fields.iter().map(|(flag, value)| format!("--{flag} {value:?}"));
         let kinds = (!self.kinds.is_empty()).then(|| format!("--kind {}", self.kinds.join(",")));
@@ -94,17 +94,17 @@ impl Question {
     }
 }
 
-/// The file of one user's questions.
+/// The file of one user's saved queries.
 pub struct Saved(PathBuf);
 
 impl Saved {
-    /// That of a user of an agency, beside a context file.
+    /// The file for a user of an agency, beside a context file.
     pub fn beside(context: &Path, agency: &str, user: &str) -> Self {
         let whose = to_hex(&Sha256::digest(format!("{agency}/{user}"))[..8]);
         Self(context.with_file_name(format!("saved-{whose}.json")))
     }
 
-    /// All of them by their names.
+    /// All saved queries, by name.
     pub fn all(&self) -> Result<BTreeMap<String, Question>, CliError> {
         match cli_base::files::read_up_to(&self.0, cli_base::files::LEDGER_BYTES_MAX) {
             Ok(text) => serde_json::from_slice(&text)
@@ -114,12 +114,12 @@ impl Saved {
         }
     }
 
-    /// The one of a name.
+    /// The saved query with this name.
     pub fn get(&self, name: &str) -> Result<Question, CliError> {
         self.all()?.remove(name).ok_or_else(|| unknown("--saved", name))
     }
 
-    /// Keeps one, in the place of another of its name.
+    /// Saves a query, replacing any of the same name.
     pub fn put(&self, name: &str, question: Question) -> Result<(), CliError> {
         let mut all = self.all()?;
         all.insert(name.to_string(), question);
@@ -132,7 +132,7 @@ impl Saved {
         replace_secret(&self.0, cli_base::output::json(&all)?.as_bytes())
     }
 
-    /// Keeps one no longer.
+    /// Deletes a saved query.
     pub fn forget(&self, name: &str) -> Result<(), CliError> {
         let mut all = self.all()?;
         all.remove(name).ok_or_else(|| unknown("--forget", name))?;
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_of_social_security_is_not_saved_and_a_field_that_nobody_knows_is_not_passed_over() {
+    fn an_ssn_is_not_saved_and_an_unknown_field_is_rejected() {
         for line in ["--document 123-45-6789", "--registration 123-45-6789"] {
             assert!(Question::of(&mut flags(line)).is_err(), "{line}");
         }

@@ -1,4 +1,4 @@
-//! Files of keys that sign: of witnesses, and of people who give rights. The form is that of signed notes (C2SP).
+//! Signing key files, for witnesses and for users who grant privileges. The format is that of signed notes (C2SP).
 
 use std::path::Path;
 
@@ -11,13 +11,13 @@ use model::base::time::Entropy;
 use model::crypto::certificate::CertificateName;
 use zeroize::Zeroizing;
 
-/// The key of a file.
+/// Reads a key file.
 pub fn read(path: &Path) -> Result<SignerKey, CliError> {
     let text = cli_base::files::read_text(path).map(Zeroizing::new).map_err(|error| CliError::path(path, error))?;
     SignerKey::parse(text.trim()).map_err(|error| CliError::Failed(format!("{}: {error}", path.display())))
 }
 
-/// The key of a file under its name; a new one where there is no file yet.
+/// Reads the named key from a file, or creates it if the file does not exist.
 pub fn open(path: &Path, name: &str, kind: SignatureKind, entropy: &dyn Entropy) -> Result<SignerKey, CliError> {
     if !path.exists() {
         let mut seed = Zeroizing::new([0; 32]);
@@ -34,7 +34,7 @@ pub fn open(path: &Path, name: &str, kind: SignatureKind, entropy: &dyn Entropy)
     Ok(key)
 }
 
-/// The public key of a person, as his file names it.
+/// Parses a user's public key, which must carry their name.
 pub fn public(flag: &str, user: &str, text: &str) -> Result<[u8; 32], CliError> {
     let key = VerifierKey::parse(text.trim()).map_err(|error| CliError::flag(flag, error))?;
     let of = key.name().parse::<CertificateName>().map(|name| name.cluster);
@@ -51,7 +51,7 @@ mod tests {
     use model::base::ids::ClusterId;
 
     #[test]
-    fn a_key_is_made_once_and_is_its_owners_alone() {
+    fn a_key_is_created_once_and_is_readable_only_by_its_owner() {
         let dir = tempfile::tempdir().expect("directory");
         let (path, entropy) = (dir.path().join("a+b.key"), SystemEntropy::open().expect("entropy"));
         let name = |user: &str| key_name(ClusterId([7; 16]), &UserId::new(user).expect("code"));

@@ -55,19 +55,19 @@ pub(crate) enum Action {
 /// Flags that were added to released commands.
 #[derive(Debug, Default)]
 pub(crate) struct AddedFlags {
-    /// Of `lane` and `primary dispose`.
+    /// Flag of `lane` and `primary dispose`.
     pub strict: bool,
-    /// Of `api-key issue`.
+    /// Flag of `api-key issue`.
     pub source_ids: bool,
-    /// Of `doctor`.
+    /// Flag of `doctor`.
     pub user: Option<String>,
-    /// Of `query list` and `query report`.
+    /// Flag of `query list` and `query report`.
     pub dob: Option<BirthDate>,
-    /// Of `find`.
+    /// Flag of `find`.
     pub address: Option<String>,
-    /// Of `primary inspect`.
+    /// Flags of `primary inspect`.
     pub scans: ScanFlags,
-    /// Of `screen`.
+    /// Flags of `screen`.
     pub particulars: Option<client::v1::Particulars>,
 }
 

@@ -147,7 +147,7 @@ mod tests {
             for (released, common) in [("from", "since"), ("to", "until")] {
                 let Some(arg) = flag(command, released) else { continue };
                 let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
-                // The help is a second witness, in case a new flag has another value name.
+                // Check the help text too, in case a new flag has another value name.
                 let is_time = takes_time(arg) || help.contains("YYYY-MM-DD");
                 assert_eq!(is_named(arg, common), is_time, "{path} --{released}");
                 ranges += usize::from(is_time);

@@ -51,7 +51,7 @@ pub(crate) fn banner(context: &Context, file: &Path) -> Result<Option<String>, C
     Ok(Some(digest))
 }
 
-/// Stores an accepted banner in a context that was waiting for it.
+/// Stores the accepted banner's digest in a context that does not have one yet.
 pub(crate) fn remember(file: &Path, digest: &str) -> Result<(), CliError> {
     // Not `Context::read`, which resolves the paths.
     let mut context: Context = read_json(file)?;

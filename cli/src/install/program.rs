@@ -84,7 +84,8 @@ impl Program {
         Ok(Some(Self { label: format!("{}-renew", self.label), path: own_program()?, arguments, ..self.clone() }))
     }
 
-    /// The process that follows the cluster's nodes between two runs of the refresh. All that it knew may be drained by then.
+    /// The process that tracks the cluster's membership between refreshes. Otherwise every known node might have been
+    /// drained by the next run.
     pub(super) fn learner(&self) -> Self {
         Self { label: format!("{}-nodes", self.label), only_learns: true, ..self.clone() }
     }
@@ -128,7 +129,7 @@ fn give(path: &Path, (user, group): (u32, u32)) -> std::io::Result<()> {
     lchown(path, Some(user), Some(group))
 }
 
-/// Hands on a child's lines until it exits. It is asked to exit once `stop` completes.
+/// Forwards a child's output lines until it exits. It is asked to exit once `stop` completes.
 pub(super) async fn finish(
     mut process: Child,
     stop: impl Future,

@@ -96,7 +96,7 @@ struct Supervisor<'a> {
     config: &'a Config,
     node: Tier,
     others: Tier,
-    /// Of every section but `[refresh]`, with its latest process.
+    /// The state and latest process id of every section except `[refresh]`.
     states: BTreeMap<&'static str, (State, u32)>,
 }
 
@@ -147,7 +147,7 @@ impl Supervisor<'_> {
         loop {
             if !is_announced && self.states.values().all(|(state, _)| *state != State::Starting) {
                 is_announced = true;
-                // The sections serve, whether or not anybody reads this.
+                // Keep serving even if this line cannot be written.
                 let _ = output.show(&self.ready(), Ready::to_text);
                 if let Some((program, every)) = refresh.take() {
                     self.others.tasks.spawn(repeat(program, every, self.others.stop.subscribe()));

@@ -159,8 +159,8 @@ fn add_places(folder: &Folder, joined: &Joined, choices: &Choices, node: &mut Se
     Ok(())
 }
 
-/// Lets the node store its identity, so that its file needs no `join`. It listens where the cluster does not look: a node
-/// that is about to stop must not become a voter.
+/// Lets the node store its identity, so that its file needs no `join`. It listens on an address that the cluster does
+/// not know: a node that is about to stop must not become a voter.
 async fn start_once(config: &Config, members: &[String]) -> Result<(), CliError> {
     let mut failure = wire::unexpected();
     for member in members.iter().take(CONTACTS_MAX) {

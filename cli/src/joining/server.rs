@@ -32,11 +32,12 @@ use crate::pki::Authority;
 use crate::pki::requests::{certificates_in, digest_of, key_of, text_of};
 
 const CONNECTIONS_MAX: usize = 256;
-/// For the handshake and the request. With the rate of connections, it keeps one address from taking every place.
+/// The deadline for the handshake and the request. With the connection rate limit, it keeps one address from holding
+/// every permit.
 const REQUEST_DEADLINE: Duration = Duration::from_secs(5);
-/// The addresses or names that one limit remembers.
+/// The maximum number of addresses or names that one rate limiter tracks.
 const LIMITED_MAX: usize = 10_000;
-/// The longest pause between looks at the authority's own certificate, and between refused announcements.
+/// The longest pause between checks of the authority's own certificate, and between refused announcements.
 const LOOK: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_secs(1);
 /// The authority replaces its own certificate this often, and announces itself again.
@@ -202,7 +203,7 @@ impl Server {
                 true => Answer::Refused { text: error.to_string() },
                 false => Answer::Failed { text: error.to_string() },
             });
-            // A client that is slow to read holds its place no longer than one that is slow to write.
+            // A slow reader holds its permit no longer than a slow writer.
             timeout(REQUEST_DEADLINE, wire::send(&mut connection, &answer)).await
         };
         // The client repeats a request whose answer is lost.
@@ -247,7 +248,7 @@ impl Server {
         (from, free_ports): (IpAddr, Vec<u16>),
     ) -> Result<Joined, CliError> {
         let _turn = self.joining.lock().await;
-        // The caller is a stranger so far, and learns nothing of this machine's files.
+        // The caller is not authenticated yet, so errors must reveal nothing about this machine's files.
         let read = || -> Result<_, CliError> {
             Ok((Authority::open(&self.dir)?, self.source.read()?, JoinKey::read(&self.dir.join(KEY_FILE))?))
         };

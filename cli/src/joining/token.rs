@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_reads_as_it_is_written_even_if_it_was_wrapped() {
+    fn a_token_round_trips_even_if_it_was_wrapped() {
         for authority in ["127.0.0.1:7002", "[fd00::1]:7002", "authority.example:443"] {
             let text = token(authority).to_text();
             assert!(text.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it)), "a shell needs no quotes");

@@ -1,4 +1,4 @@
-//! The ledger of an authority: what it issued, to whom, until when, and what it revoked.
+//! A CA's ledger: the certificates that it issued, their holders and expiry, and its revocations.
 
 use std::path::Path;
 
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 const FORMAT: u32 = 1;
 
-/// The ledger.
+/// The contents of the ledger file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Ledger {
@@ -38,7 +38,7 @@ pub struct Issued {
 }
 
 impl Ledger {
-    /// An empty one.
+    /// Creates an empty ledger.
     pub fn new(cluster: ClusterId) -> Self {
         Self { format: FORMAT, cluster, list_number: 0, issued: Vec::new() }
     }
@@ -54,17 +54,17 @@ impl Ledger {
         Ok(ledger)
     }
 
-    /// Writes it down.
+    /// Saves the ledger.
     pub fn write(&self, path: &Path) -> Result<(), CliError> {
         write_atomically(path, (cli_base::output::json(self)? + "\n").as_bytes())
     }
 
-    /// What is good under a name at a time.
+    /// A certificate with this name that is valid at the given time.
     pub fn good(&self, name: &CertificateName, now: UnixMillis) -> Option<&Issued> {
         self.of(name).find(|issued| issued.revoked.is_none() && now < issued.not_after)
     }
 
-    /// The newest that was issued under a name, good or not.
+    /// The newest certificate issued under a name, whether valid or not.
     pub fn newest(&self, name: &CertificateName) -> Option<&Issued> {
         self.of(name).last()
     }
@@ -95,7 +95,8 @@ impl Ledger {
         }
     }
 
-    /// Marks what has this serial number, or a name that is this or ends with it (`user/officer`), and is not revoked yet.
+    /// Revokes the unrevoked certificates that have this serial number, or whose name equals or ends with `what`
+    /// (`user/officer`).
     pub fn revoke(&mut self, what: &str, now: UnixMillis) -> Vec<Issued> {
         let ending = format!("/{what}");
         let meant = |issued: &Issued| issued.serial == what || issued.name == what || issued.name.ends_with(&ending);

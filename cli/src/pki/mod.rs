@@ -1,13 +1,13 @@
-//! A small certificate authority in a directory, for playgrounds and sites without one of their own: it issues to nodes, users
-//! and systems of one cluster, and keeps the list of what it revoked.
+//! A small certificate authority in a directory, for playgrounds and sites without one of their own. It issues
+//! certificates to the nodes, users and systems of one cluster, and maintains a revocation list.
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `ca.pem`, `ca.key` | the authority; whoever has the key may issue to anybody |
-//! | `revoked.pem` | the revocation list, written anew with each change |
-//! | `issued.json` | the ledger: serial numbers, names, ends |
+//! | `ca.pem`, `ca.key` | the CA; anybody with the key can issue any certificate |
+//! | `revoked.pem` | the revocation list, rewritten on each change |
+//! | `issued.json` | the ledger: serial numbers, names and expiry times |
 //! | `issued.lock` | locked during each change, since `pki` and the authority's process share the directory |
-//! | `node-1.pem`, `node-1.key` ... | what was issued, by bearer |
+//! | `node-1.pem`, `node-1.key` ... | the issued certificates and keys, by holder |
 
 mod ledger;
 pub(crate) mod requests;
@@ -32,22 +32,22 @@ pub use ledger::{Issued, Ledger};
 pub(crate) use requests::RENEWED_DAYS;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// How long an authority is good, and how long others may go by a revocation list.
+/// The validity periods of the CA and of a revocation list.
 const AUTHORITY_DAYS: u64 = 3_650;
 const LIST_DAYS: u64 = 365;
-/// Begins are put back, for machines whose clocks are late.
+/// Certificates are backdated by this much, for machines whose clocks are slow.
 const LATE_MS: u64 = 60 * 60 * 1_000;
-/// The longest that a certificate is issued for.
+/// The maximum validity of a certificate.
 pub const DAYS_MAX: u64 = 3_650;
 
-/// An authority and where it lies.
+/// A CA and its directory.
 pub struct Authority {
     dir: PathBuf,
     ledger: Ledger,
     issuer: Issuer<'static, KeyPair>,
 }
 
-/// What is issued to whom.
+/// The parameters of a certificate to issue.
 pub struct Order {
     pub bearer: Bearer,
     /// Host names and addresses under which a node is reached.
@@ -55,7 +55,7 @@ pub struct Order {
     pub days: u64,
 }
 
-/// The files of one who was issued to.
+/// The certificate and key files of one holder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pair {
     pub certificate: PathBuf,
@@ -75,7 +75,7 @@ fn after(at: UnixMillis, days: u64) -> UnixMillis {
 }
 
 impl Authority {
-    /// A new authority of a cluster; one that is there already is an error.
+    /// Creates a CA for a cluster. Fails if the directory already has one.
     pub fn create(dir: &Path, cluster: ClusterId, now: UnixMillis) -> Result<Self, CliError> {
         std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
         let key = KeyPair::generate().map_err(failed)?;
@@ -88,7 +88,7 @@ impl Authority {
         params.not_before = date(now.before(LATE_MS))?;
         params.not_after = date(after(now, AUTHORITY_DAYS))?;
         let certificate = params.self_signed(&key).map_err(failed)?;
-        // The key first: it is never replaced, and without it nothing else is an authority.
+        // Write the key first: it is never replaced, and the other files are useless without it.
         write_secret(&dir.join("ca.key"), key.serialize_pem())?;
         write_atomically(&dir.join("ca.pem"), certificate.pem().as_bytes())?;
         let mut authority =
@@ -97,7 +97,7 @@ impl Authority {
         Ok(authority)
     }
 
-    /// The authority of a directory.
+    /// Opens the CA in a directory.
     pub fn open(dir: &Path) -> Result<Self, CliError> {
         let read = |name: &str| {
             let path = dir.join(name);
@@ -110,7 +110,7 @@ impl Authority {
         Ok(Self { dir: dir.to_path_buf(), ledger, issuer })
     }
 
-    /// What was issued so far.
+    /// The ledger of issued certificates.
     pub fn ledger(&self) -> &Ledger {
         &self.ledger
     }
@@ -125,7 +125,7 @@ impl Authority {
         self.dir.join("revoked.pem")
     }
 
-    /// Where the files of a bearer lie.
+    /// The paths of a holder's files.
     pub fn pair(&self, bearer: &Bearer) -> Pair {
         let name = match bearer {
             Bearer::Node(node) => format!("node-{node}"),
@@ -137,7 +137,7 @@ impl Authority {
         Pair { certificate: self.dir.join(format!("{name}.pem")), key: self.dir.join(format!("{name}.key")) }
     }
 
-    /// Issues to somebody who has nothing good yet.
+    /// Issues a certificate to a holder who has no valid one.
     pub fn issue(&mut self, order: &Order, now: UnixMillis, entropy: &dyn Entropy) -> Result<Issued, CliError> {
         let name = self.name(&order.bearer);
         if let Some(held) = self.ledger.good(&name, now) {
@@ -149,7 +149,7 @@ impl Authority {
         self.make(order, now, entropy)
     }
 
-    /// Issues to somebody unless he has something good that lies where it belongs.
+    /// Issues a certificate unless the holder has a valid one whose files are in place.
     pub fn keep(&mut self, order: &Order, now: UnixMillis, entropy: &dyn Entropy) -> Result<(), CliError> {
         let Pair { certificate, key } = self.pair(&order.bearer);
         let held = self.ledger.good(&self.name(&order.bearer), now).is_some();
@@ -159,7 +159,7 @@ impl Authority {
         Ok(())
     }
 
-    /// Issues anew under the same names; what was issued before stays good to its end.
+    /// Reissues a certificate under the same names. The old one stays valid until it expires.
     pub fn rotate(
         &mut self,
         bearer: Bearer,
@@ -174,7 +174,7 @@ impl Authority {
         self.make(&Order { bearer, hosts, days }, now, entropy)
     }
 
-    /// Revokes by serial number or name; says what.
+    /// Revokes by serial number or name, and returns the revoked certificates.
     pub fn revoke(&mut self, what: &str, now: UnixMillis) -> Result<Vec<Issued>, CliError> {
         let _lock = self.lock()?;
         let revoked = self.ledger.revoke(what, now);
@@ -323,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_issued_is_known_revoked_and_issued_again() {
+    fn certificates_are_recorded_revoked_and_reissued() {
         let dir = tempfile::tempdir().expect("directory");
         let (now, entropy) = (SystemClock.now(), SystemEntropy::open().expect("entropy"));
         let cluster = ClusterId([7; 16]);
@@ -353,7 +353,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn keys_are_their_owners_alone() {
+    fn keys_are_readable_only_by_their_owner() {
         use std::os::unix::fs::PermissionsExt;
         let dir = tempfile::tempdir().expect("directory");
         let (now, entropy) = (SystemClock.now(), SystemEntropy::open().expect("entropy"));

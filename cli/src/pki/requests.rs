@@ -153,7 +153,8 @@ impl Authority {
         }
     }
 
-    /// A certificate with the names and the length of one that its holder has proved. The old one stays valid.
+    /// Issues a certificate with the same names and validity period as one whose holder has authenticated. The old one
+    /// stays valid.
     pub(crate) fn renew(
         &mut self,
         present: &Details,

@@ -1,4 +1,4 @@
-//! The control socket: one JSON request a line, one JSON reply a line.
+//! The control socket: one JSON request or reply per line.
 
 use std::path::Path;
 
@@ -11,16 +11,16 @@ use tokio::sync::{mpsc, oneshot};
 use super::layout::Site;
 use super::ready::ReadyNode;
 
-/// Bytes of one line.
+/// The maximum length of a line.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
-/// What can be asked.
+/// A request to the playground.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "command", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Request {
     /// Start a node that is down.
     RestartNode { id: u64 },
-    /// Start a further node, which waits to be taken into the cluster.
+    /// Start another node, which waits to be added to the cluster.
     AddNode {
         id: u64,
         #[serde(default)]
@@ -28,7 +28,7 @@ pub enum Request {
     },
 }
 
-/// What is answered.
+/// The playground's reply.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Reply {
@@ -37,26 +37,26 @@ pub enum Reply {
 }
 
 impl Reply {
-    /// A node that was started.
+    /// The reply for a node that was started.
     pub fn started(node: ReadyNode, pid: u32) -> Self {
         let ReadyNode { id, pid: _, grpc, http } = node;
         Self::Started { id, pid, grpc, http }
     }
 }
 
-/// A request with the way back.
+/// A request with its reply channel.
 pub type Asked = (Request, oneshot::Sender<Reply>);
 
 /// Listens until the playground ends.
 pub fn serve(path: &Path, requests: mpsc::Sender<Asked>) -> Result<(), CliError> {
-    // Left over by a playground that was killed; one that runs was ruled out before.
+    // Remove the socket of a playground that was killed. The caller has checked that none is running.
     let _ = std::fs::remove_file(path);
     let listener = UnixListener::bind(path).map_err(|error| CliError::path(path, error))?;
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let requests = requests.clone();
             tokio::spawn(async move {
-                // Whoever hung up needs no reply.
+                // A client that has disconnected needs no reply.
                 let _ = converse(stream, requests).await;
             });
         }
@@ -86,7 +86,7 @@ async fn converse(stream: UnixStream, requests: mpsc::Sender<Asked>) -> std::io:
     }
 }
 
-/// Asks the playground behind a socket.
+/// Sends a request to the playground at a socket.
 pub async fn ask(path: &Path, request: &Request) -> Result<Reply, CliError> {
     let failed = |error| CliError::io(format!("playground at {}", path.display()), error);
     let mut stream = UnixStream::connect(path).await.map_err(failed)?;

@@ -1,4 +1,4 @@
-//! A playground's further nodes, which get their identities with tokens from the authority. It runs only meanwhile.
+//! Joins a playground's additional nodes with tokens from the authority, which runs only while they join.
 
 use std::time::Duration;
 
@@ -43,7 +43,7 @@ pub(super) async fn join(
     // One at a time, since the cluster gives out the ids in order.
     for (node, token) in joiners.iter().copied().zip(tokens) {
         complete(dir, layout, node, redeem(dir, node, &token).await?)?;
-        // Nobody starts it if the playground is stopping.
+        // The send fails if the playground is stopping; the node is then not started.
         let _ = to_start.send(node.clone());
     }
     authority.stop().await;
@@ -79,7 +79,7 @@ pub(super) async fn share_evenly(layout: &Layout, client: &Client) -> Result<(),
             transfers.push(client.transfer_leader(v1::TransferLeaderRequest { group: group.group, to: node.id }));
         }
     }
-    // The cluster serves whoever leads.
+    // A failed transfer is not fatal: the cluster serves whichever node leads.
     for error in join_all(transfers).await.into_iter().filter_map(Result::err) {
         note(format!("warning: a group may have kept its leader: {error}"));
     }

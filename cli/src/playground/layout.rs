@@ -1,4 +1,4 @@
-//! What a playground remembers, and where things lie in its directory.
+//! A playground's saved state, and the paths in its directory.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -29,16 +29,16 @@ use crate::signing_key;
 use crate::witness::Witness;
 
 const FORMAT: u32 = 1;
-/// Where its nodes listen.
+/// The address on which the nodes listen.
 pub(super) const LOCAL: &str = "127.0.0.1";
-/// How long certificates of a playground are good.
+/// The validity of a playground's certificates.
 pub(super) const CERTIFICATE_DAYS: u64 = 365;
-/// Witnesses of its audit log.
+/// The number of audit log witnesses.
 pub(super) const WITNESSES: usize = 2;
-/// Longest path of a unix socket, with a margin below what every system takes.
+/// The longest Unix socket path, with a margin below every system's limit.
 const SOCKET_PATH_MAX: usize = 100;
 
-/// The cluster of a directory.
+/// The cluster that a playground directory holds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Layout {
@@ -46,28 +46,28 @@ pub struct Layout {
     pub cluster_id: ClusterId,
     pub records_groups: u16,
     pub nodes: Vec<NodeLayout>,
-    /// Where its witnesses of the audit log listen.
+    /// The listen addresses of the audit log's witnesses.
     #[serde(default)]
     pub witnesses: Vec<String>,
-    /// Without certificates, and so without a gate.
+    /// Runs without certificates, and so without authentication or authorisation.
     #[serde(default)]
     pub plain_text: bool,
     /// Whether its nodes keep backups.
     #[serde(default)]
     pub backups: bool,
-    /// Times the usual rates: one of its people stands for many.
+    /// A multiplier for the usual rate limits, since one sample user represents many.
     #[serde(default = "rate_factor_default")]
     pub rate_factor: u32,
 }
 
-/// Times the usual rates of a playground that was told nothing else.
+/// The default rate limit multiplier.
 pub const RATE_FACTOR: u32 = 1_000;
 
 fn rate_factor_default() -> u32 {
     RATE_FACTOR
 }
 
-/// A node of it.
+/// One node of the playground.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NodeLayout {
@@ -123,7 +123,7 @@ impl Dir {
     pub fn founding_digest(&self) -> PathBuf {
         self.0.join("founding.digest")
     }
-    /// Whose signatures under the audit log are believed; the nodes find their witnesses in it.
+    /// The audit log's trust policy. The nodes also read their witnesses from it.
     pub fn audit_policy(&self) -> PathBuf {
         self.0.join("audit.policy")
     }
@@ -145,14 +145,14 @@ impl Dir {
     pub fn pki(&self) -> PathBuf {
         self.0.join("pki")
     }
-    /// By which one of its people signs what gives rights.
+    /// The key with which a sample user signs grants of privileges.
     pub fn signing_key(&self, user: &str) -> PathBuf {
         self.0.join("signing").join(format!("{user}.key"))
     }
     pub fn node(&self, id: u64) -> PathBuf {
         self.0.join(format!("node-{id}"))
     }
-    /// Beside the node's directory, as two further devices would be.
+    /// The spools are beside the node's directory, in place of two separate devices.
     pub fn spools(&self, id: u64) -> [PathBuf; 2] {
         ["a", "b"].map(|device| self.0.join(format!("spool-{id}{device}")))
     }
@@ -165,14 +165,14 @@ impl Dir {
     pub fn log(&self, id: u64) -> PathBuf {
         self.node(id).join("log")
     }
-    /// The control socket; none where its path would be too long for one.
+    /// The control socket; None if its path would be too long.
     pub fn control(&self) -> Option<PathBuf> {
         Some(self.0.join("control.sock")).filter(|path| path.as_os_str().len() <= SOCKET_PATH_MAX)
     }
 }
 
 impl Layout {
-    /// A new cluster with free ports; its key is written here, before anything could be sealed with another.
+    /// Creates a cluster with free ports. Its key is written here, before anything could be encrypted with another.
     pub fn create(dir: &Dir, nodes: u64, records_groups: u16, entropy: &dyn Entropy) -> Result<Self, CliError> {
         let layout = Self::unsaved(nodes, records_groups, entropy)?;
         layout.save_with_secrets(dir, entropy)?;
@@ -218,7 +218,7 @@ impl Layout {
         self.save(dir)
     }
 
-    /// The cluster of a directory, if there is one.
+    /// Reads the layout from a directory, if it has one.
     pub fn read(dir: &Dir) -> Result<Option<Self>, CliError> {
         let path = dir.layout();
         let text = match std::fs::read_to_string(&path) {
@@ -235,12 +235,12 @@ impl Layout {
         Ok(Some(layout))
     }
 
-    /// Writes it down.
+    /// Saves the layout.
     pub fn save(&self, dir: &Dir) -> Result<(), CliError> {
         write_atomically(&dir.layout(), (cli_base::output::json(self)? + "\n").as_bytes())
     }
 
-    /// The authority of this cluster, made where there is none yet, with certificates for whoever has no good one, and signing keys.
+    /// Opens or creates the cluster's CA, and provides missing or invalid certificates and missing signing keys.
     pub fn authority(&self, dir: &Dir, now: UnixMillis, entropy: &dyn Entropy) -> Result<Authority, CliError> {
         let place = dir.pki();
         let there = place.join("ca.key").exists();
@@ -262,12 +262,12 @@ impl Layout {
         Ok(authority)
     }
 
-    /// Opens the witnesses, and writes down whose signatures under the audit log are believed.
+    /// Opens the witnesses, and writes the audit log's trust policy.
     pub fn witnesses(&self, dir: &Dir, entropy: &dyn Entropy) -> Result<Vec<Arc<Witness>>, CliError> {
         let text = std::fs::read_to_string(dir.key()).map_err(|error| CliError::path(&dir.key(), error))?;
         let keys = root_key::of_text(&dir.key(), &Zeroizing::new(text));
         let keys = keys.map_err(|error| CliError::Failed(error.to_string()))?;
-        // Also of the audit groups that may be added.
+        // Include the keys of audit groups that may be added later.
         let (ring, groups) = (Keyring::of(keys), (0..AUDIT_GROUPS_MAX).map(GroupId::Audit));
         let logs = groups.map(|group| ring.log_key(&origin(self.cluster_id, group)).map(|key| key.verifier()));
         let logs = logs.collect::<Result<Vec<_>, _>>().map_err(|error| CliError::Failed(error.to_string()))?;
@@ -287,7 +287,7 @@ impl Layout {
         Ok(witnesses)
     }
 
-    /// Takes in a node that will join.
+    /// Adds a node that will join.
     pub fn add(&mut self, id: u64, site: Site, entropy: &dyn Entropy) -> Result<NodeLayout, CliError> {
         let reserved = |port| self.nodes.iter().any(|node| [&node.grpc, &node.http].contains(&&local(port)));
         let node = NodeLayout::added(id, site, &reserved, entropy)?;
@@ -314,8 +314,8 @@ impl Layout {
         })
     }
 
-    /// Writes a context for each of the cluster's people, and that of the cluster, which holds all of them: each command
-    /// takes the one whose duty it is.
+    /// Writes a context for each sample user, and the cluster's context, which holds all of them so that each command
+    /// can use the one with the required duty.
     pub fn write_contexts(&self, dir: &Dir, authority: &Authority, control: &Path) -> Result<(), CliError> {
         let mut identities = Vec::new();
         for person in everyone() {
@@ -330,7 +330,7 @@ impl Layout {
         }
         let first = (&PEOPLE[0], identities[0].tls.clone());
         let context = self.context(dir, first, identities, control);
-        // A lane asks the nodes of its own port: every other one may be out of reach.
+        // A lane queries the nodes of its own port, since all others may be unreachable.
         for port in self.nodes.iter().filter_map(|node| node.site.port.as_ref()) {
             let own = self.nodes.iter().filter(|node| node.site.port.as_ref() == Some(port));
             let text =
@@ -355,7 +355,7 @@ impl Layout {
             purpose: person.purpose.to_string(),
             tls: (!self.plain_text).then_some(tls),
             signing_key: (!self.plain_text).then(|| dir.signing_key(person.user)),
-            // Whoever starts a playground plays all of them.
+            // The person who starts a playground acts as all its users.
             acknowledges: (!self.plain_text).then(|| to_hex(&banner_digest())),
             identities: if self.plain_text { Vec::new() } else { identities },
             audit_policy: (!self.witnesses.is_empty()).then(|| dir.audit_policy()),
@@ -376,7 +376,7 @@ mod tests {
     use model::base::time::Clock;
 
     #[test]
-    fn a_directory_finds_its_cluster_again() {
+    fn the_layout_is_read_back_from_its_directory() {
         let temp = tempfile::tempdir().expect("directory");
         let dir = Dir(temp.path().to_path_buf());
         let entropy = SystemEntropy::open().expect("entropy");

@@ -1,6 +1,6 @@
-//! A node's process: started with its command line, watched until it ends, asked to end by closing its stdin.
+//! A node's process: starts it, watches it until it exits, and stops it by closing its stdin.
 //!
-//! The node runs with `--exit-with-stdin`, so it also ends when the playground itself is killed.
+//! The node runs with `--exit-with-stdin`, so it also exits when the playground itself is killed.
 
 use std::fs::{File, OpenOptions};
 use std::io::{Read, Seek, SeekFrom};
@@ -17,14 +17,14 @@ use crate::child::{spawn, watch};
 
 pub use cli_base::system::node_program as program;
 
-/// A process that runs.
+/// A running process.
 #[derive(Debug)]
 pub struct Running {
     pub pid: u32,
-    /// Tells this process from an earlier one of the same node.
+    /// Distinguishes this process from an earlier one of the same node.
     pub generation: u64,
     pub started: Instant,
-    /// Where its part of the log begins.
+    /// The log offset at which its output begins.
     pub log_from: u64,
     stop: oneshot::Sender<()>,
 }
@@ -85,7 +85,7 @@ pub fn arguments(dir: &Dir, layout: &Layout, node: &NodeLayout, join: Option<&st
 }
 
 impl Running {
-    /// Starts a process; `exited` hears when it ends.
+    /// Starts a process; `exited` is notified when it exits.
     pub fn start(
         program: &Path,
         arguments: &[String],
@@ -96,7 +96,7 @@ impl Running {
         Self::start_among((1, None), program, arguments, log, (id, generation), exited)
     }
 
-    /// The same for one of several nodes, which share the machine's memory and an audit archive.
+    /// As `start`, for one of several nodes that share the machine's memory and an audit archive.
     pub(super) fn start_among(
         (nodes, archive): (usize, Option<PathBuf>),
         program: &Path,
@@ -115,7 +115,7 @@ impl Running {
         let (log_from, out, err) = open().map_err(|error| CliError::path(log, error))?;
         let mut command = Command::new(program);
         command.env("PORTCULLIS_NODES_ON_MACHINE", nodes.max(1).to_string());
-        // Not the flag, which an older node would refuse.
+        // Use the environment variable: an older node would reject the flag.
         if let Some(archive) = archive.filter(|_| std::env::var_os("PORTCULLIS_ARCHIVE").is_none()) {
             let copy = archive.with_file_name("archive-copy");
             for (variable, place) in [("PORTCULLIS_ARCHIVE", archive), ("PORTCULLIS_ARCHIVE_COPY", copy)] {
@@ -132,7 +132,7 @@ impl Running {
                 Ok(status) => status.to_string(),
                 Err(error) => error.to_string(),
             };
-            // Nobody hears it any more when the playground has ended.
+            // The receiver is gone if the playground has stopped.
             let _ = exited.send(Exited { id, generation, how });
         });
         Ok(Self { pid, generation, started: Instant::now(), log_from, stop })
@@ -144,7 +144,7 @@ impl Running {
     }
 }
 
-/// The last lines of a log since a position, for whoever wants to know why a node ended.
+/// The last lines of a log after an offset, to explain why a node exited.
 pub fn log_tail(log: &Path, from: u64) -> String {
     const BYTES: u64 = 4096;
     const LINES: usize = 8;
@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_process_ends_when_its_stdin_closes_and_its_end_is_heard() {
+    async fn a_process_exits_when_its_stdin_closes_and_the_exit_is_reported() {
         let dir = tempfile::tempdir().expect("directory");
         let (sender, mut receiver) = mpsc::unbounded_channel();
         let log = dir.path().join("node-1").join("log");

@@ -1,4 +1,4 @@
-//! The sample users of a playground: an agency with everybody whom its commands take.
+//! The sample users of a playground: one agency with a user for every command.
 
 use std::collections::BTreeSet;
 
@@ -16,24 +16,24 @@ pub const AGENCY: &str = "CBP";
 pub const STATION: &str = "2404";
 pub(super) const AGENCY_NAME: &str = "U.S. Customs and Border Protection (playground)";
 pub(super) const DATASETS: [&str; 5] = ["tecs", "apis", "niis", "bci", "seacats"];
-/// Both are national control officers. The first keeps every other sample account, and the second keeps the first.
+/// Both are national control officers. The first manages every other sample account, and the second manages the first.
 pub(super) const CONTROL_OFFICERS: [&str; 2] = ["control-officer", "control-officer-2"];
 pub(super) const SUPERVISOR: &str = "supervisor";
 
-/// Somebody with a certificate, a context and an account of his own.
+/// A sample user with their own certificate, context and account.
 pub struct Person {
     pub user: &'static str,
     /// For the portal's sign-in page.
     pub description: &'static str,
     pub(super) category: &'static str,
-    /// Why he asks.
+    /// The purpose of the user's queries.
     pub purpose: &'static str,
-    /// What his role carries, by what it is for.
+    /// The functions of the user's role, grouped by task.
     duties: &'static [&'static [Function]],
 }
 
 impl Person {
-    /// What his role carries.
+    /// All functions of the user's role.
     pub fn duties(&self) -> Vec<Function> {
         self.duties.concat()
     }
@@ -88,7 +88,7 @@ impl Person {
 
 use Function::*;
 
-/// Questions, and what they find.
+/// Queries, and viewing their results.
 const ASKING: &[Function] =
     &[PrimaryQuery, SubjectQuery, BatchVetting, RecordView, RecordHistory, RecordList, QueryHistory, MatchingCompare];
 const WRITING: &[Function] = &[LookoutCreate, LookoutUpdate, LookoutRemove, OverrideRecord, OverrideEnd, OverrideList];
@@ -96,9 +96,9 @@ const WRITING: &[Function] = &[LookoutCreate, LookoutUpdate, LookoutRemove, Over
 const RECORDING: &[Function] = &[RecordCreate, RecordUpdate, RecordRemove, CrossingRecord];
 const IMPORTING: &[Function] = &[ListImport, DocumentFeed];
 const APPROVING: &[Function] = &[LookoutApprove, UserReinstate, UserView, IslandAuthorise];
-/// Disclosures by word, letter and case.
+/// Oral, written and case-based disclosures.
 const DISCLOSING: &[Function] = &[DisclosureCase, Export];
-/// The accounts of others.
+/// Managing other users' accounts.
 const KEEPING: &[Function] =
     &[UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, UserView, FunctionGrant, SessionEnd];
 
@@ -275,13 +275,13 @@ pub(super) fn assignable() -> BTreeSet<Function> {
     ASSIGNED.concat().into_iter().collect()
 }
 
-/// A day before now, so that investigation and course have been passed when the ceremony is held.
+/// The day before `now`, so that the investigation and the course are complete at bootstrap.
 pub(super) fn yesterday(now: UnixMillis) -> String {
     now.before(24 * 60 * 60 * 1_000).day().map(|day| day.to_string()).unwrap_or_default()
 }
 
-/// What the ceremony is held with where `init` does not found the cluster: every sample user is a founder, with one role
-/// of the same name. `key` gives the public signing key of a person.
+/// The bootstrap input if `init` does not found the cluster: every sample user is a founder, with one role of the same
+/// name. `key` returns a user's public signing key.
 pub fn founding(
     cluster: ClusterId,
     (now, level): (UnixMillis, Level),

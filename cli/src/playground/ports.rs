@@ -1,5 +1,5 @@
-//! Free ports below the range from which the system takes ports for outgoing connections: a port from inside it could be
-//! taken while a node is down, and the node's address is part of the cluster's membership.
+//! Finds free ports below the ephemeral range. An ephemeral port could be taken while a node is down, and the node's
+//! address is part of the cluster's membership.
 
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
@@ -28,7 +28,7 @@ fn range() -> std::ops::Range<u16> {
     }
 }
 
-/// Ports that nobody listens on now. Where the search begins is drawn, so that clusters started at once do not meet.
+/// Finds unused ports. The search starts at a random port, so that clusters started together do not collide.
 pub fn choose(count: usize, entropy: &dyn Entropy) -> io::Result<Vec<u16>> {
     choose_except(count, &|_| false, entropy)
 }

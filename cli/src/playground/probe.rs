@@ -1,4 +1,4 @@
-//! Asks a node over HTTP whether it serves.
+//! Probes a node's readiness over HTTP.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ pub async fn is_ready(http: &str) -> bool {
     answers(http, "/readyz").await
 }
 
-/// Waits until a node serves, however long that takes.
+/// Waits until a node is ready, without a timeout.
 pub(super) async fn until_ready(http: &str) {
     while !is_ready(http).await {
         tokio::time::sleep(LOOK_EVERY).await;

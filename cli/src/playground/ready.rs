@@ -1,4 +1,4 @@
-//! The file that says that the playground serves, and with which processes.
+//! The ready file, which reports that the playground is serving and lists its processes.
 
 use std::path::{Path, PathBuf};
 
@@ -9,18 +9,18 @@ use serde::Serialize;
 use super::layout::NodeLayout;
 use super::web::Web;
 
-/// What the ready file holds.
+/// The contents of the ready file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Ready {
     pub context: PathBuf,
     pub nodes: Vec<ReadyNode>,
 }
 
-/// A node of it.
+/// A node in the ready file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ReadyNode {
     pub id: u64,
-    /// Of the process that runs or ran last; none if none was ever started.
+    /// The id of the current or last process; None if none was started.
     pub pid: Option<u32>,
     pub grpc: String,
     pub http: String,
@@ -34,7 +34,7 @@ impl ReadyNode {
 }
 
 impl Ready {
-    /// Writes the file, whole or not at all.
+    /// Writes the file atomically.
     pub fn write(&self, path: &Path) -> Result<(), CliError> {
         write_atomically(path, (cli_base::output::json(self)? + "\n").as_bytes())
     }

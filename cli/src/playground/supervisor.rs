@@ -1,4 +1,5 @@
-//! Starts the nodes, waits until they serve, notices when one ends, restarts and adds nodes on request, stops them all.
+//! Supervises the nodes: starts them, waits for readiness, detects exits, restarts or adds nodes on request, and stops
+//! them.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -30,17 +31,17 @@ use crate::context::Context;
 use crate::signing_key;
 use crate::witness::{Witness, serve};
 
-/// How often a starting cluster is asked whether it serves.
+/// The interval between readiness probes of a starting cluster.
 const PROBE_EVERY: Duration = Duration::from_millis(100);
 
-/// The end of a killed process is heard within this time; how often it is looked for.
+/// How long to wait for a killed process to be reaped, and the polling interval.
 const REAP: (Duration, Duration) = (Duration::from_secs(3), Duration::from_millis(20));
 
 /// What a playground is started with.
 pub struct Settings {
     pub dir: Dir,
     pub layout: Layout,
-    /// The cluster is new: a node that ends before it ever served is an error.
+    /// The cluster is new, so a node that exits before it is ready is an error.
     pub fresh: bool,
     pub program: PathBuf,
     pub control: PathBuf,
@@ -49,11 +50,11 @@ pub struct Settings {
     pub restart: bool,
     pub output: Output,
     pub entropy: SystemEntropy,
-    /// They listen where the layout says, in its order.
+    /// The witnesses, in the order of their addresses in the layout.
     pub witnesses: Vec<Arc<Witness>>,
 }
 
-/// A playground that runs.
+/// A running playground.
 pub struct Supervisor {
     settings: Settings,
     web: Web,
@@ -73,7 +74,7 @@ pub struct Supervisor {
     again: mpsc::UnboundedSender<Waiting>,
 }
 
-/// A request, and when it came.
+/// A request and its arrival time.
 struct Waiting {
     request: Request,
     reply: oneshot::Sender<Reply>,
@@ -85,7 +86,8 @@ pub async fn run(settings: Settings, requests: mpsc::Receiver<Asked>) -> Result<
     run_for(settings, Web::default(), requests, None, None, false).await
 }
 
-/// The same for a command that uses it: `owner` is sent the context's path, and ends the playground by closing.
+/// As `run`, on behalf of a command: `owner` is sent the context's path, and stops the playground by closing the
+/// channel.
 pub(crate) async fn run_for(
     settings: Settings,
     web: Web,
@@ -178,7 +180,7 @@ impl Supervisor {
 
     fn start(&mut self, node: &NodeLayout) -> Result<u32, CliError> {
         let Settings { dir, layout, program, .. } = &self.settings;
-        // Any node of the cluster will do; one that runs answers at once.
+        // Any node can be the contact, but a running one answers at once.
         let others = || layout.initial().filter(|other| other.id != node.id);
         let running = others().find(|other| self.running.contains_key(&other.id));
         let contact = running.or_else(|| others().find(|_| !self.is_installing)).map(|other| other.grpc.as_str());
@@ -204,7 +206,7 @@ impl Supervisor {
         Ok(pid)
     }
 
-    /// A node's process ended, and nobody here asked it to.
+    /// Handles an unexpected exit of a node's process.
     fn ended(&mut self, exit: Exited) -> Result<(), CliError> {
         let Exited { id, generation, how } = exit;
         let Some(running) = self.running.get(&id).filter(|running| running.generation == generation) else {
@@ -241,7 +243,8 @@ impl Supervisor {
         }
     }
 
-    /// Answers a request. A node that is to be restarted may be dying, which is heard a moment after it was killed.
+    /// Answers a request. A node that is to be restarted may just have been killed, and its exit is reported a moment
+    /// later.
     async fn meet(&mut self, waiting: Waiting) {
         let Waiting { request, reply, since } = &waiting;
         let runs = matches!(request, Request::RestartNode { id } if self.running.contains_key(id));
@@ -254,7 +257,7 @@ impl Supervisor {
             return;
         }
         let answer = self.answer(waiting.request).await;
-        // Whoever asked may have hung up; what was asked is done all the same.
+        // The client may have disconnected; the request has taken effect regardless.
         let _ = waiting.reply.send(answer);
     }
 
@@ -300,7 +303,7 @@ impl Supervisor {
         Ok(Reply::started(ReadyNode::new(&node, Some(pid)), pid))
     }
 
-    /// Whether every node that runs serves now; a node that was added waits to be taken in and is not waited for.
+    /// Checks whether every running node is ready. Added nodes are skipped, since they are waiting to be admitted.
     async fn check(&mut self, started: Instant, owner: Option<&mpsc::Sender<PathBuf>>) -> Result<(), CliError> {
         if self.is_installing {
             return self
@@ -329,7 +332,7 @@ impl Supervisor {
                 drop(owner.try_send(self.settings.dir.context()));
                 return Ok(());
             }
-            // The nodes serve, whether or not anybody reads that they do.
+            // Keep serving even if this message cannot be written.
             if let Err(error) = self.settings.output.show(&self.ready(), WithWeb::to_text) {
                 note(format!("the playground is ready, but reporting that failed: {error}"));
             }
@@ -341,7 +344,8 @@ impl Supervisor {
         self.late(started, late)
     }
 
-    /// Holds the founding ceremony where `init` has not; whether it was held, now or before. No leader yet is no error.
+    /// Bootstraps the cluster unless `init` has. Returns whether it is bootstrapped. Having no leader yet is not an
+    /// error.
     async fn found(&self) -> Result<bool, CliError> {
         let Settings { dir, layout, .. } = &self.settings;
         if layout.plain_text {
@@ -382,7 +386,7 @@ impl Supervisor {
         WithWeb { cluster, web: &self.web }
     }
 
-    /// What was done stands when the file cannot be written.
+    /// A failure to write the file does not undo the change that it reports.
     fn write_ready_file(&self) {
         if let Some(path) = &self.settings.ready_file
             && self.serves
@@ -401,7 +405,7 @@ impl Supervisor {
         }
     }
 
-    /// Asks every node to end and waits: each is killed when it takes too long, so this ends.
+    /// Asks every node to stop and waits. A node that takes too long is killed, so this always returns.
     async fn stop_all(&mut self, exits: &mut mpsc::UnboundedReceiver<Exited>) {
         let running = std::mem::take(&mut self.running);
         let mut left: BTreeMap<u64, u64> = running.iter().map(|(id, running)| (*id, running.generation)).collect();

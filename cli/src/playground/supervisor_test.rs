@@ -1,4 +1,4 @@
-//! What a playground does with requests about nodes that die, and when it cannot say what it did.
+//! How the supervisor handles restart requests for dying nodes, and a ready file that cannot be written.
 
 use super::*;
 use cli_base::output::Form;
@@ -50,7 +50,7 @@ fn restart(since: Instant) -> (Waiting, oneshot::Receiver<Reply>) {
 }
 
 #[tokio::test]
-async fn a_restart_right_after_a_kill_waits_for_the_end_and_stands_without_its_ready_file() {
+async fn a_restart_after_a_kill_waits_for_the_exit_and_succeeds_without_the_ready_file() {
     let dir = tempfile::tempdir().expect("directory");
     let (mut playground, mut exits, mut requests) = playground(dir.path());
     let killed = playground.pids[&1];

@@ -11,7 +11,7 @@ use table::{ColumnReport, Error, Field, Input, Kind, Options, Purpose, Schema, T
 const SAMPLES: usize = 3;
 const SAMPLE_ROWS: usize = 50;
 const CELL_CHARS_MAX: usize = 200;
-/// Characters of a header that a [`ColumnReport`] keeps.
+/// The maximum number of characters of a header that a [`ColumnReport`] keeps.
 const LABEL_CHARS: usize = 80;
 /// Duplicate columns that are set aside to show how the others are read.
 const DUPLICATES_MAX: usize = 4;
@@ -57,7 +57,7 @@ pub fn shortened(cell: &str) -> String {
     cell.char_indices().nth(CELL_CHARS_MAX).map_or_else(|| cell.into(), |(end, _)| format!("{}…", &cell[..end]))
 }
 
-/// Describes a table, given the result of opening it in earnest.
+/// Describes a table, given the result of opening it as an import would.
 pub fn describe(
     input: &Input,
     fields: &'static [Field],

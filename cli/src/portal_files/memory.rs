@@ -13,7 +13,7 @@ use tempfile::TempDir;
 const SHARED_MEMORY: &str = "/dev/shm";
 const NAME_BYTES_MAX: usize = 255;
 const UNPACKED_BYTES_MAX: u64 = 64 << 20;
-/// Of an unpacked list. OFAC's advanced XML has over 100 MB.
+/// The maximum size of an unpacked list. OFAC's advanced XML has over 100 MB.
 const LIST_BYTES_MAX: u64 = 256 << 20;
 
 pub fn redirect_temporary_files() -> Result<(), FileError> {

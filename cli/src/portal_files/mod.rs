@@ -1,4 +1,4 @@
-//! Lends the command line's file readers to the portal.
+//! Provides the command line's file readers to the portal.
 
 mod columns;
 mod lists;

@@ -16,7 +16,7 @@ use table::{Input, OutputFormat};
 use super::columns::{self, shortened};
 
 const MANNER: QueryOptions = QueryOptions { linearizable: false, limit: HITS_DEFAULT, threshold: None };
-/// Of all cells and queries. A small workbook can unpack to much more.
+/// The maximum total size of cells and queries. A small workbook can unpack to much more.
 const TEXT_BYTES_MAX: usize = 16 << 20;
 const TOO_LARGE: &str = "split the file, or use `portcullis batch`";
 

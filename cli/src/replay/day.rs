@@ -1,4 +1,4 @@
-//! What happened at the border: each answer held against the truth.
+//! The results of a replay: each answer compared with the ground truth.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,58 +9,58 @@ use model::records::lookout::Action;
 
 use super::scenes::Scene;
 
-/// Of those who were stopped, and of those who were not, so many are told of.
+/// The maximum number of examples listed for those stopped, and for those missed.
 const TOLD_MAX: usize = 12;
-/// How an issuer reports a document that nobody may use.
+/// The states in which an issuer reports a document that must not be used.
 const REPORTED: [&str; 3] = ["lost", "stolen", "revoked"];
 
-/// How many of how many.
+/// A count out of a total.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Share {
     pub stopped: u64,
     pub all: u64,
 }
 
-/// Somebody, or a vehicle, who was to be stopped.
+/// A traveller or vehicle that should have been stopped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Told {
     pub at: String,
     pub port: String,
     pub who: String,
     pub record: String,
-    /// Empty where nobody stopped him.
+    /// Empty if they were not stopped.
     pub reason: String,
 }
 
-/// A day, or several, as far as it is over.
+/// The results so far of one or more replayed days.
 #[derive(Debug, Clone, Default)]
 pub struct Day {
     pub people: u64,
     pub vehicles: u64,
-    /// Calls of lanes.
+    /// The number of lane queries.
     pub queries: u64,
     /// Calls that were answered with `refer`.
     pub referred: u64,
-    /// People and vehicles who were stopped for the record that looks for them, and who were not.
+    /// Listed people and vehicles that were stopped for their own record, and those that were missed.
     pub true_hits: u64,
     pub missed: u64,
-    /// People and vehicles who were stopped though nobody looks for them.
+    /// People and vehicles that were stopped although they are not listed.
     pub false_hits: u64,
     /// Calls that failed, or whose answer lacked a required check.
     pub errors: u64,
     /// People by port, and by hour.
     pub ports: BTreeMap<String, u64>,
     pub hours: BTreeMap<String, u64>,
-    /// By what is special about them.
+    /// Results by kind of special case.
     pub special: BTreeMap<Why, Share>,
     pub stopped: Vec<Told>,
     pub let_go: Vec<Told>,
-    /// Microseconds of each answer.
+    /// The latency of each answer, in microseconds.
     pub micros: Vec<u32>,
 }
 
 impl Day {
-    /// Takes in a call with its answer; none: it failed.
+    /// Records a call and its answer, which is None if the call failed.
     pub fn take(&mut self, scene: &Scene, answer: Option<v1::InspectResponse>, took: Duration) {
         let Scene { crossing, truth } = scene;
         let people = crossing.travellers.len() as u64;
@@ -82,7 +82,7 @@ impl Day {
         self.false_hits += mistaken.count() as u64;
     }
 
-    /// Holds the answer against the truth about one of them.
+    /// Compares the answer with the ground truth for one traveller or vehicle.
     fn judge(&mut self, crossing: &Crossing, truth: &Truth, answer: &v1::InspectResponse) {
         let reason = stopped_for(truth, answer);
         let is_right = if truth.stop { reason.is_some() } else { is_stopped(answer, truth.traveller) };
@@ -104,7 +104,7 @@ impl Day {
         }
     }
 
-    /// The share of those who were stopped of those who are looked for; all, where nobody is.
+    /// The fraction of listed people and vehicles that were stopped; 1 if none is listed.
     pub fn found_share(&self) -> f64 {
         match self.true_hits + self.missed {
             0 => 1.0,
@@ -112,7 +112,7 @@ impl Day {
         }
     }
 
-    /// Milliseconds within which so many of a hundred answers came.
+    /// The latency at a percentile, in milliseconds.
     pub fn within_ms(&mut self, percent: usize) -> f64 {
         self.micros.sort_unstable();
         let at = (self.micros.len() * percent).div_ceil(100).saturating_sub(1);
@@ -120,7 +120,7 @@ impl Day {
     }
 }
 
-/// Whether the traveller at a place is referred; at 0, whether the vehicle is.
+/// Whether the traveller at a position is referred; position 0 is the vehicle.
 fn is_stopped(answer: &v1::InspectResponse, place: u64) -> bool {
     let refers = |hit: &v1::Hit| hit.overridden.is_none() && hit.action != Action::InformationOnly.code();
     match place.checked_sub(1) {
@@ -129,7 +129,7 @@ fn is_stopped(answer: &v1::InspectResponse, place: u64) -> bool {
     }
 }
 
-/// Why somebody or something was stopped, if it was for the very record that looks for him.
+/// Why a traveller or vehicle was stopped, if it was for their own record.
 fn stopped_for(truth: &Truth, answer: &v1::InspectResponse) -> Option<String> {
     if !is_stopped(answer, truth.traveller) {
         return None;
@@ -177,7 +177,7 @@ mod tests {
         v1::Hit { source_ref: source_ref.into(), action, reason, ..v1::Hit::default() }
     }
 
-    /// Of both travellers, each with the lookout that refers him, if one does.
+    /// An answer for two travellers, each with the lookout that refers them, if any.
     fn answer(travellers: [Option<&str>; 2], vehicle: Option<&str>) -> Option<v1::InspectResponse> {
         let of_one = |lookout: Option<&str>| v1::TravellerAnswer {
             refer: lookout.is_some(),
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_looked_for_is_found_by_his_own_record_alone() {
+    fn a_listed_traveller_counts_as_found_only_by_their_own_record() {
         let wanted = scene(&[(2, Why::Misspelt, "FBI-1"), (0, Why::Vehicle, "DEA-2")]);
         let right = day(&wanted, answer([None, Some("FBI-1")], Some("DEA-2")));
         assert_eq!((right.true_hits, right.missed, right.false_hits, right.referred), (2, 0, 0, 1));
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn who_only_resembles_somebody_is_stopped_in_error() {
+    fn a_stopped_lookalike_counts_as_a_false_hit() {
         let namesake = scene(&[(1, Why::Namesake, "FBI-1")]);
         let stopped = day(&namesake, answer([Some("FBI-1"), None], None));
         assert_eq!((stopped.true_hits, stopped.missed, stopped.false_hits), (0, 0, 1));

@@ -1,5 +1,4 @@
-//! A generated border, run through a cluster as if it were that day: its calls with what is known of them, and what
-//! came of it.
+//! Replays a generated day of border traffic through a cluster: the calls, their ground truth and the results.
 
 pub mod day;
 pub mod scenes;

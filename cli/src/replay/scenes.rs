@@ -1,4 +1,4 @@
-//! The calls of a generated border with the truth about each, read from its files one after the other.
+//! Reads the calls of generated border traffic in order, each with its ground truth.
 
 use std::fs::File;
 use std::io::BufReader;
@@ -10,14 +10,14 @@ use client::v1;
 use generator::border::{CROSSINGS, Crossing, MANIFEST, Manifest, TRUTH, Traveller, Truth};
 use serde::de::DeserializeOwned;
 
-/// A call of a lane, and the truth about those of whom there is something to say.
+/// A lane's call, with the ground truth for any special cases in it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Scene {
     pub crossing: Crossing,
     pub truth: Vec<Truth>,
 }
 
-/// What a directory holds.
+/// Reads the manifest of a generated directory.
 pub fn manifest(dir: &Path) -> Result<Manifest, CliError> {
     let path = dir.join(MANIFEST);
     match values::<Manifest>(&path)?.next() {
@@ -26,14 +26,14 @@ pub fn manifest(dir: &Path) -> Result<Manifest, CliError> {
     }
 }
 
-/// All calls, in the order of time.
+/// All calls, in time order.
 pub fn scenes(dir: &Path) -> Result<impl Iterator<Item = Result<Scene, CliError>> + use<>, CliError> {
     let crossings = values::<Crossing>(&dir.join(CROSSINGS))?;
     let mut truths = values::<Truth>(&dir.join(TRUTH))?.peekable();
     Ok((1..).zip(crossings).map(move |(number, crossing)| {
         let is_of_it = |truth: &Result<Truth, CliError>| match truth {
             Ok(truth) => truth.crossing == number,
-            // To be told here.
+            // Take the error, so that it is reported here.
             Err(_) => true,
         };
         let truth = iter::from_fn(|| truths.next_if(is_of_it)).collect::<Result<Vec<Truth>, CliError>>()?;
@@ -41,7 +41,7 @@ pub fn scenes(dir: &Path) -> Result<impl Iterator<Item = Result<Scene, CliError>
     }))
 }
 
-/// The values of a file, one a line.
+/// Reads a file with one value per line.
 fn values<T: DeserializeOwned>(path: &Path) -> Result<impl Iterator<Item = Result<T, CliError>> + use<T>, CliError> {
     let file = File::open(path).map_err(|error| CliError::path(path, error))?;
     let path = path.to_path_buf();
@@ -54,7 +54,7 @@ fn values<T: DeserializeOwned>(path: &Path) -> Result<impl Iterator<Item = Resul
 }
 
 impl Scene {
-    /// What the lane asks. It names its port as well, since all ports are asked for from one here.
+    /// The lane's request. It names its port, since the replay sends the queries of all ports from one station.
     pub fn question(&self) -> v1::InspectRequest {
         let Crossing { port, lane, direction, mode, travellers, plate, conveyance, .. } = self.crossing.clone();
         let is_read = travellers.iter().all(|traveller| !traveller.mrz.is_empty());

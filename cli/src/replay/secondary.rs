@@ -139,7 +139,7 @@ impl Referral {
 pub struct Outcomes {
     pub opened: u64,
     pub closed: u64,
-    /// Matches, as are the next two.
+    /// This and the next two fields count matches.
     pub confirmed: u64,
     pub rejected: u64,
     pub overridden: u64,

@@ -9,29 +9,29 @@ use model::base::time::UnixMillis;
 use model::cluster::backup::Plan;
 use serde::Serialize;
 
-/// Those of all nodes that were asked.
+/// The backups of all queried nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Backups {
     pub nodes: Vec<Kept>,
 }
 
-/// Those of one.
+/// The backups of one node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Kept {
     pub endpoint: String,
-    /// None: it does not answer.
+    /// None if the node does not answer.
     pub node: Option<u64>,
     pub keeps: bool,
     pub newest: Option<String>,
     pub begun: Option<String>,
     pub complete_until: Option<String>,
-    /// The earliest time that records can be turned back to.
+    /// The earliest time to which records can be restored.
     pub oldest: Option<String>,
     pub failure: Option<String>,
 }
 
 impl Kept {
-    /// By what the node at an endpoint has said.
+    /// Converts the response of the node at an endpoint.
     pub fn of(endpoint: String, answer: Result<v1::BackupsResponse, ClientError>) -> Self {
         let time = |ms: u64| (ms > 0).then(|| UnixMillis(ms).rfc3339());
         match answer {
@@ -51,7 +51,7 @@ impl Kept {
 }
 
 impl Backups {
-    /// A line for each node, and one more for what is wrong there.
+    /// A line for each node, and another for any problem that it has.
     pub fn to_text(&self) -> String {
         let (mut rows, mut failures) = (Vec::new(), String::new());
         for Kept { endpoint, node, keeps, newest, complete_until, oldest, failure, .. } in &self.nodes {
@@ -133,7 +133,7 @@ impl Coverage {
     }
 }
 
-/// A plan, and whose signatures its file has; they are checked when it is carried out.
+/// A plan and the signers named in its file. The signatures are verified when the plan is carried out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Approved {
     pub plan: Plan,
@@ -141,7 +141,7 @@ pub struct Approved {
 }
 
 impl Approved {
-    /// What somebody signs for.
+    /// The plan as it is shown to a signer.
     pub fn to_text(&self) -> String {
         let Plan { cluster, wish, audit, may_be_lost, .. } = &self.plan;
         let members: Vec<String> = wish.members.iter().map(|(node, address)| format!("{node}={address}")).collect();

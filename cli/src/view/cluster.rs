@@ -1,4 +1,4 @@
-//! The state of a cluster, and whose view it is.
+//! The state of a cluster, as reported by one node.
 
 use std::fmt::Write;
 
@@ -10,9 +10,9 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Status {
     pub cluster_id: String,
-    /// Of a cluster that was restored from backups.
+    /// Set if the cluster was restored from backups.
     pub epoch: Option<String>,
-    /// Whose view this is.
+    /// The node that reported this status.
     pub node: u64,
     pub version: String,
     pub ready: bool,
@@ -38,7 +38,7 @@ pub struct Group {
     pub lag: Vec<Lag>,
 }
 
-/// How far another node's log is, as a leader knows it.
+/// Another node's replication progress, as the leader knows it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Lag {
     pub node: u64,
@@ -51,7 +51,7 @@ pub struct Node {
     pub node: u64,
     pub address: String,
     pub reachable: bool,
-    /// What is wrong with its machine.
+    /// The node's health conditions.
     pub ailments: Vec<String>,
 }
 
@@ -109,13 +109,13 @@ impl From<v1::GroupStatus> for Group {
     }
 }
 
-/// Numbers of nodes in a column.
+/// Formats node ids for a table cell.
 pub(super) fn list(ids: &[u64]) -> String {
     if ids.is_empty() { "-".to_string() } else { ids.iter().map(u64::to_string).collect::<Vec<_>>().join(",") }
 }
 
 impl Status {
-    /// A table of groups and one of nodes, and whose view it is.
+    /// A table of groups, a table of nodes, and the reporting node.
     pub fn to_text(&self) -> String {
         let ready = if self.ready { "ready" } else { "not ready" };
         let mut text =
@@ -164,7 +164,7 @@ impl Status {
     }
 }
 
-/// Who votes and who learns, per group.
+/// The voters and learners of each group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Membership {
     pub groups: Vec<Members>,

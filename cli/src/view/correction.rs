@@ -116,7 +116,7 @@ impl From<v1::FlaggedCrossingsResponse> for FlaggedPage {
 }
 
 impl FlaggedPage {
-    /// A paragraph for each, and how to read on.
+    /// A paragraph for each, and how to get the next page.
     pub fn to_text(&self) -> String {
         let page = page_text(&self.crossings, Flagged::write, self.next_page_token.as_deref(), "Nothing to review.");
         match self.behind.is_empty() {

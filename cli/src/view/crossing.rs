@@ -1,4 +1,4 @@
-//! Crossings: who crossed where and when, and what was decided of him.
+//! Crossings: who crossed, where and when, and the decision.
 
 use std::fmt::Write;
 
@@ -69,7 +69,7 @@ impl Crossing {
         format!("{at}  {port} lane {lane}  {direction}  {disposition}{class}{referral}")
     }
 
-    /// That line, and below it who it was.
+    /// Writes the summary line, followed by the traveller's identity.
     pub(super) fn write(&self, text: &mut String) {
         let _ = writeln!(text, "{}", self.to_line());
         let who = [&self.name, &self.birth_date, &self.nationality, &self.document, &self.plate, &self.conveyance];
@@ -159,7 +159,7 @@ impl From<v1::CrossingsResponse> for Page {
 }
 
 impl Page {
-    /// The crossings, and how to read on.
+    /// The crossings, and how to get the next page.
     pub fn to_text(&self) -> String {
         page_text(&self.crossings, Crossing::write, self.next_page_token.as_deref(), "No crossings.")
     }

@@ -1,4 +1,4 @@
-//! The accounting of disclosures as it is printed: entries, counts, cases; and as CSV, for whoever works with spreadsheets.
+//! The accounting of disclosures as text and CSV: entries, counts and cases.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -12,10 +12,10 @@ use serde::Serialize;
 use super::people::Stamp;
 use super::record::Record;
 
-/// Who was told.
+/// The recipient of a disclosure.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Recipient {
-    /// None: the agency alone is told of.
+    /// None if only the agency is recorded.
     pub name: Option<String>,
     pub agency: String,
     pub address: Option<String>,
@@ -54,7 +54,7 @@ pub struct Entry {
     pub record: String,
     pub version: u64,
     pub entered_at: String,
-    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    /// The audit group that the index refers to; absent for `audit-0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
     pub index: u64,
@@ -63,7 +63,7 @@ pub struct Entry {
 
 impl From<v1::DisclosureEntry> for Entry {
     fn from(message: v1::DisclosureEntry) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let v1::DisclosureEntry {
             group,
             index,
@@ -132,7 +132,7 @@ impl Entry {
         )
     }
 
-    /// The names of its cells.
+    /// The CSV column names.
     pub const CELLS: [&str; 19] = [
         "disclosed_at",
         "to_name",
@@ -155,7 +155,7 @@ impl Entry {
         "receipt",
     ];
 
-    /// Its cells, in the order of their names.
+    /// The CSV cells, in column order.
     pub fn cells(&self) -> [String; 19] {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
         [
@@ -188,7 +188,7 @@ pub struct Report {
     pub since: Option<String>,
     pub until: Option<String>,
     pub disclosures: u64,
-    /// Different records that were disclosed.
+    /// The number of distinct records disclosed.
     pub records: usize,
     pub rows: Vec<Row>,
 }
@@ -196,7 +196,7 @@ pub struct Report {
 /// One row of a report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Row {
-    /// YYYY-MM, by when they took place.
+    /// The month of the disclosures, as YYYY-MM.
     pub month: String,
     pub agency: String,
     pub component: String,
@@ -224,7 +224,7 @@ impl Report {
         Self { since, until, disclosures, records, rows: rows.into_iter().map(row).collect() }
     }
 
-    /// The names of a row's cells.
+    /// The CSV column names.
     pub const CELLS: [&str; 5] = ["month", "agency", "component", "origin", "disclosures"];
 
     /// The cells of each row.
@@ -254,7 +254,7 @@ impl Report {
     }
 }
 
-/// A case of disclosure.
+/// A disclosure case.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Case {
     pub id: String,
@@ -278,7 +278,7 @@ pub struct Case {
 }
 
 impl Case {
-    /// A case of an answer.
+    /// Converts a case from a response.
     pub fn new(message: v1::DisclosureCase, audit: Option<v1::AuditRef>) -> Self {
         let (condition, reference) = message.basis.map(|basis| (basis.condition, basis.reference)).unwrap_or_default();
         Self {
@@ -344,13 +344,13 @@ pub struct Disclosed {
 }
 
 impl Disclosed {
-    /// A record of an answer.
+    /// Converts a record from a response.
     pub fn new(message: v1::DisclosedRecord, request_id: String) -> Self {
         let v1::DisclosedRecord { case, to, record } = message;
         Self { case, to: to.unwrap_or_default().into(), record: record.unwrap_or_default().into(), request_id }
     }
 
-    /// The record, and for whom it is.
+    /// The record and its recipient.
     pub fn to_text(&self) -> String {
         format!("For {}, and for nobody else:\n{}", self.to.to_text(), self.record.to_text())
     }
@@ -371,7 +371,7 @@ impl From<v1::DisclosureScopeRecord> for Scope {
 }
 
 impl Scope {
-    /// In a sentence.
+    /// Describes the scope in a sentence.
     pub fn to_text(&self) -> String {
         let whom = if self.everybody { "everybody" } else { "viewers outside the department" };
         let set = self.set.as_ref().map(|set| format!(", set {} by {}", set.at, who(set))).unwrap_or_default();
@@ -379,11 +379,12 @@ impl Scope {
     }
 }
 
-/// A cell that no spreadsheet takes for a formula (T23): one that begins like one, be it after blanks, begins with an apostrophe.
+/// Escapes a cell so that no spreadsheet treats it as a formula (T23). Text that starts like a formula, even after
+/// white space, gets a leading apostrophe.
 fn cell(text: &str) -> Cow<'_, str> {
     let begins = text.trim_start_matches(|c: char| c.is_whitespace() || c.is_control()).chars().next();
     let formula = matches!(begins, Some('=' | '+' | '-' | '@' | '＝' | '＋' | '－' | '＠'));
-    // Some begin a new cell at a tab or a line's end.
+    // Some spreadsheets start a new cell at a tab or a line break.
     let blank = text.starts_with(['\t', '\r', '\n']);
     if formula || blank { Cow::Owned(format!("'{text}")) } else { Cow::Borrowed(text) }
 }

@@ -1,4 +1,4 @@
-//! Travel documents with their ids and versions, and how one stands that somebody shows.
+//! Travel documents with their ids and versions, and the status of a presented document.
 
 use std::fmt::Write;
 
@@ -36,7 +36,7 @@ pub struct Record {
     pub version: u64,
     pub state: String,
     pub owner: String,
-    /// The feed that it came by.
+    /// The feed that supplied it.
     pub source: Option<String>,
     pub source_ref: Option<String>,
     pub created_at: String,
@@ -113,7 +113,7 @@ impl Record {
     }
 }
 
-/// The documents of a number.
+/// The documents that have a given number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Found {
     pub documents: Vec<Record>,
@@ -137,12 +137,12 @@ impl Found {
     }
 }
 
-/// How a document stands that somebody shows.
+/// The status of a presented document.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Standing {
-    /// valid, lost, stolen, revoked, expired; unknown: no issuer told of it.
+    /// valid, lost, stolen, revoked, expired, or unknown if no issuer has reported it.
     pub state: String,
-    /// Of its record, where the caller may read it.
+    /// The id of its record, if the caller may read it.
     pub id: Option<String>,
     pub kind: Option<String>,
     pub expires: Option<String>,
@@ -156,7 +156,7 @@ impl From<v1::DocumentStanding> for Standing {
     }
 }
 
-/// The answer to who asks for that alone.
+/// The response to a standalone status check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Checked {
     #[serde(flatten)]
@@ -181,7 +181,7 @@ impl From<v1::CheckDocumentResponse> for Checked {
 }
 
 impl Checked {
-    /// What the officer must know, first how it stands.
+    /// What the officer must know, starting with the status.
     pub fn to_text(&self) -> String {
         let Standing { state, id, kind, expires, holder_differs } = &self.standing;
         let known = kind.as_ref().map(|kind| format!(" {kind}")).unwrap_or_default();
@@ -204,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_must_be_known_stands_first() {
+    fn the_document_status_comes_first() {
         let message = |state: &str, kind: &str, holder_differs| v1::CheckDocumentResponse {
             document: Some(v1::DocumentStanding {
                 state: state.into(),
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_is_shown_by_what_is_reported_of_it() {
+    fn a_record_shows_its_reported_fields() {
         let document = v1::TravelDocument {
             kind: "passport".into(),
             number: "X1".into(),

@@ -1,4 +1,4 @@
-//! An audit event, opened.
+//! A decrypted audit event.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use super::place_of;
 /// An event of the audit log.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Event {
-    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    /// The audit group that the index refers to; absent for `audit-0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,
     pub index: u64,
@@ -33,27 +33,28 @@ pub struct Event {
     pub receipt: String,
     pub terms: Vec<Term>,
     pub results: Vec<Found>,
-    /// Records that the answer told of beside those; only there when there are any.
+    /// Other records that the answer showed; omitted if empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub records_shown: Vec<String>,
-    /// Primary queries that it showed, by the ids of their events; only there when there are any.
+    /// The event ids of the primary queries that it showed; omitted if empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub queries_shown: Vec<String>,
-    /// What the question met and its asker may not see, as far as the reader sees it; only there when there is any.
+    /// Matching records that the caller was not allowed to see, limited to those that the reader may see; omitted if
+    /// empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub denied: Vec<Denied>,
     pub text: Option<String>,
-    /// The version of the matching policies that the answer was made by.
+    /// The version of the matching policies that produced the answer.
     pub policy_version: Option<u64>,
-    /// How the audit names the session.
+    /// The session's id in the audit log.
     pub session: Option<String>,
     /// The event's number within its session.
     pub session_sequence: Option<u64>,
-    /// The same within its port.
+    /// The event's number within its port.
     pub port_sequence: Option<u64>,
     pub category: Option<String>,
     pub function: Option<String>,
-    /// Of the access policies that decided.
+    /// The digest of the access policies that were applied.
     pub policies_sha256: Option<String>,
     pub decided_on: Option<DecidedOn>,
     /// Microseconds from the request's arrival to its event.
@@ -61,9 +62,9 @@ pub struct Event {
     pub answer_bytes: u64,
     /// Where the request came from.
     pub address: Option<String>,
-    /// FROM/TO of the temporary assignment without which it would have been refused.
+    /// FROM/TO of the temporary assignment that allowed the request.
     pub transaction: Option<String>,
-    /// What was asked and found was destroyed at the end of its term; only there when it was.
+    /// The query and its results were destroyed at the end of their retention period; omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub payload_destroyed: bool,
 }
@@ -84,23 +85,23 @@ pub struct ChangedRecord {
     pub change: String,
 }
 
-/// One field of a question.
+/// One field of a query.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Term {
     pub field: String,
     pub value: String,
 }
 
-/// One answered record.
+/// One record in the results.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Found {
     pub id: String,
     pub version: u64,
     pub score: f64,
-    /// The hit was marked as overridden; only there when it was.
+    /// The hit was marked as overridden; omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub overridden: bool,
-    /// The hit was shown in part, as every lane sees a lookout on primary; only there when it was.
+    /// Only part of the hit was shown, as every lane sees a lookout on primary; omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub minimal: bool,
     /// It was shown only as a possible match; present only then.
@@ -114,7 +115,7 @@ pub struct Denied {
     pub id: String,
     pub version: u64,
     pub score: f64,
-    /// Of the rule that hides it.
+    /// The code of the rule that hides it.
     pub code: String,
 }
 
@@ -220,12 +221,12 @@ impl From<v1::AuditEvent> for Event {
 }
 
 impl Event {
-    /// Where it stands.
+    /// The event's position in the audit log.
     pub fn place(&self) -> String {
         place_of(self.group.as_deref(), self.index)
     }
 
-    /// Who, when, where, why on one line; what was asked and what came of it below.
+    /// Who, when, where and why on one line, followed by the query and its outcome.
     pub fn to_text(&self) -> String {
         let code = self.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
         let mut text = format!(
@@ -242,7 +243,7 @@ impl Event {
             self.released_by
         );
         if !self.terms.is_empty() {
-            // A machine readable zone has line breaks; and no value ends its own quotes to pass for two.
+            // A machine readable zone has line breaks, and a value must not close its quotes and pass for two values.
             let value = |term: &Term| term.value.replace(['\r', '\n'], " ").replace('`', r"\u{60}");
             let terms: Vec<String> =
                 self.terms.iter().map(|term| format!("{}=`{}`", term.field, value(term))).collect();
@@ -276,18 +277,18 @@ impl Event {
             }
         }
         if let Some(words) = &self.text {
-            // What was signed has a line for each field.
+            // Signed text has a line for each field.
             let _ = write!(text, "\n          text    {}", words.trim_end().replace('\n', "\n                  "));
         }
         text
     }
 }
 
-/// A score after a blank; nothing where there is none.
+/// A score preceded by a space, or nothing if there is no score.
 fn scored(score: f64) -> String {
     match score {
         0.0 => String::new(),
-        // No score is the whole, and none looks so.
+        // A score is never 1, so it must not be rounded up to 1.
         score if score >= 0.995 => format!(" {:.3}", (score * 1_000.0).floor() / 1_000.0),
         score => format!(" {score:.2}"),
     }
@@ -298,7 +299,7 @@ fn found(results: &[Found]) -> String {
     const SHOWN: usize = 5;
     let show = |Found { id, version, score, overridden, minimal, possible }: &Found| {
         let (mark, part) = (if *overridden { " overridden" } else { "" }, if *minimal { " in part" } else { "" });
-        // Of one whose words were read in the audit log no version is named.
+        // A result that was read from the audit log has no version.
         let version = if *version == 0 { String::new() } else { format!(" v{version}") };
         let band = if *possible { " possible" } else { "" };
         format!("{id}{version}{}{band}{mark}{part}", scored(*score))
@@ -316,7 +317,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_event_reads_as_a_sentence_about_who_asked_what() {
+    fn an_event_shows_the_caller_and_the_query() {
         let event = Event::from(v1::AuditEvent {
             index: 7,
             recorded_at: "2026-01-02T03:04:05.678Z".into(),

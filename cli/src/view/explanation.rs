@@ -1,4 +1,4 @@
-//! Why a record came up for a question, or did not.
+//! Why a record did or did not match a query.
 
 use std::fmt::Write;
 
@@ -31,7 +31,7 @@ pub struct Explanation {
     pub overridden: Option<Overridden>,
 }
 
-/// What a word of the question finds among all words of the record.
+/// The best match for a query word among all words of the record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct WordFound {
     pub asked: String,
@@ -39,7 +39,7 @@ pub struct WordFound {
     pub bits: i32,
 }
 
-/// The question with what the record holds.
+/// The query combined with the record's own values.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Supposed {
     pub fields: Vec<Field>,
@@ -47,7 +47,7 @@ pub struct Supposed {
     pub found: bool,
 }
 
-/// A field of a question.
+/// A field of a query.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Field {
     pub field: String,
@@ -96,7 +96,7 @@ impl From<v1::ExplainResponse> for Explanation {
 }
 
 impl Explanation {
-    /// First whether it comes up and why, then word by word.
+    /// Whether the record matches and why, followed by the comparison of each word.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         let _ = writeln!(text, "{:<24} {:>4} %  {}", self.verdict(), percent(self.score), self.name);
@@ -144,7 +144,7 @@ impl Explanation {
     }
 }
 
-/// Asked, found, how, bits.
+/// The query's value, the record's value, the kind of match, and its weight in bits.
 type Row = [String; 4];
 
 fn row_of_met(word: &WordMet) -> Row {

@@ -1,4 +1,4 @@
-//! What a subject query found, or a lookout that looked back.
+//! The results of a subject query or of a lookout's look-back.
 
 use std::fmt::Write;
 
@@ -13,7 +13,7 @@ use super::page_text;
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Found {
     pub kind: String,
-    /// Of a query, its encounter.
+    /// The record's id or, for a query, its encounter's id.
     pub id: String,
     pub version: u64,
     pub name: String,
@@ -58,7 +58,7 @@ impl From<v1::FindResponse> for Page {
 }
 
 impl Page {
-    /// What was not looked at, the rows, and how to read on.
+    /// What was not searched, the rows, and how to get the next page.
     pub fn to_text(&self) -> String {
         let unchecked: String =
             self.unchecked.iter().map(|what| wrapped(0, &format!("Not checked: {what}."))).collect();

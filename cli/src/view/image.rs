@@ -1,4 +1,4 @@
-//! What is said of an image.
+//! Image metadata.
 
 use batch::answer::AuditRef;
 use client::v1;

@@ -1,4 +1,4 @@
-//! Islands: how a node stands, what came of a drill, and whom a port let pass.
+//! Islands: a node's status, the results of a drill, and late hits on travellers whom a port admitted.
 
 use std::fmt::Write;
 
@@ -13,12 +13,12 @@ use super::page_text;
 
 pub use cli_base::text::span;
 
-/// A node as an island, and what it knows of all.
+/// A node's own island status, and what it knows of the other islands.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Status {
     pub node: u64,
     pub connected: bool,
-    /// `ready`, or what closes its island.
+    /// `ready`, or the reason why the node cannot operate as an island.
     pub spools: String,
     pub spooled: u64,
     pub spooled_max: u64,
@@ -82,7 +82,7 @@ pub struct Drill {
     pub until: String,
 }
 
-/// One time that a node was an island.
+/// One period during which a node was an island.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Episode {
     pub node: u64,
@@ -205,19 +205,19 @@ impl Status {
     }
 }
 
-/// What came of a drill.
+/// The results of a drill.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Report {
     pub drill: Drill,
     pub nodes: Vec<Drilled>,
-    /// What is not in yet, or went wrong.
+    /// What has not been uploaded yet, or has failed.
     pub open: Vec<String>,
 }
 
-/// One node in it. Times are between the clocks of two nodes.
+/// One node in the drill. Each duration is measured across the clocks of two nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Drilled {
-    /// From the cut to the open island.
+    /// From disconnection to the start of island operation.
     pub switch_ms: u64,
     /// From the drill's end to the last event in the audit log.
     pub hand_over_ms: u64,
@@ -226,7 +226,7 @@ pub struct Drilled {
 }
 
 impl Report {
-    /// Of the newest drill, if there was one.
+    /// The report for the newest drill, if any.
     pub fn of(status: Status) -> Option<Self> {
         let time = |text: &str| UnixMillis::read("time", text).unwrap_or_default();
         let drill = status.drill?;
@@ -235,7 +235,8 @@ impl Report {
         for node in &drill.nodes {
             let is_of_it =
                 |it: &&Episode| it.node == *node && time(&it.opened) <= until && time(&it.handed_over) >= until;
-            // Newest first; what came after the one that began with the cut are questions that were under way at its end.
+            // Episodes are newest first. Any after the one that began at the disconnection come from queries that were
+            // in flight when it ended.
             let Some(episode) = status.episodes.iter().rfind(is_of_it).cloned() else {
                 open.push(format!("node {node} has not uploaded any events yet"));
                 continue;
@@ -267,7 +268,7 @@ impl Report {
     }
 }
 
-/// A page of answers that would have been others.
+/// A page of island answers that would have been different with current data.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LateHits {
     pub answers: Vec<LateAnswer>,
@@ -275,7 +276,7 @@ pub struct LateHits {
     pub audit: Option<AuditRef>,
 }
 
-/// One of them.
+/// One such answer.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LateAnswer {
     pub encounter: String,
@@ -290,14 +291,14 @@ pub struct LateAnswer {
     pub revoked: bool,
 }
 
-/// What it lacked about a traveller: the state of a document, or a reason code from the history.
+/// What the answer missed about a traveller: the state of a document, or a reason code from the history.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LateDocument {
     pub asked: Option<String>,
     pub state: String,
 }
 
-/// A lookout that it lacked.
+/// A lookout that the answer missed.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct LateHit {
     pub asked: Option<String>,
@@ -338,7 +339,7 @@ impl From<v1::LateHitsResponse> for LateHits {
 }
 
 impl LateHits {
-    /// Each answer, and below it what it lacked.
+    /// Each answer, followed by what it missed.
     pub fn to_text(&self) -> String {
         let write = |answer: &LateAnswer, text: &mut String| {
             let lane = answer.lane.as_ref().map(|lane| format!(" at lane {lane}")).unwrap_or_default();
@@ -378,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn a_report_is_of_the_episode_that_began_with_the_cut_and_says_what_is_open() {
+    fn a_report_covers_the_drills_episode_and_lists_outstanding_items() {
         let episode = |opened, handed_over, judged| Episode {
             node: 4,
             opened: at(opened),

@@ -1,4 +1,4 @@
-//! Records that are linked with one: nodes and edges for machines, a tree for people.
+//! Linked records: nodes and edges in JSON, a tree in text.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,10 +7,10 @@ use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
-/// What a walk along links met.
+/// The records and links found by a traversal.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Graph {
-    /// The record that was asked for first, then by distance.
+    /// The requested record first, then the others by distance.
     pub nodes: Vec<Node>,
     pub edges: Vec<Edge>,
     /// Whether there are more links than the limit.
@@ -29,7 +29,7 @@ pub struct Node {
     pub distance: u32,
 }
 
-/// A link: what the record `from` is to the record `to`.
+/// A link, which gives the relation of the record `from` to the record `to`.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Edge {
     pub id: String,
@@ -63,7 +63,7 @@ impl From<v1::LinksResponse> for Graph {
     }
 }
 
-/// What a record is to the one above it in the tree: `begins` where the link begins at it.
+/// A record's relation to its parent in the tree. `begins` is true if the link starts at the record.
 fn role(kind: &str, begins: bool) -> &str {
     match (kind, begins) {
         ("employer", false) => "employee",
@@ -96,11 +96,11 @@ impl Edge {
     }
 }
 
-/// A link below a record: the place of the record at its other end, and whether the tree goes on there.
+/// A link below a record: the index of the record at its other end, the link, and whether the tree continues there.
 type Branch<'a> = (usize, &'a Edge, bool);
 
 impl Graph {
-    /// Each record below the one that it was met from.
+    /// Shows each record below the one from which it was reached.
     pub fn to_text(&self) -> String {
         let place: BTreeMap<&str, usize> =
             self.nodes.iter().enumerate().map(|(at, node)| (node.id.as_str(), at)).collect();
@@ -109,7 +109,7 @@ impl Graph {
         for edge in &self.edges {
             let ends = place.get(edge.from.as_str()).zip(place.get(edge.to.as_str()));
             let Some((from, to)) = ends else { continue };
-            // Of two records the walk came to the first one first.
+            // The traversal reached the record with the lower index first.
             let (near, far) = (*from.min(to), *from.max(to));
             branches[near].push((far, edge, met.insert(far)));
         }
@@ -124,7 +124,7 @@ impl Graph {
         lines.join("\n")
     }
 
-    /// Writes what is below a record. A record that stands elsewhere in the tree is only named.
+    /// Writes a record's subtree. A record that appears elsewhere in the tree is only named.
     fn grow(&self, (at, indent): (usize, usize), branches: &[Vec<Branch<'_>>], lines: &mut Vec<String>) {
         for (far, edge, goes_on) in branches.get(at).into_iter().flatten() {
             let node = &self.nodes[*far];
@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_graph_is_a_tree_to_people_and_each_says_what_he_is_to_the_one_above() {
+    fn a_graph_prints_as_a_tree_with_each_records_relation_to_its_parent() {
         let expected = "Anna (lookout a)\n  \
                           employer: Boris (lookout b) [seen; link 1]\n    \
                             linked: lookout c, removed [seen; link 3]\n    \

@@ -26,14 +26,14 @@ pub struct Lookout {
     pub remarks: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub justification: Option<Justification>,
-    /// Never shown; what an update does not say stays as it is.
+    /// Never shown. An update that omits it keeps the stored value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notify_on_query: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub notify_on_encounter: Option<bool>,
 }
 
-/// A part of a content with the fields of its message, as plain values; texts where no type is named.
+/// Declares a struct with the fields of a message as plain values. Fields without a type are strings.
 macro_rules! part {
     ($(#[$meta:meta])* $name:ident { $($field:ident),+ }) => { part!($(#[$meta])* $name { $($field: String),+ }); };
     ($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),+ $(,)? }) => {
@@ -73,7 +73,7 @@ part!(
     Document { kind, number, country, state }
 );
 part!(
-    /// On what a lookout stands.
+    /// The justification for a lookout.
     Justification { category, basis, authority, stated_by, verified_by }
 );
 part!(
@@ -157,7 +157,7 @@ pub(super) fn display_name(names: &[Name]) -> &str {
     primary.or(names.first()).map_or("(no name)", |name| name.full.as_str())
 }
 
-/// A value under its label, where there is one.
+/// Writes a labelled value, unless it is empty.
 pub(super) fn line(text: &mut String, label: &str, value: &str) {
     if !value.trim().is_empty() {
         let _ = writeln!(text, "  {label:<14} {}", super::continued(17, value));
@@ -205,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn content_comes_back_from_json_and_message_and_unknown_fields_are_named() {
+    fn content_round_trips_through_json_and_message_and_unknown_fields_are_named() {
         let json = r#"{"subject":"person","names":[{"kind":"primary","full":"A B"}],"action":"refer","reason":"r"}"#;
         let lookout: Lookout = serde_json::from_str(json).expect("parses");
         assert_eq!(lookout.display_name(), "A B");

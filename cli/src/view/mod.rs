@@ -46,12 +46,12 @@ pub mod upgrade;
 
 pub use batch::answer::{self, AuditRef, Warning};
 
-/// Where an event stands: its index, and before it its group where that is not `audit-0`.
+/// An event's position: its index, preceded by its group unless that is `audit-0`.
 pub fn place_of(group: Option<&str>, index: u64) -> String {
     group.map_or(index.to_string(), |group| format!("{group}:{index}"))
 }
 
-/// Says that what was read out of the audit logs may lack the newest events of some.
+/// Warns that the results may lack the newest events of some audit logs.
 pub fn warn_of_behind(groups: &[String]) {
     if !groups.is_empty() {
         cli_base::output::note(format!(
@@ -61,7 +61,7 @@ pub fn warn_of_behind(groups: &[String]) {
     }
 }
 
-/// The rows of a page, each of whole lines, and how to read on, or that there are none.
+/// Formats the rows of a page, each as whole lines, with how to get the next page; or says that there are none.
 fn page_text<T>(rows: &[T], write: impl Fn(&T, &mut String), next_page_token: Option<&str>, none: &str) -> String {
     let mut text = String::new();
     rows.iter().for_each(|row| write(row, &mut text));

@@ -1,4 +1,4 @@
-//! Notices of lookouts.
+//! Notices about lookouts.
 
 use batch::answer::AuditRef;
 use cli_base::text::optional;
@@ -12,13 +12,13 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Notice {
     pub id: String,
-    /// Whom it is for.
+    /// The notice's recipient.
     pub owner: String,
     pub kind: String,
     pub at: String,
     /// Where it happened.
     pub port: Option<String>,
-    /// Who changed it; never who asked.
+    /// The user who made the change; never the user who made a query.
     pub by: Option<String>,
     pub record: String,
     pub version: u64,
@@ -48,7 +48,7 @@ pub struct Notices {
     pub notices: Vec<Notice>,
     /// Whether there are older ones.
     pub more: bool,
-    /// Those that went unread, since there were too many.
+    /// The number of unread notices that were dropped because there were too many.
     pub dropped: u64,
     pub audit: Option<AuditRef>,
 }
@@ -90,7 +90,7 @@ impl Notices {
     }
 }
 
-/// What reading came to.
+/// The result of marking notices as read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Read {
     pub read: u32,

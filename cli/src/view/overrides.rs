@@ -9,7 +9,7 @@ use serde::Serialize;
 
 pub use batch::answer::Overridden;
 
-/// An override as it was recorded, and how it stands.
+/// An override as it was recorded, and its current status.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Override {
     pub id: String,
@@ -113,7 +113,7 @@ impl From<v1::ListOverridesResponse> for Listed {
 }
 
 impl Listed {
-    /// One after the other.
+    /// Lists the overrides.
     pub fn to_text(&self) -> String {
         if self.overrides.is_empty() {
             return "No overrides.".to_string();
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_says_who_is_meant_until_when_and_how_it_stands() {
+    fn a_list_shows_each_overrides_traveller_expiry_and_status() {
         let recorded = v1::OverrideRecord {
             id: "0b".into(),
             state: "void".into(),

@@ -1,4 +1,4 @@
-//! A record of any kind as it was at a time, and who changed what since: made of its versions as they are printed.
+//! A record of any kind as it was at a given time, and the changes since then, derived from its printed versions.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -8,20 +8,20 @@ use model::base::time::UnixMillis;
 use serde::Serialize;
 use serde_json::Value;
 
-/// Fields that say which version it is, and not what it says.
+/// Fields that identify a version and are not part of its content.
 const OF_THE_VERSION: [&str; 4] = ["version", "updated_at", "updated_by", "audit"];
 
 /// What was known at a time.
 #[derive(Debug, Serialize)]
 pub struct Past<T> {
     at: String,
-    /// None: there was no such record yet.
+    /// None if the record did not exist yet.
     then: Option<T>,
     /// The oldest first.
     since: Vec<Changed>,
     #[serde(skip)]
     time: UnixMillis,
-    /// The oldest version after that time so far.
+    /// The oldest version read so far that is later than the given time.
     #[serde(skip)]
     later: Value,
 }
@@ -31,7 +31,7 @@ struct Changed {
     version: Value,
     at: String,
     by: String,
-    /// None of the first version.
+    /// Empty for the first version.
     fields: Vec<Difference>,
 }
 
@@ -43,12 +43,12 @@ struct Difference {
 }
 
 impl<T: Serialize> Past<T> {
-    /// Before any version was read.
+    /// The initial state, before any version is read.
     pub fn at(time: UnixMillis) -> Self {
         Self { at: time.rfc3339(), then: None, since: Vec::new(), time, later: Value::Null }
     }
 
-    /// Takes the next versions, newest first; says whether that of the time was among them.
+    /// Processes the next versions, newest first. Returns whether they include the one in force at the given time.
     pub fn go_back(&mut self, versions: Vec<T>) -> Result<bool, CliError> {
         for version in versions {
             let value = serde_json::to_value(&version).map_err(|error| CliError::Failed(error.to_string()))?;
@@ -67,7 +67,7 @@ impl<T: Serialize> Past<T> {
         Ok(false)
     }
 
-    /// The record by its own text, and a line for each field that changed.
+    /// The record as `record` formats it, and a line for each changed field.
     pub fn to_text(&self, record: impl Fn(&T) -> String) -> String {
         let then = self.then.as_ref().map_or("There was no such record yet.".to_string(), record);
         let since = if self.since.is_empty() { "Nothing has changed since." } else { "Since then:" };

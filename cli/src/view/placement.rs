@@ -1,4 +1,4 @@
-//! Where the nodes stand, who votes, and the steps that change it.
+//! Node locations, voters, and the steps that change them.
 
 use std::fmt::Write;
 
@@ -8,23 +8,23 @@ use serde::Serialize;
 
 use super::cluster::list;
 
-/// A cluster on its way to a placement.
+/// A cluster's progress towards a placement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Placement {
     /// `planned`, `under-way`, `reached`, `degraded`, or `none`.
     pub state: String,
-    /// Of the placement that was applied.
+    /// The id of the applied placement.
     pub id: Option<String>,
     pub voters: Option<u32>,
     pub audit_region: Option<String>,
     pub nodes: Vec<Node>,
     pub groups: Vec<Group>,
     pub steps: Vec<Step>,
-    /// Why it goes no further after the steps.
+    /// Why no further progress is possible after these steps.
     pub waits: Option<String>,
 }
 
-/// A node and where it stands.
+/// A node and its location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Node {
     pub node: u64,
@@ -35,7 +35,7 @@ pub struct Node {
     pub alive: bool,
 }
 
-/// A group as it is, and the voters that it is to have.
+/// A group's current members and its target voters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Group {
     pub group: String,
@@ -43,7 +43,7 @@ pub struct Group {
     pub voters: Vec<u64>,
     pub learners: Vec<u64>,
     pub wanted: Vec<u64>,
-    /// Of an audit group that was added.
+    /// Set for an added audit group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
 }
@@ -100,7 +100,7 @@ impl Placement {
         self.to_text_of("placement apply")
     }
 
-    /// The same, naming the command that carries out a plan.
+    /// As `to_text`, naming the command that carries out a plan.
     pub(crate) fn to_text_of(&self, command: &str) -> String {
         let planned = format!("Nothing was changed: `portcullis {command}` takes these steps.");
         let nodes = self.nodes.iter().map(|Node { node, address, region, zone, port, alive }| {
@@ -138,13 +138,13 @@ impl Placement {
 pub struct AuditGroup {
     pub group: String,
     pub region: String,
-    /// False: it is a plan.
+    /// False if this is only a plan.
     pub added: bool,
-    /// Of its log.
+    /// The public key of its log.
     pub key: String,
-    /// That it begins with.
+    /// The initial voters.
     pub voters: Vec<u64>,
-    /// Those of them in other regions.
+    /// The initial voters that are in other regions.
     pub abroad: Vec<u64>,
 }
 

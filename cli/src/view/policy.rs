@@ -1,4 +1,4 @@
-//! Matching policies, and what one set of them finds that another does not.
+//! Matching policies, and the differences between the results of two policy sets.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Policies {
-    /// Of a file: the version that it was made from.
+    /// In a file, the version that it was exported from.
     #[serde(default)]
     pub version: Option<u64>,
     pub policies: Vec<Policy>,
 }
 
-/// What holds for some lists and purposes.
+/// The settings that apply to certain lists and purposes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Policy {
@@ -50,7 +50,7 @@ impl From<v1::Policies> for Policies {
 }
 
 impl Policies {
-    /// The message of these policies as a version.
+    /// Converts the policies to a message with the given version.
     pub fn to_message(&self, version: u64) -> v1::Policies {
         let policy = |policy: &Policy| {
             let Policy { name, lists, purposes, threshold, birth_date, nationality, weak_aliases } = policy.clone();
@@ -59,7 +59,7 @@ impl Policies {
         v1::Policies { version, policies: self.policies.iter().map(policy).collect() }
     }
 
-    /// The policies in the order in which they are looked at.
+    /// The policies in evaluation order.
     pub fn to_text(&self) -> String {
         let mut text = format!("Version {}\n", self.version.unwrap_or_default());
         for policy in &self.policies {
@@ -88,30 +88,30 @@ impl Policies {
     }
 }
 
-/// What the second set of policies answers otherwise than the first, to one question.
+/// How the results of two policy sets differ for one query.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Difference {
     pub row: u64,
-    /// What was asked, so far as it has a name or a number.
+    /// The name or number in the query, if it has one.
     pub asked: String,
     pub added: Vec<Moved>,
     pub lost: Vec<Moved>,
     pub rescored: Vec<Moved>,
 }
 
-/// A record that came, went, or has another score.
+/// A record that was added to the results, dropped from them, or scored differently.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Moved {
     pub id: String,
     pub name: String,
     pub source: Option<String>,
-    /// By the first set; none where it does not answer the record.
+    /// The score under the first set; None if that set does not return the record.
     pub first: Option<f64>,
     pub second: Option<f64>,
 }
 
 impl Difference {
-    /// What differs between two answers to the question of a row.
+    /// Compares two results for the query in a row.
     pub fn between(row: u64, asked: String, first: Vec<Hit>, second: Vec<Hit>) -> Self {
         let moved = |hit: &Hit, first, second| {
             let Hit { id, name, source, .. } = hit.clone();
@@ -131,12 +131,12 @@ impl Difference {
         Self { row, asked, added, lost, rescored }
     }
 
-    /// Whether both answer alike.
+    /// Whether both results are the same.
     pub fn is_none(&self) -> bool {
         self.added.is_empty() && self.lost.is_empty() && self.rescored.is_empty()
     }
 
-    /// One line for the question, one for each record.
+    /// One line for the query, and one for each record.
     pub fn to_text(&self) -> String {
         let mut text = format!("Row {}: {}", self.row, self.asked);
         let score = |score: Option<f64>| score.map_or("-".to_string(), |score| format!("{score:.3}"));
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn what_came_went_and_moved_is_told_apart() {
+    fn added_dropped_and_rescored_records_are_distinguished() {
         let first = vec![hit("a", 0.9), hit("b", 0.8), hit("c", 0.7)];
         let second = vec![hit("b", 0.8), hit("c", 0.75), hit("d", 0.7)];
         let difference = Difference::between(3, "X".into(), first.clone(), second);

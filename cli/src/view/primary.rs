@@ -1,4 +1,4 @@
-//! What the lane says, as an officer wants to read it: what to do first, why, and then what it stands on.
+//! A primary inspection as an officer reads it: the action first, then the reason, then the evidence.
 
 use std::fmt::Write;
 
@@ -13,7 +13,7 @@ use super::crossing::Crossing;
 use super::document::Standing;
 use super::evidence::Evidence;
 
-/// The answer about all who stand at a lane. The verdicts are not part of it: read them from the response.
+/// The result for a party at a lane. The verdicts are not part of it: read them from the response.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Inspection {
     pub encounter: String,
@@ -24,7 +24,7 @@ pub struct Inspection {
     pub referral: Option<String>,
     pub safety: Vec<String>,
     pub travellers: Vec<Traveller>,
-    /// Who looks for the vehicle.
+    /// The lookouts that match the vehicle.
     pub vehicle: Vec<Hit>,
     /// More lookouts matched than are listed; present only then.
     pub more_vehicle_hits: bool,
@@ -97,10 +97,10 @@ impl Serialize for AdvisedInspection {
     }
 }
 
-/// The answer about one of them.
+/// The result for one traveller.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Traveller {
-    /// By his name, or the number of his document.
+    /// The traveller's name, or else their document number.
     pub who: String,
     pub refer: bool,
     pub reason: String,
@@ -113,7 +113,7 @@ pub struct Traveller {
     pub possible: Vec<Hit>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_possible: bool,
-    /// How the one that he showed stands.
+    /// The status of the presented document.
     pub document: Option<Standing>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub document_checks: Vec<DocumentCheck>,
@@ -173,7 +173,7 @@ impl Traveller {
 }
 
 impl Inspection {
-    /// The answer to what was asked.
+    /// Combines the response with the travellers in the request.
     pub fn new(message: v1::InspectResponse, asked: &[v1::Traveller]) -> Self {
         let v1::InspectResponse { encounter, advice, refer, reason, referral, safety, travellers, vehicle, .. } =
             message;
@@ -199,7 +199,7 @@ impl Inspection {
         }
     }
 
-    /// What to do, and the colour that it stands in.
+    /// The action to take, and its colour.
     pub fn head(&self) -> (String, Colour) {
         self.head_with(None)
     }
@@ -244,8 +244,7 @@ impl Inspection {
         }
     }
 
-    /// What to do, on the first line alone; then why, what the officer must know for his own safety, and what it stands
-    /// on.
+    /// The action alone on the first line, followed by the reason, officer safety warnings, and the evidence.
     pub fn to_text(&self) -> String {
         self.text_with(None, &[])
     }

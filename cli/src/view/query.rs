@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::page_text;
 
-/// Somebody as he was typed and read.
+/// A traveller's details as they were typed and scanned.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Traveller {
     pub mrz: Option<String>,
@@ -74,7 +74,7 @@ pub struct Query {
     pub hits: Vec<String>,
     pub overridden: u32,
     pub dispositions: Vec<String>,
-    /// What the answer took.
+    /// The time taken to answer, in microseconds.
     pub micros: u64,
 }
 
@@ -105,7 +105,7 @@ impl From<v1::QueryRecord> for Query {
 pub const COLUMNS: [&str; 11] =
     ["at", "port", "lane", "officer", "travellers", "plate", "referred", "reason", "hits", "dispositions", "encounter"];
 
-/// What the queries of a report come to.
+/// The totals over a report's queries.
 #[derive(Debug, Default, Serialize)]
 pub struct Totals {
     queries: usize,
@@ -115,7 +115,7 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// Counts one more.
+    /// Adds a query to the totals.
     pub fn add(&mut self, query: &Query) {
         self.queries += 1;
         self.travellers += query.travellers.len();
@@ -166,7 +166,7 @@ impl Query {
 pub struct Page {
     pub queries: Vec<Query>,
     pub next_page_token: Option<String>,
-    /// Audit groups that did not answer, whose newest queries may be missing; only there when there are any.
+    /// Audit groups that did not answer, whose newest queries may be missing; omitted if empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<String>,
     pub audit: Option<AuditRef>,
@@ -185,7 +185,7 @@ impl From<v1::QueriesResponse> for Page {
 }
 
 impl Page {
-    /// The queries, and how to read on.
+    /// The queries, and how to get the next page.
     pub fn to_text(&self) -> String {
         page_text(&self.queries, Query::write, self.next_page_token.as_deref(), "No queries.")
     }

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::lookout::Lookout;
 
-/// What a record of any kind says of itself.
+/// The metadata common to all kinds of record.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Head {
     pub id: String,
@@ -18,7 +18,7 @@ pub struct Head {
     pub state: String,
     pub owner: String,
     pub level: String,
-    /// Who may see it beside its level.
+    /// Labels that control who may see it, in addition to its level.
     pub labels: Vec<String>,
     pub source: Option<String>,
     pub source_ref: Option<String>,
@@ -28,10 +28,10 @@ pub struct Head {
     pub updated_by: String,
 }
 
-/// Parts the message of a record into its head and the fields of its own.
+/// Splits a record's message into the common header and the fields specific to its kind.
 macro_rules! headed {
     ($message:ident, $value:expr, $($own:ident),+) => {{
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let v1::$message {
             id, version, state, owner, level, labels, source, source_ref, created_at, created_by, updated_at, updated_by,
             $($own),+
@@ -65,7 +65,7 @@ impl Head {
 pub struct Record {
     #[serde(flatten)]
     pub head: Head,
-    /// Not there for what was stored before lookouts had a life.
+    /// Absent for lookouts that were stored before lookouts had a life cycle.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub life: Option<Life>,
     pub lookout: Lookout,
@@ -81,7 +81,7 @@ impl From<v1::LookoutRecord> for Record {
     }
 }
 
-/// Where a lookout stands towards primary, and who wants it gone.
+/// A lookout's status on primary, and any request for its removal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Life {
     pub stage: String,
@@ -96,7 +96,7 @@ pub struct Life {
     pub removal_requested_at: Option<String>,
     pub written_by: String,
     pub came: String,
-    /// The matters that it is kept for.
+    /// The matters for which it is under legal hold.
     pub holds: Vec<String>,
 }
 
@@ -180,7 +180,7 @@ impl From<v1::ListLookoutsResponse> for Page {
 }
 
 impl Page {
-    /// A line for each record, and how to read on.
+    /// A line for each record, and how to get the next page.
     pub fn to_text(&self) -> String {
         let mut lines: Vec<String> = self.lookouts.iter().map(Record::to_line).collect();
         match &self.next_page_token {
@@ -201,7 +201,7 @@ pub struct Versions<T> {
 }
 
 impl<T> Versions<T> {
-    /// The versions of an answer, and before which the next page goes on.
+    /// The versions in a response, and the version before which the next page starts.
     pub fn new<M>(versions: Vec<M>, next_before_version: u64, audit: Option<v1::AuditRef>) -> Self
     where
         T: From<M>,
@@ -213,7 +213,7 @@ impl<T> Versions<T> {
         }
     }
 
-    /// The versions one after the other. `or` is another way to read on, where the command has one.
+    /// Lists the versions. `or` describes another way to get more, if the command has one.
     pub fn to_text(&self, text: impl Fn(&T) -> String, or: &str) -> String {
         let mut parts: Vec<String> = self.versions.iter().map(text).collect();
         if let Some(before) = self.next_before_version {
@@ -230,13 +230,13 @@ pub struct Change {
     pub version: u64,
     pub change: String,
     pub request_id: String,
-    /// Of what was written; only there where there are some.
+    /// Warnings about the written content; omitted if empty.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }
 
 impl Change {
-    /// The outcome of the write of a request id.
+    /// The outcome of the write with this request id.
     pub fn new(message: v1::ChangeResponse, request_id: String) -> Self {
         let v1::ChangeResponse { id, version, change, warnings } = message;
         let warnings = warnings.into_iter().map(Warning::from).collect();
@@ -251,7 +251,7 @@ impl Change {
     }
 }
 
-/// What a word for a removal came to.
+/// The outcome of a removal request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Removal {
     #[serde(flatten)]
@@ -261,7 +261,7 @@ pub struct Removal {
 }
 
 impl Removal {
-    /// By what it changed.
+    /// Derives the outcome from the change.
     pub fn new(change: Change) -> Self {
         let is_removed = change.change == ChangeKind::Removed.code();
         let state = if is_removed { ChangeKind::Removed } else { ChangeKind::RemovalRequested };

@@ -24,7 +24,7 @@ impl From<v1::RepairResponse> for Repair {
 }
 
 impl Repair {
-    /// One line for each thing that there is to say.
+    /// One line for each item of the repair status.
     pub fn to_text(&self) -> String {
         let mut lines = vec![format!("Repair is {}.", self.state)];
         if !self.dead.is_empty() {

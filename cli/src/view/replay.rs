@@ -1,4 +1,4 @@
-//! A replayed border: its figures, and what happened there that day.
+//! The statistics and summary of a replay.
 
 use std::fmt::Write;
 
@@ -26,7 +26,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// The figures of a day that took so long.
+    /// Computes the statistics for a replay that took `seconds`.
     pub fn new(day: &mut Day, seconds: f64) -> Self {
         let (p50_ms, p99_ms) = (day.within_ms(50), day.within_ms(99));
         let Day { people, vehicles, queries, referred, true_hits, missed, false_hits, errors, .. } = *day;
@@ -47,7 +47,7 @@ impl Summary {
         }
     }
 
-    /// The day as a person wants to read it.
+    /// A readable summary of the day.
     pub fn to_text(&self, day: &Day) -> String {
         let Self { people, true_hits, missed, false_hits, errors, p50_ms, p99_ms, .. } = self;
         let mut text = self.traffic(day);
@@ -67,7 +67,7 @@ impl Summary {
         text
     }
 
-    /// How many came, where and when.
+    /// Traffic volume by port and time.
     fn traffic(&self, day: &Day) -> String {
         let [people, vehicles, queries] = [self.people, self.vehicles, self.queries].map(grouped);
         let (ports, seconds) = (day.ports.len(), self.seconds);
@@ -84,14 +84,14 @@ impl Summary {
     }
 }
 
-/// How many were stopped of those who should be, or of those who should not, by what is special about them.
+/// For each kind of special case, how many were stopped among those who should be, or among those who should not.
 fn shares(text: &mut String, day: &Day, should_be: bool) {
     for (why, Share { stopped, all }) in day.special.iter().filter(|(why, _)| why.stops() == should_be) {
         let _ = writeln!(text, "  {stopped:>4} of {all:<4} {}", about(*why));
     }
 }
 
-/// A list of people and vehicles, which may be longer than what is told.
+/// Lists example people and vehicles, out of a total of `all`.
 fn told(text: &mut String, title: &str, list: &[Told], all: u64) {
     if list.is_empty() {
         return;
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_is_told_with_its_busiest_port_who_was_stopped_and_who_was_let_go() {
+    fn the_summary_shows_the_busiest_port_and_who_was_stopped_or_missed() {
         let told = |who: &str, reason: &str| Told {
             at: "2026-03-02T06:12:00Z".into(),
             port: "2504".into(),
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn thousands_stand_apart() {
+    fn thousands_are_separated() {
         let numbers = [0, 999, 1_000, 12_345_678].map(grouped);
         assert_eq!(numbers, ["0", "999", "1,000", "12,345,678"]);
     }

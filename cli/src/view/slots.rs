@@ -7,13 +7,13 @@ use client::v1;
 use model::cluster::slots::SlotSet;
 use serde::Serialize;
 
-/// The records groups of a cluster, as one node has them.
+/// The records groups of a cluster, as one node sees them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Slots {
     pub groups: Vec<Group>,
     /// The move that was ordered last, or is planned.
     pub last: Option<Move>,
-    /// Those with most writes, the most first.
+    /// The slots with the most writes, busiest first.
     pub hot: Vec<Hot>,
 }
 
@@ -24,7 +24,7 @@ pub struct Group {
     pub count: u32,
     /// As `0-99,512`.
     pub slots: String,
-    /// In these slots, since the node's start.
+    /// Writes to these slots since the node started.
     pub writes: u64,
     /// Why it cannot be given slots yet.
     pub waits: Option<String>,
@@ -40,11 +40,11 @@ pub struct Move {
     pub count: u32,
     pub slots: String,
     pub moved: u32,
-    /// Rows a second.
+    /// Rows per second.
     pub rate: u32,
 }
 
-/// A slot that is written much.
+/// A frequently written slot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Hot {
     pub slot: u32,
@@ -80,7 +80,7 @@ impl From<v1::SlotsResponse> for Slots {
 }
 
 impl Slots {
-    /// Whether something of the last move is still to be done.
+    /// Whether the last move is unfinished.
     pub fn is_moving(&self) -> bool {
         self.last.as_ref().is_some_and(|last| ["under-way", "stopping"].contains(&last.state.as_str()))
     }

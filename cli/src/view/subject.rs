@@ -14,7 +14,7 @@ use super::lookout::{
 use super::record::{Head, headed};
 
 part!(
-    /// What a person looks like, by the codes of NCIC.
+    /// A person's physical description, in NCIC codes.
     PersonDetails {
         sex: String,
         birth_dates: Vec<String>,
@@ -30,11 +30,11 @@ part!(
     }
 );
 part!(
-    /// What a business has alone.
+    /// Fields specific to a business.
     BusinessDetails { kind: String, officers: Vec<String> }
 );
 part!(
-    /// What a vehicle has alone.
+    /// Fields specific to a vehicle.
     VehicleDetails {
         year: u32,
         make: String,
@@ -47,7 +47,7 @@ part!(
     }
 );
 part!(
-    /// What a vessel has alone.
+    /// Fields specific to a vessel.
     VesselDetails {
         hull_kind: String,
         hull_colour: String,
@@ -58,11 +58,11 @@ part!(
     }
 );
 part!(
-    /// What cargo has alone.
+    /// Fields specific to cargo.
     CargoDetails { goods, shipper, consignee }
 );
 part!(
-    /// What an aircraft has alone.
+    /// Fields specific to an aircraft.
     AircraftDetails { make, model, fuselage_colour, wing_colour, base_airport, owner, operator }
 );
 part!(
@@ -146,18 +146,18 @@ macro_rules! content {
 content!(v1::Subject => Subject);
 content!(Subject => v1::Subject);
 
-/// A code with what it means.
+/// A code with its meaning.
 fn coded(codes: &Codes, code: &str) -> String {
     meaning(codes, code).map_or_else(|| code.to_string(), |meaning| format!("{code} ({meaning})"))
 }
 
-/// A number that is 0 where it is not known.
+/// Formats a number for which 0 means unknown.
 fn known(number: u32) -> String {
     if number == 0 { String::new() } else { number.to_string() }
 }
 
 impl Subject {
-    /// The name to show: of what has none, its first number.
+    /// The name to show or, for a subject without a name, its first number.
     pub fn display_name(&self) -> &str {
         let plate = self.plates.first().map(|plate| &plate.number);
         let registration = self.registrations.first().map(|registration| &registration.number);
@@ -258,7 +258,7 @@ pub struct SubjectRecord {
     #[serde(flatten)]
     pub head: Head,
     pub subject: Subject,
-    /// What others saw that differs, as far as the reader is told; of a single record alone.
+    /// The discrepancy notes that the reader may see; set only when a single record is read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<Note>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -287,7 +287,7 @@ impl SubjectRecord {
     }
 }
 
-/// What somebody saw that differs from a record.
+/// A reported discrepancy between a record and what an officer saw.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Note {
     pub id: String,
@@ -295,7 +295,7 @@ pub struct Note {
     pub version: u64,
     pub name: String,
     pub field: String,
-    /// None: the record says nothing of it.
+    /// None if the record has no value for the field.
     pub on_record: Option<String>,
     pub seen: String,
     pub noted_at: String,
@@ -330,7 +330,7 @@ mod tests {
         "narratives":[{"date":"2026-11-27","author":"smith","text":"She was calm."}]}"#;
 
     #[test]
-    fn content_comes_back_from_json_and_message_and_unknown_fields_are_named() {
+    fn content_round_trips_through_json_and_message_and_unknown_fields_are_named() {
         let subject: Subject = serde_json::from_str(JSON).expect("parses");
         assert_eq!(Subject::from(v1::Subject::from(subject.clone())), subject);
         let json = cli_base::output::json(&subject).expect("encodes");
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_reads_with_what_its_codes_mean_and_what_others_noted() {
+    fn a_record_shows_code_meanings_and_notes() {
         let subject: Subject = serde_json::from_str(JSON).expect("parses");
         let note = v1::DiscrepancyNote {
             id: "0c".into(),

@@ -1,4 +1,4 @@
-//! Reference tables: all of them in short, one with its codes.
+//! Reference tables: a summary of all, or one with its codes.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -18,7 +18,7 @@ pub struct Tables {
 pub struct Summary {
     pub table: String,
     pub about: String,
-    /// 0: nobody has put it.
+    /// 0 if the table has never been set.
     pub version: u64,
     pub put_at: Option<String>,
     pub put_by: Option<String>,
@@ -61,11 +61,11 @@ impl Tables {
 pub struct Table {
     pub table: Option<String>,
     pub about: Option<String>,
-    /// Of a file: the version that it was made from.
+    /// In a file, the version that it was exported from.
     pub version: Option<u64>,
     pub put_at: Option<String>,
     pub put_by: Option<String>,
-    /// Whether only some of its codes were asked for: such a file is not put.
+    /// Whether only some codes were requested. Such a file cannot be used to replace the table.
     #[serde(skip_serializing_if = "is_whole")]
     pub part: bool,
     pub entries: Vec<Entry>,
@@ -104,7 +104,7 @@ impl From<Entry> for v1::ReferenceEntry {
 }
 
 impl Entry {
-    /// Whether a text stands in it, whatever the case of its letters.
+    /// Whether the entry contains a text, ignoring case.
     fn holds(&self, text: &str) -> bool {
         let text = text.to_lowercase();
         let mut all = [&self.code, &self.text].into_iter().chain(self.fields.values());
@@ -126,7 +126,7 @@ impl Entry {
 }
 
 impl Table {
-    /// What was answered, and of it the codes in which a text stands.
+    /// Converts a response, keeping only the entries that contain `find`, if it is given.
     pub fn new(message: v1::ReferenceTable, find: Option<&str>) -> Self {
         let v1::ReferenceTable { table, about, version, put_at, put_by, codes, entries } = message;
         let entries = entries.into_iter().map(Entry::from);
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_found_wherever_it_stands_and_what_is_left_is_a_part() {
+    fn a_search_matches_any_field_and_marks_the_table_as_partial() {
         let found = |find: &str| {
             let table = Table::new(ports(), Some(find));
             (table.entries.iter().map(|entry| entry.code.clone()).collect::<Vec<_>>(), table.part)
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_printed_reads_as_a_file() {
+    fn printed_json_parses_as_a_table_file() {
         let table = Table::new(ports(), None);
         let text = serde_json::to_string(&table).expect("encodes");
         assert_eq!(serde_json::from_str::<Table>(&text).expect("reads"), table);

@@ -1,22 +1,22 @@
-//! The cluster's feature level, and the programs of its nodes.
+//! The cluster's feature level, and the software versions of its nodes.
 
 use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
-/// All of them.
+/// The software versions of all nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Programs {
     pub level: u32,
     pub nodes: Vec<Program>,
 }
 
-/// That of one node.
+/// The software version of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Program {
     pub node: u64,
     pub address: String,
-    /// None: it does not answer.
+    /// None if the node does not answer.
     pub level: Option<u32>,
     pub version: Option<String>,
 }
@@ -34,7 +34,7 @@ impl From<v1::UpgradeResponse> for Programs {
 }
 
 impl Programs {
-    /// A line for each node, and what follows from them.
+    /// A line for each node, followed by a conclusion.
     pub fn to_text(&self) -> String {
         let rows = self.nodes.iter().map(|Program { node, address, level, version }| {
             let level = level.map_or("DOES NOT ANSWER".to_string(), |level| level.to_string());

@@ -1,4 +1,5 @@
-//! The rules of `portcullis doctor`: from what was seen to what is wrong and what to do. What was not seen is said, and never taken for well.
+//! The rules of `portcullis doctor`, which turn observations into findings and remedies. Anything that could not be
+//! observed is reported, and never assumed healthy.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -11,30 +12,31 @@ use serde::{Deserialize, Serialize};
 use super::{Seen, best_view};
 
 const DAY_MS: u64 = 24 * 3_600_000;
-/// A certificate that ends within this time is to be renewed.
+/// A certificate that expires within this time should be renewed.
 const CERTIFICATE_MS: u64 = 7 * DAY_MS;
 /// An account that lapses within this time is to be renewed.
 const STANDING_MS: u64 = 30 * DAY_MS;
-/// A clock that differs by so much from the others is wrong, whatever the way of its answer took.
+/// A clock that differs this much from the others is wrong, even allowing for network delay.
 const CLOCK_MS: i64 = 2_000;
-/// A replica, or an index, that lacks so many entries is far behind.
+/// A replica or an index that lacks this many entries is far behind.
 const BEHIND_ENTRIES: u64 = 1_000;
-/// A copy of so many seconds is no longer one that answers.
+/// A replica that is this many seconds stale no longer serves reads.
 const COPY_SECONDS: f64 = 5.0;
-/// A backup that lacks so much has stopped.
+/// A backup that lags by this much has stopped.
 const BACKUP_MS: u64 = 30 * 60_000;
-/// Descriptors that a node needs at least: its states keep every file open, and a thousand handshakes may be under way.
+/// The minimum file descriptors for a node: its stores keep every file open, and a thousand handshakes may be in
+/// progress.
 const DESCRIPTORS_LEAST: f64 = 4_096.0;
-/// Hundredths of its bound at which a spool is near it.
+/// The percentage of its limit at which a spool counts as nearly full.
 const SPOOL_PERCENT: f64 = 80.0;
 
-/// How bad it is.
+/// The severity of a finding.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Severity {
     /// Something is not served, or one more loss would stop it.
     Fault,
-    /// It will be one if nobody acts.
+    /// It will become a fault unless somebody acts.
     Warning,
 }
 
@@ -49,23 +51,23 @@ pub struct Finding {
     pub remedy: &'static str,
 }
 
-/// All of them, the worst first.
+/// All findings, the most severe first.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Diagnosis {
     pub findings: Vec<Finding>,
-    /// What could not be looked at, and why.
+    /// What could not be checked, and why.
     pub unseen: Vec<String>,
 }
 
-/// What was seen of a cluster.
+/// The observations of a cluster.
 #[derive(Debug, Clone, Default)]
 pub struct Cluster {
     pub seen: Vec<Seen>,
-    /// Endpoints that did not answer, each with why.
+    /// Endpoints that did not answer, each with the reason.
     pub silent: Vec<(String, String)>,
-    /// None: no node told it.
+    /// None if no node reported it.
     pub placement: Option<v1::PlacementResponse>,
-    /// A list that was not imported for so many days is stale.
+    /// A list that has not been imported for this many days is stale.
     pub list_days: u64,
 }
 
@@ -73,9 +75,9 @@ pub struct Cluster {
 #[derive(Debug, Clone, Deserialize)]
 pub struct Directory {
     pub node: u64,
-    /// The process that runs on it.
+    /// The id of the process that is using the directory.
     pub in_use_by: Option<u32>,
-    /// By store, what is wrong with it.
+    /// The damage found in each store.
     pub damage: BTreeMap<String, String>,
 }
 
@@ -88,7 +90,7 @@ impl Diagnosis {
         self.findings.push(Finding { severity: Severity::Warning, code, node, what, remedy });
     }
 
-    /// Of a cluster that runs.
+    /// Diagnoses a running cluster.
     pub fn of_cluster(cluster: &Cluster) -> Self {
         let mut found = Self::default();
         for seen in cluster.seen.iter().filter(|it| it.now.samples.sum("island_superseded", &[]) > 0.0) {
@@ -96,7 +98,7 @@ impl Diagnosis {
             let remedy = "move its lanes to the restored cluster and replace it; do not start the old core nodes";
             found.fault(CLUSTER_RESTORED, Some(seen.node()), what, remedy);
         }
-        // Any other finding would be one of the old cluster.
+        // Any other finding would concern the old cluster.
         if !cluster.seen.is_empty() && found.findings.len() == cluster.seen.len() {
             return found;
         }
@@ -115,7 +117,7 @@ impl Diagnosis {
         found
     }
 
-    /// Of the directory that a node, perhaps a certain one, is to start on.
+    /// Diagnoses a data directory, optionally for the specific node that is to start on it.
     pub fn of_directory(Directory { node, in_use_by, damage }: Directory, meant_for: Option<u64>) -> Self {
         let mut found = Self::default();
         if let Some(other) = meant_for.filter(|other| *other != node) {
@@ -140,7 +142,7 @@ impl Diagnosis {
         found
     }
 
-    /// Who is there, and who hears whom.
+    /// Checks which members are up and which can reach each other.
     fn members(&mut self, Cluster { seen, silent, .. }: &Cluster) {
         self.unseen.extend(silent.iter().map(|(endpoint, why)| format!("the node at {endpoint}: {why}")));
         let members: BTreeMap<u64, &String> =
@@ -286,7 +288,7 @@ impl Diagnosis {
             let what = format!("it uses {used} of {limit} file descriptors");
             self.fault("descriptors", node, what, "raise its hard limit (LimitNOFILE=65536) and restart it");
         }
-        // This machine's clock is one among them.
+        // Include this machine's clock.
         let mut clocks: Vec<i64> = all.iter().map(|it| it.now.ahead_ms).chain([0]).collect();
         clocks.sort_by_key(|ahead| {
             (all.iter().filter(|it| (it.now.ahead_ms - ahead).abs() >= CLOCK_MS).count(), ahead.abs())
@@ -418,7 +420,7 @@ impl Diagnosis {
         }
     }
 
-    /// Lists and feeds that are not as their publishers have them.
+    /// Finds lists and feeds that are out of date with their publishers.
     fn sources(&mut self, seen: &[Seen]) {
         for (state, code, what) in [
             ("held", "source-held", "sources whose removals and weakenings wait for approval"),

@@ -1,4 +1,5 @@
-//! Each fault is planted in the reports of a cluster that is well, and is found alone. Real ones are planted in `tests/tests/it/doctor.rs`.
+//! Each test injects a fault into the reports of a healthy cluster, and checks that only that fault is found. Real
+//! faults are injected in `tests/tests/it/doctor.rs`.
 
 use client::v1;
 use model::base::time::UnixMillis;
@@ -17,7 +18,7 @@ resource_limit{resource="memory"} 9
 resource_limit{resource="descriptors"} 65536
 certificate_expiry_timestamp_seconds 1802000000"#;
 
-/// Those of a node that is well, with these in place of theirs or beside them.
+/// The metrics of a healthy node, with `others` replacing or extending them.
 fn samples(others: &str) -> Samples {
     let series = |line: &str| line.rsplit_once(' ').map(|(series, _)| series.to_string());
     let kept = WELL.lines().filter(|line| !others.lines().any(|other| series(other) == series(line)));
@@ -88,7 +89,7 @@ fn lose(cluster: &mut Cluster, node: u64) {
 }
 
 #[test]
-fn a_cluster_that_is_well_is_called_so_only_if_all_of_it_was_seen_whatever_this_machines_clock() {
+fn a_cluster_is_healthy_only_if_fully_observed_regardless_of_the_local_clock() {
     assert_eq!(Diagnosis::of_cluster(&well()).to_text(), "No problems found.");
     let mut part = well();
     part.seen.pop();
@@ -97,7 +98,7 @@ fn a_cluster_that_is_well_is_called_so_only_if_all_of_it_was_seen_whatever_this_
 }
 
 #[test]
-fn what_the_metrics_of_a_node_show_is_found() {
+fn faults_in_a_nodes_metrics_are_found() {
     for (metrics, finding) in [
         (r#"node_ailing{ailment="disk-full"} 1"#, "disk-full 1"),
         (r#"node_ailing{ailment="disk-slow"} 1"#, "disk-slow 1"),
@@ -133,7 +134,7 @@ fn what_the_metrics_of_a_node_show_is_found() {
 }
 
 #[test]
-fn what_takes_the_words_of_several_nodes_is_found() {
+fn faults_that_span_several_nodes_reports_are_found() {
     let everywhere = |metrics: &'static str| {
         move |it: &mut Cluster| it.seen.iter_mut().for_each(|seen| seen.now.samples = samples(metrics))
     };
@@ -162,7 +163,7 @@ fn what_takes_the_words_of_several_nodes_is_found() {
 }
 
 #[test]
-fn top_tells_rates_and_bounds_of_what_happened_between_two_looks_on_all_nodes() {
+fn top_shows_rates_and_latencies_between_two_samples_across_all_nodes() {
     let calls = |ok: u32, failed: u32, fast: u32| {
         let all = ok + failed;
         samples(&format!(

@@ -1,4 +1,4 @@
-//! What the nodes report of themselves, gathered twice so that rates can be told, and what `top` and `doctor` make of it.
+//! Collects the nodes' reports, twice so that rates can be computed, for `top` and `doctor`.
 
 pub mod doctor;
 #[cfg(test)]
@@ -16,13 +16,13 @@ pub use samples::Samples;
 
 use crate::discovery::ask_all;
 
-/// A node that says nothing within this time is not there.
+/// A node that does not answer within this time counts as unreachable.
 pub const REACH_MAX: Duration = Duration::from_secs(4);
 
-/// What a node said at one moment.
+/// A node's report at one moment.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
-    /// Without its status and metrics, which stand beside it.
+    /// The response without its status and metrics, which have their own fields.
     pub told: v1::ReportResponse,
     pub status: v1::StatusResponse,
     pub samples: Samples,
@@ -30,10 +30,10 @@ pub struct Report {
     pub ahead_ms: i64,
 }
 
-/// By endpoint, what was said there or why nothing was.
+/// Each endpoint's report or error.
 pub type Round = Vec<(String, Result<Report, ClientError>)>;
 
-/// Asks every node at once.
+/// Queries all nodes concurrently.
 pub async fn round(nodes: &[Client]) -> Round {
     let ask = async |node: &Client| {
         node.report().await.map(|mut told| Report {
@@ -47,17 +47,17 @@ pub async fn round(nodes: &[Client]) -> Round {
     nodes.iter().map(|node| node.config().endpoints.concat()).zip(reports).collect()
 }
 
-/// A node as it is now, and as it was a moment ago.
+/// A node's current and previous reports.
 #[derive(Debug, Clone)]
 pub struct Seen {
     pub endpoint: String,
     pub now: Report,
-    /// The same as `now` where it did not answer then.
+    /// The same as `now` if the node did not answer in the previous round.
     pub before: Report,
 }
 
 impl Seen {
-    /// Those that answered in the later of two rounds, and the endpoints that did not.
+    /// The nodes that answered in the later of two rounds, and the endpoints that did not.
     pub fn of(before: &Round, now: &Round) -> (Vec<Self>, Vec<(String, ClientError)>) {
         let (mut seen, mut silent) = (Vec::new(), Vec::new());
         for ((endpoint, now), (_, before)) in now.iter().cloned().zip(before) {
@@ -69,24 +69,24 @@ impl Seen {
         (seen, silent)
     }
 
-    /// Its number.
+    /// The node's id.
     pub fn node(&self) -> u64 {
         self.now.status.node
     }
 
-    /// By how much the counters of a name with these labels rose; a restart in between counts as nothing.
+    /// The increase of the counters with this name and these labels; zero across a restart.
     pub fn rose(&self, name: &str, labels: &[(&str, &str)]) -> f64 {
         (self.now.samples.sum(name, labels) - self.before.samples.sum(name, labels)).max(0.0)
     }
 
-    /// The same, in a second.
+    /// As `rose`, per second.
     pub fn rate(&self, name: &str, labels: &[(&str, &str)]) -> f64 {
         let ms = self.now.told.now_ms.saturating_sub(self.before.told.now_ms).max(1);
         self.rose(name, labels) * 1_000.0 / ms as f64
     }
 }
 
-/// A group as its newest leader has it, or else the node that knows most of it.
+/// A group as its newest leader sees it, or else as the most up-to-date node does.
 fn best_view<'a>(seen: &'a [Seen], group: &str) -> Option<(&'a Seen, &'a v1::GroupStatus)> {
     let views =
         seen.iter().filter_map(|seen| Some((seen, seen.now.status.groups.iter().find(|it| it.group == group)?)));

@@ -1,4 +1,4 @@
-//! The metrics of a node, read from the text that Prometheus reads. Names are without their `portcullis_`.
+//! A node's metrics, parsed from the Prometheus text format. Names omit the `portcullis_` prefix.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ struct Sample {
     value: f64,
 }
 
-/// By name.
+/// Samples by metric name.
 #[derive(Debug, Clone, Default)]
 pub struct Samples(BTreeMap<String, Vec<Sample>>);
 
@@ -34,17 +34,17 @@ impl Samples {
         self.0.get(name).into_iter().flatten().filter(has)
     }
 
-    /// The sum of those of a name that have these labels; None where there is none.
+    /// The sum of the samples with this name and these labels; None if there are none.
     pub fn get(&self, name: &str, labels: &[(&str, &str)]) -> Option<f64> {
         self.matching(name, labels).map(|sample| sample.value).reduce(|sum, value| sum + value)
     }
 
-    /// The same, with 0 for none.
+    /// As `get`, but 0 if there are none.
     pub fn sum(&self, name: &str, labels: &[(&str, &str)]) -> f64 {
         self.get(name, labels).unwrap_or(0.0)
     }
 
-    /// The values that a label has among those of a name that are not 0.
+    /// The values of a label among the non-zero samples with this name.
     pub fn values(&self, name: &str, label: &str) -> BTreeSet<String> {
         self.matching(name, &[])
             .filter(|sample| sample.value != 0.0)

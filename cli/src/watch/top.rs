@@ -1,4 +1,4 @@
-//! One picture of the cluster: its nodes, its groups, and the calls since the picture before.
+//! One frame of `top`: the nodes, the groups, and the calls since the previous frame.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,10 +18,10 @@ const FAILURES: [&str; 8] = [
     "busy",
     "internal",
 ];
-/// The gauges of what waits at a node.
+/// The gauges of a node's queue lengths.
 const QUEUES: [&str; 5] = ["admission_waiting", "searches_waiting", "audit_queue", "group_proposals", "log_sync_queue"];
 
-/// The picture.
+/// One frame of the display.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Frame {
     pub time: String,
@@ -48,37 +48,37 @@ pub struct Node {
     pub ailments: BTreeSet<String>,
 }
 
-/// A group, by the word of its leader, or else of the node that has most of it.
+/// A group as reported by its leader, or else by the most up-to-date node.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Group {
     pub group: String,
     pub leader: Option<u64>,
     pub term: u64,
     pub entries_per_second: f64,
-    /// By member, the entries that its leader does not know it to have.
+    /// For each member, the number of entries that the leader has not seen it acknowledge.
     pub lag: BTreeMap<u64, u64>,
     pub outbox: u64,
-    /// Of the node whose index is furthest behind.
+    /// The backlog of the node whose index is furthest behind.
     pub unindexed_entries: u64,
 }
 
-/// A call, over all nodes.
+/// The statistics of one call, over all nodes.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Call {
     pub call: String,
     pub per_second: f64,
     pub failed_per_second: f64,
-    /// The bounds that half and 99 in 100 were within; None: beyond the highest.
+    /// The histogram bounds of the 50th and 99th percentiles; None if above the highest bucket.
     pub p50_ms: Option<f64>,
     pub p99_ms: Option<f64>,
 }
 
 impl Frame {
-    /// Of the nodes that answered.
+    /// Builds a frame from the nodes that answered.
     pub fn of(time: String, seen: &[Seen], silent: Vec<String>) -> Self {
         let groups: BTreeSet<&String> = seen.iter().flat_map(|it| &it.now.status.groups).map(|it| &it.group).collect();
         let names: BTreeSet<String> = seen.iter().flat_map(|it| it.now.samples.values("calls_total", "call")).collect();
-        // Its own looks are not what it is to show.
+        // Leave out the calls that `top` itself makes.
         let names = names.into_iter().filter(|name| name != "watch_report");
         let mut calls: Vec<Call> = names.map(|name| call(seen, name)).filter(|call| call.per_second > 0.0).collect();
         calls.sort_by(|one, other| other.per_second.total_cmp(&one.per_second));

@@ -1,6 +1,6 @@
-//! A witness (C2SP tlog-witness): keeps the newest checkpoint of each log that it watches on disk, and cosigns one only where it is
-//! shown that the log grew out of that. What it decides by stands in `model::audit::witness`. Each year of an audit log is a log of its own;
-//! who is known in one is known in all, so that nobody has to do anything at New Year.
+//! A witness (C2SP tlog-witness). It stores the newest checkpoint of each watched log on disk, and cosigns a new one
+//! only if it is proven to extend the stored one. The rules are in `model::audit::witness`. Each year of an audit log
+//! is a separate log, but a key that is known for one year is accepted for all, so a new year needs no operator action.
 
 mod serve;
 
@@ -37,13 +37,14 @@ pub struct Witness {
 pub enum NotCosigned {
     #[error(transparent)]
     Refused(#[from] Refused),
-    /// What it cosigned must be on its disk first.
+    /// A checkpoint must be on disk before it is cosigned.
     #[error("the checkpoint cannot be kept: {0}")]
     Disk(String),
 }
 
 impl Witness {
-    /// Opens a witness; a new directory gets a new key. A checkpoint that cannot be read is an error and never "nothing seen".
+    /// Opens a witness; a new directory gets a new key. An unreadable checkpoint is an error, and is never treated as
+    /// absent.
     pub fn open(dir: &Path, name: &str, logs: Vec<VerifierKey>, entropy: &dyn Entropy) -> Result<Self, CliError> {
         std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
         let lock = dir.join("lock");
@@ -63,13 +64,13 @@ impl Witness {
         Ok(Self { dir: dir.to_path_buf(), key, logs: by_origin, latest, _alone: alone })
     }
 
-    /// The key by which a log signs, or one of its years.
+    /// The signing key of a log, or of one of its years.
     fn log(&self, origin: &str) -> Option<VerifierKey> {
         let by_year = || self.logs.values().find_map(|log| log.for_origin(origin));
         self.logs.get(origin).cloned().or_else(by_year)
     }
 
-    /// The key by which others check its cosignatures.
+    /// The public key that verifies its cosignatures.
     pub fn key(&self) -> VerifierKey {
         self.key.verifier()
     }
@@ -90,15 +91,15 @@ impl Witness {
     }
 }
 
-/// Where the newest checkpoint of a log is kept: an origin may hold what no file name may.
+/// The file name for a log's newest checkpoint. An origin may contain characters that a file name cannot.
 fn file_of(origin: &str) -> String {
     format!("{}{CHECKPOINT}", to_hex(&Sha256::digest(origin)))
 }
 
-/// How the names of such files end.
+/// The extension of checkpoint files.
 const CHECKPOINT: &str = ".checkpoint";
 
-/// What was seen last of each log, by origin.
+/// Reads the latest checkpoint of each log, by origin.
 fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpoint>, CliError> {
     let mut latest = BTreeMap::new();
     for entry in std::fs::read_dir(dir).map_err(|error| CliError::path(dir, error))? {

@@ -19,11 +19,11 @@ use tokio::sync::Semaphore;
 
 use super::{NotCosigned, Witness};
 
-/// Bytes of a request at most: a note, and a proof of 63 lines.
+/// The maximum request size: a note and a proof of 63 lines.
 const BODY_BYTES_MAX: usize = NOTE_BYTES_MAX + 4096;
-/// Requests that wait for the disk at a time.
+/// The maximum number of requests waiting for the disk.
 const WAITING_MAX: usize = 64;
-/// A request has come whole by then.
+/// The deadline for receiving a whole request.
 const READ_MAX: Duration = Duration::from_secs(10);
 
 #[derive(Clone)]
@@ -59,7 +59,7 @@ async fn add(State(shared): State<Shared>, request: axum::extract::Request) -> R
     };
     let now = SystemClock.now().0 / 1000;
     let witness = shared.witness.clone();
-    // It waits for the disk.
+    // This blocks on disk I/O.
     let decided = tokio::task::spawn_blocking(move || {
         let decided = witness.add(&body, now);
         drop(place);

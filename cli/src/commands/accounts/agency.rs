@@ -58,7 +58,7 @@ pub struct Put {
     pub versioned: Versioned,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let function = match command {
         Command::Put(_) => Function::AgencyAdministration,
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_no_flag_names_stays_as_it_is() {
+    fn fields_without_a_flag_are_unchanged() {
         let before = v1::Agency {
             id: "FBI".into(),
             name: "Bureau".into(),

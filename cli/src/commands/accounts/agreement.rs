@@ -94,7 +94,7 @@ const DRAFT_HELP: &str = r#"Examples:
   portcullis agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --level 1 --system vetting \
     --authority "49 U.S.C. 114" --effective 2027-01-01 --expires 2028-01-01"#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Draft(args) => draft(globals, args).await,

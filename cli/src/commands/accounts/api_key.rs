@@ -80,7 +80,7 @@ impl Listed {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     run_with(globals, command, false).await
 }

@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_authenticator_is_read_as_it_is_given_or_by_its_secret_alone() {
+    fn an_authenticator_is_read_as_issued_or_from_its_bare_secret() {
         for digest in [CodeDigest::Sha1, CodeDigest::Sha256] {
             let secret = CodeSecret::new(digest, [7; 20]);
             assert_eq!(secret_in(&secret.address("Portcullis", "officer")), Some(secret));

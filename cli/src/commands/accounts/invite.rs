@@ -69,7 +69,7 @@ pub(crate) struct PortalFlag {
     portal: Option<String>,
 }
 
-/// Secrets are sent to it.
+/// Validates a portal address, to which secrets will be sent.
 pub(crate) fn web_address(text: &str) -> Result<String, String> {
     channel::download::uses_tls(text).map_err(|error| error.to_string())?;
     Ok(text.trim_end_matches('/').to_string())
@@ -207,7 +207,7 @@ struct Invited {
     #[serde(flatten)]
     progress: Progress,
     invitations: Vec<Invitation>,
-    /// Holds the invitations instead.
+    /// The file that holds the invitations, if they are not printed.
     file: Option<PathBuf>,
 }
 
@@ -288,7 +288,7 @@ async fn add(
     entropy: &SystemEntropy,
 ) -> Result<Invited, CliError> {
     if args.file.is_none() {
-        // A wrong flag is named without a cluster too.
+        // Report a bad flag by name even if the cluster is unreachable.
         read(args, &Existing::default())?;
     }
     let client = globals.client_for(Function::UserRequest)?;

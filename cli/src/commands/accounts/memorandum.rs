@@ -86,7 +86,7 @@ const DRAFT_HELP: &str = r#"Examples:
     --from 2027-01-01 --to 2028-01-01
   portcullis memorandum draft m-2027-2 --owner ICE --level-four --to-user agent-7 --verb record-view --from 2027-01-01 --to 2027-07-01"#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Draft(args) => draft(globals, args).await,

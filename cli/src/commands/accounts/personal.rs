@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn relations_have_a_kind_and_a_name_and_what_is_not_given_stays() {
+    fn relations_need_a_kind_and_a_name_and_omitted_fields_are_kept() {
         let read = read_relation("spouse:Tom Lee:1979-05-06").expect("reads");
         assert_eq!(
             (read.kind.as_str(), read.name.as_str(), read.birth_date.as_str()),
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_else_is_given_of_a_holder_is_written_and_what_was_shown_of_him_is_given_back() {
+    fn other_personal_fields_are_written_and_displayed_values_round_trip() {
         let shown = v1::Personal {
             name: "Ann Lee".into(),
             badge: "17".into(),

@@ -112,7 +112,7 @@ pub enum Command {
     },
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let (account, fact) = match command {
         Command::Show { user, before } => {

@@ -77,7 +77,7 @@ pub struct Approve {
     pub once: Once,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Show { version, proposed } => show(globals, version, proposed).await,
@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_checked_as_the_nodes_check_it_and_all_that_fails_is_named() {
+    fn a_policy_gets_the_nodes_checks_and_every_failure_is_reported() {
         let built_in = Bundle::built_in().expect("parses");
         assert_eq!(faults(built_in.text()), Ok(built_in.len()));
         let not_cedar = faults("permit everything").expect_err("no Cedar");

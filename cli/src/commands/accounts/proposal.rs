@@ -1,4 +1,4 @@
-//! What the commands that make or sign proposals share: sending one, and saying how far it is.
+//! Shared by the commands that create or sign proposals: sends a proposal and reports its progress.
 
 use cli_base::error::CliError;
 use cli_base::output::note;
@@ -7,7 +7,7 @@ use client::{Client, ClientError, v1};
 use model::access::proposal::STORED_MAX;
 use serde::Serialize;
 
-/// How far a proposal is.
+/// The approval status of a proposal.
 #[derive(Debug, Serialize)]
 pub(crate) struct Progress {
     pub(crate) proposal: String,
@@ -80,14 +80,14 @@ pub(crate) async fn propose(client: &Client, bundle: Bundle) -> Result<Progress,
     proposed(client, answer).await
 }
 
-/// How far a new proposal is, given the answer to proposing it.
+/// The status of a new proposal, given the response to its submission.
 pub(super) async fn proposed(
     client: &Client,
     answer: Result<v1::ChangeResponse, ClientError>,
 ) -> Result<Progress, ClientError> {
     match answer {
         Ok(change) => Ok(Progress::after(client, change).await),
-        // A repetition has new secrets, so the request id cannot settle it.
+        // A retry generates new secrets, so the request id cannot resolve an unknown outcome.
         Err(error) if error.outcome_unknown => {
             note("if `portcullis approve` lists the proposal, withdraw it; then run this command again");
             Err(ClientError { request_id: None, ..error })

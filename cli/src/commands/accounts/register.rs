@@ -147,7 +147,7 @@ pub enum Command {
     },
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let (item, versioned) = match command {
         Command::Controls { on, off, versioned } => return controls(globals, &on, &off, versioned).await,

@@ -61,7 +61,7 @@ pub(crate) async fn announce(globals: &Globals) {
     }
 }
 
-/// It begins no session of its own.
+/// Reads the notices with the existing session; never starts a new one.
 async fn of_session(globals: &Globals) -> Result<Vec<Reset>, CliError> {
     let client = Context { acknowledges: None, ..globals.acting()? }.client(globals.context_path()?)?;
     Ok(own(&client).await?)

@@ -47,7 +47,7 @@ pub struct Put {
     pub versioned: Versioned,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Put(args) => put(globals, args).await,

@@ -50,7 +50,7 @@ pub enum Command {
     Systems,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let client = globals.client()?;
     let get = |before| client.training(v1::GetTrainingRequest { before });

@@ -136,7 +136,7 @@ pub struct List {
     pub paging: Paging,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Request(args) => request(globals, args).await,

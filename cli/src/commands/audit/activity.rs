@@ -313,7 +313,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_answer_that_stands_in_the_log_twice_was_given_once() {
+    fn an_answer_logged_twice_is_counted_once() {
         let event = |index: u64, id: u8, answer: &str| {
             let terms = vec![v1::AuditTerm { field: "name".into(), value: "Ivan".into() }];
             let (recorded_at, id) = (UnixMillis(1_000 * index).rfc3339(), format!("{id:02x}").repeat(16));

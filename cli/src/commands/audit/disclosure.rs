@@ -264,7 +264,7 @@ pub struct Approve {
     once: Once,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::List(args) => list(globals, args).await,

@@ -30,7 +30,7 @@ struct Written {
     out: String,
 }
 
-/// The checkpoint that the proofs of a year lead to.
+/// The checkpoint against which a year's proofs verify.
 #[derive(Serialize)]
 struct LogOf {
     log: String,

@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_search_goes_on_where_one_of_the_same_log_ended() {
+    fn a_search_resumes_from_the_saved_position_of_the_same_log() {
         let dir = tempfile::tempdir().expect("a directory");
         let path = dir.path().join("position");
         let group = GroupId::Audit(0);

@@ -70,7 +70,7 @@ pub enum Command {
     },
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Tail(args) => tail::run(globals, args).await,

@@ -57,7 +57,7 @@ impl Replicas {
         Self::reach_with(client, log, true).await
     }
 
-    /// The same. Without `sees_members` it probes only the configured endpoints, and needs no `cluster-status`.
+    /// As `reach`. Without `sees_members` it probes only the configured endpoints, and needs no `cluster-status`.
     pub(super) async fn reach_with(client: &Client, log: YearLog, sees_members: bool) -> Result<Self, CliError> {
         let deadline = client.config().deadline;
         let (members, answers) = if sees_members {
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_agree_verify_and_one_that_is_away_is_no_failure() {
+    fn matching_replicas_verify_even_if_one_is_unreachable() {
         let (ok, root) = judged(vec![Ok([1; 32]), away(), Ok([1; 32])]);
         assert_eq!((ok, root.expect("verifies")), (vec![true, false, true], [1; 32]));
         let (ok, root) = judged(vec![away(), away()]);

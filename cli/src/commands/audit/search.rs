@@ -142,7 +142,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 pub struct Events<'a>(Vec<(Pages<'a>, VecDeque<v1::AuditEvent>)>);
 
 impl<'a> Events<'a> {
-    /// All, or those of one log from an index on.
+    /// Searches all logs, or one log starting at an index.
     pub async fn of(client: &'a Client, question: &Question, from: Option<u64>) -> Result<Self, CliError> {
         let groups = match from {
             Some(_) => vec![one_group(client, question.group).await?],

@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_the_answer_that_was_given_does_not_look_like_it() {
+    fn a_reconstruction_that_differs_from_the_original_answer_is_marked() {
         let shown = |compared: &str, reason: &str| {
             let event = Some(v1::AuditEvent { kind: "query".into(), ..Default::default() });
             let (compared, reason) = (compared.to_string(), reason.to_string());

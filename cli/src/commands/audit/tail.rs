@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn the_event_of_another_receipt_is_no_answer() {
+    fn an_event_with_another_receipt_is_rejected() {
         let events = |indices| page(indices, 9, "").events;
         assert_eq!(only_event(events(3..4), "R3").expect("is it").index, 3);
         for (indices, receipt) in [(3..4, "r4"), (3..5, "r3"), (3..3, "r3")] {

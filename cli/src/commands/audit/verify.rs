@@ -110,7 +110,7 @@ pub(super) struct Verified {
     group: String,
     size: u64,
     root: String,
-    /// How the year before ended.
+    /// The final checkpoint of the previous year.
     follows: Option<Ended>,
     /// The checkpoint that the policy trusts, if there is a policy.
     signed: Option<Signed>,
@@ -671,7 +671,7 @@ mod tests {
     }
 
     #[test]
-    fn an_export_that_is_consistent_in_itself_and_not_with_what_was_seen_is_found() {
+    fn a_self_consistent_export_that_contradicts_the_saved_checkpoint_is_detected() {
         let dir = tempfile::tempdir().expect("directory");
         let (out, state) = (dir.path().join("out"), dir.path().join("state"));
         let key = SignerKey::new("log.example", SignatureKind::Log, &[1; 32]).expect("named");

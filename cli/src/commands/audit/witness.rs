@@ -58,7 +58,7 @@ struct Told {
     logs: Vec<String>,
 }
 
-/// Runs it until a signal ends it.
+/// Runs the witness until it receives a signal.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let parse =
         |text: &String| VerifierKey::parse(text).map_err(|error| CliError::flag("--log", format!("{text}: {error}")));

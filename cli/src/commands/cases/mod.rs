@@ -75,7 +75,7 @@ fn typed(matches: &ArgMatches) -> Option<Typed> {
     Some(Typed { kind: kind.kind, verb: *kind.verbs.iter().find(|verb| verb.name == name)?, matches: matches.clone() })
 }
 
-/// Runs it.
+/// Runs the command.
 pub async fn run(globals: &Globals, Command(typed): Command) -> Result<(), CliError> {
     let result = match typed.verb.action {
         Action::Create => write::create(globals, &typed).await,

@@ -53,7 +53,7 @@ Examples:
 JSON: {\"nodes\":[{\"endpoint\",\"node\"|null,\"keeps\",\"newest\"|null,\"begun\"|null,\"complete_until\"|null,\"oldest\"|null,\"failure\"|null}],
        \"groups\":[{\"group\",\"nodes\",\"complete_until\"|null}],\"uncovered\"}";
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let backups = match command {
         Command::Status => status(&nodes(globals, Function::ClusterStatus).await?).await?,

@@ -122,7 +122,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     })
 }
 
-/// The status of a node that is from before a restore.
+/// The status of a node that predates a restore.
 #[derive(Serialize)]
 struct Superseded {
     #[serde(flatten)]
@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_has_its_unit() {
+    fn a_duration_needs_a_unit() {
         assert_eq!(["90s", "10m", "2h"].map(seconds), [Ok(90), Ok(600), Ok(7_200)]);
         assert!(["", "10", "m", "1.5h", "-1s", "1d"].into_iter().all(|text| seconds(text).is_err()));
     }

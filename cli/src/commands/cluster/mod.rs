@@ -258,7 +258,7 @@ impl Command {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let context = globals.acting_for(command.function())?;
     let client = context.client(globals.context_path()?)?;

@@ -171,7 +171,7 @@ async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError>
     let client = context.client(path)?;
     let functions = (Function::ClusterAdministration, Function::ClusterStatus);
     globals.require(&client, functions, "it first reads the placement").await?;
-    // First, or the cluster could admit the node again.
+    // Cancel the join first, or the cluster could admit the node again.
     let was_joining = match client.cancel_join(v1::CancelJoinRequest { node }).await {
         Ok(answer) => answer.cancelled > 0,
         // A group that is down must not keep a dead node in the others.
@@ -239,7 +239,7 @@ async fn remove(client: &Client, now: &Placement, node: u64) -> Result<Option<Pl
 struct Route {
     /// By a placement with so many voters. None: directly, and no other node changes.
     placed_voters: Option<u32>,
-    /// The voters that are left, if they are fewer than before.
+    /// The number of remaining voters, if it is lower than before.
     fewer_voters: Option<u32>,
 }
 

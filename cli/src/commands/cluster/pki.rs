@@ -169,7 +169,7 @@ impl Shown {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let now = SystemClock.now();
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;

@@ -110,7 +110,7 @@ impl From<Wish> for v1::PlacementRequest {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let function =
         if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };

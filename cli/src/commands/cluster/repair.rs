@@ -36,7 +36,7 @@ Examples:
   portcullis placement repair status
   portcullis placement repair pause";
 
-/// Runs it.
+/// Runs the command.
 pub async fn run(globals: &Globals, Command::Repair(verb): Command) -> Result<(), CliError> {
     let function = if matches!(verb, Verb::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };
     let client = globals.acting_for(function)?.client(globals.context_path()?)?;

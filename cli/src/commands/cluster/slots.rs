@@ -84,7 +84,7 @@ pub struct Wait {
     wait: u64,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let function =
         if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };

@@ -29,7 +29,7 @@ Example:
   portcullis upgrade raise 4
 JSON: {\"level\",\"nodes\":[{\"node\",\"address\",\"level\"|null,\"version\"|null}]}";
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let told = match command {
         Command::Status => globals.client_for(Function::ClusterStatus)?.upgrade_status().await?,

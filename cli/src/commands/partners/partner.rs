@@ -93,7 +93,7 @@ impl Ask {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let client = globals.client_for(Function::NcicQuery)?;
     let id = match command {

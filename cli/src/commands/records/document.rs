@@ -226,7 +226,7 @@ nothing. Documents missing from the file are removed: they check as unknown but 
 with --partial, if the file is cut short, or if rows are rejected (see --remove-missing). A change above the source's
 limit is held until approved (exit code 7)."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Add(args) => add(globals, *args).await,

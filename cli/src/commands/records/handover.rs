@@ -79,7 +79,7 @@ impl From<v1::HandoverSummary> for Summary {
     }
 }
 
-/// Runs it.
+/// Runs the command.
 pub async fn run(globals: &Globals, Args { dataset, agreement, owner, out }: Args) -> Result<(), CliError> {
     let (records, saved) = (out.join(RECORDS), out.join(STATE));
     let failed = |error| CliError::path(&records, error);

@@ -66,7 +66,7 @@ Examples:
 JSON of an image: {"id","state","caption","media_type","width","height","bytes","sha256","attached_at","attached_by"}; `list` has
 them under "rows"."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Attach { record, file, caption, once } => {

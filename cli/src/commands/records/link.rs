@@ -81,7 +81,7 @@ const SHOW_HELP: &str = r#"Each record is listed under the one that links to it,
 JSON: {"nodes":[{"id","kind","version","state","name","distance"}],"edges":[{"id","from","to","kind","since","evidence",
 "owner","created_at","created_by"}],"more","audit"}."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Add(args) => add(globals, args).await,

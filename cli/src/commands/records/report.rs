@@ -54,7 +54,7 @@ fn reports() -> PossibleValuesParser {
     PossibleValuesParser::new(ReportKind::ALL.iter().map(|kind| PossibleValue::new(kind.code()).help(kind.title())))
 }
 
-/// Runs it.
+/// Runs the command.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { report, port, first_day, last_day, by, out } = args;
     let format = out.as_deref().and_then(OutputFormat::of);

@@ -25,7 +25,7 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use crate::context::Globals;
 
-/// Rows that a node screens at a time for one stream, rows sent over one, and streams of one batch.
+/// The rows that a node screens concurrently per stream, the rows sent per stream, and the streams per batch.
 const STREAM_CONCURRENCY: usize = 8;
 const STREAM_ROWS: usize = 64;
 const STREAMS_MAX: usize = model::base::limits::USER_STREAMS_MAX / 2;

@@ -44,10 +44,11 @@ const CORRECT: &str = "To record a decision, enter the party again with that fie
 
 const KEYS: [(&str, &str); 5] =
     [("a", "admitted"), ("r", "referred"), ("x", "refused"), ("w", "withdrawn"), ("d", "departed")];
-/// Characters of a line of a zone, and of all of them (ICAO 9303: TD1, TD2, TD3).
+/// The line length and total length of each zone format (ICAO 9303: TD1, TD2, TD3).
 const ZONES: [(usize, usize); 3] = [(30, 90), (36, 72), (44, 88)];
 
-/// Bytes of a line, and lines of one party. No person or document reader types more, so more ends the command.
+/// Limits on the bytes in a line and the lines in a party. No person or document reader exceeds them, so longer input
+/// ends the command.
 const LINE_BYTES_MAX: usize = 256 * MRZ_CHARS_MAX;
 const PARTY_LINES_MAX: usize = 16 * TRAVELLERS_MAX;
 /// A scanner types its next line sooner than this, and an officer later.
@@ -251,7 +252,7 @@ async fn serve(
     Ok(())
 }
 
-/// Sends a decision, and asks for each class and reason that the node misses. None if the officer gives up.
+/// Sends a decision, and prompts for each class and reason that the node still requires. None if the officer cancels.
 async fn record(
     records: &Client,
     mut message: v1::DisposeRequest,

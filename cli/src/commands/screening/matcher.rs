@@ -90,7 +90,7 @@ impl Command {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let client = globals.client_for(command.function())?;
     match command {

@@ -94,7 +94,7 @@ JSON: {"overrides":[{"id","state","name","nationality","birth_date","documents",
 How often overrides were applied: the metric portcullis_hits_overridden_total, and "overridden" in the results of
 `audit tail`."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Record(args) => record(globals, args).await,

@@ -222,7 +222,7 @@ fn canonical(text: &str, parsed: Option<impl ToString>) -> String {
     parsed.map_or_else(|| text.to_string(), |value| value.to_string())
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     run_with(globals, command, false, &ScanFlags::default()).await
 }
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn each_zone_and_each_name_is_a_traveller_with_what_is_his() {
+    fn each_zone_and_name_becomes_a_traveller_with_their_own_fields() {
         let family =
             ["--name", "Ann", "--dob", "1970", "--name", "Ben", "--dob", "", "--mrz", "P<UTO", "--nationality", "fr"];
         let error = travellers(&family).expect_err("a nationality of one of two");

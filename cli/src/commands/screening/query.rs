@@ -106,7 +106,7 @@ impl From<Wanted> for v1::QueriesRequest {
     }
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     run_with(globals, command, None).await
 }

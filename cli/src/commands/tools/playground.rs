@@ -169,7 +169,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     let Args { full_replication, restart, ready_within, web, .. } = args;
     let program = node::program()?;
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
-    // Kept to the end of this function: then it is removed.
+    // The temporary directory is removed when this function returns.
     let temporary = match &data_dir {
         Some(_) => None,
         None => {
@@ -212,7 +212,8 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
             (layout, true, setup)
         }
     };
-    // A socket's path is short; where the directory's is not, the socket lies elsewhere and the context says where.
+    // Socket paths have a short length limit. If the directory's path is too long, the socket is created elsewhere and
+    // the context records its location.
     let short = match dir.control() {
         Some(_) => None,
         None => {

@@ -28,7 +28,7 @@ use crate::view::replay::Summary;
 
 /// The source names of the generated list and feed.
 const SOURCE: &str = "border";
-/// Clients that take turns, each with connections of its own.
+/// The maximum number of clients, which are used in turn and have separate connections.
 const CLIENTS_MAX: u16 = 4;
 const INSPECTIONS_AT_ONCE: usize = 4;
 /// The share of listed travellers that must be stopped.
@@ -36,7 +36,7 @@ const FOUND_LEAST: f64 = 0.995;
 /// The number of failures printed. As many in a row end the replay, since the cluster must be down.
 const FAILURES_TOLD_MAX: u64 = 20;
 const FAILURES_IN_A_ROW_MAX: u64 = 100;
-/// The least and the highest speed.
+/// The allowed range of speeds.
 const SPEEDS: std::ops::RangeInclusive<f64> = 0.01..=100_000.0;
 
 /// Flags of `replay`.

@@ -7,7 +7,7 @@ use cli_base::error::CliError;
 use cli_base::files::read_up_to;
 use cli_base::output::note;
 
-/// Files that one command reads.
+/// The maximum number of files that one command reads.
 const FILES_MAX: usize = 10_000;
 
 /// The named files, and the files directly in the named directories.

@@ -20,7 +20,7 @@ use crate::context::Globals;
 use crate::messages::to_json;
 use crate::view::columns;
 
-/// Of the files of one command.
+/// The maximum total size of the files of one command.
 const BYTES_MAX: usize = 256 << 20;
 
 const REPEAT: &str =

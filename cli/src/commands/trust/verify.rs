@@ -74,7 +74,7 @@ struct Seal {
     result: &'static str,
     kind: &'static str,
     signer: String,
-    /// Against the printed zone.
+    /// The result of comparing the holder with the printed zone.
     holder: &'static str,
 }
 

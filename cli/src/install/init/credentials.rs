@@ -34,7 +34,7 @@ use crate::pki::{Authority, Order, RENEWED_DAYS};
 use crate::signing_key;
 
 const PERSON_DAYS: u64 = 365;
-/// The longest that Apple's systems accept.
+/// The longest certificate validity that Apple's systems accept.
 const HTTPS_DAYS: i64 = 825;
 pub(in crate::install) const PURPOSE: &str = "administration";
 
@@ -85,7 +85,7 @@ pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Made,
     if plan.has(Kind::Refresh) {
         let dir = folder.of(Kind::Refresh);
         issuer.provide_user(REFRESH_USER, RENEWED_DAYS, &dir)?;
-        // Nobody is there to ask.
+        // A service has no user to prompt, so the banner is acknowledged in advance.
         let acknowledges = Some(to_hex(&banner_digest()));
         write_context(plan, &dir, &Context { acknowledges, ..context(plan, REFRESH_USER, options.station()) })?;
     }

@@ -69,7 +69,7 @@ fn founding(plan: &Plan, cluster: ClusterId) -> Result<Founding, CliError> {
     let options = &plan.options;
     let national = Vec::from_iter(options.administrators.iter().map(|it| it.user.clone()));
     let mut all = Vec::new();
-    // Each is the control officer of the one before.
+    // Each administrator is the control officer of the previous one.
     for (it, above) in options.administrators.iter().zip(national.iter().cycle().skip(1)) {
         let Administrator { user, name, investigation_completed, course_passed } = it.clone();
         all.push(Founder {

@@ -38,7 +38,7 @@ pub(crate) struct Founded {
     pub(crate) cluster_id: ClusterId,
     pub(crate) node: String,
     pub(crate) portal: Option<String>,
-    /// Of the portal's self-signed certificate, if it got one.
+    /// The SHA-256 of the portal's self-signed certificate, if it has one.
     pub(crate) portal_sha256: Option<String>,
     pub(crate) root_key: PathBuf,
     pub(crate) backups: Option<PathBuf>,

@@ -63,7 +63,7 @@ struct Outcome {
 #[derive(Serialize)]
 struct Loaded {
     crossings: usize,
-    /// Parties.
+    /// The number of referred parties.
     referrals: usize,
     lookouts: usize,
     flights: usize,

@@ -22,7 +22,7 @@ use crate::playground::layout::{CERTIFICATE_DAYS, Dir, Layout};
 use crate::playground::people::{AGENCY, STATION, everyone};
 use crate::playground::setup::ADMINISTRATORS;
 
-/// A node notes signs of life in the background, too late for a clock that jumps. So only the log-on counts.
+/// A node records session activity in the background, too late for a clock that jumps. So only the log-on counts.
 const SESSION_MS: u64 = IDLE_MAX_MS - 60_000;
 const DEADLINE: Duration = Duration::from_secs(30);
 

@@ -37,7 +37,7 @@ pub struct Agreement {
 }
 
 impl Agreement {
-    /// An agreement of an answer.
+    /// Converts an agreement from a response.
     pub fn new(message: v1::Agreement, audit: Option<v1::AuditRef>) -> Self {
         let terms = message.terms.unwrap_or_default();
         let system = |link: v1::SystemPrincipal| format!("{}={}", link.system, link.certificate);
@@ -110,7 +110,7 @@ pub struct Memorandum {
     pub owner: String,
     pub stage: String,
     pub in_force: bool,
-    /// None: the owner's records of level 4.
+    /// None if it covers the owner's level 4 records.
     pub class: Option<String>,
     pub to_agency: Option<String>,
     pub to_users: Vec<String>,
@@ -127,7 +127,7 @@ pub struct Memorandum {
 }
 
 impl Memorandum {
-    /// A memorandum of an answer.
+    /// Converts a memorandum from a response.
     pub fn new(message: v1::Memorandum, audit: Option<v1::AuditRef>) -> Self {
         let terms = message.terms.unwrap_or_default();
         Self {
@@ -193,7 +193,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_agreement_and_a_memorandum_say_whether_they_hold() {
+    fn agreements_and_memoranda_show_whether_they_are_in_force() {
         let terms = v1::AgreementTerms {
             kind: "moa".into(),
             functions: vec!["record-view".into(), "subject-query".into()],

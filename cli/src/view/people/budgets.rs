@@ -1,4 +1,4 @@
-//! Budgets of distinct records.
+//! Daily quotas of distinct records.
 
 use batch::answer::AuditRef;
 use client::v1;
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_budget_is_a_line_and_who_put_them_is_said() {
+    fn each_quota_has_a_line_and_the_author_is_shown() {
         let budgets = r#"{"desk":2000,"roles":{"steward":20000},"agencies":{}}"#.to_string();
         let put = v1::StampRecord { by: "head".into(), at: "2026-12-01T00:00:00.000Z".into() };
         let record = v1::BudgetsRecord { budgets, put: Some(put), version: 3, audit: None };

@@ -1,4 +1,4 @@
-//! People and powers as they are printed.
+//! Accounts and privileges as they are printed.
 
 pub mod agreement;
 pub mod budgets;
@@ -21,13 +21,13 @@ pub struct Page<T> {
 }
 
 impl<T> Page<T> {
-    /// A page of rows, and where the list goes on.
+    /// A page of rows, with the token for the next page.
     pub fn new(rows: impl IntoIterator<Item = T>, next_page_token: String, audit: Option<v1::AuditRef>) -> Self {
         let (rows, audit) = (rows.into_iter().collect(), audit.map(AuditRef::from));
         Self { rows, next_page_token: optional(next_page_token), audit }
     }
 
-    /// A line for each row, and how to read on.
+    /// A line for each row, and how to get the next page.
     pub fn to_text(&self, line: impl Fn(&T) -> String) -> String {
         let mut lines: Vec<String> = self.rows.iter().map(line).collect();
         match &self.next_page_token {
@@ -62,7 +62,7 @@ impl Stamp {
     }
 }
 
-/// A value with its label, on a line of its own where there is one.
+/// Writes a labelled value on its own line, unless it is empty.
 fn line(text: &mut String, label: &str, value: impl AsRef<str>) {
     use std::fmt::Write;
     let value = value.as_ref();

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::line;
 
-/// Access policies of a version.
+/// One version of the access policies.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Bundle {
     pub version: u64,
@@ -64,7 +64,7 @@ impl From<v1::AccessPoliciesResponse> for Policies {
 }
 
 impl Policies {
-    /// The text, under who stands for it.
+    /// The policy text, preceded by who is responsible for it.
     pub fn to_text(&self) -> String {
         let title = match self.policies.version {
             0 => "Built-in defaults".to_string(),
@@ -81,18 +81,18 @@ impl Policies {
     }
 }
 
-/// What came of checking a file.
+/// The result of checking a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Checked {
     pub file: String,
     pub text_sha256: String,
-    /// How many there are; none where one of the checks fails.
+    /// The number of policies; None if a check fails.
     pub policies: Option<usize>,
     pub faults: Vec<String>,
 }
 
 impl Checked {
-    /// What fails, or that nothing does.
+    /// The failures, or a message that there are none.
     pub fn to_text(&self) -> String {
         match self.policies {
             Some(count) => format!(
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn policies_say_who_stands_for_them_and_what_waits() {
+    fn policies_show_their_approvers_and_pending_proposals() {
         let bundle = |version, approver: &str| v1::AccessPolicyBundle {
             version,
             text: format!("text {version}\n"),

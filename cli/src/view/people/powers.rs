@@ -23,7 +23,7 @@ pub struct Agency {
 }
 
 impl Agency {
-    /// An agency of an answer.
+    /// Converts an agency from a response.
     pub fn new(message: v1::Agency, audit: Option<v1::AuditRef>) -> Self {
         let v1::Agency { id, name, external, operator, national, accepts_level_one, active, epoch, version } = message;
         let audit = audit.map(AuditRef::from);
@@ -68,7 +68,7 @@ pub struct Role {
 }
 
 impl Role {
-    /// A role of an answer.
+    /// Converts a role from a response.
     pub fn new(message: v1::Role, audit: Option<v1::AuditRef>) -> Self {
         let v1::Role { id, functions, put, version } = message;
         Self { id, functions, put: put.map(Stamp::from), version, audit: audit.map(AuditRef::from) }
@@ -95,7 +95,7 @@ mod tests {
     use crate::view::people::Page;
 
     #[test]
-    fn a_list_says_what_each_is_and_how_it_goes_on() {
+    fn a_list_shows_each_row_and_how_to_get_the_next_page() {
         let agency = |id: &str, change: fn(&mut v1::Agency)| {
             let mut message = v1::Agency { id: id.into(), name: "N".into(), active: true, ..Default::default() };
             change(&mut message);

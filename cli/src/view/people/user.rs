@@ -18,7 +18,7 @@ pub struct User {
     pub cause: Option<String>,
     pub agreed_by: Option<String>,
     pub agreed_as: Option<String>,
-    /// Why it may do nothing now, by rule and code.
+    /// Why the account cannot be used now, by rule and code.
     pub lacks: Vec<String>,
     pub personal: Option<Personal>,
     pub standing: Standing,
@@ -34,7 +34,7 @@ pub struct User {
     pub proposed_assign: Vec<String>,
     pub proposed_assign_by: Option<String>,
     pub certificates: Vec<String>,
-    /// By which its holder signs what gives rights.
+    /// The key with which the holder signs grants of privileges.
     pub signing_key: Option<String>,
     pub requested: Option<Stamp>,
     pub last_activity: String,
@@ -44,7 +44,7 @@ pub struct User {
     pub audit: Option<AuditRef>,
 }
 
-/// Who stands behind it.
+/// The account holder's personal details.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Personal {
     pub name: String,
@@ -66,7 +66,7 @@ pub struct Personal {
     pub federal_id: Option<String>,
 }
 
-/// Somebody near him.
+/// A relative or associate of the holder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Relation {
     pub kind: String,
@@ -75,7 +75,7 @@ pub struct Relation {
     pub document: Option<String>,
 }
 
-/// What keeps it in standing.
+/// The facts that keep the account eligible.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Standing {
     pub background: Option<String>,
@@ -182,7 +182,7 @@ impl From<v1::Personal> for Personal {
 
 impl From<v1::UserRecord> for User {
     fn from(message: v1::UserRecord) -> Self {
-        // By name, so that a new field is missed by nobody: the message has as many as this has.
+        // Every field is named, so that a new one cannot be overlooked: the message has the same fields as this struct.
         Self {
             user: message.user,
             agency: message.agency,

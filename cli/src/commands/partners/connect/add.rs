@@ -62,7 +62,7 @@ struct Added {
     progress: Progress,
     agency: String,
     template: Template,
-    /// Of the agreement, its system and the interface.
+    /// Used as the id of the agreement, its system and the interface.
     id: String,
     api_key: Option<String>,
     /// Where the partner calls the portal or the gateway.

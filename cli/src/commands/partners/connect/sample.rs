@@ -11,13 +11,13 @@ use model::base::time::UnixMillis;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-/// Nobody's name.
+/// A fictitious name.
 pub(super) const NAME: &str = "Portcullis Connectiontest";
 const SYSTEM_CAS: &str = "/etc/ssl/certs/ca-certificates.crt";
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The answer to the sample manifest is much smaller.
 const ANSWER_BYTES_MAX: u64 = 16 << 10;
-/// Files of a folder that are looked at.
+/// The maximum number of files examined in a folder.
 const FILES_MAX: usize = 10_000;
 
 /// What a step found, or why it failed.

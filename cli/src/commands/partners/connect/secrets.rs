@@ -9,7 +9,7 @@ use model::access::interface::{Declaration, QueryProtocol, Transport};
 use model::base::ids::to_hex;
 use model::base::time::Entropy;
 
-// The endings of the gateway's files.
+// The extensions of the gateway's files.
 const KEY: &str = "key";
 const TOKEN: &str = "token";
 pub(super) const INBOUND_TOKEN: &str = "inbound-token";

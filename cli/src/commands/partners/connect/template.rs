@@ -1,4 +1,4 @@
-//! The templates of `partner add`: what each kind of partner is agreed, and the interface that it gets.
+//! The templates of `partner add`: the agreement terms and the interface for each kind of partner.
 
 use std::collections::BTreeSet;
 

@@ -77,7 +77,7 @@ pub enum Command {
     Discard(letters::Discard),
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let (client, output) = (|| globals.client_for(Function::InterfaceManage), globals.output);
     match command {

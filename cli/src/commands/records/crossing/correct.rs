@@ -27,7 +27,7 @@ pub enum Command {
     Flagged(Flagged),
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Correct(args) => correct(globals, *args).await,

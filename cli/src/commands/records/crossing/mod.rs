@@ -108,7 +108,7 @@ All given filters must match. Enhanced licence and tribal card details are shown
 JSON: {"crossings":[{"id","encounter","at","port","lane","direction","mode","officer","name","birth_date","nationality",
 "document","plate","conveyance","disposition","class_of_admission","referral","comment"}],"next_page_token","audit"}."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::List(args) => list(globals, *args).await,

@@ -259,7 +259,7 @@ fn names_all(preview: &v1::PreviewResponse) -> bool {
     preview.change.as_ref().is_some_and(|change| change.before <= change.updated + change.unchanged)
 }
 
-/// Why the removals of a file without references may be wrong.
+/// Explains why the removals may be wrong for a file without references.
 fn doubtful_removal(preview: &v1::PreviewResponse, rejected: u64) -> Option<&'static str> {
     let change = preview.change.as_ref().filter(|change| change.removed > 0)?;
     if change.removed > change.updated + change.unchanged {

@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn what_rejected_rows_name_is_kept_and_what_they_do_not_is_said() {
+    fn references_of_rejected_rows_are_kept_and_missing_ones_are_reported() {
         let mut import = import(true);
         for reference in [Some("a".to_string()), None] {
             let rejection = Rejection { file: "l.csv".into(), row: 2, column: None, reason: "x".into(), reference };

@@ -2,7 +2,7 @@
 
 use prost::{DecodeError, Message};
 
-/// A list whose encoded entries take more is read a second time.
+/// A list whose encoded entries exceed this size is read a second time.
 const BYTES_MAX: usize = 32 << 20;
 
 /// Encoded batches, each with the position in the file at which it ended.

@@ -11,7 +11,7 @@ const UNSORTED: usize = 2_048;
 const HELD_MAX: usize = 8_192;
 const HELD_BYTES_MAX: usize = 4 << 20;
 
-/// Holds entries by slot, and takes batches from one slot after the other, round and round.
+/// Buffers entries by slot, and takes batches from the slots in round-robin order.
 pub struct SlotOrder<E> {
     /// The source that the records' ids derive from. None: entries are passed on as they come.
     source: Option<String>,

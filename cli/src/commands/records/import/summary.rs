@@ -39,7 +39,7 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// The harm that an import does to its source.
+/// The entries that an import removes, replaces or weakens in its source.
 #[derive(Debug, PartialEq, Serialize)]
 pub struct Change {
     #[serde(flatten)]
@@ -56,7 +56,7 @@ pub struct Example {
 }
 
 impl Change {
-    /// None if the import does no harm.
+    /// None if the import removes, replaces and weakens nothing.
     pub fn of(preview: &v1::PreviewResponse) -> Option<Self> {
         let counts = preview.change.map(ImportChange::from).filter(|counts| counts.harmed > 0)?;
         let example = |it: &v1::PreviewExample| Example { reference: it.source_ref.clone(), change: it.change.clone() };
@@ -68,7 +68,7 @@ impl Change {
         })
     }
 
-    /// The first harmed entries.
+    /// The first affected entries.
     pub fn examples_text(&self) -> String {
         let mut examples: Vec<String> =
             self.examples.iter().map(|it| format!("{} {}", it.reference, it.change)).collect();

@@ -152,7 +152,7 @@ pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
     globals.output.show(&updated(globals, args).await?, Change::to_text)
 }
 
-/// The same, without printing.
+/// Performs the update without printing the result.
 pub(crate) async fn updated(globals: &Globals, args: Update) -> Result<Change, CliError> {
     let Update { id, expected_version, fields, once } = args;
     let client = globals.client_for(Function::LookoutUpdate)?;
@@ -189,7 +189,7 @@ pub async fn remove(globals: &Globals, args: Remove) -> Result<(), CliError> {
             Some(second) => {
                 (message.request_id, message.expected_version) = (second_of(request).to_string(), answer.version);
                 let completed = second.client(path)?.remove_lookout(message).await;
-                // The first id determines both.
+                // Report the first request id: the second is derived from it.
                 answer = completed.map_err(|error| ClientError { request_id: Some(request), ..error })?;
                 note(format!("{} completes it", second.user));
             }
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn the_words_of_two_persons_have_request_ids_of_their_own_and_come_to_the_same_again() {
+    fn the_second_users_request_id_is_distinct_and_deterministic() {
         let first: RequestId = "00112233445566778899aabbccddeeff".parse().expect("an id");
         let second = second_of(first);
         assert_eq!(second.to_string(), "00112233445566778899aabbccddeefe");

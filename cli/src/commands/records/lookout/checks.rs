@@ -60,7 +60,7 @@ pub struct Page {
     pub page_token: String,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Trial(Trial { id, days, page: Page { page_size, page_token } }) => {

@@ -25,7 +25,7 @@ pub enum Command {
     WithdrawEdit(Decide),
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Pending(args) => pending(globals, args).await,

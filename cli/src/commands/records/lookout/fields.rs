@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_replaces_its_field_and_nothing_else() {
+    fn a_flag_replaces_only_its_own_field() {
         let mut lookout = Lookout::default();
         let identifying = Identifying {
             name: Some("A".into()),

@@ -55,7 +55,7 @@ pub enum Command {
     History(read::History),
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Create(args) => change::create(globals, *args).await,

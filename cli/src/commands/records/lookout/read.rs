@@ -65,7 +65,7 @@ fn stage(text: &str) -> Result<Stage, String> {
     })
 }
 
-/// The seconds of a span.
+/// Parses a duration into seconds.
 fn seconds(text: &str) -> Result<u64, String> {
     let wrong = || "expected a number of days, hours or minutes, such as 7d, 12h or 90m".to_string();
     let units = [("d", 86_400), ("h", 3_600), ("m", 60)];
@@ -102,7 +102,7 @@ pub struct VersionPage {
     pub before_version: u64,
 }
 
-/// Reads one.
+/// Prints one lookout.
 pub async fn get(globals: &Globals, args: Get) -> Result<(), CliError> {
     let Get { id, version } = args;
     let client = globals.client_for(Function::RecordView)?;

@@ -57,7 +57,7 @@ pub struct ReadArgs {
     pub ids: Vec<String>,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let client = globals.client_for(Function::RecordList)?;
     match command {

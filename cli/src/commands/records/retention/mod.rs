@@ -126,7 +126,7 @@ pub struct HoldArgs {
     why: Why,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let of_holds = matches!(command, Command::Hold(_) | Command::Release(_) | Command::Holds { .. });
     let client = &globals.client_for(if of_holds { Function::LegalHold } else { Function::RetentionManage })?;

@@ -90,7 +90,7 @@ fn percent(text: &str) -> Result<u32, &'static str> {
     number.filter(|number| *number <= 100).ok_or("expected 0 to 99, or `none`")
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let request_id = String::new();
     match args.command.unwrap_or(Command::List) {

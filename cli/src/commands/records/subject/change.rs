@@ -101,7 +101,7 @@ pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
     globals.output.show(&updated(globals, args).await?, Change::to_text)
 }
 
-/// The same, without printing.
+/// Performs the update without printing the result.
 pub(crate) async fn updated(globals: &Globals, args: Update) -> Result<Change, CliError> {
     let Update { id, expected_version, fields, once } = args;
     let client = globals.client_for(Function::RecordUpdate)?;

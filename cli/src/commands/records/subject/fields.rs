@@ -197,7 +197,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_given_replaces_its_field_and_what_was_told_stays() {
+    fn a_flag_replaces_its_field_and_the_narrative_is_kept() {
         let told = |text: &str| Narrative { text: text.into(), ..Narrative::default() };
         let mut subject = Subject { narratives: vec![told("first")], phones: vec!["1".into()], ..Subject::default() };
         let looks = Looks { eyes: Some("BRO".into()), caution: vec!["medical".into()], ..Looks::default() };
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_another_form_is_named_by_its_flag() {
+    fn a_malformed_value_is_reported_by_its_flag() {
         assert_eq!(licence_of("D1:CA:2030:x").expect_err("too much").field, "licence");
         assert_eq!(violation_of("undeclared").expect_err("too little").field, "violation");
     }

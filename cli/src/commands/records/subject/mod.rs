@@ -41,7 +41,7 @@ const HELP: &str = r#"A subject record holds an agency's information about a per
 narratives. Unlike a lookout, it causes no hits. Only its owner can change it; others report discrepancies with
 `subject note`."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Create(args) => change::create(globals, *args).await,

@@ -93,7 +93,7 @@ pub async fn list(globals: &Globals, args: List) -> Result<(), CliError> {
     paging.show(globals, read, Note::to_line).await
 }
 
-/// Settles one.
+/// Resolves a note.
 pub async fn settle(globals: &Globals, args: Settle) -> Result<(), CliError> {
     let Settle { id, once } = args;
     let client = globals.client_for(Function::RecordRemove)?;

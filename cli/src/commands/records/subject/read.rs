@@ -40,7 +40,7 @@ const LIST_HELP: &str = r#"Examples:
   portcullis subject list --all --output json   (one record a line)
 Spaces and punctuation in numbers are ignored; lookalike characters do not match. By name: `portcullis find`."#;
 
-/// Reads one.
+/// Prints one subject record.
 pub async fn show(globals: &Globals, args: Show) -> Result<(), CliError> {
     let Show { id, version } = args;
     let client = globals.client_for(Function::RecordView)?;

@@ -11,15 +11,15 @@ use model::base::limits::MESSAGE_BYTES_MAX;
 
 use crate::view::table::Table;
 
-/// Rows that are named one by one; the rest is counted.
+/// The maximum number of faulty rows reported individually; the rest are only counted.
 const FAULTS_SHOWN_MAX: usize = 20;
-/// Columns with a meaning of their own; any other is a field by its name.
+/// Reserved columns. Any other column becomes a field of the same name.
 const COLUMNS: [&str; 4] = ["code", "text", "valid_from", "valid_until"];
 
 /// What a file holds.
 #[derive(Debug, PartialEq)]
 pub struct File {
-    /// The version that it was made from, where it says so.
+    /// The table version that the file was exported from, if it states one.
     pub version: Option<u64>,
     pub entries: Vec<Entry>,
 }
@@ -100,7 +100,7 @@ fn of_record(header: &[String], record: &csv::StringRecord) -> Result<Entry, Inv
     convert::reference::entry_from(entry)
 }
 
-/// The entries, if none is wrong.
+/// Returns the entries if all rows are valid.
 fn checked(rows: Vec<Row>) -> Result<Vec<Entry>, String> {
     let (mut wrong, mut entries, mut places) = (Vec::new(), Vec::new(), Vec::new());
     for (row, entry) in rows {
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_json_file_says_what_it_was_made_from_and_a_part_is_refused() {
+    fn a_json_file_names_its_base_version_and_a_partial_table_is_refused() {
         let file = ports(r#"{"table":"ports","version":3,"entries":[{"code":"2504","text":"San Ysidro"}]}"#);
         assert_eq!(file, Ok(File { version: Some(3), entries: vec![Entry::new("2504", "San Ysidro")] }));
         for (text, reason) in [

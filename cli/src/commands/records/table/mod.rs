@@ -86,7 +86,7 @@ Example:
   portcullis table import ports ports.json
 JSON: {"id","version","change","request_id"}."#;
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::List => {

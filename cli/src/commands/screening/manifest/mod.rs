@@ -67,7 +67,7 @@ pub struct Paging {
     page_token: String,
 }
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Check(args) => check::run(globals, &args),

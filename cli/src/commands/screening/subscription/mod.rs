@@ -51,7 +51,7 @@ Examples:
   portcullis batch --in crew.xlsx --out answers.ndjson
   portcullis subscription create --in crew.xlsx --answers answers.ndjson --until 2027-06-30";
 
-/// Runs one of them.
+/// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let (client, request_id) = (globals.client_for(Function::BatchVetting)?, String::new());
     match command {

@@ -18,7 +18,7 @@ const GENUINE: &str = "P<SWESANDELIUS<<ELIN<<<<<<<<<<<<<<<<<<<<<<<<\nSP41000172S
 const JPEG_2000: &str = "P<SWENORRGARD<<TORVALD<<<<<<<<<<<<<<<<<<<<<<\nSP41000286SWE6211039M5912317<<<<<<<<<<<<<<00";
 const FORGED: &str = "P<SWEWIKANDER<<MALIN<<<<<<<<<<<<<<<<<<<<<<<<\nSP41000390SWE9002270F5912317<<<<<<<<<<<<<<08";
 const UNKNOWN: &str = "P<SWEOSTERLING<<IDA<<<<<<<<<<<<<<<<<<<<<<<<<\nSP41000404SWE7909087F5912317<<<<<<<<<<<<<<00";
-/// Of the holder of [`GENUINE`].
+/// The visa of the holder of [`GENUINE`].
 const VISA: &str = "VCSWESANDELIUS<<ELIN<<<<<<<<<<<<<<<<\nSV72000158SWE8506140F5912317<<<<<<<<";
 
 // The drawing of scripts/demo-portrait, in other colours.

@@ -42,7 +42,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("portcullis.bin"), prost_types_encode(&public))?;
     std::fs::write(out.join("wording.rs"), reword_impls(&DescriptorPool::from_file_descriptor_set(public.clone())?)?)?;
-    // Which answers name their evidence, so that a client keeps receipts of calls that it knows nothing else of.
+    // Record which responses carry an audit reference, so that a client can keep receipts for any call.
     let messages = public.file.iter().flat_map(|file| &file.message_type);
     let audited: BTreeMap<&str, &str> = messages
         .filter_map(|message| {
@@ -84,7 +84,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         writeln!(rpc, "}}")?;
     }
     std::fs::write(out.join("rpc.rs"), rpc)?;
-    // Messages that hold secrets print nothing of them (src/secret.rs).
+    // Messages that hold secrets have a redacting `Debug` (src/secret.rs).
     let secret = ["Factors", "PasskeyRequest", "SingleSignOnRequest", "SetPasswordRequest", "SetPasswordResponse"]
         .map(|name| format!(".portcullis.v1.{name}"));
     let secret = secret.into_iter().chain([".portcullis.v1.SetPasswordRequest.by".to_string()]);
@@ -121,7 +121,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     public_code.compile_fds(public)?;
     tonic_prost_build::configure().build_transport(false).bytes(".").compile_fds(peer)?;
     let key_service = protox::compile(["kms/v2/api.proto"], ["."])?;
-    // Both print as nothing what a key is in.
+    // Both hold key material, which their `Debug` omits.
     let secret = [".v2.DecryptResponse", ".v2.EncryptRequest"];
     tonic_prost_build::configure().build_transport(false).btree_map(".").skip_debug(secret).compile_fds(key_service)?;
     println!("cargo:rerun-if-changed=portcullis");

@@ -1,4 +1,4 @@
-//! Between the public messages and the rules' types; every field of a message is checked here, once.
+//! Conversions between public messages and model types. Every field of a message is validated here, once.
 
 use std::str::FromStr;
 
@@ -20,7 +20,7 @@ use model::screening::screen::Score;
 
 use crate::v1;
 
-/// The value of a code, or an error that lists the codes there are.
+/// Parses a code, or returns an error that lists the valid codes.
 macro_rules! coded {
     ($kind:ident, $field:expr, $text:expr) => {
         $kind::from_code(&$text).ok_or_else(|| {
@@ -66,7 +66,7 @@ pub fn date_from<T: FromStr<Err = Invalid>>(field: &str, text: &str) -> Result<O
     }
 }
 
-/// Takes a lookout from a message and validates it.
+/// Converts and validates a lookout.
 pub fn lookout_from(message: v1::Lookout) -> Result<Lookout, Invalid> {
     let v1::Lookout {
         subject,
@@ -115,7 +115,7 @@ fn justification_from(message: v1::Justification) -> Result<Justification, Inval
     })
 }
 
-/// None where nothing is said, so that an answer of before there was any is built again to its digest.
+/// None if the justification is empty, so that answers from before the field existed are rebuilt with the same digest.
 fn justification_to(justification: &Justification) -> Option<v1::Justification> {
     let Justification { category, basis, authority, stated_by, verified_by } = justification;
     (*justification != Justification::default()).then(|| v1::Justification {
@@ -195,8 +195,8 @@ fn registrations_from(registrations: Vec<v1::Registration>) -> Result<Vec<Regist
     registrations.into_iter().enumerate().map(registration).collect()
 }
 
-/// A lookout as it is shown: of numbers of social security the last four digits, and nothing of who is told that
-/// somebody asks (T06).
+/// A lookout for display: Social Security numbers show only their last four digits, and the query notification setting
+/// is omitted (T06).
 pub fn lookout_shown(lookout: &Lookout) -> v1::Lookout {
     let documents = documents_shown(&lookout.documents);
     v1::Lookout { documents, notify_on_query: None, notify_on_encounter: None, ..lookout_to(lookout) }
@@ -208,16 +208,17 @@ fn documents_shown(documents: &[Document]) -> Vec<v1::Document> {
     documents.iter().zip(documents_to(documents)).map(shown).collect()
 }
 
-/// Puts into a changed lookout what was not shown to whoever changed it: the numbers that [`unmask`] knows, and who is told
-/// of questions, which stays so unless he says otherwise.
+/// Restores in an edited lookout what its editor was not shown: the numbers that [`unmask`] resolves, and the query
+/// notification setting unless the edit sets it.
 pub fn unmask_lookout(message: &mut v1::Lookout, stored: &Lookout) {
     message.notify_on_query.get_or_insert(stored.notify_on_query);
     message.notify_on_encounter.get_or_insert(stored.notify_on_encounter);
     unmask(&mut message.documents, &stored.documents);
 }
 
-/// Whoever changes what he was shown gives the last four digits back: they stand for the number that is there. Where more numbers
-/// end so than are given back, nobody knows which is meant, and they stay masked, to be refused.
+/// Replaces masked numbers, as an editor sends them back, with the stored numbers that have the same last four digits.
+/// If more stored numbers match than were sent back, they are ambiguous and stay masked, so that validation rejects
+/// them.
 pub fn unmask(documents: &mut [v1::Document], stored: &[Document]) {
     let given: Vec<String> = documents.iter().map(|document| document.number.trim().to_string()).collect();
     let mut numbers: Vec<&Document> =
@@ -237,7 +238,7 @@ pub fn unmask(documents: &mut [v1::Document], stored: &[Document]) {
     }
 }
 
-/// The message of a lookout, whole: for whoever brings it in.
+/// Converts a lookout to an unmasked message, for imports.
 pub fn lookout_to(lookout: &Lookout) -> v1::Lookout {
     v1::Lookout {
         subject: lookout.subject.to_string(),
@@ -259,7 +260,7 @@ pub fn lookout_to(lookout: &Lookout) -> v1::Lookout {
     }
 }
 
-/// A text that may be absent, which is empty in messages.
+/// An optional text; empty in messages if absent.
 fn text_of(value: &Option<String>) -> String {
     value.clone().unwrap_or_default()
 }
@@ -308,7 +309,7 @@ fn registrations_to(registrations: &[Registration]) -> Vec<v1::Registration> {
     registrations.iter().map(registration).collect()
 }
 
-/// Takes policies from a message and validates them.
+/// Converts and validates policies.
 pub fn policies_from(message: v1::Policies) -> Result<Policies, Invalid> {
     let mut policies = Policies { version: message.version, policies: Vec::new() };
     for (at, policy) in message.policies.into_iter().enumerate() {
@@ -345,7 +346,7 @@ pub fn policies_to(policies: &Policies) -> v1::Policies {
     v1::Policies { version: policies.version, policies: policies.policies.iter().map(policy).collect() }
 }
 
-/// Takes the content of an override from a message and validates it.
+/// Converts and validates the content of an override.
 pub fn override_from(message: &v1::RecordOverrideRequest) -> Result<Override, Invalid> {
     let v1::RecordOverrideRequest { name, nationality, birth_date, documents, reason, expires, .. } = message;
     let birth_date = date_from("birth_date", birth_date)?;
@@ -401,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn t06_who_is_told_of_questions_is_shown_to_nobody_and_stays_so_until_somebody_says_otherwise() {
+    fn t06_query_notification_is_never_shown_and_is_kept_unless_an_edit_sets_it() {
         let mut stored = lookout_from(lookout(&[("passport", "X1")])).expect("is one");
         (stored.notify_on_query, stored.notify_on_encounter) = (true, false);
         let shown = lookout_shown(&stored);
@@ -425,14 +426,14 @@ mod tests {
     }
 
     #[test]
-    fn what_was_shown_stands_for_the_number_that_is_there_where_one_alone_is_meant() {
+    fn a_masked_number_resolves_to_the_stored_one_if_unambiguous() {
         let (ssn, other) = ("social-security", "tax-id");
         let stored = [(ssn, "111-22-3333"), ("passport", "X1"), (other, "222-33-4444")];
         let shown = lookout_shown(&lookout_from(lookout(&stored)).expect("is one")).documents;
         let shown: Vec<(&str, &str)> = shown.iter().map(|it| (it.kind.as_str(), it.number.as_str())).collect();
         assert_eq!(shown, [(ssn, "***-**-3333"), ("passport", "X1"), (other, "***-**-4444")]);
         assert_eq!(given_back(&stored, &shown), ["111-22-3333", "X1", "222-33-4444"]);
-        // Neither another kind nor another end stands for it.
+        // A different kind or different last digits do not match the stored number.
         for wrong in [("passport", "***-**-3333"), (ssn, "***-**-3334")] {
             assert_eq!(given_back(&stored, &[wrong]), [wrong.1]);
             let refused = lookout_from(lookout(&[wrong])).expect_err("is no number");

@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 
 use crate::v1::{Hit, Lookout, ScreenEntityRequest};
 
-/// So many names of an entity get the time of one query.
+/// An entity with up to this many names gets the time limit of a single query.
 pub const SHORT_ENTITY_NAMES: usize = 16;
 const SHORT_ENTITY_BYTES: usize = 1_024;
 

@@ -1,8 +1,8 @@
 //! The limits and codes of photographs and face comparisons, shared by nodes, gateways and clients.
 
-/// Lookouts of one request, and as many crossings.
+/// The maximum number of lookouts, and of crossings, in one request.
 pub const RECORDS_MAX: usize = 16;
-/// Bytes of a live photograph.
+/// The maximum size of a live photograph.
 pub const LIVE_BYTES_MAX: usize = 256 * 1_024;
 pub const SCORE_MAX: u32 = 100;
 

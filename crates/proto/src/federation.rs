@@ -1,12 +1,12 @@
 //! The limits and codes of federated queries, shared by nodes, gateways and clients.
 
-/// Hits in one partner's answer.
+/// The maximum number of hits in one partner's answer.
 pub const HITS_MAX: usize = 50;
-/// Bytes of a name, reference or other short field of an answer.
+/// The maximum size of a name, reference or other short field of an answer.
 pub const FIELD_BYTES_MAX: usize = 200;
-/// Bytes of a summary or remarks.
+/// The maximum size of a summary or remarks.
 pub const TEXT_BYTES_MAX: usize = 1_000;
-/// Tasks that a gateway works on for one partner.
+/// The maximum number of tasks that a gateway works on for one partner.
 pub const TASKS_MAX: usize = 512;
 /// The longest wait of one call.
 pub const WAIT_MS_MAX: u32 = 10_000;

@@ -11,7 +11,8 @@ mod secret;
 pub mod transport;
 pub mod wording;
 
-/// Every call and field of the public API and between nodes, one a line: what must stay as it is (`formats/README.md`).
+/// Every call and field of the public API and the peer protocol, one per line. These must not change
+/// (`formats/README.md`).
 pub const PROTOCOL: &str = include_str!(concat!(env!("OUT_DIR"), "/protocol.txt"));
 
 /// The public API: messages and clients. Its server is generated in `node/`.
@@ -24,20 +25,20 @@ pub mod v1 {
 
 /// The answer to a call of the public API.
 pub trait Answer {
-    /// What was called, as `Service.Method`, and where the evidence is. None of answers that hold no record data, and of changes, whose
-    /// event follows them.
+    /// The call, as `Service.Method`, and its audit reference. None for responses without record data, and for changes,
+    /// whose event is written afterwards.
     fn evidence(&self) -> Option<(&'static str, &v1::AuditRef)>;
 }
 
 include!(concat!(env!("OUT_DIR"), "/answers.rs"));
 
-/// What nodes of one cluster say to each other.
+/// The protocol between the nodes of a cluster.
 #[allow(clippy::all, clippy::unwrap_used, missing_docs)]
 pub mod peer {
     tonic::include_proto!("portcullis.peer.v1");
 }
 
-/// What the plugin of a key service speaks.
+/// The protocol of a key service plugin.
 #[allow(clippy::all, clippy::unwrap_used, missing_docs)]
 pub mod key_service {
     tonic::include_proto!("v2");
@@ -45,13 +46,13 @@ pub mod key_service {
 
 /// Names of request and error metadata.
 pub mod metadata {
-    /// Who asks.
+    /// The calling user.
     pub const USER: &str = "portcullis-user";
-    /// For which agency.
+    /// The caller's agency.
     pub const AGENCY: &str = "portcullis-agency";
-    /// From which port or station.
+    /// The caller's port or station.
     pub const PORT: &str = "portcullis-port";
-    /// Why, as a code.
+    /// The purpose of the request, as a code.
     pub const PURPOSE: &str = "portcullis-purpose";
     /// The handle of a session, 64 hexadecimal digits.
     pub const SESSION: &str = "portcullis-session";
@@ -59,7 +60,8 @@ pub mod metadata {
     pub const API_KEY: &str = "portcullis-api-key";
     /// The IP address of the browser or program that a portal acts for.
     pub const CLIENT: &str = "portcullis-client";
-    /// The caller's signature under a statement of what he asks for, where it gives rights (`model::command::signed`).
+    /// The caller's signature over a statement of the request, for requests that grant privileges
+    /// (`model::command::signed`).
     pub const SIGNATURE: &str = "portcullis-signature";
     /// Present on an import stream that omits the batches acknowledged on an earlier one.
     pub const RESUME: &str = "portcullis-resume";
@@ -67,15 +69,15 @@ pub mod metadata {
     pub const CODE: &str = "portcullis-code";
     /// The field at fault.
     pub const FIELD: &str = "portcullis-field";
-    /// `unknown` where a write may or may not have taken place.
+    /// `unknown` if a write may or may not have taken effect.
     pub const OUTCOME: &str = "portcullis-outcome";
-    /// [`CONNECTED`] where whoever asks has an island's answer already, and wants no other.
+    /// [`CONNECTED`] if the caller already has an island's answer and does not want another.
     pub const MODE: &str = "portcullis-mode";
-    /// The mode of an answer whose event a quorum holds.
+    /// The mode of an answer whose audit event is stored by a quorum.
     pub const CONNECTED: &str = "connected";
-    /// The mode of an answer whose event stands in the spools of a node.
+    /// The mode of an answer whose audit event is stored in a node's spools.
     pub const ISLAND: &str = "island";
-    /// `batch` where whoever asks can wait: the request comes after all others.
+    /// `batch` for a low-priority request, which is served after all others.
     pub const PRIORITY: &str = "portcullis-priority";
     pub const BATCH: &str = "batch";
     /// [`FOLLOW`] if the caller wants the local result at once, and gets partners' answers with `Federation.Follow`.

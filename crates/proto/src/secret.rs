@@ -1,4 +1,4 @@
-//! Messages that hold secrets print nothing of them, wherever they come into a log.
+//! `Debug` implementations that keep the secrets in messages out of logs.
 
 use std::fmt;
 

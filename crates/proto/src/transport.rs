@@ -1,5 +1,5 @@
-//! The network seam: where connections come from. TCP in production, simulated sockets in the simulation; tonic runs over
-//! either through the same code.
+//! The network abstraction: TCP in production, simulated sockets in the simulation. tonic runs over either through the
+//! same code.
 
 use std::future::Future;
 use std::io;
@@ -16,26 +16,26 @@ use tonic::transport::{Channel, Endpoint, Uri};
 
 use crate::coalesced::Coalesced;
 
-/// Between two signs of life on a connection.
+/// The interval between keep-alive pings.
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
-/// Within this time the other side answers them.
+/// The deadline for the reply to a keep-alive ping.
 const KEEP_ALIVE_ANSWER: Duration = Duration::from_secs(3);
 
-/// A future that is handed over.
+/// A boxed future that can be sent between threads.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// A byte stream in both directions.
 pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 
-/// What the other side of a connection proved of itself.
+/// The verified certificate of a connection's peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Certificate {
     /// Its names as text: URIs, mail addresses, user principal names.
     pub names: Vec<String>,
     /// SHA-256 of the certificate.
     pub fingerprint: [u8; 32],
-    /// Until when it is good.
+    /// When it expires.
     pub not_after: UnixMillis,
     /// The policies that it was issued under, as object identifiers.
     pub policies: Vec<String>,
@@ -55,12 +55,12 @@ pub struct LargeBody;
 pub struct Remote {
     /// Its address, for logs.
     pub address: String,
-    /// None: the network asks for no certificates.
+    /// None if the network does not use certificates.
     pub certificate: Option<Arc<Certificate>>,
 }
 
 impl Remote {
-    /// Somebody who proved nothing.
+    /// An unauthenticated peer.
     pub fn unproven(address: String) -> Self {
         Self { address, certificate: None }
     }
@@ -70,8 +70,8 @@ impl Remote {
 pub trait Network: Send + Sync + 'static {
     /// A connection to `host:port`.
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>>;
-    /// A connection to `host:port`, if who is there has a certificate of this name. A network without certificates takes
-    /// whoever is there.
+    /// Connects to `host:port`, and requires the peer's certificate to have this name. A network without certificates
+    /// accepts any peer.
     fn connect_to<'a>(&'a self, address: &'a str, _name: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         self.connect(address)
     }
@@ -85,7 +85,7 @@ pub trait Network: Send + Sync + 'static {
 
 /// Accepts connections.
 pub trait Listener: Send + 'static {
-    /// The next connection, with who is on its other side.
+    /// Accepts the next connection, and returns it with its peer.
     fn accept(&mut self) -> BoxFuture<'_, io::Result<(Box<dyn Stream>, Remote)>>;
     /// Where it listens.
     fn address(&self) -> io::Result<String>;
@@ -128,8 +128,8 @@ impl Listener for TcpAcceptor {
     }
 }
 
-/// A gRPC channel over the network, connected when first used and again when it broke; with a name, to nobody whose certificate
-/// has another.
+/// A gRPC channel that connects on first use and reconnects after a failure. If a name is given, the peer's certificate
+/// must have it.
 pub fn channel(
     network: Arc<dyn Network>,
     address: &str,
@@ -143,7 +143,7 @@ pub fn channel(
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(4 << 20);
     if !planted(KnownBug::DeadConnectionKept) {
-        // A connection that carries nothing any more, and of which nobody was told, is noticed and made anew.
+        // Keep-alive pings detect a connection that has died silently, so that it is re-established.
         endpoint = endpoint
             .http2_keep_alive_interval(KEEP_ALIVE)
             .keep_alive_timeout(KEEP_ALIVE_ANSWER)

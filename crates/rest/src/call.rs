@@ -1,4 +1,4 @@
-//! One request over HTTP as one gRPC call: a document for a document, or a line for each message of a stream.
+//! Serves one HTTP request as one gRPC call: a JSON document each way, or one line for each message of a stream.
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -30,12 +30,12 @@ use crate::json::{self, Reading};
 use crate::problem::Problem;
 use crate::{DEADLINE, JSON, JSON_LINES};
 
-/// Within this time the document of a request has arrived.
+/// The deadline for receiving a request's document.
 const ARRIVAL: Duration = Duration::from_secs(30);
 const LARGE_PARSES_MAX: usize = 2;
 const FEW_VALUES: usize = 2_000;
 
-/// Makes the call and gives its answer.
+/// Makes the call and returns its response.
 pub async fn make(
     services: Routes,
     parser: Parser,
@@ -45,7 +45,7 @@ pub async fn make(
     let (head, body) = request.into_parts();
     let streams = method.is_client_streaming();
     expect_type(&head.headers, if streams { JSON_LINES } else { JSON })?;
-    // The extensions hold who is on the other side of the connection.
+    // The extensions identify the connection's peer.
     let mut call = tonic::Request::from_parts(metadata(&head.headers), head.extensions, ());
     if let Some(deadline) = deadline(&head.headers)? {
         call.set_timeout(deadline);
@@ -85,7 +85,8 @@ pub async fn make(
     Ok(json::response(StatusCode::OK, JSON, Full::new(json::line(answer.get_ref())?)))
 }
 
-/// No form of a foreign page can send these types, so none can make a browser ask with its user's certificate.
+/// A cross-site form cannot send these content types, so it cannot make a browser send a request with its user's
+/// certificate.
 fn expect_type(headers: &HeaderMap, wanted: &str) -> Result<(), Problem> {
     let said = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()?.split(';').next());
     if said.is_some_and(|said| said.trim().eq_ignore_ascii_case(wanted)) {
@@ -100,7 +101,7 @@ fn metadata(headers: &HeaderMap) -> MetadataMap {
 }
 
 fn deadline(headers: &HeaderMap) -> Result<Option<Duration>, Problem> {
-    // The server would keep this one by itself, and say that it is over as gRPC does: with the status 200.
+    // The server would enforce this header itself, and report the timeout as gRPC does, with HTTP status 200.
     if headers.contains_key("grpc-timeout") {
         return Err(Problem::invalid(Some("grpc-timeout".into()), format!("is for gRPC: send {DEADLINE}")));
     }
@@ -170,8 +171,8 @@ impl Parser {
     }
 }
 
-/// The messages of a body up to the first line that is none. Nothing behind that is sent: an import that went on to its last
-/// step without a batch would remove what the batch named.
+/// The messages of a body, up to the first invalid line. Nothing after it is sent: an import that skipped a batch and
+/// reached its last step would remove that batch's entries.
 fn messages(
     parser: Parser,
     kind: MessageDescriptor,
@@ -193,7 +194,7 @@ fn messages(
             match message {
                 Ok(message) => yield message,
                 Err(problem) => {
-                    // Nobody is told where the caller has gone.
+                    // The send fails if the caller has disconnected.
                     drop(unread.send(problem.of_line(number)));
                     return;
                 }
@@ -202,7 +203,7 @@ fn messages(
     }
 }
 
-/// A line for each answer; and, since the status has left by then, a last one `{"problem": ...}` if the call did not end well.
+/// One line per response. The HTTP status has already been sent, so a failed call ends with a line `{"problem": ...}`.
 fn lines(mut answers: Streaming<DynamicMessage>, mut unread: oneshot::Receiver<Problem>) -> impl Stream<Item = Bytes> {
     async_stream::stream! {
         let failed = loop {
@@ -212,7 +213,7 @@ fn lines(mut answers: Streaming<DynamicMessage>, mut unread: oneshot::Receiver<P
                 None => break None,
             }
         };
-        // A line that could not be read comes first: that the stream ended early follows from it.
+        // An unreadable request line takes precedence, since it is what ended the stream early.
         if let Some(problem) = unread.try_recv().ok().or(failed) {
             yield format!("{}\n", serde_json::json!({ "problem": problem })).into();
         }

@@ -1,4 +1,4 @@
-//! Requests over HTTP against a service that answers with what it was asked.
+//! Tests HTTP requests against a service that echoes them.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -62,7 +62,7 @@ fn answer_of(method: &MethodDescriptor, message: &impl prost::Message) -> Dynami
     DynamicMessage::decode(method.output(), message.encode_to_vec().as_slice()).expect("of its kind")
 }
 
-/// Tells as warnings what arrived.
+/// Echoes the request as warnings.
 fn screen(
     method: &MethodDescriptor,
     request: tonic::Request<DynamicMessage>,
@@ -115,14 +115,14 @@ async fn a_call_arrives_with_its_connection_our_headers_and_its_deadline_and_not
 }
 
 #[tokio::test]
-async fn a_refusal_keeps_its_code_and_says_when_to_come_again() {
+async fn a_refusal_keeps_its_code_and_says_when_to_retry() {
     let (status, headers, lines) = ask(post(SCREEN, JSON), r#"{"name": "busy"}"#).await;
     assert_eq!(lines, [json!({"status": 429, "code": "busy", "detail": "come again", "retry_ms": 1200})]);
     assert_eq!((status, headers["retry-after"].as_bytes()), (429, &b"2"[..]));
 }
 
 #[tokio::test]
-async fn what_is_no_request_is_refused_by_what_is_wrong_with_it() {
+async fn a_malformed_request_is_refused_with_its_cause() {
     let long = format!(r#"{{"name": "{}"}}"#, "x".repeat(MESSAGE_BYTES_MAX));
     let nested = r#"{"lookout": {"names": [{"full": "Ann"}, {"full": 5}]}}"#;
     let deep = format!(r#"{{"name": {}"#, "[".repeat(100_000));
@@ -172,7 +172,7 @@ async fn a_stream_is_answered_line_by_line_up_to_what_cannot_be_read_or_served()
 }
 
 #[tokio::test]
-async fn the_description_has_every_call_with_its_words_and_refers_to_nothing_that_it_lacks() {
+async fn the_openapi_document_describes_every_call_and_has_no_dangling_reference() {
     let (status, _, lines) = ask(Request::get(DESCRIPTION), "").await;
     let (document, rest) = (&lines[0], Rest::new().expect("descriptors"));
     let api = rest.api().expect("descriptors");

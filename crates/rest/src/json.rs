@@ -1,4 +1,4 @@
-//! Messages as JSON, by the mapping of proto3 with the field names of the `.proto` files, and as gRPC carries them.
+//! Encodes messages as JSON, by the proto3 mapping with the field names of the `.proto` files, and for gRPC.
 
 use std::convert::Infallible;
 
@@ -14,10 +14,10 @@ use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use crate::problem::Problem;
 use crate::unique_fields::UniqueFields;
 
-/// Empty fields too: an answer without hits says `"hits": []` and `"partial": false`.
+/// Empty fields are written too: a response without hits has `"hits": []` and `"partial": false`.
 const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
 
-/// The message that a text stands for. A field that it does not have is refused: a misspelt one would not be asked.
+/// Parses a message. Unknown fields are rejected, because a misspelt one would silently be left out of the query.
 pub fn read(kind: MessageDescriptor, text: &[u8]) -> Result<DynamicMessage, Problem> {
     let (mut json, mut track) = (serde_json::Deserializer::from_slice(text), serde_path_to_error::Track::new());
     let message = DynamicMessage::deserialize(kind, serde_path_to_error::Deserializer::new(&mut json, &mut track));
@@ -40,7 +40,7 @@ pub fn line(message: &DynamicMessage) -> Result<Bytes, Problem> {
     Ok(text.into())
 }
 
-/// A response that nobody on its way may keep.
+/// A response that must not be cached.
 pub fn response<B>(status: StatusCode, media_type: &'static str, body: B) -> Response<Body>
 where
     B: hyper::body::Body<Data = Bytes, Error = Infallible> + Send + 'static,

@@ -1,7 +1,7 @@
 //! The public API as JSON over HTTP: `POST /v1/SERVICE/METHOD`, and `GET /v1/openapi.json`, which describes it.
 //!
-//! A request becomes a gRPC call of the node's own services, with the certificate of its connection. Nothing is decided here:
-//! it passes the one gate, and its answer is one that the audit released (decision 50).
+//! A request becomes a gRPC call to the node's own services, with the certificate of its connection. Nothing is decided
+//! here: the call gets the same authorisation as any other, and its response is released by the audit (decision 50).
 
 mod call;
 #[cfg(test)]
@@ -28,17 +28,17 @@ use tower::{Layer, Service};
 use crate::problem::Problem;
 pub use crate::unique_fields::UniqueFields;
 
-/// What no path of a gRPC service begins with.
+/// The path prefix of JSON calls. No gRPC path starts with it.
 const PREFIX: &str = "/v1/";
 const DESCRIPTION: &str = "/v1/openapi.json";
-/// The header with the milliseconds within which an answer is wanted.
+/// The header that gives the request's deadline in milliseconds.
 const DEADLINE: &str = "portcullis-deadline-ms";
 const JSON: &str = "application/json";
-/// A document of JSON on each line, for the calls that stream.
+/// One JSON document per line, for streaming calls.
 const JSON_LINES: &str = "application/x-ndjson";
 
-/// Serves JSON beside the gRPC services that it is laid over; clones share it. The default reads the API's descriptors
-/// at the first JSON request, so that a node starts sooner.
+/// A layer that serves JSON beside the gRPC services that it wraps; clones share its state. The default reads the API's
+/// descriptors at the first JSON request, so that a node starts sooner.
 #[derive(Clone, Default)]
 pub struct Rest {
     api: Arc<OnceLock<Api>>,
@@ -52,7 +52,7 @@ struct Api {
 }
 
 impl Rest {
-    /// For every call of the public API.
+    /// Creates the layer for all calls of the public API.
     pub fn new() -> Result<Self, DescriptorError> {
         let rest = Self::default();
         rest.api()?;
@@ -100,7 +100,7 @@ fn expect(verb: Method, request: &Request<Body>) -> Result<(), Problem> {
     if request.method() != verb {
         return Err(Problem::only_by(verb));
     }
-    // Left unread, a filter in the address would give an answer to another question than was meant.
+    // Ignoring a filter in the query string would answer a different query from the intended one.
     match request.uri().query() {
         Some(_) => {
             Err(Problem::invalid(None, "query parameters are not supported: put the fields into the body".into()))
@@ -117,7 +117,7 @@ impl Layer<Routes> for Rest {
     }
 }
 
-/// gRPC as it comes, and JSON.
+/// Passes gRPC through unchanged, and serves JSON.
 #[derive(Clone)]
 pub struct Both {
     rest: Rest,
@@ -135,7 +135,7 @@ impl Service<Request<Body>> for Both {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
-        // gRPC is HTTP/2 alone: a form that a browser posts to one of its paths is none.
+        // gRPC uses only HTTP/2. A form that a browser posts to a gRPC path is not a gRPC call.
         if request.version() == Version::HTTP_2
             && request.method() == Method::POST
             && !request.uri().path().starts_with(PREFIX)

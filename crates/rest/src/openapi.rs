@@ -1,4 +1,5 @@
-//! The OpenAPI 3.1 document of the API, made from its descriptors, with the comments of the `.proto` files as its words.
+//! The API's OpenAPI 3.1 document, generated from its descriptors. Descriptions come from the comments in the `.proto`
+//! files.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,7 @@ const ABOUT: &str = "Every call of the gRPC API, as JSON. Your certificate ident
      (/v1/sessions/banner, /v1/sessions/log-on). A write carries a request_id, 32 hexadecimal digits: 48 bits of \
      milliseconds since 1970, then 80 random bits. Retries with the same ID are idempotent for 24 hours.";
 
-/// The headers of a request: name, whether it is needed, and what it says.
+/// The request headers: name, whether it is required, and description.
 const HEADERS: [(&str, bool, &str); 8] = [
     (metadata::USER, true, "The user or system named in the client certificate."),
     (metadata::AGENCY, true, "For which agency."),
@@ -26,7 +27,7 @@ const HEADERS: [(&str, bool, &str); 8] = [
     (metadata::PRIORITY, false, "`batch` for low-priority requests."),
 ];
 
-/// The document of these calls, by their paths.
+/// Builds the document for these calls, which are keyed by path.
 pub fn document(pool: &DescriptorPool, methods: &BTreeMap<String, MethodDescriptor>) -> Value {
     let paths: Map<_, _> =
         methods.iter().map(|(path, call)| (path.clone(), json!({"post": operation(call)}))).collect();
@@ -92,7 +93,7 @@ fn reference(name: &str) -> Value {
 fn schema(kind: &MessageDescriptor) -> Value {
     let fields: Map<_, _> = kind.fields().map(|field| (field.name().to_string(), property(&field))).collect();
     let mut schema = json!({"type": "object", "properties": fields});
-    // Of a `oneof` a message has one field at most. That of an optional field has no second one.
+    // A message sets at most one field of a `oneof`. The synthetic `oneof` of an optional field has only one.
     let mut exclusive = Map::new();
     for choice in kind.oneofs().filter(|choice| choice.fields().len() > 1) {
         for field in choice.fields() {
@@ -123,7 +124,7 @@ fn value(kind: &Kind) -> Value {
         Kind::Double | Kind::Float => json!({"type": "number"}),
         Kind::Int32 | Kind::Sint32 | Kind::Sfixed32 => json!({"type": "integer", "format": "int32"}),
         Kind::Uint32 | Kind::Fixed32 => json!({"type": "integer", "minimum": 0, "maximum": u32::MAX}),
-        // Texts, since the numbers of many readers of JSON have 53 bits.
+        // Strings, since many JSON parsers keep only 53 bits of a number.
         Kind::Int64 | Kind::Sint64 | Kind::Sfixed64 => json!({"type": "string", "format": "int64"}),
         Kind::Uint64 | Kind::Fixed64 => json!({"type": "string", "format": "uint64"}),
         Kind::Bool => json!({"type": "boolean"}),
@@ -152,7 +153,7 @@ fn problem() -> Value {
     })
 }
 
-/// With the comments above and behind the thing at a path of its file, if it has any.
+/// Adds the leading and trailing comments of the item at a path in its file, if it has any.
 fn described(mut thing: Value, file: &FileDescriptor, path: &[i32]) -> Value {
     let places = file.file_descriptor_proto().source_code_info.iter().flat_map(|source| &source.location);
     let comments =

@@ -1,4 +1,4 @@
-//! What is said in place of an answer: a problem document (RFC 9457) with the API's stable code.
+//! Error responses: a problem document (RFC 9457) with the API's stable error code.
 
 use bytes::Bytes;
 use http_body_util::Full;
@@ -40,21 +40,21 @@ impl Problem {
         Self { status: status.as_u16(), code: code.to_string(), detail, hints: Box::default() }
     }
 
-    /// Something is wrong with what was sent.
+    /// The request is invalid.
     pub fn invalid(field: Option<String>, detail: String) -> Self {
         let mut problem = Self::new(StatusCode::BAD_REQUEST, "invalid", detail);
         problem.hints.field = field;
         problem
     }
 
-    /// The path is asked by another verb.
+    /// The path requires a different HTTP method.
     pub fn only_by(verb: Method) -> Self {
         let mut problem = Self::new(StatusCode::METHOD_NOT_ALLOWED, "invalid", format!("this path requires {verb}"));
         problem.hints.allowed = Some(verb);
         problem
     }
 
-    /// The same of one line of a stream, counted from 1.
+    /// Attributes the problem to a line of a stream, counted from 1.
     pub fn of_line(mut self, line: u64) -> Self {
         self.hints.line = Some(line);
         self
@@ -78,7 +78,7 @@ impl From<Status> for Problem {
     fn from(status: Status) -> Self {
         let said = |key| status.metadata().get(key).and_then(|value| value.to_str().ok()).map(str::to_string);
         let http = status_of(status.code());
-        // What the transport refuses has no code of ours.
+        // Errors from the transport have no Portcullis error code.
         let unnamed = if http.is_client_error() { "invalid" } else { "internal" };
         let code = said(metadata::CODE).unwrap_or_else(|| unnamed.to_string());
         let hints = Hints {
@@ -91,7 +91,7 @@ impl From<Status> for Problem {
     }
 }
 
-/// As `google.rpc.Code` has it, but that a refusal as things stand is a conflict and no fault of the request.
+/// Follows `google.rpc.Code`, except that a failed precondition is a conflict and not a bad request.
 fn status_of(code: Code) -> StatusCode {
     match code {
         Code::InvalidArgument | Code::OutOfRange => StatusCode::BAD_REQUEST,

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 /// Consecutive failures that open the circuit.
 const FAILURES_MAX: u32 = 5;
-/// Between trial calls while it is open.
+/// The pause between trial calls while the circuit is open.
 const PAUSE: Duration = Duration::from_secs(15);
 
 #[derive(Default)]

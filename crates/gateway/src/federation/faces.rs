@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use super::answer::{Failure, fit, parse};
 use super::{Partner, WAIT_MS};
 
-/// Comparisons at a time. Each holds two photographs.
+/// The maximum number of concurrent comparisons. Each holds two photographs.
 const ROOM: usize = 32;
 
 #[derive(Deserialize)]

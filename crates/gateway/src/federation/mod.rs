@@ -20,11 +20,11 @@ use self::answer::Failure;
 pub(crate) use self::partner::Partner;
 use crate::https::Endpoint;
 
-/// Queries at a time, and as many confirmations, which stay open much longer.
+/// The maximum number of concurrent queries, and likewise of confirmations, which stay open much longer.
 const ROOM: usize = TASKS_MAX / 2;
 /// Short, so that a node that hangs is soon replaced by another.
 const WAIT_MS: u32 = 2_000;
-/// While there is no room for another query.
+/// The wait while the limit on concurrent queries is reached.
 const BUSY_WAIT_MS: u32 = 50;
 
 /// Serves a partner until `stop`. Unfinished tasks stay in the queue for the next gateway.

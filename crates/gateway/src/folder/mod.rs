@@ -17,7 +17,7 @@ pub use dir::Entry;
 const SETTLE_MS: u64 = 1_000;
 /// Files stay in `done` this long, in case their writer had only paused.
 const LINGER_MS: u64 = 600_000;
-/// Files that are watched at a time.
+/// The maximum number of files watched at a time.
 const WATCHED_MAX: usize = 1_000;
 const UNFINISHED: [&str; 4] = [".tmp", ".part", ".partial", ".filepart"];
 const NAME_LENGTH_MAX: usize = 100;

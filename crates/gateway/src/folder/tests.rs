@@ -11,7 +11,7 @@ fn only(entries: impl IntoIterator<Item = Entry>) -> Entry {
 }
 
 #[test]
-fn a_file_is_taken_when_it_rests_and_again_if_its_writer_had_only_paused() -> io::Result<()> {
+fn a_file_is_taken_once_it_stops_changing_and_again_if_its_writer_had_only_paused() -> io::Result<()> {
     let root = tempfile::tempdir()?;
     let (folder, mut watched) = (Folder::new(root.path(), "a"), Watched::default());
     assert!(folder.waiting()?.is_empty());

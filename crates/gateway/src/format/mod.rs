@@ -12,15 +12,15 @@ mod paxlst;
 use model::base::error::Invalid;
 use proto::v1::{Interface, InterfaceItem};
 
-/// Bytes of a message that is read.
+/// The maximum size of an inbound message.
 pub const BYTES_MAX: usize = 8 << 20;
-/// Items of a message that is read.
+/// The maximum number of items in an inbound message.
 const ITEMS_MAX: usize = 50_000;
-/// Unreadable items of a message. Each becomes a dead letter, and their number is limited.
+/// The maximum number of unreadable items in a message. Each becomes a dead letter.
 const REJECTED_MAX: usize = 500;
-/// JSON values or XML elements of a message, which take far more memory than their text.
+/// The maximum number of JSON values or XML elements in a message, which take far more memory than their text.
 const VALUES_MAX: usize = 500_000;
-/// Bytes of all items after reading. A CSV header is repeated in each of them.
+/// The maximum size of all decoded items. A CSV header is repeated in each of them.
 const DECODED_BYTES_MAX: usize = 4 * BYTES_MAX;
 const REASON_CHARS_MAX: usize = 300;
 

@@ -29,7 +29,7 @@ pub struct Receipt {
     /// Items of which the cluster already had this version or a later one.
     duplicates: usize,
     refused: usize,
-    /// Those of the first refusals.
+    /// The reasons for the first refusals.
     reasons: Vec<String>,
     /// Why the cluster has no copy of some part.
     #[serde(rename = "error", skip_serializing_if = "Option::is_none")]
@@ -172,7 +172,7 @@ impl<'a> Intake<'a> {
     /// Goes on if repeating would not help, so that one bad message cannot hold up later lookouts.
     async fn not_kept(&mut self, error: ClientError) -> Result<(), Fault> {
         if error.code == RefusalCode::WrongState.code() {
-            // This call changes nothing. It fails if the interface was stopped, but not if it is only out of room.
+            // This call changes nothing. It fails if the interface was stopped, but not if it is only out of space.
             let (interface, holder) = (self.link.name(), "nobody".into());
             self.client
                 .lease_interface(v1::InterfaceLeaseRequest { interface, holder, release: true, ..Default::default() })

@@ -13,7 +13,7 @@ use crate::fault::Fault;
 use crate::https::Endpoint;
 use crate::link::Link;
 
-/// Between reads that found nothing to send.
+/// The pause after a read that found nothing to send.
 const POLL_EVERY: Duration = Duration::from_millis(500);
 const POST_TIMEOUT: Duration = Duration::from_secs(60);
 

@@ -1,4 +1,4 @@
-//! Disclosures: requests into the rules' types, and entries and cases into what answers hold.
+//! Disclosures: converts requests to model types, and entries and cases to response messages.
 
 use model::audit::disclosure::{
     Basis, CaseText, Condition, DisclosedRecord, Disclosure, DisclosureCase, Inquiry, Origin, Recipient,
@@ -16,7 +16,7 @@ pub fn id(field: &str, text: &str) -> Result<RecordId, Invalid> {
     text.parse().map_err(|error: Invalid| Invalid::new(field, error.reason))
 }
 
-/// Takes who is told of a record.
+/// Parses the recipient of a disclosure.
 pub fn recipient_from(message: Option<v1::DisclosureRecipient>) -> Result<Recipient, Invalid> {
     let v1::DisclosureRecipient { name, agency, address } = message.unwrap_or_default();
     let to = Recipient { name, agency, address };
@@ -24,7 +24,7 @@ pub fn recipient_from(message: Option<v1::DisclosureRecipient>) -> Result<Recipi
     Ok(to)
 }
 
-/// Takes what allows a disclosure.
+/// Parses the legal basis of a disclosure.
 pub fn basis_from(message: v1::DisclosureBasis) -> Result<Basis, Invalid> {
     let basis = || -> Result<Basis, Invalid> {
         let basis = Basis::new(coded!(Condition, "condition", message.condition)?, message.reference);
@@ -34,7 +34,7 @@ pub fn basis_from(message: v1::DisclosureBasis) -> Result<Basis, Invalid> {
     basis().map_err(|error| error.within("basis"))
 }
 
-/// How somebody asked who is not at a terminal of ours.
+/// Parses how an external requester made their inquiry.
 fn inquiry(text: &str) -> Result<Inquiry, Invalid> {
     match Inquiry::from_code(text) {
         Some(inquiry) if inquiry != Inquiry::Online => Ok(inquiry),
@@ -42,7 +42,7 @@ fn inquiry(text: &str) -> Result<Inquiry, Invalid> {
     }
 }
 
-/// Takes what is written in a case.
+/// Parses the text of a case.
 pub fn case_text_from(message: &v1::RequestDisclosureRequest) -> Result<CaseText, Invalid> {
     let text = CaseText {
         inquiry: inquiry(&message.inquiry)?,
@@ -55,7 +55,7 @@ pub fn case_text_from(message: &v1::RequestDisclosureRequest) -> Result<CaseText
     Ok(text)
 }
 
-/// Takes a disclosure that took place by word or letter, before now; its record is still to be added.
+/// Parses a past oral or written disclosure. The caller adds its record.
 pub fn disclosure_from(
     message: &v1::RecordDisclosureRequest,
     given_by: &str,
@@ -97,7 +97,7 @@ fn basis_to(basis: &Basis) -> v1::DisclosureBasis {
     v1::DisclosureBasis { condition, reference: basis.reference.clone() }
 }
 
-/// The message of an entry; where it stands in the log is still to be added.
+/// Converts an entry to a message. The caller adds its position in the log.
 pub fn entry_to(disclosure: &Disclosure, record: &DisclosedRecord) -> v1::DisclosureEntry {
     let v1::DisclosureBasis { condition, reference } = basis_to(&disclosure.basis);
     let (origin, inquiry) = (disclosure.origin, disclosure.inquiry);
@@ -120,7 +120,7 @@ pub fn entry_to(disclosure: &Disclosure, record: &DisclosedRecord) -> v1::Disclo
     }
 }
 
-/// The message of a case, with what is written in it.
+/// Converts a case and its text to a message.
 pub fn case_to(case: &DisclosureCase, text: &CaseText) -> v1::DisclosureCase {
     let stamp = |stamp: &Stamp| v1::StampRecord { by: stamp.by.to_string(), at: stamp.at.rfc3339() };
     let decided = case.decided.as_ref();
@@ -142,7 +142,7 @@ pub fn case_to(case: &DisclosureCase, text: &CaseText) -> v1::DisclosureCase {
     }
 }
 
-/// The message of who was told by a case.
+/// Converts a case's recipient to a message.
 pub fn told_to(text: &CaseText) -> v1::DisclosureRecipient {
     recipient_to(&text.to)
 }

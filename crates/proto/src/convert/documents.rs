@@ -1,4 +1,4 @@
-//! Between travel documents and their messages; every field is checked here, once.
+//! Conversions between travel documents and their messages. Every field is validated here, once.
 
 use model::base::date::PartialDate;
 use model::base::error::Invalid;
@@ -32,7 +32,7 @@ fn entries_code(text: String) -> String {
     entries.to_string()
 }
 
-/// Takes a document from a message and validates it, as of a time.
+/// Converts a document and validates it as of the given time.
 pub fn travel_document_from(message: v1::TravelDocument, at: UnixMillis) -> Result<TravelDocument, Invalid> {
     let v1::TravelDocument {
         kind,
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_document_comes_back_from_its_message() {
+    fn a_document_round_trips_through_its_message() {
         let document = travel_document_from(visa(), NOW).expect("a visa");
         assert_eq!((document.country.as_str(), document.nationality.as_deref()), ("USA", Some("RUS")));
         assert_eq!(travel_document_from(travel_document_to(&document), NOW), Ok(document));
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named_with_its_field() {
+    fn errors_name_their_field() {
         let wrong = |change: fn(&mut v1::TravelDocument)| {
             let mut message = visa();
             change(&mut message);

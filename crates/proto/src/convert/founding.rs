@@ -1,4 +1,4 @@
-//! The founding ceremony: its request into what it makes. Read alike by who signs it and by the node that proposes it.
+//! Parses the cluster bootstrap request. The signer and the proposing node both use this, so they read it identically.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use model::records::record::{Dataset, Stamp};
 use super::people::{agency, bytes, datasets, functions, role, set, stations, supervisors, user};
 use crate::v1;
 
-/// Takes what a ceremony makes. The personal data of founders are empty: the node seals them.
+/// Parses what the bootstrap creates. The founders' personal data is left empty: the node encrypts it.
 pub fn founding_from(message: &v1::FoundRequest, stamp: &Stamp) -> Result<Founding, Invalid> {
     let of = message.agency.as_ref().ok_or_else(|| Invalid::new("agency", "is missing".into()))?;
     let id = agency("agency.id", &of.id)?;
@@ -55,7 +55,7 @@ fn role_from(message: &v1::FoundingRole, stamp: &Stamp) -> Result<Role, Invalid>
     Ok(Role { id, functions, put: stamp.clone(), version: 1 })
 }
 
-/// When something was passed: the beginning of a day, UTC.
+/// Parses a completion date as the start of that day in UTC.
 fn passed(field: &str, text: &str) -> Result<UnixMillis, Invalid> {
     UnixMillis::of_day(text).ok_or_else(|| Invalid::new(field, "must be a day: 2026-01-31".into()))
 }
@@ -110,7 +110,7 @@ fn founder_from(message: &v1::Founder, agency: &AgencyId, stamp: &Stamp) -> Resu
     })
 }
 
-/// Of whom a request makes an account, by his name as it is to be sealed.
+/// The founder's name, in the form in which it is encrypted.
 pub fn name_of(message: &v1::Founder) -> &str {
     if message.name.is_empty() { &message.user } else { &message.name }
 }

@@ -47,7 +47,7 @@ fn with_stored_service(mut message: v1::Interface) -> Result<v1::Interface, Inva
     Ok(message)
 }
 
-/// Takes a declaration from a message and validates it.
+/// Converts and validates a declaration.
 pub fn declaration_from(message: v1::Interface) -> Result<Declaration, Invalid> {
     let message = with_stored_service(message)?;
     let system = optional(message.system).map(|it| UserId::new(&it)).transpose();

@@ -1,4 +1,4 @@
-//! Links between records: the messages of what they say.
+//! Conversions between links and their messages.
 
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
@@ -9,7 +9,7 @@ use model::records::record::RecordHeader;
 use super::date_from;
 use crate::v1;
 
-/// Takes a link from a message and validates it as of a time.
+/// Converts a link and validates it as of the given time.
 pub fn link_from(message: &v1::CreateLinkRequest, now: UnixMillis) -> Result<Link, Invalid> {
     let v1::CreateLinkRequest { request_id: _, from, to, kind, since, evidence } = message;
     let end = |field: &str, text: &str| text.parse::<RecordId>().map_err(|error| Invalid::new(field, error.reason));
@@ -24,7 +24,7 @@ pub fn link_from(message: &v1::CreateLinkRequest, now: UnixMillis) -> Result<Lin
     Ok(link)
 }
 
-/// The message of a link, with what its record says of itself.
+/// Converts a link and its record header to a message.
 pub fn link_to(header: &RecordHeader, link: &Link) -> v1::LinkRecord {
     v1::LinkRecord {
         id: header.id.to_string(),
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_read_and_what_is_wrong_is_named_by_its_field() {
+    fn a_link_is_parsed_and_errors_name_their_field() {
         let now = UnixMillis::of_day("2027-01-01").expect("a day");
         let link = link_from(&message(), now).expect("reads");
         let (from, to) = (RecordId([1; 16]), RecordId([2; 16]));

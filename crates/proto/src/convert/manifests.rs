@@ -19,7 +19,7 @@ pub fn optional_code<T: Copy + ToString>(field: &str, written: &str, all: &[T]) 
     Err(Invalid::new(field, format!("must be one of {}", Vec::from_iter(all.iter().map(T::to_string)).join(", "))))
 }
 
-/// Checks a message. A faulty traveller does not fail it, but gets a problem. `received` stands in for a missing time.
+/// Validates a message. A faulty traveller does not fail it, but gets a problem. `received` replaces a missing time.
 pub fn message_from(manifest: v1::Manifest, received: UnixMillis) -> Result<Message, Invalid> {
     let v1::Manifest { journey, action, travellers, reference, revision, sent_at, part, last_part } = manifest;
     bounded("travellers", travellers.len(), MESSAGE_TRAVELLERS_MAX)?;

@@ -1,4 +1,4 @@
-//! People and powers: requests into the rules' types. What their answers are made of stands in `people_to.rs`.
+//! Accounts and privileges: converts requests to model types. Responses are built in `people_to.rs`.
 
 use std::collections::BTreeSet;
 
@@ -100,7 +100,7 @@ pub(super) fn supervisors(texts: &[String]) -> Result<BTreeSet<UserId>, Invalid>
     set("supervisors", texts, SUPERIORS_MAX, |text| user("supervisors", text))
 }
 
-/// Takes what is asked for of an account; `content` is the keyed digest of its personal data.
+/// Parses an account request; `content` is the keyed digest of its personal data.
 pub fn account_from(message: &v1::RequestUserRequest, content: Token) -> Result<AccountDraft, Invalid> {
     let certificates = &message.certificates;
     Ok(AccountDraft {
@@ -116,7 +116,7 @@ pub fn account_from(message: &v1::RequestUserRequest, content: Token) -> Result<
     })
 }
 
-/// Takes a change of an account and checks what needs no account.
+/// Parses an account change, and runs the checks that do not need the stored account.
 pub fn change_from(message: Option<Change>) -> Result<UserChange, Invalid> {
     Ok(match present("change", message)? {
         Change::Approve(v1::Nothing {}) => UserChange::Approve(()),
@@ -191,7 +191,7 @@ fn rights_from(rights: &[v1::AssignRight]) -> Result<BTreeSet<AssignRight>, Inva
     rights.iter().enumerate().map(right).collect()
 }
 
-/// Takes an agency as it is to be; what the rules set is left at nothing.
+/// Parses the requested state of an agency. Fields that the rules set are left empty.
 pub fn agency_from(message: Option<v1::Agency>) -> Result<Agency, Invalid> {
     let v1::Agency { id, name, external, operator: _, national, accepts_level_one, active, epoch: _, version: _ } =
         present("agency", message)?;
@@ -210,7 +210,7 @@ pub fn agency_from(message: Option<v1::Agency>) -> Result<Agency, Invalid> {
     Ok(agency)
 }
 
-/// Takes the terms of an agreement and checks them.
+/// Parses and validates the terms of an agreement.
 pub fn agreement_terms_from(message: Option<v1::AgreementTerms>) -> Result<AgreementTerms, Invalid> {
     let message = present("terms", message)?;
     let terms = || -> Result<AgreementTerms, Invalid> {
@@ -240,7 +240,7 @@ pub fn agreement_step(text: &str) -> Result<AgreementStep, Invalid> {
     coded!(AgreementStep, "step", text)
 }
 
-/// Takes the terms of a memorandum and checks them.
+/// Parses and validates the terms of a memorandum.
 pub fn memorandum_terms_from(message: Option<v1::MemorandumTerms>) -> Result<MemorandumTerms, Invalid> {
     let message = present("terms", message)?;
     let terms = || -> Result<MemorandumTerms, Invalid> {
@@ -272,7 +272,7 @@ pub fn memorandum_terms_from(message: Option<v1::MemorandumTerms>) -> Result<Mem
     terms().map_err(|error| error.within("terms"))
 }
 
-/// The SHA-256 of policies as their approver names them; of a text that is none, that of nothing.
+/// Parses the SHA-256 by which an approver identifies policies. Invalid text gives a digest that matches no policies.
 pub fn text_digest(text: &str) -> [u8; 32] {
     from_hex(text.trim()).and_then(|bytes| bytes.try_into().ok()).unwrap_or_default()
 }

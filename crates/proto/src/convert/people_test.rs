@@ -1,4 +1,4 @@
-//! Requests about people and powers are read field by field, and what answers hold is what was stored.
+//! Tests that account and privilege requests are parsed field by field, and that responses match what was stored.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -47,7 +47,7 @@ fn message_of(right: &AssignRight) -> v1::AssignRight {
     v1::AssignRight { function: function.to_string(), agency: agency.to_string(), dataset: dataset.to_string() }
 }
 
-/// Each change of an account that there is, as it is asked for and as it is meant.
+/// Covers every kind of account change, as a request and as its parsed value.
 #[test]
 fn every_change_of_an_account_is_read() {
     let assignment = || v1::Assignment { function: "record-view".into(), from: AT.rfc3339(), to: "2027-02-01".into() };
@@ -107,7 +107,7 @@ fn every_change_of_an_account_is_read() {
 }
 
 #[test]
-fn what_is_wrong_with_a_change_is_named() {
+fn an_invalid_change_names_its_fault() {
     let field = |change| change_from(change).expect_err("wrong").field;
     assert_eq!(field(None), "change");
     assert_eq!(field(Some(Change::Suspend("mood".into()))), "suspend");
@@ -124,7 +124,7 @@ fn what_is_wrong_with_a_change_is_named() {
 }
 
 #[test]
-fn an_account_is_asked_for_with_its_holder() {
+fn an_account_request_includes_its_holder() {
     let request = v1::RequestUserRequest {
         request_id: String::new(),
         user: "officer".into(),
@@ -194,7 +194,7 @@ fn an_account_is_shown_whole_and_its_holder_only_where_he_was_opened() {
     assert_eq!((record.version, record.frozen, record.personal), (9, true, None));
     let standing = record.standing.expect("standing");
     assert_eq!((standing.course_until.as_str(), standing.ncic_until.as_str()), ("2028-01-15T00:00:00.000Z", ""));
-    // A shown transaction is closed by what is shown of it.
+    // A temporary assignment can be closed with the values that are shown for it.
     let shown = record.transactions[0].assignment.clone().expect("assignment");
     let closed = change_from(Some(Change::CloseTransaction(shown))).expect("reads");
     assert_eq!(closed, UserChange::CloseTransaction(Assignment { function: Function::Export, from: DAY, to: AT }));

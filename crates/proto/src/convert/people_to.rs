@@ -1,4 +1,4 @@
-//! People and powers: from the stored objects to what answers hold.
+//! Accounts and privileges: converts stored objects to response messages.
 
 use model::access::denial::Denial;
 use model::access::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
@@ -26,7 +26,7 @@ pub fn stamp_to(stamp: &Stamp) -> v1::StampRecord {
     v1::StampRecord { by: stamp.by.to_string(), at: stamp.at.rfc3339() }
 }
 
-/// The message of an account: with personal data and with what it lacks where these are given.
+/// Converts an account to a message, with its personal data and unmet requirements if they are given.
 pub fn user_to(profile: &Profile, personal: Option<&Personal>, lacks: &[Denial]) -> v1::UserRecord {
     let (state, since) = match &profile.state {
         AccountState::Requested(stamp) => ("requested", stamp_to(stamp)),
@@ -137,7 +137,7 @@ pub fn role_to(role: &Role) -> v1::Role {
     }
 }
 
-/// The message of an agreement, as it stands at a time.
+/// Converts an agreement to a message, with its status at `now`.
 pub fn agreement_to(agreement: &Agreement, now: UnixMillis) -> v1::Agreement {
     let terms = &agreement.terms;
     let system = |link: &model::access::people::SystemPrincipal| v1::SystemPrincipal {
@@ -170,7 +170,7 @@ pub fn agreement_to(agreement: &Agreement, now: UnixMillis) -> v1::Agreement {
     }
 }
 
-/// The message of a memorandum, as it stands at a time.
+/// Converts a memorandum to a message, with its status at `now`.
 pub fn memorandum_to(memorandum: &Memorandum, now: UnixMillis) -> v1::Memorandum {
     v1::Memorandum {
         id: memorandum.id.to_string(),

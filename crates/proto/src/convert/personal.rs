@@ -1,4 +1,4 @@
-//! Who stands behind an account: his personal data into the rules' type, and as they are shown.
+//! Converts an account holder's personal data to the model type, and to its displayed form.
 
 use model::access::people::{Clearance, Personal, Relation, RelationKind};
 use model::base::date::BirthDate;
@@ -9,7 +9,7 @@ use super::people::present;
 use super::{date_from, optional};
 use crate::v1;
 
-/// Takes the personal data of an account's holder and checks them.
+/// Parses and validates an account holder's personal data.
 pub fn personal_from(message: Option<v1::Personal>) -> Result<Personal, Invalid> {
     let message = present("personal", message)?;
     let personal = || -> Result<Personal, Invalid> {
@@ -40,8 +40,7 @@ pub fn personal_from(message: Option<v1::Personal>) -> Result<Personal, Invalid>
     personal().map_err(|error| error.within("personal"))
 }
 
-/// Takes them from who changes what he was shown: the last four digits that he gives back stand for the number that is
-/// kept.
+/// Parses edited personal data. A masked number whose last four digits match the stored number means that number.
 pub fn personal_changed(message: Option<v1::Personal>, kept: Option<Ssn>) -> Result<Personal, Invalid> {
     let mut message = present("personal", message)?;
     let Some(kept) = kept.filter(|kept| kept.masked() == message.social_security.trim()) else {
@@ -65,7 +64,7 @@ fn relation_from(message: v1::Relation) -> Result<Relation, Invalid> {
     Ok(Relation { kind, name, birth_date, document: optional(document) })
 }
 
-/// The personal data of an account's holder as they are shown: of his number of social security the last four digits.
+/// An account holder's personal data for display, with only the last four digits of the Social Security number.
 pub(super) fn personal_to(personal: &Personal) -> v1::Personal {
     let text = |value: &Option<String>| value.clone().unwrap_or_default();
     v1::Personal {
@@ -139,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_four_digits_stand_for_the_number_that_is_kept_and_for_no_other() {
+    fn a_masked_ssn_resolves_only_to_the_stored_number() {
         let kept = || Ssn::read("123-45-6789");
         let changed = |number: &str, kept| {
             let message = v1::Personal { social_security: number.into(), ..whole() };
@@ -154,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_personal_data_is_named_by_its_field() {
+    fn errors_in_personal_data_name_their_field() {
         let wrong = |change: fn(&mut v1::Personal)| {
             let mut changed = whole();
             change(&mut changed);

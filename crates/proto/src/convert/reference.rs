@@ -9,7 +9,7 @@ use model::base::error::Invalid;
 use super::date_from;
 use crate::v1;
 
-/// Takes an entry from a message. Whether it may stand in a table is for `model::access::reference::validate` to say.
+/// Parses an entry. `model::access::reference::validate` decides whether it is allowed in a table.
 pub fn entry_from(message: v1::ReferenceEntry) -> Result<Entry, Invalid> {
     let v1::ReferenceEntry { code, text, valid_from, valid_until, fields: given } = message;
     let mut fields = BTreeMap::new();
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_entry_comes_back_from_its_message_and_wrong_days_are_named() {
+    fn an_entry_round_trips_and_invalid_dates_are_named() {
         let entry = Entry {
             valid_from: "2027-01-01".parse().ok(),
             valid_until: "2027-12-31".parse().ok(),

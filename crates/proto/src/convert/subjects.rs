@@ -1,4 +1,4 @@
-//! Between the messages about subject records and the rules' types.
+//! Conversions between subject record messages and model types.
 
 use model::base::date::PartialDate;
 use model::base::error::Invalid;
@@ -18,14 +18,14 @@ use super::{
 };
 use crate::v1;
 
-/// Who writes a record, and when: what is left out of violations and narratives is his and of that day.
+/// The author and time of a write, which are the defaults for violations and narratives.
 #[derive(Debug, Clone)]
 pub struct Writer {
     pub user: UserId,
     pub agency: AgencyId,
-    /// When the request was made: the same for each of its attempts.
+    /// When the request was made; the same for every attempt.
     pub written: UnixMillis,
-    /// What is later is of the future.
+    /// The current time. Later dates are in the future.
     pub now: UnixMillis,
 }
 
@@ -38,12 +38,12 @@ impl Writer {
     }
 }
 
-/// A code of letters, however it was typed.
+/// Normalises an alphabetic code.
 fn coded_text(text: String) -> Option<String> {
     optional(text.trim().to_uppercase())
 }
 
-/// A country by its code, where its name is known.
+/// Converts a known country name to its code.
 fn country_from(text: String) -> String {
     country::code_of(&text).map_or(text, str::to_string)
 }
@@ -63,7 +63,7 @@ fn each<A, B>(field: &str, all: Vec<A>, from: impl Fn(A) -> Result<B, Invalid>) 
     all.into_iter().enumerate().map(one).collect()
 }
 
-/// Takes a subject record from a message and validates it.
+/// Converts and validates a subject record.
 pub fn subject_from(message: v1::Subject, writer: &Writer) -> Result<SubjectRecord, Invalid> {
     let v1::Subject {
         subject,
@@ -228,9 +228,9 @@ fn narrative_from(message: v1::Narrative, writer: &Writer) -> Result<Narrative, 
     Ok(Narrative { date: writer.date(&date)?, author, text })
 }
 
-/// A subject record as it is shown: of numbers of social security the last four digits.
+/// A subject record for display, with only the last four digits of Social Security numbers.
 pub fn subject_shown(record: &SubjectRecord) -> v1::Subject {
-    // Without `..`: a new field must be decided on here.
+    // No `..`, so that a new field must be handled here.
     let SubjectRecord {
         names,
         countries,
@@ -365,7 +365,7 @@ fn narrative_to(narrative: &Narrative) -> v1::Narrative {
     v1::Narrative { date: date.to_string(), author: author.to_string(), text: text.clone() }
 }
 
-/// Takes a note on a record from a message and validates it; `name` is whom the record names.
+/// Converts and validates a note on a record; `name` is the name of the record's subject.
 pub fn discrepancy_from(
     message: &v1::NoteDiscrepancyRequest,
     record: RecordId,
@@ -388,7 +388,7 @@ pub fn discrepancy_from(
 
 /// A note as it is shown, without who made it and when.
 pub fn discrepancy_shown(note: &Discrepancy) -> v1::DiscrepancyNote {
-    // Without `..`: a new field must be decided on here.
+    // No `..`, so that a new field must be handled here.
     let Discrepancy { record, version, name, field, on_record, seen, agency } = note;
     v1::DiscrepancyNote {
         record: record.to_string(),
@@ -418,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_shown_reads_as_the_same_record() {
+    fn a_displayed_record_round_trips() {
         let person = v1::PersonDetails {
             sex: "male".into(),
             birth_dates: vec!["circa 1970".into()],
@@ -458,7 +458,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_left_out_is_the_writers_and_of_the_day_of_his_request() {
+    fn omitted_fields_default_to_the_writer_and_the_request_date() {
         let violation = v1::Violation { code: "c".into(), text: "t".into(), ..Default::default() };
         let narrative = v1::Narrative { text: "t".into(), ..Default::default() };
         let message = v1::Subject { violations: vec![violation], narratives: vec![narrative], ..of("person") };
@@ -469,7 +469,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named_by_its_field() {
+    fn errors_name_their_field() {
         let person = |person: v1::PersonDetails| v1::Subject { person: Some(person), ..of("person") };
         for (message, expected) in [
             (of("ghost"), "subject: unknown code; use one of person"),

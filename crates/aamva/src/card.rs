@@ -18,7 +18,7 @@ pub struct Card {
     pub is_enhanced: bool,
     /// The card's number: the likeliest reading, then any others that lost separators allow.
     pub numbers: Vec<String>,
-    /// The same for the holder's name, given names first and without a suffix such as `JR`.
+    /// The readings of the holder's name, likeliest first. Each has the given names first and no suffix such as `JR`.
     pub names: Vec<String>,
     pub aliases: Vec<String>,
     /// Whether the issuer shortened the name.

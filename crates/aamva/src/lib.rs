@@ -20,9 +20,10 @@ pub use several::condense_all;
 
 use header::Header;
 
-/// Characters of one barcode. A PDF417 symbol holds at most 2,710, and scanners spell out control characters.
+/// The maximum characters in one barcode. A PDF417 symbol holds at most 2,710, and scanners spell out control
+/// characters.
 pub const CHARS_MAX: usize = 4096;
-/// Bytes of [`Card::condensed`].
+/// The maximum size of [`Card::condensed`] in bytes.
 pub const CONDENSED_BYTES_MAX: usize = 512;
 
 /// Whether a text is meant as a barcode, however damaged, or is [`Card::condensed`].
@@ -35,7 +36,7 @@ pub fn is_condensed(text: &str) -> bool {
     text.trim_start().starts_with(condensed::PREFIX)
 }
 
-/// Reads a barcode; `None` if the text is none. What could not be read is in [`Card::flaws`].
+/// Reads a barcode; `None` if the text is not one. What could not be read is in [`Card::flaws`].
 pub fn read(text: &str) -> Option<Card> {
     let text = text.trim();
     if !is_barcode(text) {

@@ -4,7 +4,7 @@ use crate::elements::{self, Element, Shape};
 use crate::header::{self, Header};
 use crate::{read, scanner};
 
-/// Of eyes and hair, where an issuer spells them out.
+/// Eye and hair colours, for issuers that spell them out.
 const COLOURS: [&str; 9] = ["BLACK", "BLOND", "BLUE", "BROWN", "GRAY", "GREEN", "GREY", "HAZEL", "WHITE"];
 
 /// Replaces each barcode with the line of [`crate::Card::condensed`]. Other lines stay as they are.

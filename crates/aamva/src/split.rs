@@ -12,7 +12,7 @@ use crate::{Flaw, holder};
 /// Middle names that begin like the end of their element's id. Any other `DADAD` more likely ends LINDA or AMANDA.
 const NAMES_WITH_AD: [&str; 10] =
     ["ADA", "ADAM", "ADAN", "ADDISON", "ADELE", "ADELINE", "ADOLFO", "ADRIAN", "ADRIANA", "ADRIENNE"];
-/// Values that the search may try.
+/// The maximum number of values that the search may try.
 const STEPS_MAX: usize = 50_000;
 /// The longest substitute for a separator that is recognised by its place alone.
 const SEPARATOR_BYTES_MAX: usize = 8;
@@ -45,7 +45,7 @@ fn lost_separators(body: &str, fields: &Fields<'_>) -> usize {
     if separator(body).is_empty() { fields.len() } else { 1 }
 }
 
-/// What stands between a date and the next element.
+/// The text between a date and the next element.
 fn separator(body: &str) -> &str {
     let after_date = |(at, _): (usize, &str)| {
         let (date, rest) = body[at + 3..].split_at_checked(8)?;
@@ -209,7 +209,7 @@ impl<'a> Search<'a, '_> {
     }
 }
 
-/// Ranks splits that are all plausible: common elements speak for one, and rare ones against it.
+/// Ranks plausible splits: common elements raise the score, and rare ones lower it.
 fn likelihood(fields: &Fields<'_>, version: Option<u8>) -> i32 {
     let has = |wanted: &str| place(fields, wanted).is_some();
     let weight = |(id, value): &(&str, &str)| match elements::at(id).map(|element| element.usage) {
@@ -231,7 +231,8 @@ fn place(fields: &Fields<'_>, wanted: &str) -> Option<usize> {
     fields.iter().position(|(id, _)| *id == wanted)
 }
 
-/// Whether an element lacks its usual value or company, as those in HADDAD, MADDEN, DAISY, HOLIDAY and CANDACE do.
+/// Whether an element lacks its usual value or neighbours, as the false ids in HADDAD, MADDEN, DAISY, HOLIDAY and
+/// CANDACE do.
 fn is_piece_of_a_name(fields: &Fields<'_>, id: &str, value: &str) -> bool {
     let lacks = |other: &str| place(fields, other).is_none();
     match id {

@@ -88,7 +88,7 @@ impl RowResult {
             .map_err(|_| CliError::flag("--out", "holds a damaged answer; delete it and run again"))
     }
 
-    /// Of a row that has no answer.
+    /// The result for a row that has no answer.
     pub fn unanswered(reason: &str) -> Self {
         Self { error: Some(reason.into()), ..Self::default() }
     }
@@ -201,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_row_that_was_fully_checked_and_met_nothing_is_clear() {
+    fn only_a_fully_checked_row_without_matches_is_clear() {
         for (line, outcome, explanation) in [
             (r#"{"error":null,"hits":[]}"#, Outcome::Clear, ""),
             (r#"{"error":"bad"}"#, Outcome::NotChecked, "bad"),

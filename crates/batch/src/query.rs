@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_readable_zone_is_a_question_by_itself_and_bounded() {
+    fn a_machine_readable_zone_is_a_complete_query_of_limited_size() {
         let zone = |text: &str| QueryInput { mrz: Some(text.into()), ..QueryInput::default() };
         assert_eq!(zone("P<UTO\nL898").to_message(OPTIONS).expect("valid").mrz, "P<UTO\nL898");
         let error = zone(&"<".repeat(10_000)).to_message(OPTIONS).expect_err("too long");
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_date_can_be_read_from_is_left_out_and_a_mistaken_date_is_not() {
+    fn an_unreadable_date_is_dropped_but_an_impossible_one_is_not() {
         for (dob, left_out, refused) in [
             ("1970-02-01", false, false),
             ("circa 1970", false, false),
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named_by_its_flag() {
+    fn errors_name_their_flag() {
         let cases = [
             (QueryInput { dob: Some("1970-13".into()), ..named("Li") }, "dob: month 13"),
             (QueryInput { nationality: Some("Atlantis".into()), ..named("Li") }, "nationality: is not a known country"),

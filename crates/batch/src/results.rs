@@ -19,7 +19,7 @@ use crate::travellers::{Traveller, Travellers, refusal};
 /// Warnings that are printed. Each row also has its own in the results.
 const WARNINGS_MAX: usize = 100;
 
-/// The counts from `with_hits` to `noted` are of this run; those after them include resumed rows.
+/// The counts from `with_hits` to `noted` cover this run; those after them include resumed rows.
 #[derive(Debug, Default, Serialize)]
 pub struct Summary {
     rows: u64,

@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_used_and_is_not_needed_leaves_nobody_unasked() {
+    fn an_unusable_optional_value_does_not_prevent_screening() {
         let all =
             all(b"name,dob,nationality\nAl,spring 1970,Atlantis\nBo,1970-00-00,RU\nCy,\xff,\xff\nDi,1970-13-01,RU\n");
         let notes: Vec<String> = all.iter().map(|(_, row)| row.clone().unwrap_or_else(|error| error)).collect();
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_header_without_anything_to_ask_is_refused() {
+    fn a_header_without_a_searchable_column_is_refused() {
         for header in ["", "dob,nationality\n", "name,name\n"] {
             assert!(Rows::new(header.as_bytes(), OPTIONS).is_err(), "{header}");
         }

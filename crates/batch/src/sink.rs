@@ -76,7 +76,7 @@ impl Sink {
         Self::resume(path, None)
     }
 
-    /// The same, but refuses a file unless each of its lines names this digest as its `input`.
+    /// As `open`, but refuses a file unless each of its lines names this digest as its `input`.
     #[doc(hidden)]
     pub fn bound_to(path: &Path, input: &str) -> Result<Self, CliError> {
         Self::resume(path, Some(input))
@@ -162,7 +162,7 @@ fn lock(file: &File) -> io::Result<UnixListener> {
     UnixListener::bind_addr(&SocketAddr::from_abstract_name(name)?)
 }
 
-/// Whether a torn line may be that of a row.
+/// Whether a torn line could be the start of this row's line.
 fn may_begin(torn: &[u8], row: u64) -> bool {
     let start = format!("{{\"row\":{row},");
     torn.starts_with(start.as_bytes()) || start.as_bytes().starts_with(torn)
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn goes_on_after_the_complete_lines_wherever_the_last_one_was_torn() {
+    fn resumes_after_the_complete_lines_wherever_the_last_one_was_torn() {
         let dir = tempfile::tempdir().expect("directory");
         let path = dir.path().join("out");
         let mut sink = Sink::open(&path).expect("opens");

@@ -17,7 +17,7 @@ pub(crate) const SEQUENCE: u32 = 0x30;
 pub(crate) const SET: u32 = 0x31;
 const CONSTRUCTED: u8 = 0x20;
 
-/// Of elements with indefinite length, and of strings in pieces.
+/// The nesting limit for indefinite-length elements and constructed strings.
 const MAX_DEPTH: usize = 16;
 const CUT_SHORT: Fault = Fault("the data is cut short");
 const TOO_DEEP: Fault = Fault("elements are nested too deeply");

@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn texts_of_every_length_come_back() {
+    fn texts_of_every_length_round_trip() {
         assert_eq!(encode("UTO"), [0xd9, 0xc5]);
         for text in ["", "A", "<", "Z9", "D<<", "XK<CD", "XKCD", "ZZZ<"] {
             assert_eq!(decode(&encode(text)).unwrap(), text);

@@ -21,7 +21,7 @@ const WEAK_HASH: &str = "The chip relies on SHA-1, which is no longer considered
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ChipReport {
-    /// Of the chip alone. A printed zone that differs does not change it.
+    /// The result for the chip alone. A printed zone that differs does not change it.
     pub result: Outcome,
     /// The signer's key signed the list of hashes. This says nothing about who the signer is.
     pub signature_valid: bool,

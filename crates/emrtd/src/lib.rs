@@ -59,12 +59,12 @@ pub use trust::store::TrustStore;
 pub use zone::{Holder, ZoneMatch};
 
 pub const MAX_TRUST_FILE_BYTES: usize = 128 << 20;
-/// Entries of one trust file, readable or not.
+/// The maximum number of entries in one trust file, readable or not.
 pub const MAX_TRUST_ITEMS: usize = 100_000;
 pub const MAX_CERTIFICATE_BYTES: usize = 16 << 10;
 pub const MAX_CRL_BYTES: usize = 1 << 20;
 pub const MAX_SOD_BYTES: usize = 64 << 10;
-/// Of each data group.
+/// The maximum size of each data group.
 pub const MAX_DATA_GROUP_BYTES: usize = 512 << 10;
 pub const MAX_DATA_GROUPS: usize = 16;
 pub const MAX_SEAL_BYTES: usize = 4 << 10;

@@ -28,7 +28,7 @@ pub fn read<C: Content>(mut reader: Reader<C>, pieces: &mpsc::Sender<Piece<C::Se
     read_from(&mut reader, pieces)
 }
 
-/// The same, leaving the reader to the caller for its findings.
+/// As `read`, but borrows the reader so that the caller can get its findings.
 pub fn read_from<C: Content>(
     reader: &mut Reader<C>,
     pieces: &mpsc::Sender<Piece<C::Sent>>,

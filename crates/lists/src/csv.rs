@@ -1,6 +1,7 @@
 //! Lists in tables, as delimited text or xlsx: one entry per row.
 //!
-//! A watch list keeps unknown columns in its remarks. They refuse any other file, since they may hold an identifier.
+//! A watch list keeps unknown columns in its remarks. Any other kind of file is refused if it has unknown columns,
+//! since they may hold an identifier.
 
 use table::{Problem, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 
@@ -183,7 +184,7 @@ pub(super) fn refusal(file: &str, error: table::Error) -> ImportError {
 
 const _: () = assert!(table::limits::ROW_BYTES_MAX == model::base::limits::IMPORT_ENTRY_BYTES_MAX);
 
-/// Why an entry beyond the bound is refused.
+/// The reason given for an entry that exceeds the size limit.
 pub(super) fn too_long() -> String {
     RowFault::TooLong.to_string()
 }

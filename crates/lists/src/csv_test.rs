@@ -80,7 +80,7 @@ fn a_file_cut_short_is_an_error() {
 }
 
 #[test]
-fn a_huge_line_and_bytes_that_are_no_text() {
+fn a_huge_line_and_undecodable_bytes() {
     let mut text = b"ref,name\n1,".to_vec();
     text.resize(text.len() + 8_000_000, b'x');
     text.extend_from_slice(b"\n2,\xff\xfe\n3,Three\n");
@@ -98,7 +98,7 @@ fn a_huge_line_and_bytes_that_are_no_text() {
 }
 
 #[test]
-fn what_is_no_reference_is_not_shown() {
+fn an_invalid_reference_is_not_shown() {
     let long = "r".repeat(900_000);
     let (items, error) = read(Format::Csv, format!("name,ref,dob\nA,{long},x\nB,\u{1b}[31m,x\nC,a b,1970\nD,d,x\n"));
     assert!(error.is_none(), "{error:?}");
@@ -125,7 +125,7 @@ fn an_end_mark_is_no_row_and_a_list_without_rows_is_an_error() {
 }
 
 #[test]
-fn what_is_no_such_list_says_so() {
+fn a_file_that_is_not_such_a_list_is_reported() {
     let dir = tempfile::tempdir().expect("a directory");
     let path = dir.path().join("list.csv");
     for (text, part) in

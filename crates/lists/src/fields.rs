@@ -11,9 +11,9 @@ use super::{Entry, Fault, checked, name, schemas};
 pub struct Column {
     /// The name in the header.
     pub name: &'static str,
-    /// Several values are possible: separated by `;` in CSV, an array in NDJSON.
+    /// Whether it takes several values: separated by `;` in CSV, an array in NDJSON.
     pub many: bool,
-    /// What it holds.
+    /// A description of its content.
     pub about: &'static str,
 }
 
@@ -80,7 +80,7 @@ pub(super) fn names(columns: &[Column]) -> String {
 pub(super) trait Listed: Sized {
     /// Its columns; the first is the reference.
     const COLUMNS: &'static [Column];
-    /// The same as the table reader needs them.
+    /// The same columns, as fields for the table reader.
     const FIELDS: &'static [table::Field];
     /// The columns that a derived reference depends on. Changing them changes the references of stored records.
     const IDENTITY: &'static [&'static str];
@@ -155,7 +155,7 @@ impl Fields {
 
     /// Adds one value of a column.
     pub(super) fn add(&mut self, column: usize, value: &str) {
-        // Only blanks are trimmed: a control character at the edge is an error to be named, not to be hidden.
+        // Trim only spaces: a control character at either end must be reported, not hidden.
         let value = value.trim_matches(' ');
         if !value.is_empty() {
             self.values[column].push(value.to_string());
@@ -167,7 +167,7 @@ impl Fields {
         position(self.columns, name).map_or(&[], |at| self.values[at].as_slice())
     }
 
-    /// The value of a column that has one.
+    /// The first value of a column, if any.
     pub(super) fn first(&self, name: &str) -> Option<&str> {
         self.all(name).first().map(String::as_str)
     }
@@ -286,7 +286,7 @@ fn split<'a, T: Copy>(
     }
 }
 
-/// The alpha-3 code of a country, or the text itself where no table knows it.
+/// The alpha-3 code of a country, or the text itself if the country is unknown.
 pub(super) fn country(text: &str) -> String {
     code_of(text).map_or_else(|| text.trim().to_string(), str::to_string)
 }

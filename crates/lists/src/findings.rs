@@ -2,10 +2,10 @@
 
 use table::ColumnReport;
 
-/// Warnings that are kept; the rest are only counted.
+/// The maximum number of warnings kept; the rest are only counted.
 const WARNINGS_MAX: usize = 100;
 
-/// Part of every doubt that rests on a missing last line break.
+/// The text that marks every warning caused by a missing final line break.
 pub(crate) const NO_LINE_END: &str = "the file may be cut short";
 
 /// Final once the reader has ended.

@@ -89,7 +89,7 @@ pub trait Content: Sized + Send + 'static {
 
     /// Warnings that do not reject the entry.
     fn looks_wrong(&self) -> Vec<Warning>;
-    /// The message of an entry in a row.
+    /// Converts the entry of a row to its protocol message.
     fn sent(row: u64, entry: Entry<Self>) -> Self::Sent;
     /// Empties the fields that hold only a default, where the cluster must know that the file left them out.
     fn clear_defaults(_sent: &mut Self::Sent, _was_given: &dyn Fn(&str) -> bool) {}
@@ -121,9 +121,9 @@ impl Content for Lookout {
 pub struct Rejection {
     /// Name of the file.
     pub file: String,
-    /// Row of the file from 1, a header counted; for XML the number of the entry.
+    /// The row number from 1, counting the header; for XML, the number of the entry.
     pub row: u64,
-    /// Column or field at fault, where it is one.
+    /// The column or field at fault, if there is a single one.
     pub column: Option<String>,
     /// What is wrong. Never holds a name or a document number.
     pub reason: String,
@@ -173,7 +173,7 @@ impl From<Invalid> for Fault {
     }
 }
 
-/// Checks an entry as a whole; its reference must be a code and its lookout within its bounds.
+/// Validates a whole entry: its reference must be a code, and its lookout must be within the limits.
 fn checked(reference: &str, mut lookout: Lookout, column: &'static str) -> Result<Entry, Fault> {
     check_code(column, reference).map_err(|e| Fault::new(column, e.reason))?;
     guard(&mut lookout);
@@ -201,7 +201,7 @@ fn shown(text: &str, most: usize) -> String {
 
 #[cfg(test)]
 mod test_support {
-    //! Reading texts as lists, for the tests of the parsers.
+    //! Helpers that read text as a list, for the parser tests.
 
     use std::path::Path;
 

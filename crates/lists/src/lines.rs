@@ -1,4 +1,4 @@
-//! Lines of bounded length: a line beyond the bound is skipped and reported, never held.
+//! Reads lines of limited length. A longer line is skipped and reported, and never held in memory.
 
 use std::io::{self, BufRead};
 

@@ -41,7 +41,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_text_stands_once() {
+    fn a_repeated_name_is_kept_once() {
         let mut names = vec![whole(NameKind::Primary, "A B")];
         add(&mut names, whole(NameKind::Alias, " A B "));
         add(&mut names, whole(NameKind::Alias, ""));

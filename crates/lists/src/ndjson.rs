@@ -1,7 +1,7 @@
-//! Lists in NDJSON: one JSON object a line, with the columns of CSV as fields.
+//! Lists in NDJSON: one JSON object per line, with the CSV columns as fields.
 //!
-//! A field of several values is an array of texts, or one text; a whole number is taken as its digits; null is no
-//! value. An unknown field rejects its line, since a field silently left out is an identifier silently lost.
+//! A multi-valued field is an array of strings or a single string. An integer is read as its digits, and null means no
+//! value. An unknown field rejects its line, since ignoring it could silently lose an identifier.
 
 use std::io::BufReader;
 
@@ -121,7 +121,7 @@ fn add(fields: &mut Fields, (at, column): (usize, Column), value: &Value) -> Res
     Err(Fault::new(column.name, reason))
 }
 
-/// A text, or the digits of a whole number: of any other number, readers keep no more than about 15 digits.
+/// A string, or the digits of an integer. Other numbers are refused, since parsers keep only about 15 of their digits.
 fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),

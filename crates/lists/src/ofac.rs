@@ -69,7 +69,7 @@ pub(super) struct Ofac {
     rows: Rows,
     /// Details not yet claimed by an entry. Rejected rows are yielded after the entries.
     sides: Sides,
-    /// A row of the main file could not be read at all, so that what belongs to it is left over.
+    /// A row of the main file was unreadable, so its details remain unclaimed.
     unread: bool,
     pending: Pending,
 }

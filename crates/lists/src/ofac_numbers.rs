@@ -14,7 +14,7 @@ const LEAD: [&str; 3] = ["Booklet", "Laissez-Passer", "No."];
 /// Bounds the recursion over documents that are joined by `and`.
 const CHAIN_BYTES_MAX: usize = 1_000;
 
-/// Takes a piece that names a number.
+/// Parses a piece of the remarks that gives a number.
 pub(super) fn read(text: &str, lookout: &mut Lookout) -> Taken {
     let after = |before: &str| text.strip_prefix(before).filter(|rest| rest.starts_with([' ', ':']));
     let after = |before: &str| after(before).map(|rest| rest.trim_start_matches(':').trim());
@@ -71,7 +71,7 @@ fn registration(kind: RegistrationKind, number: &str, lookout: &mut Lookout) -> 
     Taken::Whole
 }
 
-/// Takes one document, or two in one piece: `OR801168 and Kuwaiti National ID No. 281020505755`.
+/// Parses one document, or two in one piece: `OR801168 and Kuwaiti National ID No. 281020505755`.
 fn documents(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
     if let Some((first, second)) = rest.split_once(" and ")
         && prose::has_digit(first)

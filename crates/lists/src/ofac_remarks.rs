@@ -49,7 +49,7 @@ fn one(text: &str, lookout: &mut Lookout) -> Taken {
     }
 }
 
-/// Takes a piece that begins with the name of a field; none where it is not understood.
+/// Parses a piece that begins with a field name; None if it is not understood.
 fn field(text: &str, lookout: &mut Lookout) -> Option<()> {
     let (word, value) = text.split_once(' ')?;
     match word.trim_end_matches(':') {
@@ -80,14 +80,14 @@ fn place(value: &str, lookout: &mut Lookout) -> Option<()> {
         return None;
     }
     lookout.birth_places.push(value.to_string());
-    // Only a country that the table knows: the last part may as well be a province.
+    // Accept only a known country: the last part could also be a province.
     let last = value.rsplit(',').next().and_then(model::identity::country::code_of);
     let code = model::identity::country::code_of(value).or(last);
     lookout.countries.extend(code.map(|code| Country { role: CountryRole::Birth, code: code.to_string() }));
     Some(())
 }
 
-/// The code of a country, or the text itself; nothing where the list says that it does not know.
+/// The code of a country, or the text itself; None if the list marks it as unknown.
 pub(super) fn country(text: &str) -> Option<String> {
     let text = text.trim().trim_start_matches("possibly ");
     match text {

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use table::limits::FILE_BYTES_MAX;
 
-/// Lists pack to a thirtieth at best. A large file that packs much better is a decompression bomb.
+/// Lists compress by a factor of 30 at best. A large file with a much higher ratio is a decompression bomb.
 const RATIO_MAX: u64 = 200;
 const RATIO_FROM_BYTES: u64 = 16 << 20;
 /// Parts by which a workbook is told from other zip files.

@@ -1,4 +1,4 @@
-//! What lists write as prose: dates with names of months, and what kind of document words speak of.
+//! Parses the prose in lists: dates with month names, and the kinds of document that words describe.
 
 use model::base::date::{BirthDate, PartialDate};
 use model::records::lookout::DocumentKind;
@@ -94,7 +94,7 @@ pub(super) fn month(word: &str) -> Option<u8> {
     u8::try_from(at + 1).ok()
 }
 
-/// The kind of document that words name; the first line that has one of them decides.
+/// The kind of document that the words describe. The first matching row of the table decides.
 pub(super) fn kind_of(words: &str) -> Option<DocumentKind> {
     const KINDS: [(DocumentKind, &[&str]); 10] = [
         (DocumentKind::DriverLicence, &["driver", "driving"]),

@@ -1,4 +1,4 @@
-//! One reader over all formats: opens, yields items, refuses a reference that comes twice, tells how far it is.
+//! One reader for all formats: opens a list, yields its items, rejects duplicate references and reports progress.
 
 use std::io::BufRead;
 use std::path::Path;
@@ -146,7 +146,7 @@ impl<C> Reader<C> {
         self.format.default_source()
     }
 
-    /// The SHA-256 digest of the list's content, which is what is read whatever the path names by then.
+    /// The SHA-256 digest of the content that is being read, even if the path now names another file.
     pub fn digest(&self) -> [u8; 32] {
         self.opening.digest()
     }
@@ -156,7 +156,7 @@ impl<C> Reader<C> {
         self.entries.place()
     }
 
-    /// Entries so far, rejected ones counted.
+    /// The number of entries read so far, including rejected ones.
     pub fn entries_read(&self) -> u64 {
         self.read
     }

@@ -1,8 +1,8 @@
-//! Files as sources: opened once, digested, and counted while they are read, so that progress can be shown.
+//! Source files: opened once, digested, and counted as they are read so that progress can be shown.
 //!
-//! The byte 0x1A at the end of a file, with or without line breaks after it, is the end mark of old systems and belongs
-//! to no format; it is taken off here. A file that changes while it is read is an error, since half of a list is no
-//! list.
+//! A final 0x1A byte, with or without line breaks after it, is the end-of-file mark of old systems. It belongs to no
+//! format and is removed here. A file that changes while it is read is an error, since a partial list must not be
+//! imported.
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
@@ -34,7 +34,7 @@ impl Progress {
 #[derive(Debug)]
 pub(super) struct Counted {
     file: File,
-    /// Bytes before the end mark, and those of them that are still to be read.
+    /// The number of bytes before the end mark, and how many of them are still unread.
     length: u64,
     left: u64,
     /// How often the file is read.
@@ -65,7 +65,7 @@ impl Read for Counted {
 
 /// An open file of a list.
 pub(super) struct Source {
-    /// The name in messages and rejections: without the directories above it.
+    /// The file name without its directory, for messages and rejections.
     pub(super) name: String,
     pub(super) input: BufReader<Counted>,
     /// Bytes before the end mark.
@@ -89,7 +89,7 @@ impl Source {
 #[derive(Default)]
 pub(super) struct Opening {
     pub(super) progress: Progress,
-    /// Bytes of all of them.
+    /// Their total size in bytes.
     pub(super) total: u64,
     hash: Sha256,
 }
@@ -155,7 +155,7 @@ fn unmarked(file: &mut File, size: u64) -> io::Result<u64> {
     if [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"].contains(&&magic) {
         return Ok(size);
     }
-    // Old systems fill a block with marks; none has a larger one.
+    // Old systems pad the last block with end marks. None uses a larger block than this.
     const BLOCK: u64 = 256;
     let from = size.saturating_sub(BLOCK);
     file.seek(SeekFrom::Start(from))?;
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_file_is_refused_before_it_is_read() {
+    fn anything_but_a_regular_file_is_refused_before_reading() {
         let error = Opening::default().open(Path::new("/dev/null")).err().expect("refused").to_string();
         assert!(error.contains("write the list to a file"), "{error}");
     }

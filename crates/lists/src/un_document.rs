@@ -8,7 +8,7 @@ use model::records::lookout::{Document, DocumentKind, DocumentState};
 use super::xml::Node;
 use super::{fields, prose};
 
-/// What an `INDIVIDUAL_DOCUMENT` says: a document that can be found by its number, and what else officers should read.
+/// Parses an `INDIVIDUAL_DOCUMENT` into a document that can be found by its number, and a note for officers.
 pub(super) fn read(node: &Node) -> (Option<Document>, Option<String>) {
     let [kind, kind2, number, note] =
         ["TYPE_OF_DOCUMENT", "TYPE_OF_DOCUMENT2", "NUMBER", "NOTE"].map(|name| node.value(name));
@@ -28,7 +28,7 @@ pub(super) fn read(node: &Node) -> (Option<Document>, Option<String>) {
     });
     let long = |text: &String| text.chars().count() > NUMBER_CHARS_MAX;
     let mut document = document.filter(|document| !long(&document.number));
-    // An issuer that no table knows is kept as it is written, if it is short enough to be one.
+    // An unknown issuer is kept as written, if it is short enough to be an issuer.
     if let Some(document) = &mut document
         && document.country.as_ref().is_some_and(long)
     {
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_reported_of_a_document_stands_in_its_note() {
+    fn a_documents_reported_status_is_read_from_its_note() {
         for (note, state) in [
             ("(Reported LOST in 2014)", Some(DocumentState::Lost)),
             ("stolen, reported to Interpol", Some(DocumentState::Stolen)),

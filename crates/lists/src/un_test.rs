@@ -141,7 +141,7 @@ fn documents_are_found_by_number_and_their_words_are_kept() {
 }
 
 #[test]
-fn what_aliases_say_of_birth_is_the_subjects() {
+fn birth_details_in_aliases_belong_to_the_subject() {
     let lookout = person(
         "<INDIVIDUAL_ALIAS><ALIAS_NAME>Uno</ALIAS_NAME><DATE_OF_BIRTH>1970-02-03</DATE_OF_BIRTH><CITY_OF_BIRTH>Tunis\
          </CITY_OF_BIRTH><COUNTRY_OF_BIRTH>Tunisia</COUNTRY_OF_BIRTH><NOTE>previously listed as</NOTE></INDIVIDUAL_ALIAS>\

@@ -11,7 +11,7 @@ use quick_xml::{Reader, XmlVersion};
 
 use super::{ImportError, prose, shown};
 
-/// Levels of elements in a file; the published lists have up to ten.
+/// The maximum nesting depth; the published lists have up to ten levels.
 const DEPTH_MAX: usize = 32;
 
 /// An element. Names are local: publishers change their namespaces.
@@ -62,7 +62,7 @@ impl Node {
     }
 }
 
-/// A source that refuses to give more than a bound between two resets, so that no token can outgrow memory.
+/// A reader that limits the bytes read between two resets, so that no token can exhaust memory.
 struct Guard<R> {
     inner: R,
     left: usize,
@@ -93,7 +93,7 @@ impl<R: BufRead> BufRead for Guard<R> {
     }
 }
 
-/// Reads the elements of some names as trees; what stands around them is skipped.
+/// Reads the elements with certain names as trees, and skips everything around them.
 pub(super) struct Trees<R> {
     file: String,
     reader: Reader<Guard<R>>,

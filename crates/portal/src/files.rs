@@ -10,9 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use table::OutputFormat;
 
-/// Rows of a batch job.
+/// The maximum number of rows in a batch job.
 pub const ROWS_MAX: u64 = 10_000;
-/// Columns of an uploaded table.
+/// The maximum number of columns in an uploaded table.
 pub const COLUMNS_MAX: usize = 100;
 /// In [`Layout::columns`], a column to leave out.
 pub const IGNORE: &str = "ignore";
@@ -201,7 +201,7 @@ pub struct ListDescription {
 #[derive(Debug, Clone, Copy)]
 pub enum ImportMode {
     Preview,
-    /// Refused if it would do more harm than this, which the user has seen.
+    /// Refused if the import would remove, replace or weaken more than this change, which the user has seen.
     Apply(ImportChange),
 }
 

@@ -21,9 +21,9 @@ use crate::web::{Assets, Methods, Routes, Sealer, Templates};
 use crate::{Settings, gateway, screens, sign_in};
 
 const CONNECTIONS_MAX: u32 = 4_096;
-/// Uploads that are held in memory at a time.
+/// The maximum number of uploads held in memory at a time.
 const UPLOADS_MAX: usize = 4;
-/// Files that are parsed at a time. Lanes share the process, so files must not take all its memory.
+/// The maximum number of files parsed at a time. Lanes share the process, so files must not take all its memory.
 const READERS_MAX: usize = 3;
 const HEADER_BYTES_MAX: usize = 32 << 10;
 /// Also ends idle connections.

@@ -3,9 +3,9 @@
 use crate::bytes::Bytes;
 use crate::{Error, at_most};
 
-/// Bytes of a data group.
+/// The maximum size of a data group.
 pub const DG2_BYTES_MAX: usize = 256 * 1_024;
-/// Images in a data group.
+/// The maximum number of images in a data group.
 pub const FACES_MAX: usize = 9;
 
 const DG2: u64 = 0x75;

@@ -40,7 +40,7 @@ fn pixels(file: &[u8], settings: &DecodeSettings) -> Result<Raster, Error> {
 
 fn check_container(file: &[u8]) -> Result<(), Error> {
     let mut boxes = Bytes(file);
-    // The decoder, too, ignores padding that is no box.
+    // The decoder also ignores padding that is not a box.
     while boxes.0.len() >= 8 {
         match next_box(&mut boxes)? {
             (b"jp2c", content) => codestream::check(content)?,

@@ -10,7 +10,7 @@ use imagesize::ImageType;
 
 pub use dg2::{DG2_BYTES_MAX, FACES_MAX, faces};
 
-/// Pixels of a JPEG or PNG file. A few bytes can stand for more pixels than a viewer has memory for.
+/// The maximum pixels in a JPEG or PNG file. A few bytes can declare more pixels than a viewer has memory for.
 const PASSED_PIXELS_MAX: u64 = 50_000_000;
 const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 

@@ -20,7 +20,7 @@ pub(crate) enum Part {
 }
 
 impl Part {
-    /// Of a header such as `Date of birth: month`.
+    /// The part that a header such as `Date of birth: month` names.
     pub(crate) fn of(header: &str) -> Option<Self> {
         let words = words(header);
         let has = |list| words.iter().any(|word| among(list, word));

@@ -10,7 +10,7 @@ const SIGNS_SURE: usize = 3;
 /// A header of several words has one of these. `State Bank` and `Hotel Group` are names.
 const HEAD_WORDS: &str = "name|names|no|id|date|code|type";
 
-/// What the first row of a table is.
+/// A row with this many signs of a header is one, whatever else it holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FirstRow {
     Header,

@@ -76,7 +76,7 @@ pub(crate) fn selects(selector: &str, at: usize, header: &str) -> bool {
     }
 }
 
-/// How surely a header means a field; the surest is the least.
+/// How certain it is that a header means a field. The most certain sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Certainty {
     Mapped,

@@ -2,11 +2,11 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Bytes of a file or stream.
+/// The maximum size of a file or stream.
 pub const FILE_BYTES_MAX: u64 = 16 << 30;
-/// Bytes of one row.
+/// The maximum size of one row.
 pub const ROW_BYTES_MAX: usize = 1 << 20;
-/// Cells of one row, as in a spreadsheet.
+/// The maximum number of cells in one row, as in a spreadsheet.
 pub const COLUMNS_MAX: usize = 16_384;
 /// Non-empty rows searched for the header.
 pub const HEADER_ROWS_MAX: usize = 50;

@@ -1,4 +1,4 @@
-//! The master whom a crew list names in its heading. If the table lacks him, he is screened as a row of his own.
+//! The master named in a crew list's heading. If the table omits the master, they are screened as a separate row.
 
 use crate::columns::Column;
 use crate::grid::Grid;

@@ -42,7 +42,7 @@ const MONTHS: [&str; 12] = [
 ];
 /// Words that stand beside a month's name, as in `1º de maio` and `3 maja 1970 r.`.
 const FILLERS: &str = "o|del|den|le|r|roku|godine|р";
-/// An abbreviation has at least so many letters.
+/// The minimum number of letters in an abbreviation.
 const LETTERS_MIN: usize = 3;
 
 /// Each name as it is compared, with its month from 1.

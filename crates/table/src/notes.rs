@@ -50,7 +50,7 @@ pub(crate) fn warning(column: &Column) -> String {
     }
 }
 
-/// Whether a header is one slip away from a known one. `County` is a word of its own.
+/// Whether a header is one typo away from a known one. `County` is a word of its own.
 fn is_misspelt(header: &str, vocabulary: &Vocabulary) -> bool {
     let is_word = words(header).len() == 1 && (Topic::of(header) != Topic::Unknown || unused::is_about_more(header));
     let written = Vec::from_iter(key(header).chars());

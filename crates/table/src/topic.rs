@@ -24,7 +24,7 @@ const THINGS: &str = "city|town|street|address|location|headquarters|hq|province
     ville|rue|civilité|secteur|montant|ciudad|dirección|provincia|importe|descripción|cidade|endereço|città|indirizzo|\
     woonplaats|miasto|adres|şehir|город|адрес|должность|сумма|отрасль|описание|المدينة|العنوان|城市|地址|金额|行业|住所|주소";
 
-/// The subject of a header. The likeliest to hold the row's own name is the least.
+/// The subject of a header. The one most likely to hold the row's own name sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Topic {
     /// The person whom a row is about: `Customer`.

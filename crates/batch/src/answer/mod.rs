@@ -448,7 +448,7 @@ As of 2026-01-02T03:04:05Z. Audited (quorum), receipt r.";
     }
 
     #[test]
-    fn what_is_on_primary_alone_says_what_to_do_and_that_more_is_not_shown() {
+    fn a_primary_only_hit_shows_the_action_and_that_details_are_withheld() {
         let mut minimal = answer(1, false);
         let hit = &mut minimal.hits[0];
         (hit.reason, hit.source, hit.source_ref) = (String::new(), None, None);
@@ -467,7 +467,7 @@ As of 2026-01-02T03:04:05Z. Audited (quorum), receipt r.";
     }
 
     #[test]
-    fn an_overridden_hit_stays_and_does_not_shout() {
+    fn an_overridden_hit_is_listed_without_emphasis() {
         let mut overridden = answer(2, false);
         overridden.hits[1].overridden = Some(Overridden {
             id: "0b".into(),
@@ -492,7 +492,7 @@ OVERRIDDEN (not this person): another man, until 2027-06-30T00:00:00Z
     }
 
     #[test]
-    fn a_document_is_said_before_and_after_the_hits_even_where_there_are_none() {
+    fn the_document_status_is_shown_before_and_after_the_hits_even_without_hits() {
         let check = |field: &str, value: &str, result: &str, note: &str| v1::DocumentCheck {
             field: field.into(),
             value: value.into(),

@@ -102,7 +102,7 @@ impl PublicKey {
     }
 }
 
-/// Of a number without leading zeros.
+/// The bit length of a number without leading zeros.
 fn bits(number: &[u8]) -> usize {
     number.first().map_or(0, |first| number.len() * 8 - first.leading_zeros() as usize)
 }

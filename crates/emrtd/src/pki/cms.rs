@@ -37,7 +37,7 @@ impl SignerId {
 
 pub(crate) struct SignerInfo<'a> {
     pub id: SignerId,
-    /// Of the content; `None` if it is not supported.
+    /// The content's hash function; `None` if it is not supported.
     pub hash: Option<Hash>,
     /// A fault if they are absent or improper.
     pub attributes: Parsed<Attributes<'a>>,

@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn spelling_does_not_part_names() {
+    fn names_that_differ_only_in_spelling_are_equal() {
         let one = name(&[(oid::COUNTRY, 0x13, b"ut"), (oid::COMMON_NAME, 0x14, b"\xe9  a")]);
         let other = name(&[(oid::COMMON_NAME, BMP_STRING, b"\0\xc9\0 \0A"), (oid::COUNTRY, 0x0c, b"UT")]);
         assert_eq!((one.id, one.country.as_str(), one.text.as_str()), (other.id, "UT", "C=ut, CN=é  a"));

@@ -8,7 +8,7 @@ use crate::error::{Error, Fault, Parsed, within};
 use crate::pki::cms::SignedData;
 use crate::{MAX_TRUST_FILE_BYTES, MAX_TRUST_ITEMS, oid};
 
-/// In one file. Each costs signature checks.
+/// The maximum number of master lists in one file. Each costs signature checks.
 const MAX_MASTER_LISTS: usize = 256;
 const EMPTY: Fault = Fault("it holds no certificate, CRL or master list");
 

@@ -48,7 +48,7 @@ pub struct Item {
     pub not_after: Option<i64>,
     /// Such as `RSA-4096`; empty for a CRL.
     pub key: String,
-    /// Of a CRL.
+    /// The number of entries, for a CRL.
     pub entries: usize,
     pub(crate) body: Body,
 }

@@ -251,7 +251,7 @@ fn stands_alone(item: &Item) -> bool {
     item.certificate().is_some_and(|it| (it.is_self_issued() && !it.looks_like_csca()) || it.is_self_signed())
 }
 
-/// What a CSCA's key makes of the things that it signed.
+/// The status that a CSCA's key gives to the items that it signed.
 fn key_standing(web: &Web, csca: usize, now: i64) -> Standing {
     if web.key_is_valid(csca, now) {
         Standing::Verified

@@ -123,7 +123,7 @@ fn an_unreadable_entry_of_a_master_list_is_counted() {
 }
 
 #[test]
-fn what_is_no_trust_file_is_refused() {
+fn other_content_is_refused_as_a_trust_file() {
     let (csca, sod) = (utopia().csca(), utopia().passport(ZONE, FACE).sod);
     for bytes in [&b""[..], b"0 text", b"dn: c=UT\n", &csca[..csca.len() - 1], &sod, &sod[4..]] {
         assert_eq!(read_trust_file(bytes).unwrap_err().code(), "malformed");

@@ -81,7 +81,7 @@ fn names(party: &mut Party) -> Vec<Name> {
     let counts = Vec::from_iter(1..=names.len().min(NAMES_MAX));
     let fitting = counts.partition_point(|count| valid(&names[..*count]));
     if fitting == 1 && names.len() > 1 {
-        // Too long to stand beside the primary name, which every further lookout repeats.
+        // Too long to fit beside the primary name, which every further lookout repeats.
         let name = names.remove(1);
         party.set_aside("Name", &name.full, "is too long");
         return self::names(party);

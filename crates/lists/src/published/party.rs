@@ -397,7 +397,7 @@ fn collect(list: &mut Vec<String>, value: String) -> bool {
     has_room
 }
 
-/// 32 hexadecimal digits that stand for a text.
+/// A digest of a text, as 32 hexadecimal digits.
 pub fn digest(text: &str) -> String {
     model::base::ids::to_hex(&Sha256::digest(text)[..16])
 }

@@ -9,7 +9,7 @@ use model::access::api_key::digest_of;
 use model::audit::merkle::Hash;
 use tokio::time::Instant;
 
-/// Beyond this, all are forgotten.
+/// The cache is cleared when it exceeds this size.
 const KEYS_MAX: usize = 1_024;
 /// How long a change of a system's functions may take to change its default purpose.
 const FUNCTIONS_FOR: Duration = Duration::from_secs(60);

@@ -182,7 +182,7 @@ impl Invitee {
     }
 
     fn check_personal(&self) -> Result<(), Invalid> {
-        // The user's ID stands in for a missing name, and has a check of its own.
+        // The user's ID replaces a missing name, and is validated separately.
         let personal = v1::Personal { name: or(&self.name, "-"), ..self.personal() };
         match convert::people::personal_from(Some(personal)) {
             Ok(_) => Ok(()),

@@ -1,4 +1,4 @@
-//! Spreadsheets of new users, and the accounts that come of them.
+//! Tests of new-user spreadsheets and the accounts proposed from them.
 
 use model::base::time::UnixMillis;
 use table::{Input, Options, OutputFormat};

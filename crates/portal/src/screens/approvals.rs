@@ -15,7 +15,7 @@ use crate::web::{Cx, Error, Reply, Routes};
 const LIST: &str = "approvals/list.html";
 const PROPOSAL: &str = "approvals/proposal.html";
 const ROWS: usize = 100;
-/// Pages that one request reads. The user can then continue.
+/// The maximum number of pages that one request reads. The user can then continue.
 const PAGES_MAX: usize = 10;
 /// How long the start page waits for its count.
 const COUNT_WAIT: Duration = Duration::from_secs(3);

@@ -10,7 +10,7 @@ use crate::web::{Cx, Error, Reply, Routes};
 
 /// Signing in must not fail for want of these notices. They stay for 30 days.
 const WAIT: Duration = Duration::from_secs(3);
-/// They wait in the cookie, which holds 4 kB.
+/// The maximum number of notices announced. They are kept in the cookie, which holds 4 kB.
 const ANNOUNCED_MAX: usize = 3;
 
 pub fn routes(routes: Routes) -> Routes {

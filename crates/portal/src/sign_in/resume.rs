@@ -17,7 +17,7 @@ const PURPOSE: &str = "next";
 struct Interrupted {
     user: Option<String>,
     url: String,
-    /// Of a POST.
+    /// The form, if the request was a POST.
     form: Option<Form>,
     at: UnixMillis,
 }

@@ -83,7 +83,7 @@ impl Cx {
         self.head.uri.path().split('/').nth(1).unwrap_or_default()
     }
 
-    /// Whether a page asks by itself, to stay current. That is no activity of its user.
+    /// Whether the page sent this request automatically, to stay current. It does not count as user activity.
     pub fn is_background(&self) -> bool {
         self.head.method.is_safe() && (!self.header(LIVE).is_empty() || self.head.uri.path() == EVENTS)
     }

@@ -10,7 +10,7 @@ const MARGIN: i32 = 4;
 
 #[derive(Serialize)]
 pub(super) struct Drawing {
-    /// Of a side, in modules.
+    /// The length of a side, in modules.
     size: i32,
     /// The dark modules, as SVG path data.
     path: String,

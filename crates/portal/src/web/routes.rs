@@ -22,7 +22,7 @@ use crate::{Portal, sign_in};
 const FORM_BYTES_MAX: usize = 1_000_000;
 /// Files of 10 MB, and their framing.
 const UPLOAD_BYTES_MAX: usize = 10_100_000;
-/// Without a session. It leaves room for a form that waits for its user to sign in again.
+/// The body limit without a session. It leaves room for a form that waits for its user to sign in again.
 const ANONYMOUS_BYTES_MAX: usize = 100_000;
 
 /// The functions of which a user needs one; empty: any signed-in user.

@@ -8,7 +8,7 @@ use super::steps::Authority;
 use crate::web::{Cx, Error, Reply};
 
 const ROWS: usize = 200;
-/// Pages that one request searches for matches. The user can then continue.
+/// The maximum number of pages that one request searches for matches. The user can then continue.
 const PAGES_MAX: usize = 15;
 const TEMPLATE: &str = "accounts/list.html";
 

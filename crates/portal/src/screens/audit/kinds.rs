@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_deed_is_told_in_the_past_or_as_an_attempt() {
+    fn an_action_is_worded_in_the_past_tense_or_as_an_attempt() {
         let told = |kind, is_done| Deed::of(kind).text(is_done);
         assert_eq!(told(EventKind::Inspect, true), "checked");
         assert_eq!(told(EventKind::Create, true), "created a record");

@@ -9,7 +9,7 @@ use super::review::{chosen_filter, page};
 use super::screening::locate;
 use crate::web::{Cx, Error, Reply};
 
-/// Of a decision, while other tabs write to the same job.
+/// The number of attempts to save a decision while other tabs write to the same job.
 const ATTEMPTS: usize = 3;
 /// In place of a match's ID: every lookout of the row that is not decided yet.
 const ALL_OPEN: &str = "all";
@@ -22,7 +22,7 @@ enum Choice {
     Withdrawn,
 }
 
-/// Where to go on, and what to say there.
+/// Where to redirect, and the message to show there.
 struct Saved {
     url: String,
     message: String,

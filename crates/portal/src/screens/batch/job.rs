@@ -111,7 +111,7 @@ impl Job {
         Ok(Self { summary: decode(&part.content)?, version: part.version, ..job })
     }
 
-    /// A job of a listing, to read from. An upload that broke off is none.
+    /// Opens a listed job for reading. None for an interrupted upload.
     pub fn listed(cx: &Cx, info: &v1::JobInfo) -> Result<Option<Self>, Error> {
         let job = Self::new(cx, info.job.clone())?;
         Ok(decode(&info.summary).ok().map(|summary| Self { summary, ..job }))

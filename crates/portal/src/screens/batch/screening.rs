@@ -13,7 +13,7 @@ use crate::files::{FileError, Layout, Traveller, Travellers};
 use crate::web::{Cx, Error, Reply};
 
 const STEP_ROWS: usize = 100;
-/// So many fit in the summary.
+/// The maximum number of result parts that fit in the summary.
 const RESULT_PARTS_MAX: usize = 320;
 
 /// Reads the file once, and stores its rows as queries.

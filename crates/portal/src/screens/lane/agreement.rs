@@ -11,7 +11,7 @@ use super::compare::name_label;
 use crate::screens::records::{items, text};
 use crate::web::Cx;
 
-/// After this the page does without, and compares literally.
+/// After this time the page falls back to a literal comparison.
 const WAIT: Duration = Duration::from_secs(2);
 
 /// Adds `agreement`, by field, to those `lookouts` of an inspection's page that are still to be decided. Each is an

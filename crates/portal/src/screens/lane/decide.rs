@@ -13,7 +13,7 @@ use crate::screens::search::dates;
 use crate::web::{Cx, Error, Form, Reply};
 
 pub const SEALED_AS: &str = "encounter";
-/// Long enough for a change of leader. A port that is offline and no island would take the call's whole deadline.
+/// Long enough for a change of leader. A port that is offline but not an island would use the call's whole deadline.
 const WAIT: Duration = Duration::from_secs(6);
 
 /// What was checked. The form carries it sealed, so a decision is about exactly these travellers and this advice.

@@ -34,7 +34,7 @@ struct Sources {
 struct Chip {
     /// The ID of the traveller's files, which the browser sends again.
     files: String,
-    /// Of the data group that was checked, so that no other is shown under its result.
+    /// The digest of the data group that was checked, so that no other is shown under its result.
     digest: [u8; 32],
     is_proved: bool,
     /// Whether the chip is of another document than the page.

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::party::{Party, Traveller};
 use crate::web::{Form, Upload};
 
-/// Of a check with its files. The node's message has room for the party beside them.
+/// The maximum size of a check with its files. The node's message limit leaves room for the party as well.
 pub const REQUEST_BYTES_MAX: usize = 3_500_000;
 /// The lane's script sends no more than one byte beyond this.
 const FILE_BYTES_MAX: usize = 512 * 1024;

@@ -86,7 +86,8 @@ impl Choice {
         })
     }
 
-    /// The same report by another grouping. Hours and lanes cover days, and the others weeks, so each starts anew.
+    /// The URL of the same report with another grouping. Hours and lanes cover days and the others weeks, so the period
+    /// is reset when switching between them.
     fn url(&self, by: &str) -> String {
         let first_day = if is_local(by) == self.is_local() { self.first_day.as_str() } else { "" };
         let fields =

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::web::{Cx, Error, Reply, Routes};
 
-/// Rows of a page. Each record counts towards the user's daily quota.
+/// The rows per page. Each record counts towards the user's daily quota.
 const ROWS: usize = 25;
 /// Calls for one page, where a node may answer with few rows or none.
 const CALLS_MAX: usize = 10;

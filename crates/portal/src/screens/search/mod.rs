@@ -16,7 +16,7 @@ use reading::{BOX, FIELDS, Reading};
 
 const PAGE: &str = "search/search.html";
 const PAGE_SIZE: u32 = 20;
-/// Of all terms together, which must fit into a URL.
+/// The maximum size of all terms together, which must fit into a URL.
 const TERMS_BYTES_MAX: usize = 2_000;
 const BROAD: f64 = 0.05;
 const CLOSE: f64 = 0.9;

@@ -21,7 +21,7 @@ pub const FIELDS: [&str; 6] = ["name", "birth_date", "nationality", "document", 
 const NUMBERS: [&str; 3] = ["document", "plate", "registration"];
 /// A word with fewer characters is taken as part of a name or of a longer number.
 const NUMBER_CHARS_MIN: usize = 4;
-/// A word with as many is a number of its own.
+/// A word with at least this many characters is a complete number.
 const WHOLE_NUMBER_CHARS: usize = 7;
 const ONLY_NARRATIVES: &str =
     "Only narratives were searched; leave out the quotation marks to search names and lookouts.";

@@ -24,7 +24,7 @@ const SEALED_BYTES_MAX: usize = 900_000;
 #[derive(Serialize, Deserialize)]
 struct Reviewed {
     prepared: Prepared,
-    /// Of each person, as a spreadsheet numbers it.
+    /// Each person's row, as a spreadsheet numbers it.
     rows: Vec<u64>,
 }
 

@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn f24_a_saved_question_is_asked_as_it_was_but_for_what_is_given_beside_it() {
+    fn f24_a_saved_query_runs_unchanged_except_for_overriding_flags() {
         let dir = tempfile::tempdir().expect("a directory");
         let of = |user| Saved::beside(&dir.path().join("context.json"), "CBP", user);
         let first = Question::of(&mut flags("--name Petrow --kind crossing --from 2026-01-01 --threshold 0.5"));

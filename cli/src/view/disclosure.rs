@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn t23_no_cell_is_a_formula_and_every_text_comes_back() {
+    fn t23_no_cell_is_a_formula_and_every_text_round_trips() {
         let texts = [
             "=1+1",
             "+1",

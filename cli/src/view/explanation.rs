@@ -39,7 +39,7 @@ pub struct WordFound {
     pub bits: i32,
 }
 
-/// The query combined with the record's own values.
+/// A hypothetical query with extra field values, and the score that it would get.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Supposed {
     pub fields: Vec<Field>,

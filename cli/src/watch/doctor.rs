@@ -20,7 +20,7 @@ const STANDING_MS: u64 = 30 * DAY_MS;
 const CLOCK_MS: i64 = 2_000;
 /// A replica or an index that lacks this many entries is far behind.
 const BEHIND_ENTRIES: u64 = 1_000;
-/// A replica that is this many seconds stale no longer serves reads.
+/// A replica that lags by this many seconds is reported as stale.
 const COPY_SECONDS: f64 = 5.0;
 /// A backup that lags by this much has stopped.
 const BACKUP_MS: u64 = 30 * 60_000;

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn t09_the_next_year_of_a_log_is_watched_without_a_hand_and_each_year_has_one_history() {
+    fn t09_the_next_year_of_a_log_is_watched_automatically_and_each_year_has_one_history() {
         let dir = tempfile::tempdir().expect("directory");
         let witness = open(dir.path(), "w.example").expect("opens");
         assert!(witness.add(asks(0, 5, 0).as_bytes(), 7).is_ok());
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn t09_t14_what_a_witness_saw_outlives_it_and_no_fork_or_older_log_is_cosigned() {
+    fn t09_t14_checkpoints_survive_a_restart_and_no_fork_or_older_log_is_cosigned() {
         let dir = tempfile::tempdir().expect("directory");
         let witness = open(dir.path(), "w.example").expect("opens");
         let key = witness.key();

@@ -316,7 +316,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_account_says_how_it_stands_and_what_is_missing() {
+    fn an_account_shows_its_status_and_unmet_requirements() {
         let record = v1::UserRecord {
             user: "officer".into(),
             agency: "CBP".into(),

@@ -272,7 +272,7 @@ pub fn memorandum_terms_from(message: Option<v1::MemorandumTerms>) -> Result<Mem
     terms().map_err(|error| error.within("terms"))
 }
 
-/// Parses the SHA-256 by which an approver identifies policies. Invalid text gives a digest that matches no policies.
+/// Parses the SHA-256 by which an approver identifies policies. Invalid text gives an all-zero digest.
 pub fn text_digest(text: &str) -> [u8; 32] {
     from_hex(text.trim()).and_then(|bytes| bytes.try_into().ok()).unwrap_or_default()
 }

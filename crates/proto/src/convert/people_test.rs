@@ -184,7 +184,7 @@ fn suspended() -> Profile {
 }
 
 #[test]
-fn an_account_is_shown_whole_and_its_holder_only_where_he_was_opened() {
+fn an_account_is_shown_in_full_and_its_holder_only_if_decrypted() {
     let record = user_to(&suspended(), None, &[model::access::denial::Denial::Suspended]);
     assert_eq!((record.state.as_str(), record.cause.as_str()), ("suspended", "auto"));
     assert_eq!(record.since, Some(v1::StampRecord { by: String::new(), at: AT.rfc3339() }));

@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn who_stands_behind_an_account_reads_as_it_is_shown_but_for_his_number_of_social_security() {
+    fn personal_data_round_trips_except_for_the_ssn() {
         let read = personal_from(Some(whole())).expect("reads");
         let shown = personal_to(&read);
         assert_eq!(shown, v1::Personal { social_security: "***-**-6789".into(), ..whole() });

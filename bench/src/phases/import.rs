@@ -1,4 +1,4 @@
-//! `import`: a list goes in twice through the command line; the second time nothing changes.
+//! `import`: imports a list twice through the command line. The second import changes nothing.
 
 use std::path::Path;
 
@@ -21,7 +21,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Fails unless the import created exactly so many records.
+    /// Fails unless the import created exactly `count` records.
     pub fn require_created(&self, count: u32) -> Result<(), BenchError> {
         let wrong = || BenchError::read("import", format!("{count} new entries gave {self:?}"));
         (self.created == u64::from(count)).then_some(()).ok_or_else(wrong)
@@ -64,7 +64,7 @@ pub async fn times(
     Ok(imports)
 }
 
-/// For people.
+/// Formats the results as text.
 pub fn to_text(imports: &[Import]) -> String {
     let rows: Vec<_> = imports
         .iter()

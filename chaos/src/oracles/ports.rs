@@ -1,5 +1,5 @@
 //! Ports: every port becomes ready, also one that is added, and adding it moves no replica. A crossing names the port that
-//! recorded it, and the other ports' lanes show it. Each supervisor is listed the late hits of his own port, and no others.
+//! recorded it, and the other ports' lanes show it. Each supervisor sees only the late hits of their own port.
 //! A session that has ended is refused at a port that does not mirror it.
 //! What each island owes alone is judged in [`super::islands`] and [`super::encounters`].
 
@@ -33,7 +33,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// A machine that stood still does not know how old its copy is, so such runs are left out.
+/// A suspended machine does not know its copy's age, so such runs are skipped.
 fn ended_sessions(case: &Case<'_>) -> Findings {
     let has_stood = case.run.stood.values().any(|times| !times.is_empty());
     let is_use = |it: &&Operation| matches!(&it.call, Call::Operate { what } if what == USED_AN_ENDED_SESSION);

@@ -66,7 +66,7 @@ fn commits_to(leaf: &[u8], payload: &[u8]) -> bool {
 }
 
 /// Verifies the log, its payloads and its checkpoint with independent code only.
-fn others_believe(dir: &Path, vkey: &str) -> Option<()> {
+fn others_verify(dir: &Path, vkey: &str) -> Option<()> {
     let read = |path: String| std::fs::read(dir.join(path)).ok();
     let checkpoint = others_read(&read("checkpoint".into())?, vkey)?;
     let mut tree: MemoryBackedTree<Sha256, Vec<u8>> = MemoryBackedTree::new();
@@ -148,7 +148,7 @@ fn tamper(draws: &mut Draws, leaves: &mut Vec<RawLeaf>) -> &'static str {
 }
 
 #[test]
-fn t09_whoever_writes_every_file_anew_is_found_each_time_by_us_and_by_others() {
+fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
     // Use tmpfs if there is one: a thousand exports sync eight thousand files.
     let place = Some(Path::new("/dev/shm")).filter(|place| place.is_dir()).map(Path::to_path_buf);
     let temp = tempfile::tempdir_in(place.unwrap_or_else(std::env::temp_dir)).expect("directory");
@@ -158,7 +158,7 @@ fn t09_whoever_writes_every_file_anew_is_found_each_time_by_us_and_by_others() {
     let note = signed(&leaves, &log_key);
     let whole = temp.path().join("whole");
     write(&whole, &leaves, &note);
-    assert!(ours_believes(&whole, &trust) && others_believe(&whole, &vkey).is_some(), "the true log");
+    assert!(ours_believes(&whole, &trust) && others_verify(&whole, &vkey).is_some(), "the true log");
     let mut draws = Draws(9);
     let mut found = BTreeMap::new();
     for turn in 0..TRIES {
@@ -170,7 +170,7 @@ fn t09_whoever_writes_every_file_anew_is_found_each_time_by_us_and_by_others() {
         let checkpoint = if forged { signed(&altered, &key(2)) } else { note.clone() };
         write(&dir, &altered, &checkpoint);
         assert!(!ours_believes(&dir, &trust), "try {turn}: {how}, forged {forged}");
-        assert!(others_believe(&dir, &vkey).is_none(), "try {turn}: {how}, forged {forged}, by others");
+        assert!(others_verify(&dir, &vkey).is_none(), "try {turn}: {how}, forged {forged}, by others");
         *found.entry((how, forged)).or_insert(0) += 1;
         std::fs::remove_dir_all(&dir).expect("removes");
     }
@@ -239,7 +239,7 @@ fn others_see_growth(leaves: &[RawLeaf], note: &Note, vkey: &str, kept: &RootHas
 }
 
 /// Renumbers and retimes events as the log would, leaving no trace of removed ones.
-fn record_anew(leaves: &mut [RawLeaf]) {
+fn renumber(leaves: &mut [RawLeaf]) {
     for (at, raw) in (0..).zip(leaves) {
         let mut leaf = Leaf::read(&raw.leaf).expect("a leaf");
         (leaf.index, leaf.recorded_ms, leaf.port_sequence) = (at, 2_000 + at, Some(at + 1));
@@ -284,7 +284,7 @@ fn fork(draws: &mut Draws, leaves: &mut Vec<RawLeaf>, seen: u64) -> &'static str
 }
 
 #[test]
-fn t09_a_fork_or_an_old_state_that_the_log_itself_signs_is_found_by_whoever_kept_a_checkpoint() {
+fn t09_a_signed_fork_or_rollback_is_detected_with_a_saved_checkpoint() {
     let (log_key, trust) = (key(1), Trust::of_log(key(1).verifier()));
     let vkey = log_key.verifier().to_string();
     let leaves = log(LEAVES);
@@ -304,7 +304,7 @@ fn t09_a_fork_or_an_old_state_that_the_log_itself_signs_is_found_by_whoever_kept
 
         let mut other = leaves.clone();
         let how = fork(&mut draws, &mut other, size);
-        record_anew(&mut other);
+        renumber(&mut other);
         let note = signed(&other, &log_key);
         assert!(trust.check(&note).is_ok(), "it has the log's own signature");
         let ours = compare(&read(&other, size), Some(seen)).ok();

@@ -11,7 +11,7 @@ const DEFAULT_MIB: u32 = 64;
 /// How much unused time is credited, so that fetching a chunk counts towards its pause.
 const BURST: Duration = Duration::from_millis(100);
 
-/// When the bytes so far are paid for.
+/// The time at which the bytes transferred so far fit the rate.
 #[derive(Default)]
 pub(super) struct Throttle(Mutex<Option<Instant>>);
 
@@ -25,7 +25,7 @@ impl Throttle {
 }
 
 impl Groups {
-    /// Waits until these bytes fit the layout's rate. Without a layout there is no limit.
+    /// Waits until these bytes fit the layout's rate limit. Without a layout there is no limit.
     pub async fn throttle(&self, bytes: usize) {
         // An unreadable directory is reported by its own group.
         let Ok(Some(layout)) = self.layout() else { return };

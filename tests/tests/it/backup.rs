@@ -1,5 +1,5 @@
-//! A cluster is made anew of its backups, or of what a minority has left, by two who sign for what may be lost; and is never taken for the old
-//! one.
+//! A cluster is restored from its backups or from a surviving minority, with two people signing for the possible loss.
+//! It is never mistaken for the old cluster.
 
 use std::process::{Command, Output};
 use std::sync::Arc;
@@ -67,7 +67,7 @@ fn wait_for_backup_of(playground: &Playground, node: u64) {
 /// A restore onto nodes from 11 on.
 pub struct Restore<'a> {
     pub playground: &'a Playground,
-    /// What tells its files from those of another.
+    /// Distinguishes its files from those of other restores.
     pub name: &'a str,
     pub from: &'a str,
     pub addresses: Vec<String>,
@@ -104,7 +104,7 @@ impl Restore<'_> {
         )
     }
 
-    /// Starts a node, and says where it tells whether it is ready.
+    /// Starts a node, and returns it with the address of its readiness probe.
     pub fn node(&self, id: u64, address: &str, more: &[&str]) -> (Program, String) {
         let (path, http, id) = (|name: &str| self.playground.text_path(name), local(), id.to_string());
         if !self.playground.path(&format!("data/pki/node-{id}.pem")).exists() {
@@ -138,7 +138,8 @@ impl Restore<'_> {
         (Program::spawn(self.playground.command("portcullis-node").args(words), &log), http)
     }
 
-    /// Has two sign, makes all nodes and starts them. Returns them, and a command line that believes the new log's key alone.
+    /// Has two people sign, then creates and starts all nodes. Returns them, and a command line that trusts only the
+    /// new log's key.
     fn carried_out(&self) -> (Vec<Program>, Cli) {
         ["administrator", "auditor"].into_iter().for_each(|user| self.signed_by(user));
         let made = (11..).zip(&self.addresses).map(|(id, _)| serde_json::from_str(&done(self.apply(id))).unwrap());
@@ -256,7 +257,7 @@ pub fn goes_on(cli: &Cli) {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_old_one() {
+fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old_one() {
     let playground = backed_up();
     let cli = playground.cli();
     import(&playground, "300");
@@ -328,7 +329,7 @@ fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_ol
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_are_not() {
+fn records_of_all_groups_or_one_are_restored_to_a_time_but_rights_and_audit_are_not() {
     let mut playground = backed_up();
     let cli = playground.cli();
     import(&playground, "100");
@@ -384,7 +385,7 @@ fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_ar
 }
 
 #[test]
-fn a_minority_is_salvaged_and_each_group_is_taken_from_who_has_most_of_it() {
+fn a_minority_is_salvaged_from_the_most_advanced_copy_of_each_group() {
     let mut playground = Playground::start();
     let cli = playground.cli();
     cli.run(&["backup", "now"]).fails(1, &["--backup-dir"]);
@@ -414,7 +415,7 @@ fn a_minority_is_salvaged_and_each_group_is_taken_from_who_has_most_of_it() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_backup_is_sealed_adds_what_is_new_begins_anew_where_it_was_taken_away_and_no_damage_is_restored() {
+fn a_backup_is_encrypted_incremental_restarts_if_deleted_and_is_not_restored_if_damaged() {
     let playground = backed_up();
     let cli = playground.cli_of(1);
     import(&playground, "1500");

@@ -1,4 +1,4 @@
-//! A day at the border: a small one, generated, through a cluster of real processes, judged by its truth.
+//! A small generated day at the border, replayed on real processes and checked against its ground truth.
 
 use portcullis_tests::{Cli, Playground};
 use serde_json::{Value, json};
@@ -9,7 +9,7 @@ fn count(figures: &Value, field: &str) -> u64 {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn whoever_is_looked_for_is_stopped_on_a_small_day() {
+fn every_listed_traveller_is_stopped_on_a_small_day() {
     let playground = Playground::start();
     let (cli, border) = (playground.cli(), playground.text_path("border"));
     let generate = ["generate", "border", "--people", "2000", "--seed", "3", "--out", &border];
@@ -17,7 +17,7 @@ fn whoever_is_looked_for_is_stopped_on_a_small_day() {
     let to_stop = count(&manifest, "to_stop");
     assert!(to_stop > 20, "{manifest}");
 
-    // A cluster that was told of nobody stops nobody.
+    // A cluster without lookouts stops nobody.
     let ran = cli.run(&["replay", &border, "--no-load"]).fails(1, &["listed travellers or vehicles were missed"]);
     let figures = ran.json();
     assert_eq!((count(&figures, "missed"), &figures["found_share"]), (to_stop, &json!(0.0)), "{figures}");
@@ -51,7 +51,7 @@ fn whoever_is_looked_for_is_stopped_on_a_small_day() {
 }
 
 #[test]
-fn what_is_no_border_and_what_is_too_much_is_refused() {
+fn an_invalid_or_oversized_border_is_refused() {
     let cli = Cli::new();
     cli.run(&["replay", "/nowhere"]).fails(1, &["/nowhere/border.json"]);
     cli.run(&["replay", "/nowhere", "--speed", "0"]).fails(2, &["must be a number from 0.01 to 100000"]);

@@ -1,4 +1,4 @@
-//! Keys of data and the root key, between real processes.
+//! Data encryption keys and the root key, between real processes.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -41,7 +41,7 @@ fn reads(cli: &Cli, records: &[String]) -> Vec<Value> {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn what_stands_under_a_replaced_key_is_sealed_anew_and_reads_as_before() {
+fn data_under_a_rotated_key_is_re_encrypted_and_reads_as_before() {
     let mut playground = Playground::start();
     let cli = playground.cli();
     let before = wait_for("the keys of this month and the next are there", SOON, || {
@@ -108,7 +108,7 @@ fn the_root_key_is_replaced_while_the_cluster_serves_and_the_old_one_is_needed_n
     let records = [created["id"].as_str().unwrap().to_string()];
     playground.cli_as("registrar").run(&["user", "personal", "officer", "--name", "Ambrose Fennimore"]).ok();
     let by_number = ["screen", "--document", "XK4471290", "--freshness", "linearizable"];
-    // Bodies under keys of data, personal data under the root key, a token of a number, and the log's signature.
+    // Cover bodies under data keys, personal data under the root key, a number's token, and the log's signature.
     let seen = |playground: &Playground| {
         let cli = playground.cli();
         let personal = playground.cli_as("auditor").json(&["user", "show", "officer"])["personal"].clone();
@@ -173,7 +173,7 @@ struct Service {
     healthz: &'static str,
 }
 
-/// How long is waited for a service that does not come to be well.
+/// How long to wait for a service that stays unhealthy.
 const NOT_WELL_FOR: Duration = Duration::from_millis(700);
 
 const WELL: Service = Service { key: 0x5a, version: "v2", healthz: "ok" };
@@ -277,7 +277,7 @@ async fn a_root_key_that_a_key_service_keeps_is_of_no_use_without_the_service() 
             cli.run(&["root-key", "keep", from, "--out", to, "--key-service", &socket]).ok();
             assert!(!std::fs::read_to_string(to).unwrap().contains(key.trim()));
         }
-        // It is one key: a node takes its own data for its own with each file of it.
+        // Both files hold the same key, so a node recognises its data with either.
         alone.serves(&in_the_open, &[]);
         alone.serves(&kept, &["--key-service", &socket]);
         alone.serves(&again, &["--key-service", &socket]);
@@ -295,7 +295,7 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
     let dir = tempfile::tempdir().unwrap();
     let (socket, file) = (dir.path().join("kms.sock"), dir.path().join("cluster.key"));
     serve(WELL, &socket);
-    // The first key, and another that took its place: what is beside that one in the file opens with it alone.
+    // Try the first key and its successor. The file's other keys can be decrypted only with the current one.
     for keys in [some_keys().followed_by([9; 32]).unwrap(), some_keys()] {
         let text = kept_by(&keys, &socket, DEADLINE).await.unwrap();
         assert!([&some_keys(), &keys].iter().all(|keys| !text.contains(&to_hex(&**keys.key()))), "{text}");
@@ -321,7 +321,7 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
 }
 
 #[tokio::test]
-async fn a_service_that_is_not_well_is_waited_for_and_then_named() {
+async fn an_unhealthy_service_is_waited_for_and_then_named() {
     let dir = tempfile::tempdir().unwrap();
     let socket = dir.path().join("kms.sock");
     serve(Service { healthz: "token is locked", ..WELL }, &socket);
@@ -333,7 +333,7 @@ async fn a_service_that_is_not_well_is_waited_for_and_then_named() {
 }
 
 #[tokio::test]
-async fn a_file_in_the_open_is_read_and_what_is_none_is_named() {
+async fn a_plaintext_key_file_is_read_and_an_invalid_one_is_named() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.key");
     for keys in [some_keys(), some_keys().followed_by([9; 32]).unwrap()] {

@@ -1,4 +1,4 @@
-//! Carries face comparisons to one partner, by the contract of docs/integrate/face-comparison.md.
+//! Carries face comparisons to one partner, by the contract of docs/integrate/federation.md#contract-of-a-face-adapter.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use super::answer::{Failure, fit, parse};
 use super::{Partner, WAIT_MS};
 
-/// Comparisons at a time. Each holds two photographs.
+/// The maximum number of concurrent comparisons. Each holds two photographs.
 const ROOM: usize = 32;
 
 #[derive(Deserialize)]

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::ids::{AgencyId, NodeId, PortId, Purpose, UserId};
 use crate::base::time::UnixMillis;
 
-/// On whose behalf a command or question is made.
+/// The user on whose behalf a command or query runs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caller {
     pub user: UserId,
@@ -16,21 +16,22 @@ pub struct Caller {
     pub node: NodeId,
 }
 
-/// The gate's decision and what it was made on. `apply` refuses a lapsed one, and one below a floor that its group has.
+/// An access decision and the state it was based on. `apply` refuses one that has expired or is below its group's
+/// floor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Decision {
     /// When the gate decided.
     pub made_at: UnixMillis,
-    /// The directory's applied index that it was made at.
+    /// The directory's applied index when the decision was made.
     pub directory_index: u64,
     pub profile_version: u64,
     pub agreement_version: u64,
     pub policy_version: u64,
-    /// The epochs of the caller's account and agency. Decisions from before there were any stand on 0.
+    /// The epochs of the caller's account and agency. Zero in decisions that predate epochs.
     pub epochs: Epochs,
 }
 
-/// The epochs that a decision was made on.
+/// The epochs that a decision was based on.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Epochs {
     pub user: u64,

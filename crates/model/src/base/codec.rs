@@ -1,5 +1,5 @@
-//! How values are stored: type tag, format version, checksum, payload. The only place that names bincode, which its
-//! maintainers have finished (RUSTSEC-2025-0141); here is where it would be replaced.
+//! The storage encoding: type tag, format version, checksum and payload. bincode is unmaintained (RUSTSEC-2025-0141),
+//! so only this module uses it and it can be replaced here.
 //!
 //! Frame: `tag u16 | version u8 | crc32c u32 (little endian, of all but itself) | bincode payload`. A stored type's layout
 //! never changes: a new layout is a new version, decoded beside the old one.
@@ -8,7 +8,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::base::limits::MESSAGE_BYTES_MAX;
 
-/// How the error of an enum's number begins that this program does not know (`numbered.rs`).
+/// The prefix of the error for an unknown enum variant number (`numbered.rs`).
 pub(crate) const UNKNOWN_NUMBER: &str = "an unknown number";
 
 const HEAD_BYTES: usize = 7;
@@ -17,19 +17,19 @@ const FIRST_CAPACITY: usize = 512;
 
 /// A type with a stored form.
 pub trait Stored: Serialize + DeserializeOwned {
-    /// Names the type in every stored value of it; never given to another type.
+    /// Identifies the type in every stored value. Never reused for another type.
     const TAG: u16;
     /// The layout's version.
     const VERSION: u8;
 
-    /// The value of a payload that an earlier version wrote; `None` where this program knows no such version.
+    /// Decodes a payload written in another layout version. Returns `None` if the version is unknown.
     fn of_version(version: u8, payload: &[u8]) -> Option<Result<Self, CodecError>> {
         let _ = (version, payload);
         None
     }
 
-    /// For a type whose public fields are fixed: what this value holds besides them. A value that has any is stored as
-    /// [`Self::extended_version`], with these bytes after its payload, and `of_version` reads it.
+    /// Extra data of a type whose public fields are frozen. A value with extra data is stored as
+    /// [`Self::extended_version`], with these bytes after its payload, and is decoded by `of_version`.
     fn extension(&self) -> Option<Result<Vec<u8>, CodecError>> {
         None
     }
@@ -40,7 +40,7 @@ pub trait Stored: Serialize + DeserializeOwned {
     }
 }
 
-/// Why stored bytes are not what they should be. Each of these is damage or a newer format, never "no value".
+/// A decoding failure. It always means corruption or a newer format, never an absent value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
     #[error("stored value of {0} bytes is shorter than its frame")]
@@ -63,7 +63,7 @@ fn config() -> impl bincode::config::Config {
     bincode::config::standard().with_little_endian().with_variable_int_encoding().with_limit::<{ MESSAGE_BYTES_MAX }>()
 }
 
-/// The stored form of a value.
+/// Encodes a value with its frame.
 pub fn encode<T: Stored>(value: &T) -> Result<Vec<u8>, CodecError> {
     let mut out = Vec::with_capacity(FIRST_CAPACITY.min(HEAD_BYTES + 2 * size_of::<T>()));
     out.extend_from_slice(&[0; HEAD_BYTES]);
@@ -80,12 +80,12 @@ pub fn encode<T: Stored>(value: &T) -> Result<Vec<u8>, CodecError> {
     Ok(out)
 }
 
-/// A value's bytes without a frame: what a digest of it is made of.
+/// Encodes a value without a frame, as input for a digest.
 pub fn bytes_of<T: Serialize>(value: &T) -> Result<Vec<u8>, CodecError> {
     bincode::serde::encode_to_vec(value, config()).map_err(|error| CodecError::Encode(error.to_string()))
 }
 
-/// The value of a stored form; every damage is an error.
+/// Decodes a framed value. Any corruption is an error.
 pub fn decode<T: Stored>(bytes: &[u8]) -> Result<T, CodecError> {
     check(bytes)?;
     let tag = u16::from_le_bytes([bytes[0], bytes[1]]);
@@ -99,7 +99,7 @@ pub fn decode<T: Stored>(bytes: &[u8]) -> Result<T, CodecError> {
     T::of_version(version, rest).unwrap_or(Err(CodecError::Version { found: version, known: T::VERSION }))
 }
 
-/// The value of a whole payload, for `Stored::of_version`: an earlier layout is a type of its own.
+/// Decodes a whole payload. Used by `Stored::of_version`, where each earlier layout has its own type.
 pub fn payload<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     let (value, used) = bincode::serde::decode_from_slice(bytes, config()).map_err(unreadable)?;
     if used != bytes.len() {
@@ -108,7 +108,7 @@ pub fn payload<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     Ok(value)
 }
 
-/// The checksum held, so an unknown number was written by a program that knows it.
+/// The checksum was valid, so an unknown variant number comes from a newer software version.
 fn unreadable(error: bincode::error::DecodeError) -> CodecError {
     let text = match error {
         bincode::error::DecodeError::OtherString(text) => text,
@@ -117,7 +117,7 @@ fn unreadable(error: bincode::error::DecodeError) -> CodecError {
     if text.starts_with(UNKNOWN_NUMBER) { CodecError::UnknownNumber(text) } else { CodecError::Payload(text) }
 }
 
-/// Whether a stored form is as it was written, whatever it is of.
+/// Verifies the checksum of a stored value of any type.
 pub fn check(bytes: &[u8]) -> Result<(), CodecError> {
     if bytes.len() < HEAD_BYTES {
         return Err(CodecError::Short(bytes.len()));
@@ -127,8 +127,8 @@ pub fn check(bytes: &[u8]) -> Result<(), CodecError> {
     if found == expected { Ok(()) } else { Err(CodecError::Checksum { found, expected }) }
 }
 
-/// The values of a type among fixtures: lines that end with a stored form in hexadecimal digits (`formats/README.md`). Each must read,
-/// one at least must be of this program's layout, and those must be written again as they are.
+/// Decodes the fixtures of a type: lines that end with a stored value in hexadecimal (`formats/README.md`). All must
+/// decode, at least one must have the current layout, and those that do must re-encode to the same bytes.
 pub fn fixtures<T: Stored>(lines: &str) -> Result<Vec<T>, String> {
     let frames = lines.lines().filter_map(|line| crate::base::ids::from_hex(line.rsplit(' ').next()?));
     let (mut values, mut is_current, name) = (Vec::new(), false, std::any::type_name::<T>());
@@ -163,7 +163,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_value_comes_back_and_any_altered_byte_is_found(number: u64, text: String, at: usize, flip in 1u8..) {
+        fn round_trips_and_detects_any_altered_byte(number: u64, text: String, at: usize, flip in 1u8..) {
             let value = Sample(number, text);
             let mut bytes = encode(&value).expect("encodes");
             prop_assert_eq!(&decode::<Sample>(&bytes).expect("decodes"), &value);
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn an_earlier_layout_reads_and_a_later_one_says_so() {
+    fn decodes_older_layouts_and_reports_newer_ones() {
         let bytes = encode(&Sample(7, "x".into())).expect("encodes");
         assert_eq!(decode::<Later>(&bytes), Ok(Later(7, "x".into(), true)));
         let later = encode(&Later(7, "x".into(), false)).expect("encodes");
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_value_is_an_error() {
+    fn a_truncated_value_is_an_error() {
         let bytes = encode(&Sample(7, "x".into())).expect("encodes");
         for length in 0..bytes.len() {
             assert!(decode::<Sample>(&bytes[..length]).is_err());

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::error::Invalid;
 
-/// Years by which a date that is `circa` may be off.
+/// The tolerance of a `circa` date, in years.
 pub const CIRCA_YEARS: i16 = 2;
 
 /// A date known to the year, the month or the day.
@@ -19,7 +19,7 @@ pub struct PartialDate {
 }
 
 impl PartialDate {
-    /// Checks and takes a date; a day needs its month.
+    /// Creates a validated date. A day requires a month.
     pub fn new(year: i16, month: Option<u8>, day: Option<u8>) -> Result<Self, Invalid> {
         let bad = |reason: String| Err(Invalid::new("date", reason));
         if !(1..=9999).contains(&year) {
@@ -58,17 +58,17 @@ impl PartialDate {
         self.day
     }
 
-    /// The first day that it may mean, as year, month and day.
+    /// The earliest possible day, as year, month and day.
     pub fn first_day(self) -> (i16, u8, u8) {
         (self.year, self.month.unwrap_or(1), self.day.unwrap_or(1))
     }
 
-    /// The last day that it may mean: of a short month a day later than it has, which compares as its last.
+    /// The latest possible day. For a short month it may be past the month's end, which is harmless in comparisons.
     pub fn last_day(self) -> (i16, u8, u8) {
         (self.year, self.month.unwrap_or(12), self.day.unwrap_or(31))
     }
 
-    /// Whether the last day that it may mean is before a day.
+    /// Whether the latest possible day is before `today`.
     pub fn is_over(self, today: Self) -> bool {
         self.last_day() < today.first_day()
     }
@@ -114,21 +114,21 @@ impl FromStr for PartialDate {
 /// A date of birth as a source states it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct BirthDate {
-    /// The date, or the first of a range.
+    /// The date, or the start of a range.
     pub from: PartialDate,
-    /// The last of a range.
+    /// The end of a range.
     pub to: Option<PartialDate>,
-    /// Said to be approximate by the source.
+    /// Whether the source marks the date as approximate.
     pub circa: bool,
 }
 
 impl BirthDate {
-    /// A single date, said as exact.
+    /// A single exact date.
     pub fn exact(date: PartialDate) -> Self {
         Self { from: date, to: None, circa: false }
     }
 
-    /// First and last year that the date may lie in, as stated.
+    /// The first and last possible year, as stated.
     pub fn years(self) -> (i16, i16) {
         (self.from.year, self.to.map_or(self.from.year, |to| to.year.max(self.from.year)))
     }
@@ -191,7 +191,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_birth_date_reads_as_it_prints(year in 1i16..=9999, month in 1u8..=12, day in 1u8..=28, shape in 0..4, circa: bool) {
+        fn a_birth_date_round_trips_through_text(year in 1i16..=9999, month in 1u8..=12, day in 1u8..=28, shape in 0..4, circa: bool) {
             let from = PartialDate::new(year, (shape > 0).then_some(month), (shape > 1).then_some(day)).expect("valid");
             let date = BirthDate { from, to: (shape == 3).then_some(from), circa };
             prop_assert_eq!(date.to_string().parse::<BirthDate>().expect("reads"), date);

@@ -1,14 +1,14 @@
-//! What is wrong with an input, and why a command is refused: stable codes that the API carries on.
+//! Validation errors and command refusals, with the stable codes that the API returns.
 
 use serde::{Deserialize, Serialize};
 
-/// A field that does not hold what it must. The text never repeats a name or document number of a person.
+/// An invalid field. The text never contains a person's name or document number.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{field}: {reason}")]
 pub struct Invalid {
     /// The offending field.
     pub field: String,
-    /// What is wrong, and what is right.
+    /// What is wrong and what is expected.
     pub reason: String,
 }
 
@@ -18,13 +18,13 @@ impl Invalid {
         Self { field: field.into(), reason }
     }
 
-    /// The same error one level further out, as `outer.field`.
+    /// Prefixes the field path, giving `outer.field`.
     pub fn within(self, outer: &str) -> Self {
         Self { field: format!("{outer}.{}", self.field), reason: self.reason }
     }
 }
 
-/// What an officer should know of an input that is taken all the same.
+/// A problem with an input that is accepted anyway.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Warning {
     /// The field that it is about.
@@ -56,43 +56,43 @@ crate::coded! {
         9 "already-initialised" => AlreadyInitialised,
         10 "decision-lapsed" => DecisionLapsed,
         11 "outbox-gap" => OutboxGap,
-        /// The replicas of the audit group have no common log: nothing is appended any more.
+        /// The audit group's replicas have diverged, so nothing more is appended.
         12 "audit-split" => AuditSplit,
         20 "override-limit" => OverrideLimit,
         /// Only its owner changes a record (R20).
         21 "owner" => Owner,
-        /// The list holds records of another agency, which alone imports it (R20).
+        /// The list holds another agency's records, and only that agency may import it (R20).
         22 "list-of-another" => ListOfAnother,
         /// The import is above its source's change limit, or lacks the preview that a limit needs.
         23 "import-held" => ImportHeld,
-        /// Who asks may not do this; the text names the rule.
+        /// The caller is not permitted to do this. The text names the rule.
         30 "not-entitled" => NotEntitled,
-        /// Somebody else must do this: it takes another person, or not the one who benefits.
+        /// The action requires a second person, or someone other than its beneficiary.
         31 "separation-of-duties" => SeparationOfDuties,
         32 "unknown-user" => UnknownUser,
-        /// No agency, agreement, memorandum or role of this id.
+        /// No agency, agreement, memorandum or role has this id.
         33 "unknown-object" => UnknownObject,
-        /// What it is about is in a state that does not allow it.
+        /// The target's state does not allow the action.
         34 "wrong-state" => WrongState,
-        /// Access was taken away after the decision was made; it must be made again.
+        /// Access was revoked after the decision was made, so a new decision is needed.
         35 "decision-revoked" => DecisionRevoked,
-        /// Whoever this is did not prove it; one code for every reason.
+        /// Authentication failed. The code is the same for every cause.
         36 "log-on-refused" => LogOnRefused,
-        /// The account was not used for so long that nobody logs on by it any more.
+        /// The account is disabled because of inactivity.
         37 "inactive" => Inactive,
-        /// Who gives rights has not signed for it, and a node let it in all the same (T16).
+        /// A node accepted a grant of rights that the grantor had not signed (T16).
         38 "signature-refused" => SignatureRefused,
-        /// Another root key took the place of the one that a part was sealed under; it must be sealed again.
+        /// The root key that encrypted a part has been replaced, so the part must be re-encrypted.
         39 "key-replaced" => KeyReplaced,
-        /// It takes another person: one asks for the removal, another completes it.
+        /// Removal needs two people: one requests it and another completes it.
         100 "second-person" => SecondPerson,
-        /// The record is kept for a matter, and stays.
+        /// The record is under a legal hold.
         101 "held" => Held,
     }
 }
 
 impl RefusalCode {
-    /// The field of the request that the refusal is about, where it is about one.
+    /// The request field that caused the refusal, if any.
     pub fn field(self) -> Option<&'static str> {
         match self {
             Self::StaleVersion => Some("expected_version"),
@@ -103,7 +103,7 @@ impl RefusalCode {
         }
     }
 
-    /// Whether the log refused without an event of its own, so that the node which answers records it.
+    /// Whether the state machine writes no audit event for this refusal, so that the responding node must record it.
     pub fn leaves_no_event(self) -> bool {
         matches!(
             self,

@@ -1,4 +1,4 @@
-//! Identifiers: newtypes that are checked where they enter and trusted afterwards.
+//! Identifiers: newtypes that are validated on input and trusted afterwards.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,7 +10,7 @@ use crate::base::error::Invalid;
 use crate::base::limits::{CODE_CHARS_MAX, SLOTS};
 use crate::base::time::UnixMillis;
 
-/// A node of the cluster; never given to another node.
+/// A node id. Never reused.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct NodeId(pub u64);
@@ -73,7 +73,7 @@ impl FromStr for GroupId {
     type Err = Invalid;
     fn from_str(text: &str) -> Result<Self, Invalid> {
         let bad = || Invalid::new("group", "is no group; use directory, records-N or audit-N".into());
-        // One text per group: no signs, no leading zeros.
+        // Each group has one canonical spelling: no sign and no leading zeros.
         let number = |n: &str| n.parse::<u16>().ok().filter(|number| number.to_string() == n).ok_or_else(bad);
         match text.split_once('-') {
             None if text == "directory" => Ok(Self::Directory),
@@ -151,12 +151,12 @@ macro_rules! sixteen_bytes {
 }
 
 sixteen_bytes!(
-    /// A record. Derived by a named hash, so that a retry meets the same record and slot.
+    /// A record id. Derived with a domain-separated hash, so that a retry maps to the same record and slot.
     RecordId,
     "id"
 );
 sixteen_bytes!(
-    /// What makes a write happen once: 48 bits of milliseconds, 80 random bits.
+    /// The idempotency key of a write: 48 bits of milliseconds and 80 random bits.
     RequestId,
     "request_id"
 );
@@ -166,12 +166,13 @@ sixteen_bytes!(
     "override"
 );
 sixteen_bytes!(
-    /// A cluster; a node answers no peer of another one.
+    /// A cluster id. A node rejects peers from other clusters.
     ClusterId,
     "cluster_id"
 );
 sixteen_bytes!(
-    /// One life of a cluster, from its founding or from a restore: the digest of that restore's signed plan.
+    /// One incarnation of a cluster, started by bootstrap or by a restore. After a restore, the digest of its signed
+    /// plan.
     Epoch,
     "epoch"
 );
@@ -186,17 +187,17 @@ sixteen_bytes!(
     "token"
 );
 
-/// The bytes of a hexadecimal text.
+/// Decodes hexadecimal text.
 pub fn from_hex(text: &str) -> Option<Vec<u8>> {
     hex::decode(text).ok()
 }
 
-/// The hexadecimal text of bytes.
+/// Encodes bytes as hexadecimal text.
 pub fn to_hex(bytes: &[u8]) -> String {
     hex::encode(bytes)
 }
 
-/// The first bytes of a named hash over parts with their lengths.
+/// The first 16 bytes of a domain-separated hash of length-prefixed parts.
 fn hashed(domain: &str, parts: &[&[u8]]) -> [u8; 16] {
     let mut hash = Sha256::new();
     for part in std::iter::once(domain.as_bytes()).chain(parts.iter().copied()) {
@@ -221,8 +222,8 @@ impl RecordId {
         Self(hashed("portcullis/record/request/1", &[&request.0]))
     }
 
-    /// The id of the record that this request creates at a place among several: all of them live in one slot, so that
-    /// one entry of one log makes them all.
+    /// The id of the record at index `place` among those that a request creates. They all share one slot, so a single
+    /// log entry can create them.
     pub fn of_request_at(request: RequestId, place: u16) -> Self {
         let first = Self::of_request(request);
         if place == 0 {
@@ -233,32 +234,31 @@ impl RecordId {
         Self(id)
     }
 
-    /// The id of the record that stands for one entry of a source list.
+    /// The id of the record for one entry of a source list.
     pub fn of_source(list: &str, reference: &str) -> Self {
         Self(hashed("portcullis/record/source/1", &[list.as_bytes(), reference.as_bytes()]))
     }
 
-    /// The id under which an object of the directory (an account, an agency, a role ...) stands in request memory and
-    /// audit.
+    /// The id of a directory object (account, agency, role ...) in request deduplication and audit events.
     pub fn of_object(kind: &str, code: &str) -> Self {
         Self(hashed("portcullis/directory/object/1", &[kind.as_bytes(), code.as_bytes()]))
     }
 
-    /// The id of the note on a record that this request makes: it lives in the slot of the record.
+    /// The id of the note that a request adds to a record. It shares the record's slot.
     pub fn of_note(record: Self, request: RequestId) -> Self {
         let mut id = hashed("portcullis/note/request/1", &[&record.0, &request.0]);
         id[..2].copy_from_slice(&record.0[..2]);
         Self(id)
     }
 
-    /// The id of an image of a record, by the keyed digest of its bytes: it lives in the slot of the record.
+    /// The id of a record's image, derived from the keyed digest of its bytes. It shares the record's slot.
     pub fn of_image(record: Self, content: Token) -> Self {
         let mut id = hashed("portcullis/image/content/1", &[&record.0, &content.0]);
         id[..2].copy_from_slice(&record.0[..2]);
         Self(id)
     }
 
-    /// The slot that the record lives in; ids are uniform, so their first bytes are hash enough.
+    /// The record's slot. Ids are uniformly distributed, so their first bytes serve as the hash.
     pub fn slot(self) -> SlotId {
         SlotId(u16::from_be_bytes([self.0[0], self.0[1]]) % SLOTS)
     }
@@ -293,7 +293,7 @@ macro_rules! code {
         pub struct $name(String);
 
         impl $name {
-            /// Checks and takes a code.
+            /// Creates a validated code.
             pub fn new(text: &str) -> Result<Self, Invalid> {
                 check_code($field, text).map(|()| Self(text.to_string()))
             }
@@ -328,7 +328,7 @@ code!(
     "port"
 );
 code!(
-    /// Why a question is asked, as a code.
+    /// The purpose code of a query.
     Purpose,
     "purpose"
 );
@@ -382,7 +382,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn groups_read_as_they_print() {
+    fn group_ids_round_trip_through_text() {
         for group in [GroupId::Directory, GroupId::Records(7), GroupId::Audit(0)] {
             assert_eq!(group.to_string().parse::<GroupId>().expect("parses"), group);
             assert_eq!(GroupId::from_number(group.number()), Some(group));
@@ -395,8 +395,8 @@ mod tests {
     }
 
     #[test]
-    fn record_ids_are_what_the_format_says() {
-        // Fixed for ever: a changed hash would send a retry to another slot.
+    fn record_id_derivation_is_stable() {
+        // These values must never change: a different hash would send a retry to another slot.
         assert_eq!(RecordId::of_request(RequestId([7; 16])).to_string(), "72c76817dd93cf66e013c75053fda7fc");
         assert_eq!(RecordId::of_request_at(RequestId([7; 16]), 1).to_string(), "72c75c96cdc5c9e192c1bc82b53ddb94");
         assert_eq!(RecordId::of_source("ofac-sdn", "36").to_string(), "8d3a828f7ec1939b4bd630b0a1aadfdd");
@@ -410,7 +410,7 @@ mod tests {
         }
 
         #[test]
-        fn records_of_one_request_live_in_one_slot_and_are_different_ones(
+        fn records_of_one_request_have_distinct_ids_in_one_slot(
             request: [u8; 16],
             one in 0u16..64,
             two in 0u16..64,

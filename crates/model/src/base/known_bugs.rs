@@ -1,19 +1,20 @@
-//! Bugs that are planted on purpose, one at a time, to prove that the simulation's oracles and the property tests catch them.
+//! Bugs that are injected one at a time to prove that the simulation's oracles and the property tests catch them.
 //!
-//! Without the cargo feature `known-bugs`, which only `chaos` turns on, [`planted`] is the constant `false` and nothing of them
-//! is left in a program.
+//! Without the cargo feature `known-bugs`, which only `chaos` enables, [`planted`] is always `false` and the bugs are
+//! compiled out.
 
-/// Whether this program can be given a bug. `portcullis-node --version` says it, and `scripts/package` refuses such a program.
+/// Whether this build supports bug injection. `portcullis-node --version` reports it, and `scripts/package` refuses
+/// such a build.
 pub const COMPILED_IN: bool = cfg!(feature = "known-bugs");
 
 macro_rules! bugs {
     ($($(#[$meta:meta])* $name:literal => $bug:ident),+ $(,)?) => {
-        /// A bug of the bank.
+        /// An injectable bug.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum KnownBug { $($(#[$meta])* $bug),+ }
 
         impl KnownBug {
-            /// The whole bank.
+            /// All injectable bugs.
             pub const ALL: &[Self] = &[$(Self::$bug),+];
 
             /// The bug's name.
@@ -29,175 +30,177 @@ bugs! {
     "answer-before-sync" => AnswerBeforeSync,
     /// A vote is given before it is synced.
     "vote-not-synced" => VoteNotSynced,
-    /// A leader that comes back goes on leading its old term, whatever it lost.
+    /// A restarted leader keeps leading its old term, even if it lost data.
     "leader-restored" => LeaderRestored,
-    /// A node with an empty or older data directory votes under its old id, unless a leader in reach remembers it.
+    /// A node with an empty or outdated data directory votes under its old id, unless a reachable leader remembers it.
     "lost-disk-votes" => LostDiskVotes,
     /// A leader that has lost its quorum goes on renewing the leases of the followers that it reaches.
     "leader-without-quorum-keeps-beating" => LeaderWithoutQuorumKeepsBeating,
     /// The applied index is written after the batch that it belongs to.
     "applied-index-outside-the-batch" => AppliedIndexOutsideTheBatch,
-    /// An answer leaves before its event is durable.
+    /// A response is sent before its audit event is durable.
     "audit-after-release" => AuditAfterRelease,
     /// Events of one entry are acknowledged with each other's receipts.
     "receipts-mixed-up" => ReceiptsMixedUp,
     /// A snapshot lacks the remembered request ids.
     "request-ids-not-in-snapshot" => RequestIdsNotInSnapshot,
-    /// A snapshot says of which entry it is, and its data are of a later one.
+    /// A snapshot's data is newer than the log position that it declares.
     "snapshot-position-before-data" => SnapshotPositionBeforeData,
     /// An unreachable voter counts as reached as long as there is a learner.
     "learner-counted-in-quorum" => LearnerCountedInQuorum,
-    /// A snapshot is taken over though rows of it are damaged.
+    /// A snapshot with corrupt rows is installed.
     "damaged-snapshot-taken" => DamagedSnapshotTaken,
-    /// A leader gives the position of a linearizable read without asking whether it still leads.
+    /// A leader returns a read index without confirming its leadership.
     "read-without-quorum" => ReadWithoutQuorum,
-    /// A follower serves linearizable reads from what it has.
+    /// A follower serves linearizable reads from its local state.
     "follower-serves-linearizable" => FollowerServesLinearizable,
-    /// What is applied and not yet indexed is not searched.
+    /// Records that are applied but not yet indexed are not searched.
     "queue-not-searched" => QueueNotSearched,
-    /// An index that is behind what is left of its feed is taken for complete.
+    /// An index that is behind the start of its trimmed feed is treated as complete.
     "indexer-skips-after-restart" => IndexerSkipsAfterRestart,
-    /// The feed is forgotten further than it is indexed.
+    /// The feed is trimmed past the indexed position.
     "feed-trimmed-too-far" => FeedTrimmedTooFar,
-    /// A record out of force is still found.
+    /// A removed record is still found.
     "removed-is-still-found" => RemovedIsStillFound,
     /// Log time follows the leader's clock backwards.
     "time-runs-back" => TimeRunsBack,
-    /// A message that was received before is taken again.
+    /// A duplicate outbox message is applied again.
     "outbox-taken-twice" => OutboxTakenTwice,
     /// The log is purged up to a snapshot that was not made durable.
     "log-purged-above-flushed" => LogPurgedAboveFlushed,
-    /// What an entry does depends on which entries it is applied together with.
+    /// An entry's effect depends on the batch that it is applied in.
     "order-varies-in-apply" => OrderVariesInApply,
-    /// A copy counts as fresh whenever anybody who claims to lead says something.
+    /// A replica counts as fresh after any message from a node that claims leadership.
     "stale-copy-looks-fresh" => StaleCopyLooksFresh,
-    /// A message that waited on its way counts as sent when it came.
+    /// A delayed message is treated as if it was sent on arrival.
     "waiting-message-looks-fresh" => WaitingMessageLooksFresh,
-    /// What a leader says counts whether or not a quorum has confirmed it since.
+    /// A leader's message is trusted without confirmation by a quorum.
     "unconfirmed-leader-believed" => UnconfirmedLeaderBelieved,
-    /// A leader's own copy counts as fresh whatever it has applied.
+    /// A leader's replica counts as fresh regardless of its applied index.
     "leader-always-fresh" => LeaderAlwaysFresh,
-    /// An update does not look at the version that it was made on.
+    /// An update does not check its expected version.
     "version-not-compared" => VersionNotCompared,
     /// An edit that weakens an approved lookout takes effect without a second person.
     "weakening-applied-at-once" => WeakeningAppliedAtOnce,
-    /// A group that did not answer is not missed in an answer.
+    /// A response does not report a group that failed to answer.
     "partial-looks-whole" => PartialLooksWhole,
-    /// A create is acknowledged as soon as it is on its way.
+    /// A create is acknowledged before it is committed.
     "answer-before-commit" => AnswerBeforeCommit,
-    /// The order of hits is another one on every second node.
+    /// Every second node orders hits differently.
     "order-by-replica" => OrderByReplica,
-    /// Every second key of a word is not in the dictionary of the index.
+    /// Every second key of a word is missing from the index dictionary.
     "key-missing" => KeyMissing,
-    /// A record is not scored unless its bound is well above what a hit needs.
+    /// A record is scored only if its upper bound is well above the hit threshold.
     "bound-cuts-too-early" => BoundCutsTooEarly,
-    /// The last digit of a score is another one on every second node, as floats may have it.
+    /// The last digit of a score differs on every second node, as it might with floating point.
     "score-by-machine" => ScoreByMachine,
-    /// An answer does not say by which version of the policies it was made.
+    /// A response omits the policy version.
     "policy-version-missing" => PolicyVersionMissing,
-    /// Of more hits than are asked for, any are given.
+    /// When there are more hits than the limit, arbitrary ones are returned instead of the best.
     "not-the-best" => NotTheBest,
-    /// A connection that carries nothing any more is kept.
+    /// A dead connection is kept.
     "dead-connection-kept" => DeadConnectionKept,
-    /// A create makes a record of its own each time it is sent.
+    /// Each retry of a create makes a new record.
     "retry-creates-again" => RetryCreatesAgain,
-    /// Crossings are recorded anew each time that a disposition is sent.
+    /// Each retry of a disposition records its crossings again.
     "retry-crosses-again" => RetryCrossesAgain,
     /// An override that was ended goes on applying.
     "ended-override-applies" => EndedOverrideApplies,
-    /// An override applies to everybody who meets its lookout.
+    /// An override applies to everyone who matches its lookout.
     "override-of-anybody" => OverrideOfAnybody,
-    /// What the directory posts begins in the lanes of records groups, and is dropped as seen where one of these was first.
+    /// The directory's outbox messages share the queues of records groups, and are dropped as duplicates if a records
+    /// group posted first.
     "lanes-of-two-groups" => LanesOfTwoGroups,
-    /// What an index or the id gives is opened without a look at its labels.
+    /// A record found by index or id is decrypted without checking its labels.
     "hidden-record-opened" => HiddenRecordOpened,
-    /// Callers of one agency that were made are kept for each other.
+    /// Cached callers are shared between users of one agency.
     "caller-of-another" => CallerOfAnother,
-    /// A record that is hidden from the caller takes a place among the hits.
+    /// A record hidden from the caller counts against the hit limit.
     "hidden-takes-a-place" => HiddenTakesAPlace,
-    /// A replica of the directory that has heard nothing for long goes on deciding.
+    /// A stale directory replica keeps making access decisions.
     "stale-directory-decides" => StaleDirectoryDecides,
-    /// A session goes on when its account was suspended and reinstated.
+    /// A session survives the suspension and reinstatement of its account.
     "session-outlives-suspension" => SessionOutlivesSuspension,
-    /// Who asks for a hidden record is told why he may not see it.
+    /// The error for a hidden record reveals why the caller may not see it.
     "error-tells-of-hidden" => ErrorTellsOfHidden,
-    /// Denials are told to the directory when one node has seen enough of them.
+    /// Denials are reported to the directory only when a single node has seen enough of them.
     "denials-counted-per-node" => DenialsCountedPerNode,
-    /// Records of level 4 stand in the index of all others.
+    /// Level 4 records are stored in the shared index.
     "level-4-in-the-shared-index" => LevelFourInTheSharedIndex,
-    /// A group takes a change that was decided before access was taken away.
+    /// A group accepts a change that was authorised before access was revoked.
     "floor-not-checked" => FloorNotChecked,
-    /// A group takes a change that was decided long ago.
+    /// A group accepts a change whose access decision has expired.
     "decision-never-lapses" => DecisionNeverLapses,
-    /// At the lane a hidden record is shown whole.
+    /// A hidden record is shown in full at the lane.
     "whole-hit-at-the-lane" => WholeHitAtTheLane,
-    /// The access policies that a node read first stay in force on it.
+    /// A node never reloads its access policies.
     "first-policies-stay" => FirstPoliciesStay,
-    /// Of two keys of data that are made at once, the second takes the place of the first.
+    /// When two data encryption keys are created concurrently, the second replaces the first.
     "second-key-stands" => SecondKeyStands,
-    /// Now and then two events of a session or port have one number.
+    /// Two events of a session or port occasionally get the same sequence number.
     "sequence-stands-still" => SequenceStandsStill,
-    /// The first event of a year does not say how the year before ended.
+    /// The first event of a year does not link to the end of the previous year.
     "year-follows-nothing" => YearFollowsNothing,
-    /// The numbers of events within their session and port are kept in memory, and begin anew with the process.
+    /// Session and port sequence numbers are kept only in memory and reset on restart.
     "sequence-reset-after-restart" => SequenceResetAfterRestart,
-    /// The tree takes the leaves of an entry in another order than they are stored in.
+    /// The Merkle tree adds an entry's leaves in a different order than they are stored in.
     "root-over-reordered-leaves" => RootOverReorderedLeaves,
-    /// The payloads of all events of a month are sealed under one key and bound to no event.
+    /// All event payloads of a month are encrypted under one key and not bound to their events.
     "payload-key-shared" => PayloadKeyShared,
-    /// Events are sealed under the newest key of the audit log, whatever month it is of.
+    /// Events are encrypted under the newest audit key, regardless of its month.
     "payload-key-shared-between-buckets" => PayloadKeySharedBetweenBuckets,
-    /// A voter of the audit group that is not reached counts as having the events that it was sent.
+    /// An unreachable voter of the audit group counts as having stored the events sent to it.
     "batch-acknowledged-before-quorum" => BatchAcknowledgedBeforeQuorum,
-    /// A function that was given for a while is held for good.
+    /// A temporary grant of a function never expires.
     "window-never-closes" => WindowNeverCloses,
-    /// Each node has a budget of its own for everybody.
+    /// Daily quotas are counted per node.
     "budget-per-node" => BudgetPerNode,
-    /// Rights are given by entries that nobody signed.
+    /// Unsigned entries can grant rights.
     "signature-not-checked" => SignatureNotChecked,
-    /// A sentence tells how many records bear a number, those with them that are hidden from whoever reads it.
+    /// A message that counts the records with a number includes those hidden from the reader.
     "bearers-counted-before-the-cut" => BearersCountedBeforeTheCut,
-    /// What an agreement or a memorandum opens to one function is seen by every one.
+    /// Access that an agreement or memorandum grants to one function applies to all functions.
     "verbs-not-told-apart" => VerbsNotToldApart,
-    /// The last code that was taken is taken again.
+    /// The last accepted one-time code is accepted again.
     "used-code-taken-again" => UsedCodeTakenAgain,
-    /// Whoever comes with the right password is let in, however often it was guessed at.
+    /// The correct password is accepted even when failed attempts have locked the account.
     "right-password-opens-the-lock" => RightPasswordOpensTheLock,
-    /// A link that is ended is forgotten by one of its ends alone.
+    /// Ending a link removes it from only one of its two records.
     "link-ended-at-one-end" => LinkEndedAtOneEnd,
-    /// A lookout is off primary as soon as a node's own clock says that its time there is over.
+    /// A lookout leaves primary as soon as a node's local clock passes its deadline.
     "deadline-by-own-clock" => DeadlineByOwnClock,
-    /// A notice that is told again is put into its box again.
+    /// A redelivered notice is added to its inbox again.
     "notice-put-in-again" => NoticePutInAgain,
     /// An island answers before its spools are synced.
     "spools-not-synced" => SpoolsNotSynced,
-    /// The audit group takes what an island hands over again.
+    /// The audit group accepts an island's spooled events twice.
     "spool-taken-twice" => SpoolTakenTwice,
-    /// An island forgets what it has sent, whether the audit group took it or not.
+    /// An island discards uploaded events even if the audit group did not accept them.
     "spool-forgotten-untaken" => SpoolForgottenUntaken,
     /// An offline decision is recorded with the time of its delivery.
     "decision-dated-at-delivery" => DecisionDatedAtDelivery,
-    /// An island shows records whole, though it cannot know whose access was taken away.
+    /// An island shows records in full, although it cannot know whose access was revoked.
     "island-shows-whole" => IslandShowsWhole,
-    /// An island calls its copy fresh.
+    /// An island reports its replica as fresh.
     "island-looks-fresh" => IslandLooksFresh,
-    /// An island's answers are held against what changed since they were handed over, and not since its copy.
+    /// An island's answers are rechecked against changes since their upload, instead of changes since its replica was
+    /// current.
     "judged-since-the-return" => JudgedSinceTheReturn,
-    /// The feature level is raised though a node does not know it.
+    /// The feature level is raised although a node does not support it.
     "raised-without-asking" => RaisedWithoutAsking,
     /// A command is proposed before the feature level allows it.
     "new-command-before-its-level" => NewCommandBeforeItsLevel,
-    /// A replica writes what its program can, and not what the level of its group says.
+    /// A replica writes the newest format that it supports, instead of the one for its group's feature level.
     "new-rows-before-their-level" => NewRowsBeforeTheirLevel,
-    /// A slot moves without the last sequences of the lanes that come from it.
+    /// A slot moves without the last sequence numbers of its outbox queues.
     "sequences-stay-behind" => SequencesStayBehind,
     /// A record that has moved is not found by its numbers.
     "tokens-stay-behind" => TokensStayBehind,
-    /// A group answers with all rows that it has, also with those of slots that are on their way.
+    /// A group answers from all of its rows, including those of slots that are being moved.
     "every-copy-answers" => EveryCopyAnswers,
-    /// A backup takes what its node happens to have applied for all that was acknowledged.
+    /// A backup assumes that its node has applied every acknowledged write.
     "backup-without-barrier" => BackupWithoutBarrier,
-    /// A restore leaves the lanes between groups as each of them has them.
+    /// A restore does not reconcile the outbox queues between groups.
     "lanes-not-mended" => LanesNotMended,
     /// A record is purged on the last day of its term.
     "purge-too-early" => PurgeTooEarly,
@@ -205,11 +208,11 @@ bugs! {
     "purge-ignores-hold" => PurgeIgnoresHold,
     /// A restore does not replay the purges in the retention ledger.
     "restore-resurrects" => RestoreResurrects,
-    /// Events wait for the audit group of their region, though it is lost and another is there.
+    /// Events wait for their region's audit group although it is lost and another is available.
     "no-other-log-stands-in" => NoOtherLogStandsIn,
-    /// An answer names the audit group of its node, and not the one that took its event.
+    /// A receipt names the node's home audit group instead of the one that stored the event.
     "receipt-names-the-home-log" => ReceiptNamesTheHomeLog,
-    /// A placement is taken through the directory before the other groups.
+    /// A placement change is applied to the directory before the other groups.
     "directory-placed-first" => DirectoryPlacedFirst,
     /// Hits are cut to the limit by score, before actions and overrides count.
     "hits-cut-by-score" => HitsCutByScore,
@@ -234,19 +237,19 @@ impl std::fmt::Display for KnownBug {
 #[cfg(feature = "known-bugs")]
 static PLANTED: std::sync::OnceLock<KnownBug> = std::sync::OnceLock::new();
 
-/// Plants a bug for the rest of the process.
+/// Injects a bug for the rest of the process.
 #[cfg(feature = "known-bugs")]
 pub fn plant(bug: KnownBug) {
     PLANTED.get_or_init(|| bug);
 }
 
-/// Whether a bug is planted.
+/// Whether a bug is injected.
 #[cfg(feature = "known-bugs")]
 pub fn planted(bug: KnownBug) -> bool {
     PLANTED.get() == Some(&bug)
 }
 
-/// Whether a bug is planted: never, in this program.
+/// Always `false`: this build does not support bug injection.
 #[cfg(not(feature = "known-bugs"))]
 #[inline(always)]
 pub const fn planted(_: KnownBug) -> bool {
@@ -263,7 +266,7 @@ pub fn inject(name: &'static str) {
     INJECTED.get_or_init(|| name);
 }
 
-/// Injects the bug with the name that `name` gives, and returns that name. A program without injected bugs never asks.
+/// Injects the bug that `name` returns, and returns its name. A build without bug injection never calls `name`.
 #[doc(hidden)]
 pub fn inject_if_able(name: fn() -> Option<String>) -> Option<&'static str> {
     let name: &'static str = cfg!(feature = "known-bugs").then(name).flatten()?.leak();
@@ -279,7 +282,7 @@ pub fn injected(name: &str) -> bool {
     INJECTED.get() == Some(&name)
 }
 
-/// Whether the bug with this name is injected: never, in this program.
+/// Always `false`: this build does not support bug injection.
 #[doc(hidden)]
 #[cfg(not(feature = "known-bugs"))]
 #[inline(always)]

@@ -1,7 +1,7 @@
 //! `numbered!`: an enum that is stored as its number and its content.
 //!
-//! serde numbers variants by their order in the source, so moving a line would change what stored bytes mean. Here each
-//! variant carries its number for good; a retired number is never given again.
+//! serde numbers variants by source order, so moving a line would change the meaning of stored bytes. Here each variant
+//! has a permanent number, and retired numbers are never reused.
 
 /// Declares an enum whose variants each hold one value and are stored as `(number, value)`.
 ///
@@ -89,7 +89,7 @@ macro_rules! coded {
         pub enum $name { $($(#[$vmeta])* $variant),+ }
 
         impl $name {
-            /// All values, in the order of their numbers' declaration.
+            /// All values, in declaration order.
             pub const ALL: &'static [$name] = &[$($name::$variant),+];
 
             /// The number under which this value is stored.

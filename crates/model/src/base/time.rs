@@ -1,4 +1,4 @@
-//! Time as the log knows it: milliseconds since 1970 in UTC, stamped by a leader.
+//! Log time: milliseconds since 1970 in UTC, assigned by a leader.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,17 +11,17 @@ use crate::base::error::Invalid;
 pub struct UnixMillis(pub u64);
 
 impl UnixMillis {
-    /// This time less `ms`, not below zero.
+    /// This time minus `ms`, saturating at zero.
     pub fn before(self, ms: u64) -> Self {
         Self(self.0.saturating_sub(ms))
     }
 
-    /// This time and `ms` more.
+    /// This time plus `ms`.
     pub fn after(self, ms: u64) -> Self {
         Self(self.0.saturating_add(ms))
     }
 
-    /// The beginning of a day in UTC, as `2026-01-31`; `None` where the text is no day since 1970.
+    /// The start of a UTC day such as `2026-01-31`. Returns `None` unless the text is a day since 1970.
     pub fn of_day(text: &str) -> Option<Self> {
         let date: jiff::civil::Date = text.parse().ok()?;
         let time = jiff::tz::Offset::UTC.to_timestamp(date.at(0, 0, 0, 0)).ok()?;
@@ -33,8 +33,8 @@ impl UnixMillis {
         self.0.saturating_sub(earlier.0)
     }
 
-    /// The same day and hour so many years later, by the calendar in UTC; 29 February becomes 28. Never, beyond the
-    /// calendar.
+    /// The same UTC date and time `years` later; 29 February becomes 28. Beyond the calendar's range, returns a time
+    /// that is never reached.
     pub fn years_later(self, years: u8) -> Self {
         let never = Self(u64::MAX);
         let Some(time) = i64::try_from(self.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok()) else {
@@ -46,13 +46,13 @@ impl UnixMillis {
         later.ok().and_then(|time| u64::try_from(time.as_millisecond()).ok()).map_or(never, Self)
     }
 
-    /// The year in UTC; beyond the calendar its last one.
+    /// The UTC year, clamped to the calendar's last year.
     pub fn year(self) -> u16 {
         let time = i64::try_from(self.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
         time.map_or(9999, |time| jiff::tz::Offset::UTC.to_datetime(time).year().unsigned_abs())
     }
 
-    /// Reads the time in a field: a day, at its beginning in UTC, or a time as RFC 3339 writes it.
+    /// Parses a field as a day (its start in UTC) or an RFC 3339 time.
     pub fn read(field: &str, text: &str) -> Result<Self, Invalid> {
         let text = text.trim();
         if text.is_empty() {
@@ -103,19 +103,19 @@ impl std::fmt::Display for UnixMillis {
     }
 }
 
-/// Where the wall clock is read; handed in by `env`, simulated in tests.
+/// The wall clock. Provided by `env` and simulated in tests.
 pub trait Clock: Send + Sync + 'static {
     /// The time now.
     fn now(&self) -> UnixMillis;
 
-    /// Milliseconds since any fixed moment, by a clock that nobody sets. With it, a node can tell a step of the wall
-    /// clock from time that has passed. Without it, the node follows every step.
+    /// Monotonic milliseconds since an arbitrary moment. Lets a node distinguish a wall clock step from elapsed time.
+    /// Without it, the node follows every step.
     fn uptime_ms(&self) -> Option<i64> {
         None
     }
 }
 
-/// Where randomness is drawn; handed in by `env`, seeded in tests.
+/// A source of randomness. Provided by `env` and seeded in tests.
 pub trait Entropy: Send + Sync + 'static {
     /// Fills the buffer with random bytes.
     fn fill(&self, bytes: &mut [u8]);
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_again_to_the_millisecond() {
+    fn times_round_trip_to_the_millisecond() {
         for at in [UnixMillis(0), UnixMillis(1_800_000_000_123)] {
             assert_eq!(UnixMillis::read("from", &at.rfc3339()), Ok(at));
         }

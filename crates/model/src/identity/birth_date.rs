@@ -5,9 +5,9 @@
 use crate::base::date::{BirthDate, PartialDate};
 use crate::base::error::Warning;
 
-/// Nobody who was born up to this year still travels.
+/// Nobody born in or before this year still travels.
 const TOO_OLD: i16 = 1905;
-/// A later year in a query is never Gregorian. Up to it, only the day of the query tells.
+/// A later year in a query is never Gregorian. For earlier years, it depends on the query date.
 const QUERY_YEAR_MAX: i16 = 2099;
 /// A later year in a record is doubtful. Indexes have no clock, so this is fixed; raising it needs a new index version.
 const RECORD_YEAR_MAX: i16 = 2026;

@@ -1,19 +1,19 @@
-//! Whether a registration is shaped as its kind demands and its check digit fits: VIN (ISO 3779, FMVSS 115), IMO ship number
-//! (resolution A.1117), MMSI (ITU-R M.585), Mode S address (ICAO Annex 10).
+//! Format and check digit validation of registrations: VIN (ISO 3779, FMVSS 115), IMO ship number (resolution A.1117),
+//! MMSI (ITU-R M.585), Mode S address (ICAO Annex 10).
 //!
-//! A wrong digit is a slip of whoever wrote it, or of the list: it is said and refuses nothing, since a vehicle is looked for
-//! under the number that is known.
+//! A wrong check digit is a typo by the user or in the list. It causes a warning, not an error, because a vehicle must
+//! be searchable by whatever number is known.
 
 use crate::base::error::Warning;
 use crate::identity::fields::RegistrationKind;
 use crate::identity::number::normalise_number;
 
-/// Where a VIN has its check digit, from 0.
+/// The zero-based position of a VIN's check digit.
 const VIN_CHECK_AT: usize = 8;
 const VIN_CHARS: usize = 17;
 const VIN_WEIGHTS: [u32; VIN_CHARS] = [8, 7, 6, 5, 4, 3, 2, 10, 0, 9, 8, 7, 6, 5, 4, 3, 2];
 
-/// What looks wrong in a registration of a kind; its field is `registration`.
+/// Returns a warning on the field `registration` if the number is malformed for its kind.
 pub fn check(kind: RegistrationKind, number: &str) -> Option<Warning> {
     let number = normalise_number(number);
     let text = match kind {
@@ -33,8 +33,8 @@ pub fn check(kind: RegistrationKind, number: &str) -> Option<Warning> {
     text.map(|text| Warning::new("registration", text))
 }
 
-/// The kind that the shape of a registration suggests whose kind is not said: 17 characters without I, O and Q are a VIN,
-/// seven digits with or without `IMO` an IMO number. Nothing else has a shape of its own.
+/// Infers a registration's kind from its format: 17 characters without I, O and Q are a VIN, and seven digits with or
+/// without `IMO` are an IMO number. Other kinds have no distinctive format.
 pub fn kind_by_shape(number: &str) -> Option<RegistrationKind> {
     let number = normalise_number(number);
     if number.len() == VIN_CHARS && number.chars().all(|c| vin_value(c).is_some()) {
@@ -63,7 +63,7 @@ fn wrong_digit(name: &str, found: char, right: char) -> Option<String> {
 fn vin(number: &str) -> Option<String> {
     let count = number.chars().count();
     if count != VIN_CHARS {
-        // Before 1981 makers counted as they liked; the officer may know that it is such a vehicle.
+        // VINs had no standard length before 1981, and the officer may know that the vehicle is that old.
         return Some(format!("VIN: has {count} characters, should have {VIN_CHARS} since 1981"));
     }
     if let Some(c) = number.chars().find(|c| vin_value(*c).is_none()) {
@@ -77,7 +77,7 @@ fn vin(number: &str) -> Option<String> {
     wrong_digit("VIN", number.chars().nth(VIN_CHECK_AT)?, right)
 }
 
-/// What a sign of a VIN counts; none for I, O, Q and what is no letter or digit of it.
+/// The check digit value of a VIN character. `None` for I, O, Q and other invalid characters.
 fn vin_value(c: char) -> Option<u32> {
     Some(match c {
         '0'..='9' => u32::from(c) - u32::from('0'),
@@ -94,7 +94,7 @@ fn vin_value(c: char) -> Option<u32> {
     })
 }
 
-/// Only there the check digit is law: regions 1 to 5; elsewhere its place may hold anything.
+/// The check digit is mandatory only in regions 1 to 5. Elsewhere its position may hold any character.
 fn is_north_american(number: &str) -> bool {
     matches!(number.chars().next(), Some('1'..='5'))
 }
@@ -134,12 +134,12 @@ mod tests {
     }
 
     #[test]
-    fn a_right_number_gives_no_warning() {
+    fn a_valid_number_gives_no_warning() {
         for (kind, number) in [
             (RegistrationKind::Vin, "1M8GDM9AXKP042788"),
             (RegistrationKind::Vin, "1M8GDM9A-XKP042788"),
             (RegistrationKind::Vin, "11111111111111111"),
-            // German: the ninth place is the maker's.
+            // A German VIN: the manufacturer defines the ninth position.
             (RegistrationKind::Vin, "WVWZZZ1JZXW000001"),
             (RegistrationKind::Imo, "IMO 9074729"),
             (RegistrationKind::Imo, "9074729"),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_one_says_what_should_stand_there() {
+    fn a_warning_names_the_expected_value() {
         for (kind, number, expected) in [
             (RegistrationKind::Vin, "1M8GDM9A4KP042788", "VIN: the check digit is 4, should be X"),
             (RegistrationKind::Vin, "1M8GDM9AXKP042789", "VIN: the check digit is X, should be 1"),
@@ -181,7 +181,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_single_wrong_digit_of_an_imo_number_is_seen(six in 100_000u32..1_000_000, at in 0usize..7, other in 1u32..10) {
+        fn a_single_wrong_digit_of_an_imo_number_is_detected(six in 100_000u32..1_000_000, at in 0usize..7, other in 1u32..10) {
             let six = six.to_string();
             let right = (0..10).map(|digit| format!("{six}{digit}"))
                 .find(|number| check(RegistrationKind::Imo, number).is_none())
@@ -189,14 +189,14 @@ mod tests {
             let mut changed: Vec<u32> = digits(&right).collect();
             changed[at] = (changed[at] + other) % 10;
             let changed: String = changed.iter().map(u32::to_string).collect();
-            // Weights that share a factor with ten let some slips through.
+            // Weights that share a factor with ten miss some typos.
             let weight = [7, 6, 5, 4, 3, 2, 1][at];
             let seen = check(RegistrationKind::Imo, &changed).is_some();
             prop_assert!(seen || weight % 2 == 0 || weight % 5 == 0);
         }
 
         #[test]
-        fn any_text_is_checked_without_a_fault(text in ".{0,40}", kind in select(RegistrationKind::ALL)) {
+        fn checking_any_text_never_panics(text in ".{0,40}", kind in select(RegistrationKind::ALL)) {
             let _ = (check(kind, &text), kind_by_shape(&text));
         }
     }

@@ -1,4 +1,4 @@
-//! Countries: ISO 3166-1 codes and the names that lists write, so that `Korea, North`, `KP` and `PRK` meet.
+//! Countries: ISO 3166-1 codes and the names used in lists, so that `Korea, North`, `KP` and `PRK` match.
 //!
 //! The table is `data/countries.csv`: alpha-3, alpha-2, English name and `|`-separated variants, without a header and
 //! without quotes, since no cell holds a comma. Beside ISO 3166-1 it holds Kosovo (`XKX`) and the codes that passports
@@ -13,10 +13,10 @@ use unicode_normalization::char::is_combining_mark;
 
 const TABLE: &str = include_str!("../../data/countries.csv");
 
-/// Codes of ICAO Doc 9303 part 3 for British passports of other than full citizens: the state that issued them is one.
+/// ICAO Doc 9303 part 3 codes for British nationals who are not full citizens. All have the same issuing state.
 const BRITISH: [&str; 5] = ["GBD", "GBN", "GBO", "GBP", "GBS"];
 
-/// What a row of the table says; immutable once read.
+/// The parsed country table. Immutable once loaded.
 struct Table {
     /// From folded code, name or variant to alpha-3.
     codes: BTreeMap<String, &'static str>,
@@ -31,7 +31,7 @@ static COUNTRIES: LazyLock<Table> = LazyLock::new(|| {
     for (alpha3, alpha2, name, variants) in rows() {
         table.names.insert(alpha3, name);
         for text in [alpha3, alpha2, name].into_iter().chain(variants.split('|')).filter(|text| !text.is_empty()) {
-            // The first row that claims a text keeps it; a test shows that no two rows claim the same.
+            // The first row with a given text wins. A test checks that no two rows share one.
             table.codes.entry(fold(text)).or_insert(alpha3);
         }
     }
@@ -55,7 +55,7 @@ pub(crate) fn rows() -> impl Iterator<Item = (&'static str, &'static str, &'stat
 
 /// The alpha-3 code of a country given by alpha-3, alpha-2, name or a variant of the name.
 pub fn code_of(text: &str) -> Option<&'static str> {
-    // No country has a longer name, or one like a number, so a hostile text or a document number costs nothing.
+    // No country name is longer or looks like a number, so hostile input and document numbers are rejected cheaply.
     let is_number = text.bytes().all(|it| it.is_ascii_alphanumeric()) && text.bytes().any(|it| it.is_ascii_digit());
     if text.len() > 200 || is_number {
         return None;
@@ -89,8 +89,8 @@ pub fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
     COUNTRIES.names.iter().map(|(code, name)| (*code, *name))
 }
 
-/// The words of a text without accents, case and filling words, sorted: `Congo, Democratic Republic of the` and
-/// `Democratic Republic of the Congo` fold alike.
+/// The sorted words of a text without accents, case and stop words: `Congo, Democratic Republic of the` and `Democratic
+/// Republic of the Congo` give the same result.
 fn fold(text: &str) -> String {
     if text.bytes().all(|byte| byte.is_ascii_alphabetic()) {
         return text.to_ascii_lowercase();
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_is_whole_and_no_text_names_two_countries() {
+    fn the_table_is_complete_and_unambiguous() {
         let mut seen: BTreeMap<String, &str> = BTreeMap::new();
         let mut iso = 0;
         for (alpha3, alpha2, name, variants) in rows() {
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn names_as_lists_write_them() {
+    fn resolves_country_names_used_in_lists() {
         for (text, code) in [
             ("Korea, North", "PRK"),
             ("Democratic People's Republic of Korea", "PRK"),

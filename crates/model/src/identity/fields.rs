@@ -13,7 +13,7 @@ use crate::identity::ssn::{self, Ssn};
 use crate::identity::{number_readings, wallet};
 
 crate::coded! {
-    /// How far a name is the subject's own.
+    /// How a name relates to its subject.
     pub enum NameKind {
         1 "primary" => Primary,
         2 "alias" => Alias,
@@ -47,12 +47,12 @@ crate::coded! {
         8 "company-registration" => CompanyRegistration,
         9 "other" => Other,
         10 "social-security" => SocialSecurity,
-        /// The number under which immigration knows somebody.
+        /// The number that immigration authorities assign to a person.
         11 "alien-number" => AlienNumber,
         12 "fbi-number" => FbiNumber,
-        /// Of a record of the National Crime Information Center.
+        /// A National Crime Information Center record number.
         13 "ncic-number" => NcicNumber,
-        /// Of the fingerprint files of a state.
+        /// A number in a state's fingerprint files.
         14 "state-id" => StateId,
         15 "importer-number" => ImporterNumber,
         16 "duns" => Duns,
@@ -61,7 +61,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// What its issuer reports of a document that must not be used.
+    /// The status that an issuer reports for a document that must not be used.
     pub enum DocumentState {
         1 "lost" => Lost,
         2 "stolen" => Stolen,
@@ -81,7 +81,7 @@ crate::coded! {
         6 "serial-number" => SerialNumber,
         7 "hull-number" => HullNumber,
         8 "mode-s" => ModeS,
-        /// Of a vessel, in the register of its flag.
+        /// A vessel's number in its flag state's register.
         9 "official-number" => OfficialNumber,
         10 "rfid-tag" => RfidTag,
         11 "container-number" => ContainerNumber,
@@ -126,7 +126,7 @@ pub struct Document {
     pub number: String,
     /// ISO 3166-1 alpha-3 of the issuing country where known.
     pub country: Option<String>,
-    /// What is reported of it.
+    /// The status reported by the issuer.
     pub state: Option<DocumentState>,
 }
 
@@ -143,7 +143,7 @@ impl fmt::Debug for Document {
 }
 
 impl Document {
-    /// Its number as it is shown: of social security, by its kind or by how it is written, the last four digits.
+    /// The number for display. An SSN, recognised by kind or by format, is masked to its last four digits.
     pub fn shown(&self) -> Cow<'_, str> {
         match self.kind {
             DocumentKind::SocialSecurity => Cow::Owned(ssn::shown(&self.number)),
@@ -206,7 +206,7 @@ impl Registration {
     }
 }
 
-/// Checks a number: a text that is more than signs.
+/// Checks that a number is valid text with at least one letter or digit.
 pub fn number(field: &str, value: &str) -> Result<(), Invalid> {
     text(field, value, wallet::chars_max(value), true)?;
     if normalise_number(value).is_empty() {
@@ -215,8 +215,8 @@ pub fn number(field: &str, value: &str) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// Checks that a name has a letter or digit of any script. Marks and what stands for an apostrophe or lengthens a word are
-/// letters to Unicode and nothing to a name.
+/// Checks that a name has a letter or digit in any script. Combining marks, apostrophe-like letters and lengthening
+/// marks do not count, although Unicode classes them as letters.
 pub fn name_letters(field: &str, value: &str) -> Result<(), Invalid> {
     use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
     let letter = |c: char| {
@@ -230,18 +230,18 @@ pub fn name_letters(field: &str, value: &str) -> Result<(), Invalid> {
     Err(Invalid::new(field, "holds no letter or digit".into()))
 }
 
-/// Whether a name is of single letters alone. One sign of a script that writes syllables or words is a word.
+/// Whether a name consists only of single letters. One character of a syllabic or logographic script counts as a word.
 pub fn is_initials(name: &str) -> bool {
     use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
     let name: Cow<'_, str> =
         if name.is_ascii() { name.into() } else { name.nfkc().filter(|c| !is_combining_mark(*c)).collect() };
-    // Latin, Greek, Cyrillic, Armenian, Hebrew, Arabic and Syriac, Georgian, and what else there is of Latin and Greek.
+    // Latin, Greek, Cyrillic, Armenian, Hebrew, Arabic, Syriac, Georgian, and the Latin and Greek extension blocks.
     let is_letter = |c: char| matches!(c, '\0'..='\u{74f}' | '\u{10a0}'..='\u{10ff}' | '\u{1c80}'..='\u{1fff}');
     let mut words = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
     words.all(|word| word.chars().count() == 1 && word.chars().all(is_letter))
 }
 
-/// Words of a name at most; the rest tells nobody apart.
+/// The maximum number of words used from a name. Further words do not help to distinguish people.
 const WORDS_MAX: usize = 16;
 
 /// The words of a name, folded and sorted; `None` if it has no letter or digit. Stored tokens depend on this form.

@@ -1,5 +1,4 @@
-//! What identifies a person or thing, the same wherever it stands: by it lookouts and subject records are checked,
-//! found and named.
+//! The identifiers of a person or thing. Lookouts and subject records share them for validation, search and display.
 
 use std::borrow::Cow;
 
@@ -58,7 +57,7 @@ impl<'a> Identifiers<'a> {
         let mut words = 0;
         check_each("names", self.names, |name| {
             text("full", &name.full, NAME_CHARS_MAX, true)?;
-            // A name of signs alone could never be found.
+            // A name made only of punctuation could never be found.
             name_letters("full", &name.full)?;
             let all = [Some(&name.full), name.family.as_ref(), name.original.as_ref()];
             words += all.into_iter().flatten().map(|text| count_words(text)).sum::<usize>();
@@ -76,7 +75,7 @@ impl<'a> Identifiers<'a> {
         Ok(())
     }
 
-    /// Whether there is anything that somebody could search for.
+    /// Whether there is at least one searchable identifier.
     pub fn can_be_found(self) -> bool {
         !self.names.is_empty()
             || !self.documents.is_empty()
@@ -84,7 +83,7 @@ impl<'a> Identifiers<'a> {
             || !self.registrations.is_empty()
     }
 
-    /// The name to show: the primary one, or the first; of what has none, the number that it is known by.
+    /// The name to display: the primary name, else the first name, else an identifying number.
     pub fn display_name(self) -> &'a str {
         let primary = self.names.iter().find(|name| name.kind == NameKind::Primary);
         if let Some(name) = primary.or(self.names.first()) {
@@ -104,7 +103,7 @@ impl<'a> Identifiers<'a> {
         }
     }
 
-    /// The keys by which the subject is found by a number: sorted, each once, at most `number::KEYS_MAX` a reading.
+    /// The subject's number keys, sorted and deduplicated. Each reading gives at most `number::KEYS_MAX`.
     pub fn number_keys(self) -> Vec<NumberKey> {
         let documents = self.documents.iter().flat_map(Document::readings);
         let reversed = self.plates.iter().filter_map(Plate::reversed).map(|plate| plate.comparable());
@@ -116,7 +115,7 @@ impl<'a> Identifiers<'a> {
         keys
     }
 
-    /// What looks wrong in the numbers and is taken all the same.
+    /// Warnings about numbers that look wrong but are accepted.
     pub fn warnings(self) -> Vec<Warning> {
         let check = |(at, registration): (usize, &Registration)| {
             let warning = check_digit::check(registration.kind, &registration.number)?;
@@ -134,7 +133,7 @@ fn check_each<T>(list: &str, items: &[T], mut check: impl FnMut(&T) -> Result<()
         .try_for_each(|(at, item)| check(item).map_err(|error| error.within(&format!("{list}[{at}]"))))
 }
 
-/// Words of a name as search will split it, or a few more.
+/// An upper bound on the number of words that search splits a name into.
 fn count_words(name: &str) -> usize {
     use unicode_normalization::UnicodeNormalization;
     let count = |name: &str| name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).count();

@@ -1,10 +1,11 @@
 //! Machine readable zones of travel documents (ICAO Doc 9303): passports (TD3), cards (TD1, TD2) and visas (MRV-A, MRV-B).
 //!
-//! What people and scanners do to the lines is undone here, as far as only one thing can have been meant: lower case, blanks,
-//! `«` for two fillers, a name line without its last fillers, letters where only digits stand and the reverse. The fields are
-//! taken out by the strict parsers of the crate `mrz`; its guessing ones are not used, since a guess would be asked for.
-//! Two-digit years are made whole by the day of the question: a birth is the last such day that is not to come (part 3 says
-//! so of no century; nobody is born later), an expiry the nearest, at most fifty years away.
+//! Typing and scanning errors are corrected where the correction is unambiguous: lower case, blanks, `«` for two
+//! fillers, a name line without its trailing fillers, and letters in numeric fields or digits in alphabetic ones.
+//! Fields are extracted with the strict parsers of the `mrz` crate. Its lenient parsers are not used, because their
+//! guesses would become search terms. Two-digit years are expanded relative to the query date: a birth date is the
+//! latest one that is not in the future (part 3 does not specify the century), and an expiry date is the nearest one,
+//! at most fifty years away.
 
 mod fillers;
 mod french;
@@ -22,7 +23,7 @@ use crate::identity::fields::{DocumentKind, Sex};
 use crate::identity::{country, licence, reader};
 
 crate::coded! {
-    /// What came of a field of a zone.
+    /// The result of checking one field of a zone.
     pub enum CheckResult {
         1 "ok" => Ok,
         2 "wrong" => Wrong,
@@ -37,17 +38,18 @@ pub struct DocumentCheck {
     pub field: &'static str,
     pub value: String,
     pub result: CheckResult,
-    /// What an officer should know of it; empty if nothing.
+    /// A note for the officer. May be empty.
     pub note: String,
 }
 
-/// What a zone says. A field that cannot be relied on is `None` here and has its line among the checks.
+/// A parsed zone. An unreliable field is `None` here and is explained in the checks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mrz {
     pub kind: DocumentKind,
     /// Given names first.
     pub name: Option<String>,
-    /// Also where its check digit is wrong: a number that is nobody's finds nobody, and what reads alike is found.
+    /// Present even if its check digit is wrong: a misread number is unlikely to match anyone else, and look-alike
+    /// numbers are still found.
     pub number: Option<String>,
     pub birth_date: Option<PartialDate>,
     pub sex: Option<Sex>,
@@ -56,7 +58,7 @@ pub struct Mrz {
     /// ISO 3166-1 alpha-3.
     pub issuing_state: Option<String>,
     pub expiry: Option<PartialDate>,
-    /// Whether the last day of the document is over.
+    /// Whether the document has expired.
     pub expired: bool,
     /// Each field, in the order in which an officer reads a document.
     pub checks: Vec<DocumentCheck>,
@@ -74,18 +76,18 @@ pub struct Scan {
     pub national_numbers: Vec<String>,
 }
 
-/// A layout: where dates, check digits and states stand.
+/// The positions of dates, check digits and states in a zone format.
 struct Layout {
     width: usize,
     lines: usize,
-    /// The line of the names, and where they begin in it.
+    /// The line and offset of the names.
     names: (usize, usize),
-    /// Line and place of number, birth and expiry, each before its check digit.
+    /// The line and offset of the number, birth date and expiry date. Each is followed by its check digit.
     number: (usize, usize),
     birth: (usize, usize),
     expiry: (usize, usize),
     states: [(usize, usize); 2],
-    /// Further check digits: of the personal number, over the whole.
+    /// The positions of the personal number check digit and the composite check digit.
     personal: Option<(usize, usize)>,
     composite: Option<(usize, usize)>,
 }
@@ -93,7 +95,7 @@ struct Layout {
 const NUMBER_CHARS: usize = 9;
 const DATE_CHARS: usize = 6;
 const STATE_CHARS: usize = 3;
-/// Two-digit years of expiry lie so many years back at most.
+/// A two-digit expiry year is at most this many years in the past.
 const EXPIRY_YEARS_BACK: i16 = 50;
 
 const TD1: Layout = Layout {
@@ -108,7 +110,7 @@ const TD1: Layout = Layout {
     composite: Some((1, 29)),
 };
 
-/// TD2, TD3 and visas differ only in width and in what stands at the end of the second line.
+/// TD2, TD3 and visas differ only in width and in the end of the second line.
 const fn two_lines(width: usize, personal: Option<(usize, usize)>, composite: Option<(usize, usize)>) -> Layout {
     Layout {
         width,
@@ -128,7 +130,7 @@ const TD2: Layout = two_lines(36, None, Some((1, 35)));
 const MRV_A: Layout = two_lines(44, None, None);
 const MRV_B: Layout = two_lines(36, None, None);
 
-/// Reads a zone, written as lines or as one text, or the barcode of a licence, on the day of the question.
+/// Parses a zone (as separate lines or one string) or a licence barcode, as of the query date.
 pub fn read(text: &str, at: UnixMillis) -> Result<Mrz, Invalid> {
     if let Some(licence) = licence::read(text, at) {
         return Ok(licence.zone);
@@ -212,7 +214,7 @@ fn parse(layout: &Layout, lines: &[String]) -> Result<MrzData, MrzError> {
     Ok(data)
 }
 
-/// The lines, each of its full width, and whether the line of names was filled up.
+/// Splits a zone into full-width lines, and reports whether the name line was padded.
 fn lines(text: &str) -> Result<(Vec<String>, bool), String> {
     whole_lines(text).map_or_else(|| cleaned_lines(text), |lines| Ok((lines, false)))
 }
@@ -248,7 +250,7 @@ fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
         lines => lines.iter().map(|line| plain(line)).collect(),
     };
     let counts: Vec<usize> = lines.iter().map(|line| line.chars().count()).collect();
-    // The line of names may lack its last fillers or have some too many; every other one must be whole.
+    // The name line may have too few or too many trailing fillers. Every other line must be complete.
     let (width, names) = match counts.as_slice() {
         [_, second] if [TD3.width, TD2.width].contains(second) => (*second, 0),
         // A blank where a filler was.
@@ -264,7 +266,7 @@ fn cleaned_lines(text: &str) -> Result<(Vec<String>, bool), String> {
     };
     let line = &mut lines[names];
     if given.len() > 1 && line.chars().count() != width {
-        // Blanks are fillers where they make the line whole, or where it has no other ones.
+        // Treat blanks as fillers if that completes the line, or if it has no other fillers.
         let blanks = clean_blanks(given[names]);
         if blanks.chars().count() == width || !line.contains('<') {
             *line = blanks;
@@ -291,7 +293,7 @@ fn shape(counts: &[usize]) -> String {
     )
 }
 
-/// A part of a line in capitals, with what scanners write for fillers undone.
+/// Converts part of a line to upper case and restores fillers that scanners wrote as other characters.
 fn clean(part: &str) -> String {
     let mut line = String::with_capacity(part.len());
     for c in part.chars() {
@@ -304,13 +306,13 @@ fn clean(part: &str) -> String {
     line
 }
 
-/// The line with each of its inner blanks as the filler that it may have been.
+/// Replaces each inner blank with a filler.
 fn clean_blanks(line: &str) -> String {
     clean(line).replace(' ', "<")
 }
 
-/// Makes digits of letters where only digits stand, and letters of digits where only letters do; says which fields changed,
-/// by line and place.
+/// Replaces letters with digits in numeric fields, and digits with letters in alphabetic fields. Returns the line and
+/// offset of each changed field.
 fn repair(layout: &Layout, lines: &mut [String]) -> Vec<(usize, usize)> {
     let (names_line, names_at) = layout.names;
     let with_check = |(line, at): (usize, usize)| (line, at, at + DATE_CHARS + 1);
@@ -358,7 +360,7 @@ fn letter(c: char) -> char {
     }
 }
 
-/// Why a zone is none; never with what it says of a person.
+/// Describes why a zone is invalid, without including personal data.
 fn reason(error: &MrzError) -> String {
     match error {
         MrzError::BadCharacter { line, position, .. } => {
@@ -373,7 +375,7 @@ fn reason(error: &MrzError) -> String {
     }
 }
 
-/// Joins what there is to say of a field.
+/// Joins the notes for a field.
 fn note(parts: impl IntoIterator<Item = Option<String>>) -> String {
     parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
 }
@@ -429,7 +431,7 @@ impl Reading {
         ];
         checks.extend(self.further("personal_number", self.layout.personal, data.checks.personal_number));
         checks.extend(self.further("composite", self.layout.composite, data.checks.composite));
-        // `XXA` and its like are no nationality: who has none must not be told to have another one.
+        // `XXA` and similar codes are not nationalities, so they must not cause a nationality mismatch.
         let nationality = nationality.filter(|code| !code.starts_with("XX"));
         Mrz {
             kind,
@@ -445,7 +447,7 @@ impl Reading {
         }
     }
 
-    /// A part of a line; the parser has seen that all is ASCII.
+    /// A slice of a line. The parser has already checked that it is ASCII.
     fn part(&self, (line, at): (usize, usize), count: usize) -> &str {
         self.lines.get(line).and_then(|line| line.get(at..at + count)).unwrap_or_default()
     }
@@ -454,7 +456,7 @@ impl Reading {
         self.repaired.contains(&place).then(|| "read letters as digits or the reverse".to_string())
     }
 
-    /// The verdict of a check digit that stands at a place, over a field before it.
+    /// Evaluates the check digit at `place`, which covers the preceding field.
     fn verdict(&self, place: (usize, usize), field: &str, fits: Option<bool>) -> (CheckResult, Option<String>) {
         let stands = self.part(place, 1);
         match fits {
@@ -488,7 +490,7 @@ impl Reading {
         let long = self.data.document_number_full.is_some();
         let fits = self.data.checks.document_number;
         let (result, found) = match fits {
-            // The check digit of a long number stands behind the rest of it.
+            // The check digit of a long number follows its overflow part.
             Some(false) if long => (CheckResult::Wrong, Some("the check digit of the long number does not fit".into())),
             fits => self.verdict((line, at + NUMBER_CHARS), self.part((line, at), NUMBER_CHARS), fits),
         };
@@ -508,7 +510,7 @@ impl Reading {
         (known, check)
     }
 
-    /// A date that can be relied on, if there is one, and what came of it.
+    /// Returns the date if it is reliable, and the result of its check.
     fn date(
         &self,
         field: &'static str,
@@ -535,7 +537,7 @@ impl Reading {
         }
         match date {
             None => (None, check(written.to_string(), CheckResult::Unreadable, Some("is no date".to_string()))),
-            // What a wrong digit speaks against would speak against the right person.
+            // A misread date could count as evidence against a true match.
             Some(date) => (Some(date).filter(|_| result == CheckResult::Ok), check(date.to_string(), result, found)),
         }
     }
@@ -551,7 +553,7 @@ impl Reading {
         (sex, DocumentCheck { field: "sex", value, result, note: String::new() })
     }
 
-    /// A check digit that stands for itself; none where the layout has none.
+    /// Evaluates a standalone check digit. Returns `None` if the layout lacks it.
     fn further(&self, field: &'static str, place: Option<(usize, usize)>, fits: Option<bool>) -> Option<DocumentCheck> {
         let place = place?;
         let (result, found) = self.verdict(place, "", fits);
@@ -574,7 +576,7 @@ impl Mrz {
         self.checks.iter().filter(is_unverified).map(|check| check.field)
     }
 
-    /// What an officer should know before anything else.
+    /// The warnings to show the officer first.
     pub fn warnings(&self) -> Vec<Warning> {
         let said = |check: &DocumentCheck| match check.result {
             CheckResult::Ok if check.field == "expiry" && self.expired => {
@@ -593,7 +595,7 @@ impl Mrz {
     }
 }
 
-/// Year, month and day of six signs; fillers are what is not known.
+/// Parses six characters as year, month and day. Fillers mark unknown parts.
 fn parts(written: &str) -> Option<(u8, Option<u8>, Option<u8>)> {
     let part = |at: usize| match written.get(at..at + 2)? {
         "<<" | "XX" => Some(None),
@@ -603,7 +605,7 @@ fn parts(written: &str) -> Option<(u8, Option<u8>, Option<u8>)> {
     Some((part(0)??, part(2)?, part(2)?.and(part(4)?)))
 }
 
-/// The last such day that is not after `today`.
+/// The latest matching date that is not after `today`.
 fn birth(written: &str, today: PartialDate) -> Option<PartialDate> {
     let (year, month, day) = parts(written)?;
     let this_century = today.year() / 100 * 100 + i16::from(year);
@@ -611,7 +613,7 @@ fn birth(written: &str, today: PartialDate) -> Option<PartialDate> {
     PartialDate::new(if to_come { this_century - 100 } else { this_century }, month, day).ok()
 }
 
-/// The nearest such day.
+/// The matching date nearest to `today`.
 fn expiry(written: &str, today: PartialDate) -> Option<PartialDate> {
     let (year, month, day) = parts(written)?;
     let earliest = today.year() - EXPIRY_YEARS_BACK;

@@ -1,4 +1,4 @@
-//! Specimens of ICAO Doc 9303 in every layout, what scanners make of them, and texts that are no zone.
+//! ICAO Doc 9303 specimens in every layout, scanner errors, and invalid input.
 
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -77,19 +77,19 @@ fn a_wrong_check_digit_is_named_and_its_date_is_not_relied_on() {
 }
 
 #[test]
-fn an_expired_document_is_said() {
+fn an_expired_document_is_reported() {
     let said = |mrz: &Mrz| mrz.warnings().iter().any(|warning| warning.text == "the document expired on 2012-04-15");
     let text = format!("{TD3_ONE}\n{TD3_TWO}");
     let expired = zone(&text);
     assert!(expired.expired && said(&expired));
     assert_eq!(result_of(&expired, "expiry"), (CheckResult::Ok, "expired on 2012-04-15".into()));
     let at = |day: u64| read(&text, UnixMillis(day * 24 * 60 * 60 * 1000)).expect("reads");
-    // 15 April 2012 is day 15,445: the document is good on its last day.
+    // 15 April 2012 is day 15,445. A document is valid on its expiry date.
     assert!(!at(15_445).expired && !said(&at(15_445)) && at(15_446).expired);
 }
 
 #[test]
-fn two_digit_years_are_births_that_were_and_the_nearest_expiries() {
+fn two_digit_years_give_past_births_and_the_nearest_expiries() {
     let day = |text: &str| text.parse::<PartialDate>().expect("a date");
     let today = day("2026-11-27");
     for (written, expected) in [
@@ -113,7 +113,7 @@ fn two_digit_years_are_births_that_were_and_the_nearest_expiries() {
 }
 
 #[test]
-fn what_scanners_do_is_undone_where_only_one_thing_can_be_meant() {
+fn unambiguous_scanner_errors_are_corrected() {
     let right = zone(&format!("{TD3_ONE}\n{TD3_TWO}"));
     let same = |text: &str| {
         let mrz = zone(text);
@@ -137,14 +137,14 @@ fn what_scanners_do_is_undone_where_only_one_thing_can_be_meant() {
 
 #[test]
 fn a_number_too_long_for_its_field_is_put_together() {
-    // Appendix of part 5: the filler instead of the check digit says that the number goes on in the optional field.
+    // Appendix of part 5: a filler in place of the check digit means that the number continues in the optional field.
     let text = "I<UTOD23145890<7349<<<<<<<<<<<\n7408122F1204159UTO<<<<<<<<<<<2\nERIKSSON<<ANNA<MARIA<<<<<<<<<<";
     let mrz = zone(text);
     assert_eq!((mrz.number.as_deref(), result_of(&mrz, "document_number").0), (Some("D23145890734"), CheckResult::Ok));
 }
 
 #[test]
-fn what_is_no_zone_is_refused_by_field_and_reason() {
+fn an_invalid_zone_is_refused_with_field_and_reason() {
     for (text, reason) in [
         ("x".repeat(10_000), "has 10000 characters, at most 256 are allowed"),
         (String::new(), "has lines of  characters"),
@@ -192,7 +192,7 @@ proptest! {
     }
 
     #[test]
-    fn one_changed_sign_of_a_specimen_never_gives_another_date_of_birth(
+    fn one_changed_character_never_gives_another_date_of_birth(
         number in 0usize..5, at in 0usize..90, sign in "[A-Z0-9<]",
     ) {
         let (text, _) = SPECIMENS[number];
@@ -201,7 +201,7 @@ proptest! {
         prop_assume!(text.as_bytes()[at] != b'\n');
         let changed = format!("{}{sign}{}", &text[..at], &text[at + 1..]);
         if let Ok(mrz) = read(&changed, NOW) && mrz.birth_date.is_some() && mrz.birth_date != right.birth_date {
-            // A check digit counts letters modulo ten, so only what counts the same as the right sign passes.
+            // Check digits work modulo ten, so only a character with the same value as the original passes.
             let value = |sign: u8| match sign { b'0'..=b'9' => sign - b'0', b'<' => 0, other => (other - b'A' + 10) % 10 };
             prop_assert_eq!(value(sign.as_bytes()[0]), value(text.as_bytes()[at]), "{}", changed);
         }

@@ -1,10 +1,10 @@
-//! Numbers of documents, plates and registrations: the exact keys by which two writings of one number meet, and what a
-//! meeting is worth.
+//! Document, plate and registration numbers: the lookup keys that match different spellings of one number, and the
+//! quality of such a match.
 //!
-//! A record is stored under the keys of its numbers and a question looks its own up, so nothing is ever searched near a
-//! number. Both sides make their keys here, at most [`KEYS_MAX`] a number. Two forms never meet each other: `exact` keys are
-//! what is written, for plates also without and with the state; `alike` keys are these with every letter and digit that
-//! readers and people take for each other made one.
+//! Records are stored under the keys of their numbers and queries look up their own keys, so numbers need no fuzzy
+//! search. Both sides derive their keys here, at most [`KEYS_MAX`] per number. Keys have two forms, which never match
+//! each other. `exact` keys are the number as written, and for plates also with and without the state. `alike` keys are
+//! the same with each class of easily confused characters folded into one.
 
 use unicode_normalization::UnicodeNormalization;
 
@@ -21,24 +21,25 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// In which way two numbers of one key are the same.
+    /// How closely two numbers with the same key match.
     pub enum NumberForm {
         1 "exact" => Exact,
         2 "alike" => Alike,
     }
 }
 
-/// Keys of one number at most: as written, without the state, with it in front and behind; each exact and alike.
+/// The maximum number of keys per number: as written, without the state, and with the state as prefix and suffix, each
+/// exact and alike.
 pub const KEYS_MAX: usize = 8;
 
-/// Characters from which a number may be met by what reads alike or with its state left out. Shorter ones are few, so that
-/// what reads like one of them is mostly another.
+/// The minimum length for look-alike matching or for omitting the state. There are few shorter numbers, so a look-alike
+/// of one is usually a different number.
 pub const LOOSE_CHARS_MIN: usize = 5;
 
 /// Leading zeros that a query restores.
 const LOST_ZEROS_MAX: usize = 4;
 
-/// A key of a number: whoever has an equal one is a candidate.
+/// A lookup key for a number. Records with an equal key are candidates.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct NumberKey {
     pub kind: NumberKind,
@@ -46,21 +47,21 @@ pub struct NumberKey {
     pub text: String,
 }
 
-/// A number as it is written somewhere, ready to be compared.
+/// A number, normalised for comparison.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Number {
     kind: NumberKind,
     /// Upper case, letters and digits only.
     written: String,
-    /// The same without a state or a label that is part of the writing.
+    /// The number without an embedded state or label.
     bare: Option<String>,
-    /// The state or country that issued a plate, where writing or record say so.
+    /// The state or country that issued a plate, if the text or the record gives one.
     state: Option<PlateState>,
     /// The text of a document number that is long enough for a wallet's address, in which case may count.
     verbatim: Option<Box<str>>,
 }
 
-/// How a number of a record lies beside the one that is asked for.
+/// How a record's number relates to the queried number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Likeness {
     /// The same letters and digits.
@@ -69,18 +70,18 @@ pub enum Likeness {
     WithoutLabel,
     /// The same plate of the same state, which one of them writes into the number.
     SameState,
-    /// The same plate, of which one says no state.
+    /// The same plate, where one side gives no state.
     StateLeftOut,
     /// The same plate of another state: another vehicle.
     OtherState,
-    /// Alike: for each pair that differs, what is asked and what is held, sorted.
+    /// Look-alike numbers, with the sorted pairs of differing characters as (queried, stored).
     Alike(Vec<(char, char)>),
     /// The same document number but for leading zeros, which spreadsheets drop.
     LeadingZeros,
 }
 
 impl Number {
-    /// A number of a document or registration, or the plate of a question, of which no state is known but by its writing.
+    /// Creates a document or registration number, or a queried plate whose state can only come from its text.
     pub fn new(kind: NumberKind, text: &str) -> Self {
         match kind {
             NumberKind::Plate => Self::plate(text, None),
@@ -100,7 +101,7 @@ impl Number {
     pub fn plate(text: &str, jurisdiction: Option<&str>) -> Self {
         let written = normalise_number(text);
         let named = jurisdiction.and_then(PlateState::named);
-        // A country as a whole says nothing against a state of it that is part of the writing.
+        // A country does not contradict one of its own states that is embedded in the text.
         let apart = set_apart(text).filter(|(state, _)| named.as_ref().is_none_or(|named| !named.contradicts(state)));
         let (state, bare) = match (named, apart) {
             (_, Some((state, rest))) => (Some(state), Some(rest)),
@@ -120,12 +121,12 @@ impl Number {
         self.kind
     }
 
-    /// Letters and digits as written; none at all where the text had none.
+    /// The letters and digits as written. May be empty.
     pub fn written(&self) -> &str {
         &self.written
     }
 
-    /// The keys of the number, sorted, each once; none of an empty number.
+    /// The number's keys, sorted and deduplicated. An empty number has none.
     pub fn keys(&self) -> Vec<NumberKey> {
         let (writings, kind) = (self.writings(), self.kind);
         let mut keys = Vec::with_capacity(2 * writings.len());
@@ -154,7 +155,7 @@ impl Number {
         zeros.filter(move |_| applies).map(move |zeros| "0".repeat(zeros) + bare)
     }
 
-    /// The ways in which the number may be written, the one that was written first; none of an empty number.
+    /// The possible spellings of the number, starting with the original. An empty number has none.
     pub fn writings(&self) -> Vec<String> {
         let mut writings = vec![self.written.clone()];
         writings.extend(self.bare.clone());
@@ -167,8 +168,8 @@ impl Number {
         writings
     }
 
-    /// How a number of a record lies beside this one; `None` where they have no key in common, or a part of one of two states
-    /// only by what reads alike. A wallet's address is the same or nothing.
+    /// Compares a record's number with this one. Returns `None` if they share no key, or if plates from different
+    /// states only look alike. A wallet address matches exactly or not at all.
     pub fn likeness(&self, held: &Self) -> Option<Likeness> {
         if self.kind != held.kind || self.written.is_empty() {
             return None;
@@ -194,7 +195,7 @@ impl Number {
                 (NumberKind::Plate, _) => Likeness::StateLeftOut,
             });
         }
-        // A state that is only read out of the question's writing says nothing against the writing as a whole.
+        // A state that was only inferred from the query text must not reject a match of the whole text.
         if contradict && !(is_long(&self.written) && folded(&self.written) == folded(&held.written)) {
             return None;
         }
@@ -207,7 +208,7 @@ impl Number {
     }
 }
 
-/// A number without what writers add or leave out: upper case, letters and digits only.
+/// Normalises a number to upper-case letters and digits.
 pub fn normalise_number(number: &str) -> String {
     if number.is_ascii() {
         let mut plain = number.to_ascii_uppercase();
@@ -217,8 +218,8 @@ pub fn normalise_number(number: &str) -> String {
     number.nfkc().filter(|c| c.is_alphanumeric()).flat_map(char::to_uppercase).collect()
 }
 
-/// A plate as questions take it: a state or country that is set apart from it by a colon, `MX:ABC1234` or `ABC1234:TX`,
-/// goes before the number as its code. It is left out where the number is too short to be met by its state.
+/// Normalises a queried plate. A state or country separated by a colon, as in `MX:ABC1234` or `ABC1234:TX`, is moved
+/// before the number as its code. It is dropped if the number is too short to be matched with a state.
 pub fn plate_with_state(text: &str) -> String {
     let plate = written::plate(text);
     match plate.jurisdiction.as_deref().and_then(PlateState::named) {
@@ -228,7 +229,7 @@ pub fn plate_with_state(text: &str) -> String {
     }
 }
 
-/// A state at the beginning or end of a plate, set apart from it by a blank or sign, and the rest.
+/// Splits off a leading or trailing state that is separated from the plate by a blank or punctuation.
 fn set_apart(text: &str) -> Option<(PlateState, String)> {
     let text: String =
         if text.is_ascii() { text.to_ascii_uppercase() } else { text.nfkc().flat_map(char::to_uppercase).collect() };
@@ -255,10 +256,10 @@ fn folded(text: &str) -> String {
     folded
 }
 
-/// One sign for those that stand for each other on documents and plates: what OCR of a machine readable zone confuses and
-/// what ISO 3779 keeps out of a VIN for that reason. Always a letter for a digit or a letter for a letter, never a digit for a
-/// digit: numbers of digits alone read alike only where they are the same. Russian and Greek plates use only letters that
-/// look like Latin ones, so that people write either.
+/// Folds easily confused characters into one: those that OCR confuses in a machine readable zone, and those that ISO
+/// 3779 excludes from VINs for that reason. A digit is never folded into another digit, so purely numeric numbers look
+/// alike only if they are equal. Russian and Greek plates use only letters that resemble Latin ones, so people type
+/// either.
 fn alike(c: char) -> char {
     match c {
         'O' | 'Q' | 'D' | '\u{41e}' | '\u{39f}' => '0',

@@ -9,7 +9,7 @@ use crate::identity::{country, wallet};
 
 /// Further readings of one number.
 pub const READINGS_MAX: usize = 3;
-/// What is left of a text must have so many letters and digits to be a number of its own.
+/// The minimum number of letters and digits for the rest of a text to count as a number.
 const CHARS_MIN: usize = 6;
 /// One word among several needs more, or it may be a group of digits: `45 07 1234567`.
 const WORD_CHARS_MIN: usize = 7;

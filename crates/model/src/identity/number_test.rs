@@ -1,11 +1,11 @@
-//! Writings of one number meet, others do not, and nobody has more keys than are allowed.
+//! Tests that spellings of one number match, that different numbers do not, and that key counts stay within the limit.
 
 use proptest::prelude::*;
 use proptest::sample::select;
 
 use super::*;
 
-/// Signs that stand for each other.
+/// Classes of easily confused characters.
 const CLASSES: [&str; 6] = ["O0QD", "I1L", "S5", "B8", "Z2", "G6"];
 
 fn document(text: &str) -> Number {
@@ -21,7 +21,7 @@ fn meet(one: &Number, other: &Number) -> bool {
     other.keys().iter().any(|key| keys.contains(key))
 }
 
-/// Another writing of a number: each sign by one of its class, which the numbers choose.
+/// Replaces each character with the member of its class that `choices` selects.
 fn confused(text: &str, choices: &[usize]) -> String {
     let other = |(at, c): (usize, char)| match CLASSES.iter().find(|class| class.contains(c)) {
         Some(class) => class.chars().nth(choices[at % choices.len()] % class.len()).unwrap_or(c),
@@ -31,7 +31,7 @@ fn confused(text: &str, choices: &[usize]) -> String {
 }
 
 #[test]
-fn numbers_meet_whatever_their_writing() {
+fn numbers_match_regardless_of_formatting() {
     assert_eq!(normalise_number("ab-12 34/x"), "AB1234X");
     assert_eq!(normalise_number("ＡＢ１２"), "AB12");
     assert_eq!(normalise_number(" - "), "");
@@ -39,7 +39,7 @@ fn numbers_meet_whatever_their_writing() {
 }
 
 #[test]
-fn a_plate_with_its_state_behind_or_before_a_colon_meets_the_one_without() {
+fn a_plate_with_a_colon_separated_state_matches_the_bare_plate() {
     for (text, taken) in [
         ("MX:ABC1234", "MEX ABC1234"),
         ("ABC 1234:TX", "TX ABC 1234"),
@@ -55,7 +55,7 @@ fn a_plate_with_its_state_behind_or_before_a_colon_meets_the_one_without() {
 }
 
 #[test]
-fn what_reads_alike_says_which_sign_stands_for_which() {
+fn a_look_alike_match_reports_the_differing_characters() {
     let alike = |asked: &str, held: &str| document(asked).likeness(&document(held));
     assert_eq!(alike("P-1234567", "p1234567"), Some(Likeness::Same));
     assert_eq!(alike("PO12OO7", "P012007"), Some(Likeness::Alike(vec![('O', '0')])));
@@ -72,7 +72,7 @@ fn what_reads_alike_says_which_sign_stands_for_which() {
 }
 
 #[test]
-fn a_short_number_meets_only_itself() {
+fn a_short_number_matches_only_itself() {
     assert!(!meet(&document("O123"), &document("0123")));
     assert_eq!(document("O123").likeness(&document("0123")), None);
     assert!(meet(&document("O1234"), &document("01234")));
@@ -81,14 +81,14 @@ fn a_short_number_meets_only_itself() {
 }
 
 #[test]
-fn a_plate_meets_with_its_state_and_without() {
+fn a_plate_matches_with_and_without_its_state() {
     let held = Number::plate("ABC 1234", Some("TX"));
     for (text, likeness) in [
         ("abc1234", Likeness::Same),
         ("TX ABC1234", Likeness::SameState),
         ("ABC1234-TX", Likeness::SameState),
         ("TX-ABC 1234", Likeness::SameState),
-        // Without a blank nothing in the question says that TX is a state; the record knows it.
+        // Without a blank, only the record shows that TX is a state.
         ("TXABC1234", Likeness::StateLeftOut),
         ("CA ABC1234", Likeness::OtherState),
         ("TX A8C1234", Likeness::Alike(vec![('8', 'B')])),
@@ -108,7 +108,7 @@ fn a_plate_meets_with_its_state_and_without() {
         asked_plate("TX ABC1234").likeness(&Number::plate("ABC1234", Some("USA"))),
         Some(Likeness::StateLeftOut)
     );
-    // Alike and of another state is another vehicle.
+    // A look-alike plate from another state is a different vehicle.
     assert_eq!(asked_plate("CA A8C1234").likeness(&held), None);
     assert_eq!(
         asked_plate("MEX ABC1234").likeness(&Number::plate("ABC1234", Some("Mexico"))),
@@ -117,7 +117,7 @@ fn a_plate_meets_with_its_state_and_without() {
 }
 
 #[test]
-fn an_imo_number_meets_with_its_label_and_without() {
+fn an_imo_number_matches_with_and_without_its_label() {
     let of = |text: &str| Number::new(NumberKind::Registration, text);
     assert_eq!(of("IMO 9074729").likeness(&of("9074729")), Some(Likeness::WithoutLabel));
     assert!(meet(&of("9074729"), &of("imo-9074729")));
@@ -126,14 +126,14 @@ fn an_imo_number_meets_with_its_label_and_without() {
 }
 
 #[test]
-fn kinds_do_not_meet() {
+fn different_kinds_do_not_match() {
     assert!(!meet(&document("ABC1234"), &asked_plate("ABC1234")));
     assert_eq!(document("ABC1234").likeness(&asked_plate("ABC1234")), None);
 }
 
 proptest! {
     #[test]
-    fn writings_that_differ_by_confusions_have_a_key_in_common(
+    fn look_alike_spellings_share_a_key(
         text in "[A-Z0-9]{5,17}", choices in proptest::collection::vec(0usize..12, 1..17),
     ) {
         let other = confused(&text, &choices);
@@ -147,7 +147,7 @@ proptest! {
     }
 
     #[test]
-    fn the_same_number_always_meets_itself_and_alone_if_it_is_of_digits(
+    fn a_number_matches_itself_and_a_numeric_one_matches_nothing_else(
         text in "[0-9]{1,12}", other in "[0-9]{1,12}", signs in "[ -/.]{0,3}",
     ) {
         let spread = text.chars().map(|c| format!("{c}{signs}")).collect::<String>();
@@ -156,7 +156,7 @@ proptest! {
     }
 
     #[test]
-    fn whoever_is_like_another_has_a_key_in_common_with_it_and_never_too_many(
+    fn similar_numbers_share_a_key_and_key_counts_are_bounded(
         one in ".{0,20}", two in "[A-D0-2TXO -]{0,9}", three in "[A-D0-2TXO -]{0,9}",
         state in proptest::option::of(select(vec!["TX", "CA", "USA", "Mexico", "nowhere"])), kind in select(NumberKind::ALL),
     ) {
@@ -171,7 +171,7 @@ proptest! {
             for other in &numbers {
                 let is_found = number.query_keys().iter().any(|key| other.keys().contains(key));
  prop_assert!(number.likeness(other).is_none() || is_found, "{:?} {:?}", number, other);
-                // Nothing meets without saying how, but what reads alike and is of another state.
+                // Every key match has a likeness, except for look-alike plates from another state.
                 if meet(number, other) && number.likeness(other).is_none() {
                     prop_assert!(number.state.as_ref().zip(other.state.as_ref()).is_some_and(|(a, b)| a.contradicts(b)));
                 }
@@ -181,7 +181,7 @@ proptest! {
 }
 
 #[test]
-fn a_state_that_is_guessed_from_the_writing_says_nothing_against_the_writing_as_a_whole() {
+fn an_inferred_state_does_not_reject_a_match_of_the_whole_text() {
     let held = Number::plate("AB 12O45", Some("LVA"));
     let asked = asked_plate("AB 12045");
     assert!(meet(&asked, &held));

@@ -1,7 +1,7 @@
-//! The states that issue plates: of the USA and Canada by the code of their post, else countries by ISO 3166-1 alpha-3.
+//! Plate jurisdictions: US states and Canadian provinces by postal code, and countries by ISO 3166-1 alpha-3.
 //!
-//! The table is `data/plate-states.csv`: code, country, name, without a header; no two rows have the same code. Assumes that
-//! whoever writes `CA` or `DE` of a plate means California and Delaware; who means the country writes `CAN` or `DEU`.
+//! The table is `data/plate-states.csv`: code, country and name, without a header. Codes are unique. On a plate, `CA`
+//! and `DE` mean California and Delaware; the countries are written `CAN` and `DEU`.
 
 use std::sync::LazyLock;
 
@@ -36,8 +36,8 @@ impl PlateState {
         })
     }
 
-    /// What a record names as a jurisdiction: a code, the name of a state, a country; `US-TX` and `Texas, USA` by the part that
-    /// is a state.
+    /// Parses a record's jurisdiction: a code, a state name or a country. `US-TX` and `Texas, USA` resolve to the
+    /// state.
     pub fn named(text: &str) -> Option<Self> {
         let text = text.trim().to_uppercase();
         let by_name = |text: &str| {
@@ -56,7 +56,7 @@ impl PlateState {
         &self.code
     }
 
-    /// Whether a plate cannot be of both: a country does not contradict its own states.
+    /// Whether the two jurisdictions are incompatible. A country does not contradict its own states.
     pub fn contradicts(&self, other: &Self) -> bool {
         let holds = |country: &Self, state: &Self| state.within == Some(country.code.as_str());
         self != other && !holds(self, other) && !holds(other, self)
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_is_whole_and_no_code_stands_twice() {
+    fn the_table_is_complete_and_codes_are_unique() {
         let mut codes: Vec<&str> = rows().map(|(code, ..)| code).collect();
         assert_eq!(codes.len(), TABLE.lines().count(), "every line has its three cells");
         assert_eq!(
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_jurisdiction_is_known_as_records_write_it() {
+    fn parses_jurisdictions_used_in_records() {
         for (text, expected) in [
             ("TX", "TX"),
             ("texas", "TX"),

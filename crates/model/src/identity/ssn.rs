@@ -1,5 +1,5 @@
-//! Numbers of social security: kept in sealed bodies and as keyed tokens alone, shown by their last four digits, and
-//! printed by nothing.
+//! Social Security numbers (SSNs). They are stored only in encrypted bodies and as keyed tokens, displayed by their
+//! last four digits, and never printed in full.
 
 use std::fmt;
 
@@ -7,10 +7,10 @@ use crate::base::error::Invalid;
 
 /// Digits of a number.
 const DIGITS: usize = 9;
-/// Those that are shown.
+/// Trailing digits that are displayed.
 const SHOWN: usize = 4;
 
-/// A number of social security.
+/// A Social Security number.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Ssn([u8; DIGITS]);
 
@@ -21,7 +21,7 @@ impl fmt::Debug for Ssn {
 }
 
 impl Ssn {
-    /// Reads one: nine digits, with hyphens or blanks between them or without; not all zero.
+    /// Parses nine digits, not all zero, optionally separated by hyphens or blanks.
     pub fn read(text: &str) -> Option<Self> {
         let digits: Vec<u8> = text.bytes().filter(|byte| !matches!(byte, b'-' | b' ')).collect();
         let digits = <[u8; DIGITS]>::try_from(digits).ok()?;
@@ -29,7 +29,7 @@ impl Ssn {
         plain.then_some(Self(digits))
     }
 
-    /// Reads one that is written as only they are: `123-45-6789`, or with blanks.
+    /// Parses only the distinctive SSN format: `123-45-6789`, or the same with blanks.
     pub fn read_grouped(text: &str) -> Option<Self> {
         let text = text.trim();
         let apart = |byte: u8| matches!(byte, b'-' | b' ');
@@ -37,38 +37,37 @@ impl Ssn {
         Self::read(text).filter(|_| shape)
     }
 
-    /// What is shown of it: `***-**-6789`.
+    /// The masked form: `***-**-6789`.
     pub fn masked(&self) -> String {
         let shown: String = self.0[DIGITS - SHOWN..].iter().copied().map(char::from).collect();
         format!("***-**-{shown}")
     }
 }
 
-/// How one stands in a body that is to be sealed. The field that holds it names this module, since nothing writes the
-/// type by itself.
+/// Serialisation for bodies that will be encrypted. `Ssn` deliberately does not implement `Serialize`, so a field must
+/// opt in by naming this module.
 pub mod in_sealed_body {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
     use super::{DIGITS, Ssn};
 
-    /// Writes its digits.
+    /// Serialises the digits.
     pub fn serialize<S: Serializer>(ssn: &Option<Ssn>, serializer: S) -> Result<S::Ok, S::Error> {
         ssn.as_ref().map(|ssn| ssn.0).serialize(serializer)
     }
 
-    /// Reads what was written.
+    /// Deserialises the digits.
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Ssn>, D::Error> {
         Ok(Option::<[u8; DIGITS]>::deserialize(deserializer)?.map(Ssn))
     }
 }
 
-/// What is shown of a number of social security, be it one or not: of what does not read as one, nothing.
+/// Masks a number that is declared to be an SSN. If it does not parse as one, none of it is shown.
 pub fn shown(number: &str) -> String {
     Ssn::read(number).map_or_else(|| "***".to_string(), |ssn| ssn.masked())
 }
 
-/// A number of any document as it is shown where nothing says of what kind it is: one that is written as only numbers of social
-/// security are, by its last four digits.
+/// The display form of a document number of unknown kind: masked if it has the distinctive SSN format.
 pub fn guarded(number: &str) -> String {
     if lacks_digits(number) {
         return number.to_string();
@@ -79,7 +78,7 @@ pub fn guarded(number: &str) -> String {
     ssn.map_or_else(|| number.to_string(), |ssn| ssn.masked())
 }
 
-/// A text with every number in it that is written as only numbers of social security are shown by its last four digits.
+/// Masks every number in a text that has the distinctive SSN format.
 pub fn guarded_text(text: &str) -> String {
     if lacks_digits(text) {
         return text.to_string();
@@ -92,12 +91,12 @@ pub fn guarded_text(text: &str) -> String {
     words.map(guarded).collect()
 }
 
-/// Whether a text has too few digits to hold one.
+/// Whether a text has too few digits to contain an SSN.
 fn lacks_digits(text: &str) -> bool {
     text.bytes().filter(u8::is_ascii_digit).count() < DIGITS
 }
 
-/// Whether this is what is shown of a number, and not the number.
+/// Whether a number is already masked.
 pub fn is_masked(number: &str) -> bool {
     number.trim_start().starts_with("***")
 }
@@ -133,7 +132,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_none_is_not_shown_at_all(text in ".*") {
+        fn an_invalid_ssn_is_fully_masked(text in ".*") {
             if Ssn::read(&text).is_none() {
                 prop_assert_eq!(shown(&text), "***");
             }
@@ -141,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_keeps_all_but_what_is_written_as_a_number_of_social_security() {
+    fn only_ssns_are_masked_in_text() {
         for (text, guarded) in [
             (
                 "SSN 123-45-6789 (US), tel. 202-555-0143; 1970-01-02",
@@ -157,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_number_is_told_without_it() {
+    fn the_error_for_an_invalid_ssn_omits_the_number() {
         for (number, part) in
             [("***-**-6789", "is masked"), ("12345678", "nine digits"), ("000-00-0000", "nine digits")]
         {

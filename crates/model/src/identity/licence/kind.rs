@@ -1,4 +1,4 @@
-//! Tells a licence from other documents with its number. Each state numbers its licences as it likes.
+//! Distinguishes a licence from other documents with the same number. Each state has its own numbering scheme.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ const ORDINARY: &str = "driver-licence";
 const ENHANCED: &str = "enhanced-licence";
 pub(super) const UNKNOWN: &str = "unknown";
 
-/// A licence and its issuer, written where the kind of a document stands: `driver-licence:US-VA`.
+/// A licence and its issuer, written in place of a document kind: `driver-licence:US-VA`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LicenceKind {
@@ -29,13 +29,13 @@ impl LicenceKind {
         Some(Self { is_enhanced: kind == ENHANCED, issuer })
     }
 
-    /// Of a document that is written as a licence, such as `driver-licence:T64235789:US-VA`.
+    /// The licence kind of a document written as a licence, such as `driver-licence:T64235789:US-VA`.
     pub fn of_written(document: &WrittenDocument<'_>) -> Option<Self> {
         let issuer = || document.country.and_then(|issuer| Issuer::from_code(&issuer.to_uppercase()));
         (document.kind == Some(DocumentKind::DriverLicence)).then(|| Self { is_enhanced: false, issuer: issuer() })
     }
 
-    /// What [`Self::of_written`] reads.
+    /// Formats a licence in the form that [`Self::of_written`] reads.
     pub fn written(self, number: &str) -> String {
         format!("{ORDINARY}:{number}:{}", self.issuer.map(|issuer| issuer.to_string()).unwrap_or_default())
     }
@@ -59,7 +59,7 @@ impl LicenceKind {
     }
 
     /// Whether a record's issuer may be this licence's. `CA` and `Georgia` are each a state and a country, and may have
-    /// been stored as the country's code. What names no known place contradicts nothing.
+    /// been stored as the country's code. An unknown issuer is never a mismatch.
     pub fn may_be_issued_by(self, held: &str) -> bool {
         let Some(issuer) = self.issuer else { return true };
         let held = held.trim().to_uppercase();

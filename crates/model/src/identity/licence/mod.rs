@@ -27,7 +27,7 @@ pub struct Licence {
     pub other_names: Vec<String>,
     /// Other readings of the number.
     pub other_numbers: Vec<String>,
-    /// Why finding nothing would prove nothing, as a predicate.
+    /// Why a search without hits would be inconclusive, phrased as the predicate of a sentence.
     pub flaw: Option<String>,
 }
 
@@ -41,21 +41,21 @@ pub fn is_enhanced_barcode(text: &str) -> bool {
     aamva::read(text).is_some_and(|card| card.is_enhanced)
 }
 
-/// The scan of an audit event, such that it is read as it was then. An event has a whole barcode only if its node took
-/// that for an unreadable zone, of which the answer gave the lengths of the lines.
+/// Rewrites an audit event's scan so that it parses as it did originally. An event holds a whole barcode only if its
+/// node treated it as an unreadable zone, in which case the answer reported the line lengths.
 pub fn as_then_read(term: &str) -> String {
     if is_barcode(term) && !aamva::is_condensed(term) { term.replace(['A', 'a'], "X") } else { term.to_string() }
 }
 
-/// A typed licence with a state, such that it is read as by earlier releases, to which `US-VA` was an unknown country.
-/// None for any other text.
+/// Rewrites a typed licence with a state so that it parses as in earlier releases, which treated `US-VA` as an unknown
+/// country. Returns `None` for any other text.
 pub fn with_unknown_issuer(document: &str) -> Option<String> {
     let parsed = crate::identity::written::document(document).ok()?;
     let has_state = LicenceKind::of_written(&parsed)?.state().is_some();
     has_state.then(|| format!("{}:{}:ZZ-ZZ", DocumentKind::DriverLicence, parsed.number))
 }
 
-/// Reads a barcode on the day of the query; `None` if the text is none.
+/// Parses a barcode as of the query date. Returns `None` if the text is not a barcode.
 pub fn read(text: &str, at: UnixMillis) -> Option<Licence> {
     let card = aamva::read(text)?;
     let date = |date: aamva::Date| PartialDate::new(date.year, Some(date.month), Some(date.day)).ok();

@@ -1,8 +1,8 @@
 //! The names that a zone may hold if a reader took fillers for letters. No check digit covers the name.
 
-/// Letters that readers see in a filler.
+/// Letters that readers mistake a filler for.
 const LOOK_ALIKES: [char; 3] = ['K', 'C', 'L'];
-/// A name ends in at most so many of those: `FALCK`.
+/// A real name ends in at most this many of those letters, as in `FALCK`.
 const OWN_LETTERS_MAX: usize = 3;
 const READINGS_MAX: usize = 16;
 

@@ -9,7 +9,7 @@ const SAME_CHECK_DIGIT: [(char, char); 4] = [('G', '6'), ('L', '1'), ('S', '8'),
 /// Optional data with fewer digits is an office or a serial, not a national number.
 const NATIONAL_DIGITS_MIN: usize = 6;
 
-/// What else a document number may be; see [`super::Scan`].
+/// Alternative readings of a document number; see [`super::Scan`].
 #[derive(Default)]
 pub(super) struct Verified {
     pub is_repaired: bool,
@@ -37,7 +37,7 @@ fn replacements(field: &str, meant: impl Fn(char) -> Option<char>) -> Vec<String
     field.char_indices().filter_map(replaced).collect()
 }
 
-/// The sign that has the check digit of a letter.
+/// The character with the same check digit value as a letter.
 fn sign_for(read: char) -> Option<char> {
     SAME_CHECK_DIGIT.iter().find(|(letter, _)| *letter == read).map(|(_, sign)| *sign)
 }

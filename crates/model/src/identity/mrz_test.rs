@@ -172,7 +172,7 @@ proptest! {
     }
 
     #[test]
-    fn any_signs_of_the_right_number_are_read_or_refused(
+    fn any_text_of_the_right_length_is_read_or_refused(
         code in "[PVIAC]", text in "[A-Z0-9<]{89}", lines in select(vec![(88, 44), (72, 36), (90, 30)]),
         odd in proptest::option::of((0usize..90, any::<char>())),
     ) {

@@ -70,7 +70,7 @@ pub enum ClassFault {
 }
 
 impl ClassFault {
-    /// The error for a caller who can still put it right.
+    /// The error for a caller who can still correct the class.
     pub fn error(self) -> Invalid {
         let reason = match self {
             Self::Missing => "is missing: choose the class in which this traveller is admitted",
@@ -82,7 +82,7 @@ impl ClassFault {
         Invalid::new("class_of_admission", reason.into())
     }
 
-    /// The warning for a decision that was recorded all the same.
+    /// The warning for a decision that was recorded anyway.
     pub fn warning(self) -> &'static str {
         match self {
             Self::Missing => "no class of admission was given, so no I-94 is issued",

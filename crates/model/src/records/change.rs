@@ -6,14 +6,14 @@ crate::coded! {
         1 "created" => Created,
         2 "updated" => Updated,
         3 "removed" => Removed,
-        /// From here on the content stays as it is: steps of a lookout's life (`life/stage.rs`), and holds.
+        /// The remaining kinds do not change the content: lookout lifecycle steps (`life/stage.rs`) and holds.
         4 "submitted" => Submitted,
         5 "approved" => Approved,
         6 "recertified" => Recertified,
         7 "off-primary" => OffPrimary,
         8 "satisfied" => Satisfied,
         9 "expired" => Expired,
-        /// It takes another person to remove it.
+        /// A second person must complete the removal.
         10 "removal-requested" => RemovalRequested,
         11 "removal-refused" => RemovalRefused,
         12 "held" => Held,

@@ -51,7 +51,8 @@ pub enum Right {
 }
 
 impl Right {
-    /// Officers correct their own slips at once. Everything else takes a supervisor who did not record the crossing.
+    /// Officers may correct their own mistakes shortly afterwards. Anything else needs a supervisor who did not record
+    /// the crossing.
     pub fn of(
         user: &UserId,
         is_supervisor: bool,
@@ -69,7 +70,7 @@ impl Right {
     }
 }
 
-/// Whether two versions of a crossing agree in all that decides about an I-94.
+/// Whether two versions of a crossing agree in every field that affects an I-94.
 pub fn is_same_admission(one: &Crossing, other: &Crossing) -> bool {
     (one.direction, &one.disposition, &one.class_of_admission, &one.nationality)
         == (other.direction, &other.disposition, &other.class_of_admission, &other.nationality)

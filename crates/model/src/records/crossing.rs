@@ -1,7 +1,7 @@
-//! A crossing: who stood at a lane, by which document and vehicle he came, and what the officer decided (F56, F57).
+//! A crossing: the traveller at a lane, their document and vehicle, and the officer's decision (F56, F57).
 //!
-//! This is what gets sealed. When it was and who decided it are in the record's header: the log's own time, and its
-//! caller. Crossings are found newest first, by [`Way`]s that stand beside them as keyed tokens.
+//! This is the encrypted body. The time (log time) and the deciding officer are in the record's header. Crossings are
+//! looked up newest first by their [`Way`]s, which are stored beside them as keyed tokens.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ use crate::records::correction::Corrected;
 use crate::records::travel_document::TravelDocumentKind;
 
 crate::coded! {
-    /// Which way somebody crosses.
+    /// The direction of travel.
     pub enum Direction {
         1 "inbound" => Inbound,
         2 "outbound" => Outbound,
@@ -30,7 +30,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// By what he crosses.
+    /// The mode of transport.
     pub enum Mode {
         1 "land" => Land,
         2 "air" => Air,
@@ -38,13 +38,13 @@ crate::coded! {
     }
 }
 
-/// Whether a kind of document, by its code, is asked about at primary alone (R19).
+/// Whether a document kind, given by its code, may be queried only at primary (R19).
 pub fn is_enhanced(kind: &str) -> bool {
     TravelDocumentKind::from_code(kind).is_some_and(TravelDocumentKind::is_enhanced)
         || LicenceKind::from_code(kind).is_some_and(|licence| licence.is_enhanced)
 }
 
-/// The document that somebody showed.
+/// The document that a traveller presented.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DocumentUsed {
     pub number: String,
@@ -54,12 +54,12 @@ pub struct DocumentUsed {
     pub country: Option<String>,
 }
 
-/// What a crossing says.
+/// The content of a crossing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Crossing {
-    /// The inspection that it was decided at: those who crossed together have the same.
+    /// The inspection at which it was decided. Travellers who crossed together share it.
     pub encounter: RequestId,
-    /// Of the traveller among those who were decided on together, from 1 on.
+    /// The traveller's position in the party, starting at 1.
     pub place: u16,
     pub port: PortId,
     pub lane: String,
@@ -91,38 +91,38 @@ impl Stored for Crossing {
     }
 }
 
-/// What crossings are found by.
+/// A lookup key for crossings.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Way {
     /// The number of a document.
     Document(String),
-    /// A plate, in one of the ways in which it may be written.
+    /// One spelling of a plate.
     Plate(String),
-    /// The words of a name in one order, and a date of birth.
+    /// The sorted words of a name, and a date of birth.
     Person(String),
-    /// A date of birth: by it somebody is found whose name was written otherwise.
+    /// A date of birth alone, which finds a person whose name was spelt differently.
     Born(String),
     Port(PortId),
     Encounter(RequestId),
 }
 
 impl Way {
-    /// By the number of a document.
+    /// The keys for a document number.
     pub fn document(number: &str) -> Vec<Self> {
         Number::new(NumberKind::Document, number).writings().into_iter().map(Self::Document).collect()
     }
 
-    /// By a plate, with its state or without.
+    /// The keys for a plate, with and without its state.
     pub fn plate(number: &str) -> Vec<Self> {
         plate(number).writings().into_iter().map(Self::Plate).collect()
     }
 
-    /// By a name, whatever the order of its words, with the date of birth as it was given.
+    /// The key for a name, in any word order, with the date of birth as given.
     pub fn person(name: &str, birth_date: BirthDate) -> Option<Self> {
         sorted_words(name).map(|words| Self::Person(format!("{words} {birth_date}")))
     }
 
-    /// The purpose that its token is derived for, and of what.
+    /// The purpose and the input from which its token is derived.
     pub(crate) fn keyed(&self) -> (&'static str, &[u8]) {
         match self {
             Self::Document(number) => ("portcullis/crossing/document", number.as_bytes()),
@@ -139,7 +139,7 @@ fn plate(number: &str) -> Number {
     Number::new(NumberKind::Plate, &plate_with_state(number))
 }
 
-/// Whether two writings are of one vehicle: the same number of another state is another one.
+/// Whether two plates belong to the same vehicle. The same number in another state is a different vehicle.
 pub fn is_same_plate(asked: &str, held: &str) -> bool {
     // A vehicle and its trailer are recorded together.
     let mut each = held.split(';').filter_map(|held| plate(asked).likeness(&plate(held)));
@@ -147,7 +147,7 @@ pub fn is_same_plate(asked: &str, held: &str) -> bool {
 }
 
 impl Crossing {
-    /// All ways to it.
+    /// All lookup keys of this crossing.
     pub fn ways(&self) -> BTreeSet<Way> {
         let person = self.name.as_deref().zip(self.birth_date).and_then(|(name, date)| Way::person(name, date));
         let documents = self.document.iter().flat_map(|document| Way::document(&document.number));
@@ -164,7 +164,7 @@ impl Crossing {
         documents.chain(self.plate.iter().flat_map(|plates| plates.split(';')).filter_map(shortest)).collect()
     }
 
-    /// Checks what the officer wrote; who crossed was checked as a question is.
+    /// Validates the officer's input. The traveller's details were already validated as a query.
     pub fn validate(&self) -> Result<(), Invalid> {
         check_code("lane", &self.lane)?;
         check_code("disposition", &self.disposition)?;
@@ -190,19 +190,18 @@ impl Crossing {
         Ok(())
     }
 
-    /// Whether it tells of a document that is asked about at primary alone (R19).
+    /// Whether it has a document that may be queried only at primary (R19).
     pub fn has_enhanced_document(&self) -> bool {
         self.document.as_ref().and_then(|document| document.kind.as_deref()).is_some_and(is_enhanced)
     }
 
-    /// As it is shown to whoever may not see documents that are asked about at primary alone (R19): somebody crossed,
-    /// and what he showed is not told.
+    /// The crossing without its document, for users who may not see primary-only documents (R19).
     pub fn without_enhanced_document(self) -> Self {
         if self.has_enhanced_document() { Self { document: None, ..self } } else { self }
     }
 }
 
-/// Which crossings are asked for: all that is given must hold.
+/// A filter for crossings. All given criteria must match.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wanted {
     /// A number, or `NUMBER:COUNTRY` to leave out documents of other issuers.
@@ -215,7 +214,7 @@ pub struct Wanted {
 }
 
 impl Wanted {
-    /// The ways of which one leads to each of them: those by which the fewest are found.
+    /// The most selective lookup keys for this filter. Every matching crossing has at least one of them.
     pub fn ways(&self) -> Vec<Way> {
         let Self { document, plate, person, port, encounter } = self;
         if let Some(encounter) = encounter {
@@ -231,7 +230,7 @@ impl Wanted {
         }
     }
 
-    /// Whether a crossing is one of them, as it is shown.
+    /// Whether a crossing, as shown to the caller, matches the filter.
     pub fn is(&self, crossing: &Crossing) -> bool {
         let Self { document, plate, person, port, encounter } = self;
         let of_document = |asked: &str| {

@@ -1,4 +1,4 @@
-//! Crossings are found by whatever their travellers, documents and vehicles are asked by, and by nothing else.
+//! Tests that crossings are found by traveller, document and vehicle, and by nothing else.
 
 use super::*;
 
@@ -27,7 +27,7 @@ fn born(text: &str) -> BirthDate {
     text.parse().expect("a date")
 }
 
-/// Whether a crossing is found: by one of the ways of what is asked for, and is that.
+/// Whether a crossing shares a lookup key with the filter and matches it.
 fn finds(wanted: &Wanted, crossing: &Crossing) -> bool {
     let ways = crossing.ways();
     wanted.ways().iter().any(|way| ways.contains(way)) && wanted.is(crossing)
@@ -71,7 +71,7 @@ fn a_crossing_is_found_by_document_person_plate_port_and_encounter() {
 }
 
 #[test]
-fn r19_what_is_asked_at_primary_alone_is_neither_shown_nor_confirmed_elsewhere() {
+fn r19_primary_only_documents_are_neither_shown_nor_confirmed_elsewhere() {
     let with = |kind: &str| {
         let document = DocumentUsed { number: "E1234567".into(), kind: Some(kind.into()), country: Some("USA".into()) };
         Crossing { document: Some(document), ..crossing() }
@@ -87,7 +87,7 @@ fn r19_what_is_asked_at_primary_alone_is_neither_shown_nor_confirmed_elsewhere()
 }
 
 #[test]
-fn what_is_wrong_names_its_field() {
+fn crossing_errors_name_the_field() {
     assert_eq!(crossing().validate(), Ok(()));
     for (wrong, field) in [
         (Crossing { lane: String::new(), ..crossing() }, "lane"),
@@ -104,7 +104,7 @@ fn what_is_wrong_names_its_field() {
 }
 
 #[test]
-fn a_crossing_reads_as_it_was_stored() {
+fn a_crossing_round_trips() {
     let bytes = crate::base::codec::encode(&crossing()).expect("encodes");
     assert_eq!(crate::base::codec::decode::<Crossing>(&bytes), Ok(crossing()));
 }

@@ -1,4 +1,4 @@
-//! What search sees of a records group: a change, in log order.
+//! The change feed that search reads from a records group, in log order.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +6,7 @@ use crate::base::codec::Stored;
 use crate::base::ids::RecordId;
 use crate::records::record::Dataset;
 
-/// A record has a new version; search reads the record itself, so only the newest version of it matters.
+/// Announces a new version of a record. Search reads the record itself, so only the newest version matters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     pub dataset: Dataset,

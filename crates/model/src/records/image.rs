@@ -1,5 +1,5 @@
-//! An image of a record: a face, a page of a document, a vehicle (F19.5). What is said of it is a small record beside the one that
-//! it belongs to; its bytes are a row of their own, written once and read by no list and no search (decision 51).
+//! An image attached to a record: a face, a document page or a vehicle (F19.5). Its metadata is a small record beside
+//! the parent record. Its bytes are a separate row, written once and never read by lists or search (decision 51).
 
 use imagesize::ImageType;
 use serde::{Deserialize, Serialize};
@@ -14,14 +14,14 @@ use crate::crypto::sealed::Sealed;
 use crate::records::record::{Dataset, RecordKind};
 
 crate::coded! {
-    /// What an image is written in. Neither can hold anything that a viewer runs.
+    /// An image format. Neither format can contain executable content.
     pub enum MediaType {
         1 "image/jpeg" => Jpeg,
         2 "image/png" => Png,
     }
 }
 
-/// What is said of an image. By whom it was attached, and when, stands in its header.
+/// The metadata of an image. Its header records who attached it and when.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Image {
     /// The record that it belongs to.
@@ -58,7 +58,8 @@ pub fn may_have_images(kind: RecordKind) -> bool {
 }
 
 impl Image {
-    /// What these bytes are, by their own header: nobody is asked, and no pixel is decoded. Errors name `caption` or `content`.
+    /// Reads the metadata from the image's own header, without trusting the caller or decoding pixels. Errors name
+    /// `caption` or `content`.
     pub fn of(record: RecordId, caption: &str, content: &[u8]) -> Result<Self, Invalid> {
         text("caption", caption, NAME_CHARS_MAX, true)?;
         let wrong = |reason: String| Invalid::new("content", reason);
@@ -73,7 +74,7 @@ impl Image {
         let size =
             imagesize::blob_size(content).map_err(|_| wrong(format!("is a damaged or truncated {media_type}")))?;
         let (width, height) = (size.width as u32, size.height as u32);
-        // A few bytes can stand for more pixels than the memory of whoever looks at them holds.
+        // A small file can decompress to more pixels than the viewer has memory for.
         if !(1..=IMAGE_PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
             return Err(wrong(format!("has {width} by {height} pixels, 1 to {IMAGE_PIXELS_MAX} are allowed")));
         }
@@ -82,7 +83,8 @@ impl Image {
     }
 }
 
-/// Signature and first chunk of every PNG (ISO/IEC 15948, 5.2 and 5.6); the library looks at four bytes of it.
+/// The signature and first chunk of every PNG (ISO/IEC 15948, 5.2 and 5.6). The library checks only four of these
+/// bytes.
 const PNG_BEGINS: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR";
 
 #[cfg(test)]
@@ -104,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn type_and_size_are_what_the_bytes_say() {
+    fn type_and_size_come_from_the_image_header() {
         let told = |content: &[u8]| read(content).map(|image| (image.media_type, image.width, image.height));
         assert_eq!(told(JPEG), Ok((MediaType::Jpeg, 640, 480)));
         assert_eq!(told(&png(3, 2)), Ok((MediaType::Png, 3, 2)));
@@ -114,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_image_or_too_large_is_refused_with_the_reason() {
+    fn invalid_or_oversized_images_are_refused_with_the_reason() {
         let mut long = png(1, 1);
         long.resize(IMAGE_BYTES_MAX + 1, 0);
         for (content, reason) in [
@@ -135,7 +137,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_follows_the_first_bytes_is_refused_or_within_bounds(
+        fn any_bytes_after_the_signature_are_refused_or_within_limits(
             begins in prop::sample::select(vec![PNG_BEGINS, &JPEG[..3], &JPEG[..22]]),
             rest in prop::collection::vec(prop_oneof![Just(0), Just(0xff), any::<u8>()], 0..64),
         ) {

@@ -1,4 +1,4 @@
-//! On what a lookout stands: its category and basis (F45), the law that allows it, and whose word it is (F52).
+//! The grounds for a lookout: its category and basis (F45), its legal authority, and its source (F52).
 
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// Why it is this subject (PIA 2.1).
+    /// Why this subject is of interest (PIA 2.1).
     pub enum Basis {
         1 "past-violation" => PastViolation,
         2 "suspicion" => Suspicion,
@@ -26,21 +26,21 @@ crate::coded! {
     }
 }
 
-/// All of it may be left out: source lists tell none of it.
+/// All fields are optional, because source lists provide none of them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Justification {
     pub category: Option<Category>,
     pub basis: Option<Basis>,
     /// The statute, warrant or order.
     pub authority: Option<String>,
-    /// The source whose statement it rests on, if it rests on one.
+    /// The source of the statement that the lookout relies on, if any.
     pub stated_by: Option<String>,
     /// How that statement was verified.
     pub verified_by: Option<String>,
 }
 
 impl Justification {
-    /// Checks bounds, and that no statement is recorded before it was verified (PIA 4.3).
+    /// Checks limits, and that a statement has been verified (PIA 4.3).
     pub fn validate(&self) -> Result<(), Invalid> {
         let Self { category: _, basis: _, authority, stated_by, verified_by } = self;
         for (field, value) in [("authority", authority), ("stated_by", stated_by), ("verified_by", verified_by)] {

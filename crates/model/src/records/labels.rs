@@ -1,5 +1,5 @@
-//! Labels: by what a record is found or hidden, whoever asks. Each record has its dataset and one visibility family, made from
-//! its header alone, so that index, lists and the check on the stored record cannot differ.
+//! Labels determine who can find and see a record. Each record has a dataset and one visibility family. Both derive
+//! from the header alone, so the index, lists and the check on the stored record always agree.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -16,9 +16,9 @@ use crate::records::record::{AccessLevel, Dataset, RecordHeader, RecordKind};
 pub enum Label {
     /// `D:tecs`: the record's dataset.
     Dataset(Dataset),
-    /// `L1`: every user whose investigation bears it.
+    /// `L1`: every user whose background investigation is sufficient.
     LevelOne,
-    /// `C:agency:CBP`: whoever is in the class.
+    /// `C:agency:CBP`: the members of a class.
     Class(ClassId),
     /// `U:smith`: this user.
     User(UserId),
@@ -46,7 +46,7 @@ impl FromStr for Label {
         let (family, name) = text.split_once(':').ok_or_else(unknown)?;
         check_code("label", name)?;
         match family {
-            // One text per label: `from_code` would also take other letters.
+            // Accept only the canonical spelling; `from_code` alone would accept others.
             "D" => Dataset::from_code(name).filter(|of| of.code() == name).map(Self::Dataset).ok_or_else(unknown),
             "C" => Ok(Self::Class(ClassId(name.to_string()))),
             "U" => UserId::new(name).map(Self::User),
@@ -58,11 +58,11 @@ impl FromStr for Label {
 /// Who may see a record: exactly one family.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Visibility {
-    /// Every user whose investigation bears it; the owner agency's own members in any case (R15, R03).
+    /// Every user whose background investigation is sufficient, and always the owning agency's members (R15, R03).
     LevelOne,
-    /// Whoever is in one of the classes (R17).
+    /// The members of any of these classes (R17).
     Classes(BTreeSet<ClassId>),
-    /// The named and the creator, where their agency is eligible at all (R18).
+    /// The named users and the creator, provided that their agency is eligible (R18).
     Users(BTreeSet<UserId>),
 }
 
@@ -75,7 +75,7 @@ pub struct Labels {
 }
 
 impl Labels {
-    /// The labels of a record. One for the lane alone (R19) has none that opens it: no grant shows it whole.
+    /// The labels of a record. A primary-only record (R19) has no visibility label, so no grant shows it in full.
     pub fn of(header: &RecordHeader) -> Self {
         let labels = Self::new(header.dataset, &header.owner, header.level, &header.labels, &header.created.by);
         match header.kind {
@@ -84,13 +84,13 @@ impl Labels {
         }
     }
 
-    /// The labels of what a record says of itself. A label in the header that this program does not understand opens nothing:
-    /// it may have narrowed what is seen, so what stands beside it is taken and the owner's members are not put in its place.
+    /// Derives labels from header fields. An unknown label grants nothing. It may have been meant to restrict access,
+    /// so the remaining labels apply and there is no fallback to the owner's members.
     pub fn new(dataset: Dataset, owner: &AgencyId, level: AccessLevel, labels: &[String], creator: &UserId) -> Self {
         let understood = || labels.iter().filter_map(|text| text.parse().ok());
         let visibility = match level {
             AccessLevel::One => Visibility::LevelOne,
-            // What was level 2 was for the entering agency's staff (R16).
+            // Level 2 meant the staff of the entering agency (R16).
             AccessLevel::Two => Visibility::Classes(BTreeSet::from([ClassId::members(owner)])),
             AccessLevel::Three if labels.is_empty() => Visibility::Classes(BTreeSet::from([ClassId::members(owner)])),
             AccessLevel::Three => {
@@ -105,8 +105,8 @@ impl Labels {
         Self { dataset, owner: owner.clone(), visibility }
     }
 
-    /// As an index holds them: the dataset, and what opens the record. A level 1 record also has the class of its owner's
-    /// members, so that they find their own where level 1 of others is closed to them (1.2 a).
+    /// The labels stored in an index: the dataset and the visibility labels. A level 1 record also gets the class of
+    /// its owner's members, so that they find it even without access to other agencies' level 1 records (1.2 a).
     pub fn indexed(&self) -> Vec<Label> {
         let mut labels = vec![Label::Dataset(self.dataset)];
         match &self.visibility {
@@ -118,8 +118,8 @@ impl Labels {
     }
 }
 
-/// Checks the labels that the writer of a record names: classes at level 3 (R17), users at level 4 (R18), none at level 1.
-/// Level 2 takes no records (R16). Members of another agency are let in by a memorandum, never by a label.
+/// Validates the labels given by a record's writer: classes at level 3 (R17), users at level 4 (R18), none at level 1.
+/// Level 2 accepts no new records (R16). Another agency's members get access by memorandum, never by label.
 pub fn check(level: AccessLevel, owner: &AgencyId, labels: &[String]) -> Result<(), Invalid> {
     if labels.len() > RECORD_LABELS_MAX {
         let reason = format!("has {} entries, at most {RECORD_LABELS_MAX} are allowed", labels.len());
@@ -158,23 +158,25 @@ pub fn check(level: AccessLevel, owner: &AgencyId, labels: &[String]) -> Result<
 #[path = "labels_test.rs"]
 mod tests;
 
-/// A class of users that an owning agency sets (R17); `agency:CBP` is the members of an agency itself.
+/// A class of users defined by an owning agency (R17). `agency:CBP` is the agency's own members.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ClassId(pub String);
 
 impl ClassId {
-    /// The members of an agency, which an agency's record is for when it names no class.
+    /// The members of an agency. This is the default audience of a record that names no class.
     pub fn members(agency: &AgencyId) -> Self {
         Self(format!("agency:{agency}"))
     }
 
-    /// Whom an owner's memorandum names for its level 4 records (1.2 g). It opens none: the record must name him as well.
+    /// The users that an owner's memorandum names for its level 4 records (1.2 g). This alone grants no access: the
+    /// record must also name the user.
     pub fn level_four(owner: &AgencyId) -> Self {
         Self(format!("level4:{owner}"))
     }
 
-    /// Whether it is one that an agency sets: its own members, or `<agency>/<name>`. Nobody opens another's (R20).
+    /// Whether the class belongs to `owner`: its members, or `<agency>/<name>`. No agency may use another's classes
+    /// (R20).
     pub fn is_of(&self, owner: &AgencyId) -> bool {
         let named = self.0.strip_prefix(owner.as_str()).and_then(|rest| rest.strip_prefix('/'));
         *self == Self::members(owner) || named.is_some_and(|name| check_code("class", name).is_ok())

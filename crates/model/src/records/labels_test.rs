@@ -23,7 +23,7 @@ fn checked(level: AccessLevel, labels: &[&str]) -> Result<(), String> {
 }
 
 #[test]
-fn labels_read_as_they_print() {
+fn labels_round_trip_through_text() {
     for text in ["D:tecs", "D:seacats", "L1", "C:agency:CBP", "C:gangs", "U:smith"] {
         assert_eq!(text.parse::<Label>().expect("a label").to_string(), text);
     }
@@ -33,32 +33,32 @@ fn labels_read_as_they_print() {
 }
 
 #[test]
-fn r15_a_level_one_record_is_for_all_and_its_owners_members_in_any_case() {
+fn r15_level_one_is_visible_to_all_and_always_to_the_owners_members() {
     assert_eq!(of(AccessLevel::One, &[]), ["D:tecs", "L1", "C:agency:CBP"]);
     assert_eq!(of(AccessLevel::One, &["C:gangs", "U:jones"]), ["D:tecs", "L1", "C:agency:CBP"], "one family");
 }
 
 #[test]
-fn r16_what_was_level_two_is_for_the_owners_members() {
+fn r16_level_two_is_visible_to_the_owners_members() {
     assert_eq!(of(AccessLevel::Two, &["C:gangs"]), ["D:tecs", "C:agency:CBP"]);
     assert!(checked(AccessLevel::Two, &[]).expect_err("refused").starts_with("level: 2 is no longer used"));
 }
 
 #[test]
-fn r17_classes_narrow_and_what_is_not_understood_opens_nothing() {
+fn r17_classes_restrict_access_and_unknown_labels_grant_none() {
     assert_eq!(of(AccessLevel::Three, &[]), ["D:tecs", "C:agency:CBP"]);
     assert_eq!(of(AccessLevel::Three, &["C:gangs", "U:jones"]), ["D:tecs", "C:gangs"]);
     assert_eq!(of(AccessLevel::Three, &["gangs"]), ["D:tecs"], "the owner's members are not put in its place");
 }
 
 #[test]
-fn r18_the_named_and_the_creator() {
+fn r18_level_four_is_visible_to_named_users_and_the_creator() {
     assert_eq!(of(AccessLevel::Four, &[]), ["D:tecs", "U:smith"]);
     assert_eq!(of(AccessLevel::Four, &["U:jones", "C:gangs"]), ["D:tecs", "U:jones", "U:smith"]);
 }
 
 #[test]
-fn r19_no_grant_opens_what_is_for_the_lane_alone() {
+fn r19_no_grant_opens_a_primary_only_record() {
     let mut world = World::default();
     let mut create = world.create(1, "a licence");
     let Command::CreateRecord(command) = &mut create.command else { unreachable!() };
@@ -72,7 +72,7 @@ fn r19_no_grant_opens_what_is_for_the_lane_alone() {
 }
 
 #[test]
-fn what_a_writer_names_goes_with_the_level() {
+fn labels_must_fit_the_access_level() {
     assert_eq!(checked(AccessLevel::One, &[]), Ok(()));
     assert_eq!(checked(AccessLevel::Three, &["C:CBP/gangs", "C:agency:CBP"]), Ok(()));
     assert_eq!(checked(AccessLevel::Four, &["U:jones"]), Ok(()));

@@ -1,5 +1,5 @@
-//! The content of a lookout: who or what is looked for, under which identifiers, and what the officer does (F45-F48).
-//! This is what gets sealed; nothing of it is readable to `apply`.
+//! The content of a lookout: its subject, the subject's identifiers, and the action for the officer (F45-F48). This is
+//! the encrypted body, which `apply` cannot read.
 
 use serde::{Deserialize, Serialize};
 
@@ -62,9 +62,9 @@ pub struct Lookout {
     /// Programmes of the source list, as codes.
     pub programs: Vec<String>,
     pub remarks: Option<String>,
-    /// Whether who created it is told when another's question meets it (F46).
+    /// Whether the creator is notified when another user's query matches it (F46).
     pub notify_on_query: bool,
-    /// The same when it comes up at a lane.
+    /// Whether the creator is notified when it matches at a lane.
     pub notify_on_encounter: bool,
     pub justification: Justification,
 }
@@ -83,7 +83,7 @@ impl Stored for Lookout {
 }
 
 impl Lookout {
-    /// An empty lookout about a kind of subject, to be filled.
+    /// An empty lookout for a kind of subject.
     pub fn new(subject: SubjectKind, action: Action, reason: impl Into<String>) -> Self {
         Self {
             subject,
@@ -121,7 +121,7 @@ impl Lookout {
         self.identifiers().display_name()
     }
 
-    /// Checks every field against its bounds; at least one identifier that can be searched must stand.
+    /// Checks every field against its limits, and that there is at least one searchable identifier.
     pub fn validate(&self) -> Result<(), Invalid> {
         self.identifiers().validate()?;
         bounded("birth_dates", self.birth_dates.len(), IDENTIFIERS_MAX)?;
@@ -137,8 +137,8 @@ impl Lookout {
         self.justification.validate().map_err(|error| error.within("justification"))
     }
 
-    /// Refuses what does not help to know a subject of this kind (F47). Asked of what people write; a source list is
-    /// taken as it is published.
+    /// Refuses fields that do not help to identify a subject of this kind (F47). Applies only to manual entries; source
+    /// lists are accepted as published.
     pub fn check_no_surplus(&self) -> Result<(), Invalid> {
         let person = self.subject == SubjectKind::Person;
         let bears_documents = person || self.subject == SubjectKind::Business;
@@ -160,12 +160,12 @@ impl Lookout {
         self.identifiers().number_keys()
     }
 
-    /// Of which questions whoever created it wishes to hear.
+    /// The creator's notification preferences.
     pub fn wishes(&self) -> Wishes {
         Wishes { queries: self.notify_on_query, encounters: self.notify_on_encounter }
     }
 
-    /// What looks wrong in the numbers and dates and is taken all the same.
+    /// Warnings about numbers and dates that look wrong but are accepted.
     pub fn warnings(&self) -> Vec<Warning> {
         self.identifiers().warnings().into_iter().chain(birth_date::warnings(&self.birth_dates)).collect()
     }
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn bounds_are_named_with_the_field() {
+    fn limit_errors_name_the_field() {
         let error = person(&"x".repeat(100_000)).validate().expect_err("too long");
         assert_eq!(error.to_string(), "names[0].full: has 100000 characters, at most 512 are allowed");
         let error = person("a\u{1}b").validate().expect_err("control character");
@@ -210,9 +210,9 @@ mod tests {
         assert_eq!(error.to_string(), "names: have 1025 words together, at most 1024 are allowed");
     }
 
-    /// T27: whatever prints a lookout prints no number of social security.
+    /// T27: no printed form of a lookout contains an SSN.
     #[test]
-    fn t27_a_number_of_social_security_is_neither_printed_nor_a_name() {
+    fn t27_an_ssn_is_neither_printed_nor_used_as_a_name() {
         let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "r");
         let (number, country, state) = ("123-45-6789".to_string(), None, None);
         lookout.documents.push(Document { kind: DocumentKind::SocialSecurity, number, country, state });
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_read_as_they_print() {
+    fn codes_round_trip_through_text() {
         for action in Action::ALL {
             assert_eq!(Action::from_code(action.code()), Some(*action));
             assert_eq!(Action::from_number(action.number()), Some(*action));

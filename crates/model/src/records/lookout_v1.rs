@@ -1,5 +1,5 @@
-//! Earlier layouts of a stored lookout: in the first a document had no state, in the second nobody was told who asked.
-//! Read where they are met, never written.
+//! Earlier layouts of a stored lookout. Version 1 had no document status, and version 2 had no notification flags. They
+//! are read but never written.
 
 use serde::Deserialize;
 
@@ -50,7 +50,7 @@ pub(crate) struct LookoutV2 {
 
 impl From<LookoutV2> for Lookout {
     fn from(stored: LookoutV2) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let LookoutV2 {
             subject,
             names,
@@ -89,7 +89,7 @@ impl From<LookoutV2> for Lookout {
 
 impl From<LookoutV1> for Lookout {
     fn from(stored: LookoutV1) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let LookoutV1 {
             subject,
             names,
@@ -107,7 +107,7 @@ impl From<LookoutV1> for Lookout {
         } = stored;
         let document = |DocumentV1 { kind, number, country }| Document { kind, number, country, state: None };
         let documents = documents.into_iter().map(document).collect();
-        // What the second layout had beside it is the same.
+        // The other fields are the same as in version 2.
         Self::from(LookoutV2 {
             subject,
             names,
@@ -133,7 +133,7 @@ mod tests {
     use crate::base::ids::from_hex;
     use crate::identity::fields::{CountryRole, DocumentState, NameKind, RegistrationKind};
 
-    /// As version 1 wrote it.
+    /// A lookout as written by version 1.
     const STORED: &str = concat!(
         "010001bdb13cd50101010b4976616e20506574726f760106506574726f76000115d098d0b2d0b0d0bd20d09fd0b5d182d180d0bed0b2",
         "010201fb640f00000001010452696761010103525553020108503132333435363701035255530504562037370001074142203132333401",
@@ -141,7 +141,7 @@ mod tests {
         "206974",
     );
 
-    /// As version 2 wrote the same with a document that was reported stolen.
+    /// The same lookout as written by version 2, with a document reported stolen.
     const STORED_V2: &str = concat!(
         "010002c9b6b0520101010b4976616e20506574726f760106506574726f76000115d098d0b2d0b0d0bd20d09fd0b5d182d180d0bed0b2",
         "010201fb640f000000010104526967610101035255530201085031323334353637010352555301020504562037370000010741422031",
@@ -179,14 +179,14 @@ mod tests {
     }
 
     #[test]
-    fn what_version_1_wrote_reads_as_it_was() {
+    fn decodes_a_version_1_lookout() {
         let bytes = from_hex(STORED).expect("hexadecimal");
         assert_eq!(codec::decode::<Lookout>(&bytes), Ok(expected()));
         assert!(codec::decode::<Lookout>(&bytes[..bytes.len() - 1]).is_err());
     }
 
     #[test]
-    fn what_version_2_wrote_reads_as_it_was_and_nobody_is_told_who_asks() {
+    fn decodes_a_version_2_lookout_with_notifications_off() {
         let bytes = from_hex(STORED_V2).expect("hexadecimal");
         let mut lookout = expected();
         lookout.documents[0].state = Some(DocumentState::Stolen);

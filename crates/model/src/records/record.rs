@@ -1,4 +1,4 @@
-//! A stored record: a header that `apply` may read and a sealed body that it never opens.
+//! A stored record: a header that `apply` may read and an encrypted body that it never decrypts.
 
 use serde::{Deserialize, Serialize};
 
@@ -57,7 +57,7 @@ pub struct Source {
     pub reference: String,
 }
 
-/// What the writer states of a record; `apply` adds version, state and stamps.
+/// The fields that a writer supplies. `apply` adds the version, state and stamps.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draft {
     pub id: RecordId,
@@ -71,9 +71,9 @@ pub struct Draft {
     pub source: Option<Source>,
     /// Keyed tokens of documents, plates and registrations. A crossing lists twice those that get a history row.
     pub tokens: Vec<Token>,
-    /// Keyed digest of the body, so that an equal body is known without opening it.
+    /// Keyed digest of the body, which detects an unchanged body without decrypting it.
     pub content: Token,
-    /// When the record stops being in force; takes effect by a tick of the log.
+    /// When the record stops being in force. A tick of the log applies the expiry.
     pub expires: Option<UnixMillis>,
     pub sealed: Sealed,
 }
@@ -122,21 +122,21 @@ impl RecordHeader {
         if self.state == RecordState::Active { &self.tokens } else { &[] }
     }
 
-    /// Whether it is in force with a content as its source list has it, so that an import changes nothing.
+    /// Whether it is in force with the same content as in its source list, so that an import changes nothing.
     pub fn is_as_listed(&self, content: Token) -> bool {
         self.content == content && self.state == RecordState::Active && self.life.came != Came::Online
     }
 
-    /// The labels of notes and images beside it, so that who sees it sees them. A record of level 4 opens to its maker
-    /// without a label, and they have another maker.
+    /// The labels for its notes and images, so that they have the same audience. The creator of a level 4 record sees
+    /// it without a label, but needs one for attachments that others create.
     pub fn labels_beside(&self) -> Vec<String> {
         let maker = (self.level == AccessLevel::Four).then(|| Label::User(self.created.by.clone()).to_string());
         let named = self.labels.iter().filter(|label| Some(*label) != maker.as_ref()).cloned();
         maker.clone().into_iter().chain(named).take(RECORD_LABELS_MAX).collect()
     }
 
-    /// Whether it takes two persons to remove the record: one of a subject, and a lookout that no source list names. Of
-    /// one that nobody sees but who created it there is no second.
+    /// Whether removal needs two people. This holds for subject records and for lookouts that are not from a source
+    /// list, unless only the creator can see the record.
     pub fn takes_two_to_remove(&self) -> bool {
         let by_kind = match self.kind.spec().removal {
             Removal::One => false,
@@ -160,23 +160,23 @@ impl StoredRecord {
         Self::versioned(draft, 1, (stamp.clone(), stamp), life)
     }
 
-    /// The first version of a lookout that is kept from primary until it is submitted.
+    /// The first version of a draft lookout, which stays off primary until it is submitted.
     pub fn drafted(draft: &Draft, stamp: Stamp) -> Self {
         let life = Life::drafted(draft.kind, &stamp);
         Self::versioned(draft, 1, (stamp.clone(), stamp), life)
     }
 
-    /// The version after this one, with a new content that somebody wrote.
+    /// The next version, with content edited by a user.
     pub fn updated(&self, draft: &Draft, stamp: Stamp) -> Self {
         self.rewritten(Step::Edit, draft, stamp)
     }
 
-    /// The version after this one, with the content that its source list has.
+    /// The next version, with content from its source list.
     pub fn listed(&self, draft: &Draft, stamp: Stamp) -> Self {
         self.rewritten(Step::List, draft, stamp)
     }
 
-    /// Whose the record is and who may see it stays: a new content neither gives it away nor opens it.
+    /// New content never changes the record's owner or visibility.
     fn rewritten(&self, step: Step, draft: &Draft, stamp: Stamp) -> Self {
         let listed = draft.source.is_some();
         let life = self.header.life.after(step, listed, &stamp);
@@ -189,7 +189,7 @@ impl StoredRecord {
         next
     }
 
-    /// The version after this one, no longer in force; the body stays readable in history.
+    /// The next version, no longer in force. The body stays readable in the history.
     pub fn removed(&self, stamp: Stamp) -> Self {
         let mut next = self.clone();
         if let Some(life) = self.header.life.after(Step::Remove, self.header.source.is_some(), &stamp) {
@@ -201,14 +201,13 @@ impl StoredRecord {
         next
     }
 
-    /// The version after this one, with the same content and after a step of its life; none where there is no such
-    /// step.
+    /// The next version after a lifecycle step, with the same content. Returns `None` if the step is not allowed.
     pub fn advanced(&self, step: Step, stamp: Stamp) -> Option<Self> {
         let life = self.header.life.after(step, self.header.source.is_some(), &stamp)?;
         Some(self.living(life, stamp))
     }
 
-    /// The version after this one, with the same content and another life.
+    /// The next version, with the same content and a new lifecycle state.
     pub fn living(&self, life: Life, stamp: Stamp) -> Self {
         let mut next = self.clone();
         next.header.life = life;
@@ -218,7 +217,7 @@ impl StoredRecord {
     }
 
     fn versioned(draft: &Draft, version: u64, (created, updated): (Stamp, Stamp), life: Life) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Draft { id, kind, subject, dataset, owner, level, labels, source, tokens, content, expires, sealed } =
             draft.clone();
         let header = RecordHeader {

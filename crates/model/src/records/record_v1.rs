@@ -1,4 +1,4 @@
-//! The first layout of a stored record, whose header said nothing of its life. Read where it is met, never written.
+//! The first layout of a stored record, whose header had no lifecycle state. It is read but never written.
 
 use serde::Deserialize;
 
@@ -39,7 +39,7 @@ pub(crate) struct StoredRecordV1 {
 impl From<StoredRecordV1> for StoredRecord {
     fn from(stored: StoredRecordV1) -> Self {
         let StoredRecordV1 { header, sealed } = stored;
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let RecordHeaderV1 {
             id,
             kind,
@@ -87,7 +87,7 @@ mod tests {
     use crate::base::ids::{UserId, from_hex};
     use crate::records::life::{Came, Presence, Stage};
 
-    /// As version 1 wrote it.
+    /// A record as written by version 1.
     const STORED: &str = concat!(
         "020001d1432a01030303030303030303030303030303030101010343425003010b433a4342502f67616e67730102076f666669636572",
         "fd00505c18a3010000056f74686572fd05505c18a3010000000207070707070707070707070707070707080808080808080808080808",
@@ -95,7 +95,7 @@ mod tests {
     );
 
     #[test]
-    fn what_version_1_wrote_reads_as_it_was_and_is_approved_without_a_term() {
+    fn a_version_1_record_decodes_as_approved_without_expiry() {
         let bytes = from_hex(STORED).expect("hexadecimal");
         assert_eq!(bytes[2], 1);
         let record: StoredRecord = codec::decode(&bytes).expect("reads");

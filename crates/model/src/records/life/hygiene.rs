@@ -1,28 +1,28 @@
-//! What came of a lookout's hits, and what its owner should do about it: lookouts that stay for nothing stop the same
-//! people again and again. A proposal changes nothing; removal takes two persons as ever.
+//! The outcomes of a lookout's hits, and the action proposed to its owner. An obsolete lookout stops the same people
+//! repeatedly. A proposal changes nothing: removal still needs two people.
 
-/// Referrals in a row after which everybody was let go, from which removal is proposed.
+/// Removal is proposed after this many consecutive referrals in which everyone was released.
 pub const FRUITLESS_MAX: usize = 3;
-/// Dispositions by which somebody goes on.
+/// Dispositions that let a traveller proceed.
 const LET_GO: &[&str] = &["admitted", "departed", "paroled"];
-/// Those by which he does not.
+/// Dispositions that stop a traveller.
 const STOPPED: &[&str] = &["refused", "withdrawn", "detained", "handed-over"];
 
-/// What came of an encounter that a lookout had referred.
+/// The outcome of an encounter that a lookout referred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Came {
-    /// No officer has said what he decided.
+    /// No officer has recorded a decision.
     Unanswered,
-    /// Somebody is referred still.
+    /// A traveller is still referred.
     Open,
-    /// All were let go.
+    /// All travellers were released.
     Fruitless,
-    /// Somebody did not cross.
+    /// A traveller did not cross.
     Stopped,
 }
 
 impl Came {
-    /// By the dispositions of so many travellers, those after secondary among them.
+    /// Derives the outcome from the party's size and its dispositions, including those from secondary.
     pub fn of(travellers: usize, dispositions: &[String]) -> Self {
         let count = |codes: &[&str]| dispositions.iter().filter(|code| codes.contains(&code.as_str())).count();
         match (count(STOPPED), count(LET_GO)) {
@@ -40,13 +40,13 @@ crate::coded! {
         1 "keep" => Keep,
         /// Hits were not answered: ask the port.
         2 "follow-up" => FollowUp,
-        /// Somebody was stopped: say whether that satisfies it.
+        /// A traveller was stopped: check whether that satisfies the lookout.
         3 "check-if-satisfied" => CheckIfSatisfied,
         4 "remove" => Remove,
     }
 }
 
-/// The proposal for a lookout by its referrals, the newest first.
+/// The proposal for a lookout, given its referrals newest first.
 pub fn propose(referrals: &[Came]) -> Proposal {
     let fruitless = referrals.iter().take_while(|came| **came == Came::Fruitless).count();
     if fruitless >= FRUITLESS_MAX {
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_referral_is_fruitless_when_all_went_on_and_not_when_a_companion_did() {
+    fn a_referral_is_fruitless_only_if_all_travellers_were_released() {
         let of = |codes: &[&str]| Came::of(2, &codes.iter().map(ToString::to_string).collect::<Vec<_>>());
         assert_eq!(of(&[]), Unanswered);
         assert_eq!(of(&["referred", "admitted"]), Open);
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn removal_is_proposed_by_the_newest_referrals_alone() {
+    fn only_the_newest_referrals_count_towards_removal() {
         assert_eq!(propose(&[]), Proposal::Keep);
         assert_eq!(propose(&[Fruitless, Fruitless]), Proposal::Keep);
         assert_eq!(propose(&[Fruitless, Fruitless, Fruitless, Stopped]), Proposal::Remove);

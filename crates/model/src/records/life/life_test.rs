@@ -1,4 +1,4 @@
-//! Lives of lookouts as the log makes them: by many people and by one, with time handed in.
+//! Lookout lifecycles through the state machine, with one or several users and simulated time.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -21,7 +21,7 @@ use crate::storage::view::View;
 const HOUR_MS: u64 = 60 * 60 * 1000;
 const USERS: [&str; 3] = ["officer", "supervisor", "chief"];
 
-/// What somebody does, or hours that pass.
+/// A user action, or the passing of time.
 #[derive(Debug, Clone, Copy)]
 enum Deed {
     Edit,
@@ -49,7 +49,7 @@ fn stage(world: &World, id: RecordId) -> Stage {
     header(world, id).life.primary.expect("a lookout").stage
 }
 
-/// Does it, and has the log look at what is due.
+/// Performs the action, then sweeps the deadlines that are due.
 fn live(world: &mut World, id: RecordId, who: &str, deed: Deed) {
     let envelope = match deed {
         Deed::Wait(hours) => {
@@ -91,9 +91,9 @@ fn drafted(world: &mut World) -> RecordId {
 }
 
 proptest! {
-    /// Every combination of who creates, edits and approves comes up (R22, T20).
+    /// Covers every combination of creator, editor and approver (R22, T20).
     #[test]
-    fn t20_no_path_leaves_the_table_outlives_a_deadline_or_has_anybody_approve_his_own(
+    fn t20_no_path_breaks_the_table_outlives_a_deadline_or_allows_self_approval(
         deeds in vec((deed(), select(USERS.to_vec())), 0..40), draft in any::<bool>(),
     ) {
         let mut world = World::default();
@@ -122,7 +122,7 @@ proptest! {
     }
 
     #[test]
-    fn t20_nobody_keeps_a_lookout_on_primary_by_himself(deeds in vec(deed(), 0..40)) {
+    fn t20_one_user_alone_cannot_keep_a_lookout_on_primary(deeds in vec(deed(), 0..40)) {
         let mut world = World::default();
         let id = world.created("one");
         let begun = world.time;
@@ -135,7 +135,7 @@ proptest! {
 }
 
 #[test]
-fn the_table_says_of_each_step_once_where_it_leads_and_nothing_leaves_what_is_removed_but_its_list() {
+fn transitions_are_unique_and_only_its_list_restores_a_removed_lookout() {
     for (at, (from, step, _)) in STEPS.iter().enumerate() {
         assert!(!STEPS[..at].iter().any(|(stage, by, _)| (stage, by) == (from, step)), "{from} {step} stands twice");
     }
@@ -147,7 +147,7 @@ fn the_table_says_of_each_step_once_where_it_leads_and_nothing_leaves_what_is_re
 }
 
 #[test]
-fn r22_a_lookout_is_on_primary_at_once_and_stays_by_another_supervisors_word() {
+fn r22_a_lookout_is_on_primary_at_once_and_stays_if_another_supervisor_approves() {
     let mut world = World::default();
     let (id, other) = (world.created("one"), world.created("two"));
     assert_eq!(stage(&world, id), Stage::Provisional);
@@ -159,7 +159,7 @@ fn r22_a_lookout_is_on_primary_at_once_and_stays_by_another_supervisors_word() {
     let expired = |event: &EventDraft| event.header.changes.iter().any(|it| it.change == ChangeKind::Expired.number());
     assert_eq!(world.outbox().iter().filter(|event| expired(event)).count(), 1, "it is an event");
 
-    // Another content is another matter, and whoever wrote it is the one who does not approve it.
+    // New content needs a new approval, from someone other than its author.
     live(&mut world, id, "supervisor", Deed::Edit);
     assert_eq!(stage(&world, id), Stage::Provisional);
     for (who, refused) in [("officer", true), ("supervisor", true), ("chief", false)] {
@@ -173,7 +173,7 @@ fn r22_a_lookout_is_on_primary_at_once_and_stays_by_another_supervisors_word() {
 }
 
 #[test]
-fn a_draft_is_on_no_primary_until_it_is_submitted() {
+fn a_draft_is_not_on_primary_until_it_is_submitted() {
     let mut world = World::default();
     let id = drafted(&mut world);
     live(&mut world, id, "officer", Deed::Wait(1_000));
@@ -183,7 +183,7 @@ fn a_draft_is_on_no_primary_until_it_is_submitted() {
 }
 
 #[test]
-fn f50_whoever_created_it_is_told_once_before_its_term_ends_and_once_when_it_has() {
+fn f50_the_creator_is_notified_once_before_expiry_and_once_after() {
     let mut world = World::default();
     let id = world.created("one");
     live(&mut world, id, "supervisor", Deed::Take(Step::Approve));
@@ -226,7 +226,7 @@ fn an_entry_of_a_source_list_is_approved_by_its_list_and_has_no_deadline() {
     assert_eq!((life.came, stage(&world, source_id("a"))), (Came::Interface, Stage::Approved));
     assert!(world.all(DEADLINES).is_empty());
     assert_eq!(life.presence(UnixMillis(u64::MAX)), Presence { on_primary: true, overdue: false });
-    // What somebody took off stays off, whatever the list says of it next.
+    // A lookout that a user took off primary stays off, even if its list updates it.
     live(&mut world, source_id("a"), "officer", Deed::Take(Step::TakeOff));
     let batch = world.import_batch(1, &[("a", "3")]);
     world.apply(&batch);
@@ -234,7 +234,7 @@ fn an_entry_of_a_source_list_is_approved_by_its_list_and_has_no_deadline() {
 }
 
 #[test]
-fn what_its_list_brings_back_is_looked_for_anew() {
+fn a_relisted_lookout_is_active_again() {
     let mut world = World::default();
     let id = source_id("a");
     for envelope in [world.import_begin(1), world.import_batch(1, &[("a", "1")])] {
@@ -252,7 +252,7 @@ fn what_its_list_brings_back_is_looked_for_anew() {
 }
 
 #[test]
-fn t20_what_somebody_writes_into_an_entry_of_a_list_needs_anothers_word_until_the_list_names_it_again() {
+fn t20_an_edit_of_a_list_entry_needs_approval_until_it_is_imported_again() {
     let mut world = World::default();
     let id = source_id("a");
     for envelope in [world.import_begin(1), world.import_batch(1, &[("a", "1")])] {
@@ -275,7 +275,7 @@ fn t20_what_somebody_writes_into_an_entry_of_a_list_needs_anothers_word_until_th
 }
 
 #[test]
-fn what_is_due_and_not_swept_is_overdue_by_the_time_of_the_question() {
+fn an_unswept_deadline_is_overdue_at_query_time() {
     let mut world = World::default();
     let id = world.created("one");
     let (life, begun) = (header(&world, id).life, world.time);

@@ -1,6 +1,5 @@
-//! The life of a record, and above all of a lookout (F45-F52, R22): the stages that it may be in and the steps between
-//! them, what `apply` must know of it, and the notices to whom it concerns. Pure; who may take a step stands with the
-//! commands.
+//! The lifecycle of records, mainly lookouts (F45-F52, R22): stages, transitions, the state that `apply` needs, and
+//! notices. This module is pure. The commands decide who may take a step.
 
 pub mod hygiene;
 pub mod notice;

@@ -1,6 +1,5 @@
-//! Notices: what whoever created a lookout is told of it (F46, F50), in a box of his in the record's own group. He
-//! reads them there, and so do his supervisors. They hold codes, ids and times, and nothing of anybody who is looked
-//! for.
+//! Notices to the creator of a lookout (F46, F50). They are stored in the creator's mailbox in the record's group, and
+//! the creator's supervisors can also read them. They hold codes, ids and times, but no data about the subject.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,20 +14,20 @@ use crate::records::record::Dataset;
 crate::coded! {
     /// What a notice is about.
     pub enum NoticeKind {
-        /// Somebody's question met it.
+        /// A query matched it.
         1 "queried" => Queried,
-        /// It came up at a lane.
+        /// It matched at a lane.
         2 "encountered" => Encountered,
-        /// Somebody else changed it; which change it was stands beside.
+        /// Another user changed it. The notice records the kind of change.
         3 "changed" => Changed,
         4 "expires-soon" => ExpiresSoon,
         /// Nobody approved it within a day. It is off primary, or back at its approved version.
         5 "approval-missing" => ApprovalMissing,
-        /// Its term is over, and it is off primary.
+        /// Its term expired, and it is off primary.
         6 "expired" => Expired,
-        /// Somebody like its subject stood at a lane in the days before it was there.
+        /// A traveller resembling its subject was at a lane in the days before it was created.
         7 "met-before" => MetBefore,
-        /// Somebody like its subject was let pass by a port that was cut off and had not heard of it.
+        /// A disconnected port that did not have the lookout yet passed a traveller resembling its subject.
         8 "late-hit" => LateHit,
         /// The automatic look-back stopped at its limit: there may be more encounters than it reported.
         9 "look-back-incomplete" => LookBackIncomplete,
@@ -62,7 +61,7 @@ impl Review {
         (NoticeKind::Queried, change)
     }
 
-    /// What a notice tells, if it is one of these.
+    /// The review that a notice represents, if any.
     pub fn of(notice: &Notice) -> Option<Self> {
         Self::ALL.iter().copied().find(|it| Some(it.stored()) == notice.change.map(|change| (notice.kind, change)))
     }
@@ -78,7 +77,7 @@ impl Review {
     }
 }
 
-/// Of which questions whoever created a lookout wishes to hear (F46).
+/// Which matches a lookout's creator wants to be notified of (F46).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Wishes {
     pub queries: bool,
@@ -86,7 +85,7 @@ pub struct Wishes {
 }
 
 impl Wishes {
-    /// Whether he is told of a question that met it.
+    /// Whether the creator is notified of a match.
     pub fn hold_of(self, at_the_lane: bool) -> bool {
         self.queries || (self.encounters && at_the_lane)
     }
@@ -95,7 +94,7 @@ impl Wishes {
 /// One notice.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
-    /// Counted up in its box from 1; set where it is put in.
+    /// The sequence number in its mailbox, starting at 1. Assigned on insertion.
     pub number: u64,
     pub kind: NoticeKind,
     pub change: Option<ChangeKind>,
@@ -103,11 +102,11 @@ pub struct Notice {
     pub record: RecordId,
     pub version: u64,
     pub at: UnixMillis,
-    /// Where it happened, if somewhere.
+    /// The port where it happened, if any.
     pub port: Option<PortId>,
-    /// Who changed it. Who asked is told to nobody but the audit.
+    /// The user who changed it. Only the audit log records who made a query.
     pub by: Option<UserId>,
-    /// The event that it comes from, so that it is told once.
+    /// The originating event, used to deduplicate notices.
     pub cause: RequestId,
     pub read: bool,
 }
@@ -118,9 +117,9 @@ pub struct Mailbox {
     pub owner: UserId,
     /// In the order of their numbers, at most `NOTICES_MAX`.
     pub notices: Vec<Notice>,
-    /// How many there ever were.
+    /// The number of notices ever posted.
     pub posted: u64,
-    /// Those that went unread, since there were too many.
+    /// The number of unread notices dropped because the mailbox was full.
     pub dropped: u64,
 }
 
@@ -130,14 +129,15 @@ impl Stored for Mailbox {
 }
 
 impl Mailbox {
-    /// A box without anything in it.
+    /// An empty mailbox.
     pub fn empty(owner: UserId) -> Self {
         Self { owner, notices: Vec::new(), posted: 0, dropped: 0 }
     }
 
-    /// Puts a notice in, unless it is there already. Of too many the oldest goes that is least missed.
+    /// Adds a notice unless it is a duplicate. A full mailbox drops the oldest of its least important notices.
     pub fn put(&mut self, notice: Notice) {
-        // Each version looks back anew, at the same days; and an island's answer may be judged by two.
+        // Each version repeats the look-back over the same days, and an island's answer may be rechecked against two
+        // versions.
         let same = |there: &Notice| {
             (there.cause, there.record, there.kind) == (notice.cause, notice.record, notice.kind)
                 && (there.version == notice.version
@@ -149,13 +149,13 @@ impl Mailbox {
         self.posted += 1;
         self.notices.push(Notice { number: self.posted, read: false, ..notice });
         if self.notices.len() > NOTICES_MAX {
-            // What a look back told can be asked for again.
+            // Look-back results can be requested again, so they are safe to drop.
             let goes = self.notices.iter().position(|notice| notice.read || notice.kind == NoticeKind::MetBefore);
             self.dropped += u64::from(!self.notices.remove(goes.unwrap_or(0)).read);
         }
     }
 
-    /// Takes note that these were read.
+    /// Marks these notices as read.
     pub fn mark_read(&mut self, numbers: &[u64]) {
         self.notices.iter_mut().filter(|notice| numbers.contains(&notice.number)).for_each(|notice| notice.read = true);
     }

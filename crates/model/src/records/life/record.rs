@@ -1,4 +1,4 @@
-//! What `apply` knows of a record's life, and how each step changes it.
+//! The lifecycle state that `apply` keeps for a record, and how each step changes it.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,16 +9,16 @@ use crate::records::life::{Stage, Step};
 use crate::records::record::{Dataset, RecordKind, RecordState, Stamp};
 
 crate::coded! {
-    /// How a record's content came in (F9).
+    /// How a record's content was entered (F9).
     pub enum Came {
         1 "online" => Online,
         2 "interface" => Interface,
-        /// Before that was recorded.
+        /// The record predates this field.
         3 "unrecorded" => Unrecorded,
     }
 }
 
-/// Why a record is kept: with any of these it is neither removed nor purged (Retained).
+/// A legal hold. A record with any hold is neither removed nor purged (Retained).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
     /// The case or proceeding.
@@ -26,38 +26,38 @@ pub struct Hold {
     pub placed: Stamp,
 }
 
-/// Where a lookout stands towards primary.
+/// A lookout's status on primary.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
     pub stage: Stage,
-    /// When it came to this stage.
+    /// When it entered this stage.
     pub since: UnixMillis,
-    /// When its time on primary ends; takes effect by a sweep of the log.
+    /// When its time on primary ends. A sweep command in the log applies the expiry.
     pub until: Option<UnixMillis>,
-    /// Who approved it last, as it is.
+    /// The latest approval of the current content.
     pub approved: Option<Stamp>,
-    /// Who said that what was wanted of its subject was had, so that it may go.
+    /// Who marked the lookout as satisfied, so that it may be removed.
     pub satisfied: Option<Stamp>,
 }
 
-/// The life of a record.
+/// The lifecycle state of a record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Life {
     pub came: Came,
-    /// Who wrote the content last: he approves it as little as who created it (R22).
+    /// The last author of the content. Like the creator, this user may not approve it (R22).
     pub written: Stamp,
-    /// A record of another kind than a lookout is never on primary.
+    /// `None` for records other than lookouts, which are never on primary.
     pub primary: Option<Place>,
-    /// Who asked for its removal, which another completes.
+    /// Who requested its removal. A second person completes it.
     pub removal: Option<Stamp>,
     pub holds: Vec<Hold>,
 }
 
-/// What a question at a time meets of a lookout's place.
+/// A lookout's status on primary as seen by a query at a given time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Presence {
     pub on_primary: bool,
-    /// Its time there is over by the question's own time, and the log has not said so yet.
+    /// Its time on primary has ended by the query's clock, but the log has not expired it yet.
     pub overdue: bool,
 }
 
@@ -68,13 +68,13 @@ impl Came {
 }
 
 impl Life {
-    /// That of a new record. A lookout is on primary at once; `listed` says that a source list names it.
+    /// The state of a new record. A lookout is on primary immediately. `listed` means that it comes from a source list.
     pub fn begun(kind: RecordKind, listed: bool, stamp: &Stamp) -> Self {
         let primary = (kind == RecordKind::Lookout).then(|| Place::begun(listed, stamp.at));
         Self { came: Came::of(listed), written: stamp.clone(), primary, removal: None, holds: Vec::new() }
     }
 
-    /// The same, kept from primary until it is submitted.
+    /// The state of a new draft, which stays off primary until it is submitted.
     pub fn drafted(kind: RecordKind, stamp: &Stamp) -> Self {
         let mut life = Self::begun(kind, false, stamp);
         if let Some(place) = &mut life.primary {
@@ -83,7 +83,7 @@ impl Life {
         life
     }
 
-    /// That of a record that was stored before there was any: a lookout counts as approved, without a term.
+    /// The state of a record stored before lifecycles existed. A lookout counts as approved, with no expiry.
     pub fn unrecorded(kind: RecordKind, state: RecordState, created: &Stamp, updated: &Stamp) -> Self {
         let mut life = Self { came: Came::Unrecorded, ..Self::begun(kind, true, updated) };
         if let Some(place) = &mut life.primary {
@@ -95,7 +95,7 @@ impl Life {
         life
     }
 
-    /// The life after a step that somebody took; none where there is no such step from where it stands.
+    /// The state after a step. Returns `None` if the step is not allowed from the current stage.
     pub fn after(&self, step: Step, listed: bool, stamp: &Stamp) -> Option<Self> {
         let primary = match &self.primary {
             Some(place) => Some(place.after(step, listed, stamp)?),
@@ -109,7 +109,7 @@ impl Life {
         };
         let mut next = Self { came, primary, ..self.clone() };
         match step {
-            // Who asked for the removal had seen another content.
+            // A pending removal request referred to the previous content.
             Step::Edit | Step::List => (next.written, next.removal) = (stamp.clone(), None),
             Step::RequestRemoval => next.removal = Some(stamp.clone()),
             Step::RefuseRemoval => next.removal = None,
@@ -118,8 +118,8 @@ impl Life {
         Some(next)
     }
 
-    /// The life of a lookout that expired after `now`, by a time that was wrong. It is back on primary for the rest of
-    /// its approved term, and for at least a day.
+    /// The state of a lookout whose expiry is dated after `now` because of a wrong clock. It returns to primary for the
+    /// rest of its approved term, and for at least a day.
     #[doc(hidden)]
     pub fn reinstated(&self, now: UnixMillis) -> Option<Self> {
         let place = self.primary.as_ref().filter(|place| place.stage == Stage::Expired && place.since > now)?;
@@ -131,21 +131,21 @@ impl Life {
         Some(Self { primary: Some(Place { stage, since: now, until, approved, ..place.clone() }), ..self.clone() })
     }
 
-    /// What a question of a time meets.
+    /// The status as seen by a query at `at`.
     pub fn presence(&self, at: UnixMillis) -> Presence {
         let place = self.primary.as_ref().filter(|place| place.stage.is_on_primary());
         let until = place.and_then(|place| place.until);
         Presence { on_primary: place.is_some(), overdue: until.is_some_and(|until| until <= at) }
     }
 
-    /// Whether it may be there for nothing any more, so that somebody should look at it: what was wanted was had, its
-    /// time on primary ended, or its removal was asked for.
+    /// Whether the lookout may be obsolete and needs review: it is satisfied, its time on primary ended, or its removal
+    /// was requested.
     pub fn proposes_removal(&self) -> bool {
         let done = |place: &Place| place.satisfied.is_some() || place.stage == Stage::Expired;
         self.removal.is_some() || self.primary.as_ref().is_some_and(done)
     }
 
-    /// When something is due: the warning before a term ends (F50), and the end of the time on primary.
+    /// The deadlines: the warning before a term ends (F50), and the end of the time on primary.
     pub fn deadlines(&self) -> Vec<UnixMillis> {
         let Some(place) = self.primary.as_ref().filter(|place| place.stage.is_on_primary()) else { return Vec::new() };
         let warned = |until: &UnixMillis| (place.stage == Stage::Approved).then(|| until.before(EXPIRY_NOTICE_MS));
@@ -172,13 +172,13 @@ impl Place {
                 next.until = (!listed).then(|| stamp.at.after(APPROVED_MS));
                 (next.approved, next.satisfied) = (Some(stamp.clone()), None);
             }
-            // An edit gives nobody more time: only what was approved begins its day anew.
+            // An edit never extends a deadline. Only an approved lookout starts a new provisional day.
             Step::Edit if self.stage == Stage::Approved => {
                 (next.until, next.approved) = (Some(stamp.at.after(PROVISIONAL_MS)), None);
             }
             Step::List => {
                 (next.until, next.approved) = (None, None);
-                // What its list brings back is looked for anew.
+                // A lookout that its list restores is no longer satisfied.
                 next.satisfied = next.satisfied.filter(|_| self.stage != Stage::Removed);
             }
             Step::Satisfy => next.satisfied = Some(stamp.clone()),

@@ -1,5 +1,4 @@
-//! Where a lookout stands towards primary, and the one table of the steps from there to elsewhere: what it lacks is
-//! refused.
+//! The stages of a lookout and the table of transitions between them. Any other transition is refused.
 
 use crate::records::change::ChangeKind;
 
@@ -7,47 +6,47 @@ use Stage::*;
 use Step::*;
 
 crate::coded! {
-    /// Where a lookout stands towards primary.
+    /// A lookout's stage with respect to primary.
     pub enum Stage {
-        /// Written, and shown at no lane yet.
+        /// Created, but not yet shown at any lane.
         1 "draft" => Draft,
         /// On primary without approval, for a day.
         2 "provisional" => Provisional,
-        /// On primary by the word of a supervisor, for a term; or of its source list, without one.
+        /// On primary: for a term if a supervisor approved it, or indefinitely if it comes from a source list.
         3 "approved" => Approved,
-        /// Its time on primary ended without approval, or its term without another (F50).
+        /// It was not approved in time, or its term was not renewed (F50).
         4 "expired" => Expired,
-        /// Somebody took it off primary.
+        /// A user took it off primary.
         5 "off" => Off,
         6 "removed" => Removed,
     }
 }
 
 crate::coded! {
-    /// What brings a lookout from one stage to another.
+    /// A transition between stages.
     pub enum Step {
         /// A draft goes on primary.
         1 "submit" => Submit,
         2 "approve" => Approve,
-        /// Another term.
+        /// Renews the term.
         3 "recertify" => Recertify,
         4 "off-primary" => TakeOff,
-        /// What was wanted of its subject was had.
+        /// The lookout has served its purpose.
         5 "satisfy" => Satisfy,
-        /// Its time on primary is over; by log time alone.
+        /// Its time on primary has ended. Only log time triggers this.
         6 "expire" => Expire,
         7 "request-removal" => RequestRemoval,
         8 "refuse-removal" => RefuseRemoval,
-        /// Somebody gives it another content.
+        /// A user changes the content.
         9 "edit" => Edit,
-        /// Its source list names it, with this content.
+        /// An import of its source list sets the content.
         10 "list" => List,
         11 "remove" => Remove,
     }
 }
 
-/// Every step that there is: from where, by what, to where. Nothing comes back on primary by itself or by who wrote it:
-/// neither an edit nor a submission leads there from a stage that it was taken to.
+/// All transitions, as (from, step, to). A lookout never returns to primary automatically or through its author alone:
+/// neither an edit nor a submission brings it back once it has left.
 pub const STEPS: &[(Stage, Step, Stage)] = &[
     (Draft, Submit, Provisional),
     (Provisional, Approve, Approved),
@@ -65,12 +64,11 @@ pub const STEPS: &[(Stage, Step, Stage)] = &[
     (Approved, Expire, Expired),
     (Draft, Edit, Draft),
     (Provisional, Edit, Provisional),
-    // What was approved was another content.
+    // The approval was for the previous content.
     (Approved, Edit, Provisional),
     (Expired, Edit, Expired),
     (Off, Edit, Off),
-    // Entries of source lists are approved by their list, whatever somebody wrote into them, and one that it names
-    // again is back.
+    // An import approves its list's entries regardless of manual edits, and restores an entry that is listed again.
     (Provisional, List, Approved),
     (Approved, List, Approved),
     (Expired, List, Approved),
@@ -94,7 +92,7 @@ pub const STEPS: &[(Stage, Step, Stage)] = &[
 ];
 
 impl Stage {
-    /// The stage after a step; none where the table has no such step.
+    /// The stage after a step, or `None` if the table has no such transition.
     pub fn after(self, step: Step) -> Option<Stage> {
         STEPS.iter().find(|(from, by, _)| (*from, *by) == (self, step)).map(|(_, _, to)| *to)
     }
@@ -106,15 +104,15 @@ impl Stage {
 }
 
 impl Step {
-    /// The steps that somebody takes by themselves; the others follow from another command or from time.
+    /// The steps that users take directly. The others result from another command or from time.
     pub const BY_HAND: [Step; 6] = [Submit, Approve, Recertify, TakeOff, Satisfy, RefuseRemoval];
 
-    /// Whether it takes another person than who wrote the content (R22).
+    /// Whether the step must be taken by someone other than the content's author (R22).
     pub fn is_approval(self) -> bool {
         matches!(self, Approve | Recertify)
     }
 
-    /// What it did to the record, as events tell it.
+    /// The kind of change that audit events report for this step.
     pub fn change(self) -> ChangeKind {
         match self {
             Submit => ChangeKind::Submitted,

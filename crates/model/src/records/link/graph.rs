@@ -1,4 +1,4 @@
-//! A walk along links, breadth first. It knows only what it is given, so what is left out there is as if it were not.
+//! Breadth-first traversal of links. It sees only the links that the caller supplies, so omitted links leave no trace.
 
 use std::collections::BTreeSet;
 
@@ -11,19 +11,19 @@ pub struct Step {
     pub to: RecordId,
 }
 
-/// What a walk met.
+/// The result of a traversal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Graph {
-    /// Records with their distance, in the order in which they were met.
+    /// Records with their distance, in visiting order.
     pub records: Vec<(RecordId, u32)>,
     /// Links in the same order; both ends of each are among the records.
     pub links: Vec<RecordId>,
-    /// Whether it ended at its limit, and there is another link.
+    /// Whether the traversal stopped at its limit with links remaining.
     pub more: bool,
 }
 
-/// Walks from a record to those at a distance, and along so many links at most. `next` gives a record's first link
-/// after another one, by id.
+/// Traverses from a record, up to a depth and a number of links. `next` returns a record's next link after a given one,
+/// in id order.
 pub fn walk<E>(
     start: RecordId,
     depth: u32,
@@ -84,12 +84,12 @@ mod tests {
     use std::collections::BTreeMap;
     use std::convert::Infallible;
 
-    /// A record, or a link, of a number.
+    /// The id of a numbered record or link.
     fn id(number: usize) -> RecordId {
         RecordId([number as u8; 16])
     }
 
-    /// Links by their place in the list, each between two records.
+    /// Links by index, each between two records.
     type Links = BTreeMap<usize, (usize, usize)>;
 
     fn walked(links: &Links, depth: u32, limit: usize, sees: impl Fn(usize) -> bool) -> Graph {
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_walk_goes_as_far_as_it_is_told_and_says_when_there_is_more() {
+    fn a_walk_respects_its_limits_and_reports_truncation() {
         // 0 - 1 - 2 - 3, and 0 - 2.
         let links = Links::from([(100, (0, 1)), (101, (1, 2)), (102, (2, 3)), (103, (2, 0))]);
         let graph = |records: &[(usize, u32)], links: &[usize], more| Graph {
@@ -124,9 +124,9 @@ mod tests {
     }
 
     proptest! {
-        /// Records are 0 to 9, links 100 and on; whatever is hidden may be either.
+        /// Records are 0 to 9 and links start at 100. Either may be hidden.
         #[test]
-        fn what_is_hidden_is_as_if_it_were_not_there(
+        fn hidden_records_and_links_leave_no_trace(
             ends in proptest::collection::vec((0usize..10, 0usize..10), 0..30),
             hidden in proptest::collection::btree_set(prop_oneof![1usize..10, 100usize..130], 0..12),
             depth in 0u32..5,
@@ -142,7 +142,7 @@ mod tests {
         }
 
         #[test]
-        fn every_record_is_met_by_the_shortest_way(
+        fn every_record_is_reached_by_a_shortest_path(
             ends in proptest::collection::vec((0usize..10, 0usize..10), 0..30),
             depth in 0u32..5,
         ) {

@@ -1,6 +1,6 @@
-//! Links between records: of what kind, since when, on what evidence (F25). A link is a record of its own, and whoever
-//! sees both of its ends sees it. It lives in its own slot; the slots of its ends are told of it by the outbox, so that
-//! it is found from both.
+//! Links between records, with their kind, start date and evidence (F25). A link is itself a record, visible to anyone
+//! who can see both ends. It is stored in its own slot, and the outbox notifies the slots of its ends so that it can be
+//! found from both.
 
 mod graph;
 
@@ -18,7 +18,7 @@ use crate::base::time::UnixMillis;
 use crate::records::record::RecordKind;
 
 crate::coded! {
-    /// What the record that a link begins at is to the other.
+    /// How the link's source record relates to its target.
     pub enum LinkKind {
         1 "family" => Family,
         2 "employer" => Employer,
@@ -37,15 +37,15 @@ crate::coded! {
 #[doc(hidden)]
 pub const SEPARATION_MARK: &str = "[different people] ";
 
-/// What a link says. Who made it and when stands in its record's header.
+/// The content of a link. The record's header holds its author and time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {
     pub from: RecordId,
     pub to: RecordId,
     pub kind: LinkKind,
-    /// Since when it holds, as far as that is known.
+    /// When the relationship began, if known.
     pub since: Option<PartialDate>,
-    /// By what somebody knows.
+    /// The evidence for the relationship.
     pub evidence: String,
 }
 
@@ -55,12 +55,12 @@ impl Stored for Link {
 }
 
 impl Link {
-    /// The records that it is between.
+    /// The two linked records.
     pub fn ends(&self) -> [RecordId; 2] {
         [self.from, self.to]
     }
 
-    /// The end that is not this one; None where this is no end of it.
+    /// The opposite end, or `None` if `end` is not an end of this link.
     pub fn other(&self, end: RecordId) -> Option<RecordId> {
         let (forth, back) = ((end == self.from).then_some(self.to), (end == self.to).then_some(self.from));
         forth.or(back)
@@ -77,7 +77,7 @@ impl Link {
         if self.from == self.to {
             return Err(Invalid::new("to", "is the record itself".into()));
         }
-        // A year or month that has begun is not later than a day of it.
+        // A partial date that has already begun does not compare as later than today.
         if self.since.zip(now.day()).is_some_and(|(since, today)| since > today) {
             return Err(Invalid::new("since", "is in the future".into()));
         }
@@ -85,17 +85,17 @@ impl Link {
     }
 }
 
-/// Whether records of a kind are linked with others.
+/// Whether records of this kind can be linked.
 pub fn may_be_linked(kind: RecordKind) -> bool {
     kind.spec().linkable
 }
 
-/// What the slot of an end is told of a link.
+/// The message about a link that is sent to the slot of each end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Told {
     pub end: RecordId,
     pub link: RecordId,
-    /// Whether it is in force from now on, or no more.
+    /// Whether the link is now in force or has ended.
     pub holds: bool,
 }
 
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn links_are_between_what_they_are_about_and_never_between_links() {
+    fn links_connect_records_but_never_other_links() {
         assert!(may_be_linked(RecordKind::Crossing) && !may_be_linked(RecordKind::Link));
     }
 }

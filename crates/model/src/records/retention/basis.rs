@@ -53,7 +53,8 @@ impl Basis {
         Some(Self { class, from: Day::of(from) })
     }
 
-    /// Of a crossing at a time. Without a class of admission, US nationality counts only if the officer accepted it.
+    /// The basis of a crossing made at `at`. Without a class of admission, US nationality counts only if the officer
+    /// accepted it.
     pub fn of_crossing(crossing: &Crossing, at: UnixMillis) -> Self {
         let passed = ["admitted", "departed"].contains(&crossing.disposition.as_str());
         let is_resident = match crossing.class_of_admission.as_deref() {

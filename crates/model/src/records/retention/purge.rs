@@ -98,13 +98,13 @@ pub struct Audience {
 }
 
 impl Audience {
-    /// Of an agency's accounts. Only the owner matters.
+    /// The audience of an agency's accounts. Only the owner matters.
     pub fn of_accounts(owner: AgencyId) -> Self {
         let (kind, dataset, level) = (RecordKind::Subject, Dataset::Tecs, AccessLevel::One);
         Self { kind, dataset, owner, level, labels: Vec::new(), creator: None }
     }
 
-    /// Of a record.
+    /// The audience of a record.
     pub fn of(header: &RecordHeader) -> Self {
         let RecordHeader { kind, dataset, level, .. } = *header;
         let creator = (level == AccessLevel::Four).then(|| header.created.by.clone());

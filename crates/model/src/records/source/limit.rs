@@ -26,7 +26,7 @@ const DAY_MS: u64 = 24 * HOUR_MS;
 /// How long supervisors are shown a loss.
 const NOTICE_MS: u64 = 7 * DAY_MS;
 
-/// How many of so many entries may be weakened in a day by a sender that has no limit of its own.
+/// How many entries of a source of this size may be weakened in a day by a sender that has no limit of its own.
 pub fn default_allowance(size: u64) -> u64 {
     if size > SMALL_ENTRIES { (size * u64::from(LARGE_PERCENT) / 100).max(LEAST_ENTRIES) } else { u64::MAX }
 }

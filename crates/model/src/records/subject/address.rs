@@ -1,4 +1,4 @@
-//! Where somebody lives or a business is.
+//! The address of a person or business.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ impl Address {
         if *self == Self::default() {
             return Err(Invalid::new("street", "an address needs at least one location field".into()));
         }
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { street, city, region, postal_code, country } = self;
         check_lines(&[("street", street), ("city", city), ("region", region), ("postal_code", postal_code)])?;
         country.as_deref().map_or(Ok(()), |code| check_country("country", code))

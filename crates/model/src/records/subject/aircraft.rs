@@ -1,4 +1,4 @@
-//! What is known of an aircraft alone. Its marks, serial number and address are registrations.
+//! Fields specific to aircraft. Marks, serial numbers and Mode S addresses are stored as registrations.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ pub struct Aircraft {
     pub model: Option<String>,
     pub fuselage_colour: Option<String>,
     pub wing_colour: Option<String>,
-    /// By its code or name.
+    /// An airport code or name.
     pub base_airport: Option<String>,
     pub owner: Option<String>,
     pub operator: Option<String>,
@@ -20,7 +20,7 @@ pub struct Aircraft {
 
 impl Aircraft {
     pub(super) fn validate(&self) -> Result<(), Invalid> {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { make, model, fuselage_colour, wing_colour, base_airport, owner, operator } = self;
         check_lines(&[
             ("make", make),

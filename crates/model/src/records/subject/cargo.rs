@@ -1,4 +1,4 @@
-//! What is known of cargo alone. The numbers of its container and its bill of lading are registrations.
+//! Fields specific to cargo. Container and bill of lading numbers are stored as registrations.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,8 @@
-//! Codes by which the National Crime Information Center says what people and vehicles look like, as NIEM publishes
-//! them.
+//! National Crime Information Center codes that describe people and vehicles, as published by NIEM.
 
 use crate::base::error::Invalid;
 
-/// The codes of a field, each with what it means.
+/// The codes of a field, with their meanings.
 pub type Codes = [(&'static str, &'static str)];
 
 /// RAC.
@@ -101,7 +100,7 @@ pub const COLOURS: &Codes = &[
     ("YEL", "yellow"),
 ];
 
-/// Feet of a height, at most.
+/// The maximum number of feet in a height.
 const FEET_MAX: u16 = 8;
 
 /// What a code means.
@@ -114,7 +113,7 @@ fn unknown(field: &str, codes: &Codes) -> Invalid {
     Invalid::new(field, format!("unknown code; use one of {}", codes.join(", ")))
 }
 
-/// Checks a code where there is one.
+/// Checks an optional code.
 pub(super) fn check_code(field: &str, value: Option<&str>, codes: &Codes) -> Result<(), Invalid> {
     match value {
         Some(code) if meaning(codes, code).is_none() => Err(unknown(field, codes)),
@@ -122,7 +121,7 @@ pub(super) fn check_code(field: &str, value: Option<&str>, codes: &Codes) -> Res
     }
 }
 
-/// Checks the colour of a vehicle: one code, or two where it has two.
+/// Checks a vehicle colour: one code, or two for a two-tone vehicle.
 pub(super) fn check_colour(field: &str, value: Option<&str>) -> Result<(), Invalid> {
     let known = |code: &str| meaning(COLOURS, code).is_some();
     match value {
@@ -159,7 +158,8 @@ pub(super) fn check_weight(field: &str, value: Option<&str>) -> Result<(), Inval
     }
 }
 
-/// Checks a scar, mark or tattoo (SMT), such as `TAT R ARM`. There are hundreds of codes; their shape is one.
+/// Checks a scar, mark or tattoo (SMT), such as `TAT R ARM`. There are hundreds of codes, so only the format is
+/// checked.
 pub(super) fn check_mark(field: &str, value: &str) -> Result<(), Invalid> {
     let sign = |byte: u8| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b' ';
     if (3..=10).contains(&value.len()) && value.bytes().all(sign) && value.trim() == value {
@@ -173,7 +173,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn heights_weights_marks_and_colours_read_as_they_are_coded() {
+    fn validates_height_weight_mark_and_colour_codes() {
         let height = |value| check_height("height", Some(value)).is_ok();
         for (value, fits) in [
             ("510", true),
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn each_code_stands_once_and_an_unknown_one_is_told_all_of_them() {
+    fn codes_are_unique_and_the_error_for_an_unknown_one_lists_them() {
         for codes in [RACES, EYES, HAIR, SKIN, COLOURS] {
             let in_order = codes.windows(2).all(|pair| pair[0].0 < pair[1].0);
             assert!(in_order, "{codes:?}");

@@ -1,4 +1,4 @@
-//! What a subject did, as those say who found it: violations, and officers' narratives of their dealings with him (F7).
+//! A subject's reported conduct: violations, and officers' narratives of their encounters (F7).
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use crate::base::ids::{AgencyId, UserId};
 use crate::base::limits::{NAME_CHARS_MAX, NARRATIVE_CHARS_MAX};
 use crate::base::text::text;
 
-/// A violation that an agency found, of whatever law.
+/// A violation of any law, found by an agency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
     /// The statute or code: `19 USC 1497`.
@@ -20,10 +20,10 @@ pub struct Violation {
     pub agency: AgencyId,
 }
 
-/// An officer's own words. They stay as he wrote them.
+/// An officer's own account. It cannot be edited.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Narrative {
-    /// Of what it tells of.
+    /// The date of the events described.
     pub date: PartialDate,
     pub author: UserId,
     pub text: String,
@@ -31,7 +31,7 @@ pub struct Narrative {
 
 impl Violation {
     pub(super) fn validate(&self, today: Today) -> Result<(), Invalid> {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { code, date, place, text: words, agency: _ } = self;
         text("code", code, NAME_CHARS_MAX, true)?;
         today.has_seen("date", *date)?;
@@ -49,15 +49,14 @@ impl Violation {
 
 impl Narrative {
     pub(super) fn validate(&self, today: Today) -> Result<(), Invalid> {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { date, author: _, text: words } = self;
         today.has_seen("date", *date)?;
         text("text", words, NARRATIVE_CHARS_MAX, false)
     }
 }
 
-/// Refuses what takes back what an officer wrote, or gives him words of others: the narratives of before stand as they
-/// were, and new ones are by who writes them.
+/// Checks that existing narratives are unchanged and that new ones are attributed to the writer.
 pub fn check_narratives(now: &[Narrative], before: &[Narrative], writer: &UserId) -> Result<(), Invalid> {
     for (at, narrative) in before.iter().enumerate() {
         if now.get(at) != Some(narrative) {

@@ -1,4 +1,5 @@
-//! What somebody saw that differs from a record (F10): a note for the record's owner, who alone changes it (R20).
+//! An observed discrepancy with a record (F10). It is a note for the record's owner, who alone can change the record
+//! (R20).
 
 use serde::{Deserialize, Serialize};
 
@@ -8,20 +9,20 @@ use crate::base::ids::{AgencyId, RecordId};
 use crate::base::limits::{NAME_CHARS_MAX, REASON_CHARS_MAX};
 use crate::base::text::text;
 
-/// The content of a note. By whom and when stands in its header.
+/// The content of a note. The header holds its author and time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Discrepancy {
     pub record: RecordId,
-    /// The version that was held against what was seen.
+    /// The record version that the observation was compared with.
     pub version: u64,
-    /// Whom or what that version is about, as it names him.
+    /// The subject's name in that version.
     pub name: String,
     /// What differs, such as `date of birth`.
     pub field: String,
-    /// None: the record says nothing of it.
+    /// `None` if the record has no value for the field.
     pub on_record: Option<String>,
     pub seen: String,
-    /// Of who saw it.
+    /// The observer's agency.
     pub agency: AgencyId,
 }
 
@@ -44,7 +45,8 @@ impl Discrepancy {
         Ok(())
     }
 
-    /// Whether an agency is told of it, among those who see the record: the owner of all, others of their own.
+    /// Whether an agency that can see the record may read the note. The owner reads all notes; other agencies read only
+    /// their own.
     pub fn is_told_to(&self, agency: &AgencyId, owner: &AgencyId) -> bool {
         agency == owner || *agency == self.agency
     }
@@ -74,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn f10_what_does_not_differ_or_is_too_long_is_refused_by_field() {
+    fn f10_an_unchanged_or_overlong_value_is_refused_by_field() {
         assert_eq!(note().validate(), Ok(()));
         assert_eq!(Discrepancy { on_record: None, ..note() }.validate(), Ok(()));
         let long = "x".repeat(REASON_CHARS_MAX + 1);
@@ -89,13 +91,13 @@ mod tests {
     }
 
     #[test]
-    fn f10_the_owner_is_told_of_all_and_others_of_their_own() {
+    fn f10_the_owner_sees_all_notes_and_others_see_their_own() {
         let told = |code: &str| note().is_told_to(&agency(code), &agency("CBP"));
         assert_eq!((told("CBP"), told("IRS"), told("FBI")), (true, true, false));
     }
 
     #[test]
-    fn r18_the_maker_of_a_record_of_level_4_sees_the_notes_on_it() {
+    fn r18_the_creator_of_a_level_4_record_sees_its_notes() {
         let mut world = World::default();
         let id = world.created("one");
         let header = |level, labels: &[&str]| RecordHeader {

@@ -1,5 +1,5 @@
-//! Subject records: what is known of a person, business, vehicle, vessel or aircraft, with violations and officers'
-//! narratives (F6, F7). This is what gets sealed; nothing of it is readable to `apply`.
+//! Subject records: data about a person, business, vehicle, vessel or aircraft, with violations and officers'
+//! narratives (F6, F7). This is the encrypted body, which `apply` cannot read.
 
 mod address;
 mod aircraft;
@@ -43,7 +43,7 @@ use crate::records::lookout::SubjectKind;
 use today::Today;
 
 crate::numbered! {
-    /// What only a subject of this class has. The numbers are those of [`SubjectKind`].
+    /// The fields specific to each class of subject. The numbers are those of [`SubjectKind`].
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Details {
         1 => Person(Person),
@@ -105,7 +105,7 @@ impl Details {
 }
 
 impl SubjectRecord {
-    /// An empty record of a subject, to be filled.
+    /// An empty subject record.
     pub fn new(details: Details) -> Self {
         Self {
             names: Vec::new(),
@@ -140,7 +140,7 @@ impl SubjectRecord {
         self.identifiers().display_name()
     }
 
-    /// The keys by which the record is found by a number: sorted, each once.
+    /// The record's number keys, sorted and deduplicated.
     pub fn number_keys(&self) -> Vec<NumberKey> {
         let mut keys = self.identifiers().number_keys();
         keys.extend(self.licences.iter().flat_map(|licence| licence.comparable().keys()));
@@ -149,12 +149,12 @@ impl SubjectRecord {
         keys
     }
 
-    /// What looks wrong in the numbers and is taken all the same.
+    /// Warnings about numbers that look wrong but are accepted.
     pub fn warnings(&self) -> Vec<Warning> {
         self.identifiers().warnings()
     }
 
-    /// Checks every field against its bounds, its codes, the class of the subject, and the time that it is written at.
+    /// Checks every field against its limits, its code list, the subject's class and the current time.
     pub fn validate(&self, now: UnixMillis) -> Result<(), Invalid> {
         let today = Today::at(now);
         self.identifiers().validate()?;
@@ -186,7 +186,7 @@ impl SubjectRecord {
         self.remarks.as_ref().map_or(Ok(()), |remarks| text("remarks", remarks, REMARKS_CHARS_MAX, false))
     }
 
-    /// Refuses what a subject of this class does not have.
+    /// Refuses fields that do not apply to this class of subject.
     fn check_fit(&self) -> Result<(), Invalid> {
         let subject = self.details.subject();
         let misfit =
@@ -220,7 +220,7 @@ impl SubjectRecord {
         }
     }
 
-    /// Whoever enters a record by hand knows the codes; a list may not.
+    /// Manual entries must use known country codes. Lists need not.
     fn check_countries(&self) -> Result<(), Invalid> {
         for (at, country) in self.countries.iter().enumerate() {
             check_country(&format!("countries[{at}].code"), &country.code)?;
@@ -234,7 +234,7 @@ impl SubjectRecord {
     }
 }
 
-/// Whether a subject of a class has registrations of a kind; people are known by those of what they travel in.
+/// Whether this class of subject can have this kind of registration. People can have those of their conveyances.
 fn bears(subject: SubjectKind, kind: RegistrationKind) -> bool {
     use RegistrationKind as R;
     match subject {
@@ -249,7 +249,7 @@ fn bears(subject: SubjectKind, kind: RegistrationKind) -> bool {
     }
 }
 
-/// Whether a subject of a class is tied to countries in this way.
+/// Whether this class of subject can have this country role.
 fn is_tied(subject: SubjectKind, role: CountryRole) -> bool {
     match role {
         CountryRole::Birth | CountryRole::Citizenship => subject == SubjectKind::Person,
@@ -258,13 +258,13 @@ fn is_tied(subject: SubjectKind, role: CountryRole) -> bool {
     }
 }
 
-/// Checks each entry of a list under its place.
+/// Checks each entry of a list, adding its index to the field path.
 fn each<T>(field: &str, entries: &[T], check: impl Fn(&T) -> Result<(), Invalid>) -> Result<(), Invalid> {
     let mut entries = entries.iter().enumerate();
     entries.try_for_each(|(at, entry)| check(entry).map_err(|error| error.within(&format!("{field}[{at}]"))))
 }
 
-/// Checks texts of one line that may be left out.
+/// Checks optional single-line texts.
 fn check_lines(fields: &[(&str, &Option<String>)]) -> Result<(), Invalid> {
     for (field, value) in fields {
         if let Some(value) = value {

@@ -1,4 +1,4 @@
-//! What is known of a person alone.
+//! Fields specific to people.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ use crate::identity::fields::{Sex, number};
 use crate::identity::number::{Number, NumberKind};
 
 crate::coded! {
-    /// What an officer must mind for his safety, and for that of the person.
+    /// A caution for the safety of the officer or the person.
     pub enum Caution {
         1 "armed-and-dangerous" => ArmedAndDangerous,
         2 "escape-risk" => EscapeRisk,
@@ -21,7 +21,7 @@ crate::coded! {
     }
 }
 
-/// A person. What he looks like is coded as NCIC does.
+/// A person. The physical description uses NCIC codes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Person {
     pub sex: Option<Sex>,
@@ -69,7 +69,7 @@ impl DriverLicence {
 
 impl Person {
     pub(super) fn validate(&self, today: Today) -> Result<(), Invalid> {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { sex: _, birth_dates, birth_places, race, height, weight, eyes, hair, skin, marks, cautions } = self;
         bounded("birth_dates", birth_dates.len(), IDENTIFIERS_MAX)?;
         for (at, date) in birth_dates.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! What a subject record may hold, and what is refused by the name of its field.
+//! Validation of subject records, including the field that each error names.
 
 use proptest::collection::vec;
 use proptest::option::of;
@@ -111,20 +111,20 @@ fn records() -> impl Strategy<Value = SubjectRecord> {
 
 proptest! {
     #[test]
-    fn what_is_valid_comes_back_as_it_was_stored(record in records()) {
+    fn a_valid_subject_record_round_trips(record in records()) {
         prop_assert_eq!(record.validate(NOW), Ok(()));
         let bytes = codec::encode(&record).expect("encodes");
         prop_assert_eq!(codec::decode::<SubjectRecord>(&bytes).expect("decodes"), record);
     }
 
     #[test]
-    fn one_field_beyond_its_bound_is_refused_by_its_name(mut record in records(), (field, change) in select(BEYOND)) {
+    fn a_field_over_its_limit_is_refused_by_name(mut record in records(), (field, change) in select(BEYOND)) {
         change(&mut record);
         prop_assert_eq!(record.validate(NOW).expect_err(field).field, field);
     }
 }
 
-/// Whatever else stands in a record, this takes one field beyond what it may have.
+/// Changes that each push one field past its limit, regardless of the rest of the record.
 const BEYOND: &[(&str, Change)] = &[
     ("names", |it| it.names = vec![it.names[0].clone(); NAMES_MAX + 1]),
     ("names[0].full", |it| it.names[0].full = "x".repeat(NAME_CHARS_MAX + 1)),
@@ -185,7 +185,7 @@ const BEYOND: &[(&str, Change)] = &[
     ("violations", |it| it.violations = vec![violation("v"); VIOLATIONS_MAX + 1]),
     ("violations[0].text", |it| it.violations = vec![violation(&"x".repeat(NARRATIVE_CHARS_MAX + 1))]),
     ("narratives", |it| it.narratives = vec![narrative("officer", "n"); NARRATIVES_MAX + 1]),
-    // Each for itself is short enough.
+    // Each narrative is within its own limit; only the total is not.
     ("narratives", |it| {
         let each = narrative("officer", &"x".repeat(NARRATIVE_CHARS_MAX));
         it.narratives = vec![each; NARRATED_CHARS_MAX / NARRATIVE_CHARS_MAX + 1];
@@ -194,7 +194,7 @@ const BEYOND: &[(&str, Change)] = &[
 ];
 
 #[test]
-fn what_is_missing_contradictory_unknown_or_of_the_future_is_refused_by_field_and_rule() {
+fn missing_contradictory_unknown_and_future_values_are_refused_by_field_and_rule() {
     let person_with = |change: fn(&mut Person)| {
         let mut person = Person::default();
         change(&mut person);
@@ -255,7 +255,7 @@ fn what_is_missing_contradictory_unknown_or_of_the_future_is_refused_by_field_an
 }
 
 #[test]
-fn check_digits_of_a_vehicle_and_a_vessel_are_said_and_refuse_nothing() {
+fn wrong_vehicle_and_vessel_check_digits_only_warn() {
     let warned = |details: Details, kind, number: &str| {
         let record = SubjectRecord { registrations: vec![registration(kind, number)], ..record(details) };
         assert_eq!(record.validate(NOW), Ok(()), "{number}");
@@ -272,7 +272,7 @@ fn check_digits_of_a_vehicle_and_a_vessel_are_said_and_refuse_nothing() {
 }
 
 #[test]
-fn f7_narratives_are_only_added_and_by_who_writes_them() {
+fn f7_narratives_are_append_only_and_attributed_to_their_writer() {
     let writer = UserId::new("jones").expect("a code");
     let before = [narrative("smith", "one"), narrative("jones", "two")];
     let check = |now: &[Narrative]| check_narratives(now, &before, &writer).map_err(|error| error.field);
@@ -293,7 +293,7 @@ fn f7_narratives_are_only_added_and_by_who_writes_them() {
 }
 
 #[test]
-fn a_record_is_found_by_each_of_its_numbers_and_named_by_what_it_has() {
+fn a_record_is_found_by_each_number_and_has_a_display_name() {
     let mut one = record(person());
     one.documents = vec![document(DocumentKind::FbiNumber, "123456AA1")];
     one.licences = vec![DriverLicence { number: "D-123 4567".into(), jurisdiction: Some("CA".into()), expires: None }];
@@ -308,9 +308,9 @@ fn a_record_is_found_by_each_of_its_numbers_and_named_by_what_it_has() {
     assert_eq!((nameless.validate(NOW), nameless.display_name()), (Ok(()), "AB 12"));
 }
 
-/// T27: whatever prints a record prints no number of social security.
+/// T27: no printed form of a record contains an SSN.
 #[test]
-fn t27_a_number_of_social_security_is_not_printed() {
+fn t27_an_ssn_is_not_printed() {
     let mut one = record(person());
     one.documents = vec![document(DocumentKind::SocialSecurity, "123-45-6789")];
     assert_eq!(one.validate(NOW), Ok(()));

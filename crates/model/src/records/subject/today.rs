@@ -1,21 +1,21 @@
-//! What is of the future, wherever on earth a date was written down.
+//! Detects dates that are in the future in every time zone.
 
 use crate::base::date::PartialDate;
 use crate::base::error::Invalid;
 use crate::base::limits::AHEAD_OF_UTC_MAX_MS;
 use crate::base::time::UnixMillis;
 
-/// The day that it is where days begin first; none beyond the calendar.
+/// The current date in the earliest time zone. `None` beyond the calendar's range.
 #[derive(Debug, Clone, Copy)]
 pub struct Today(Option<PartialDate>);
 
 impl Today {
-    /// At a time.
+    /// The date at a given time.
     pub fn at(now: UnixMillis) -> Self {
         Self(now.after(AHEAD_OF_UTC_MAX_MS).day())
     }
 
-    /// Refuses a date that has not come anywhere.
+    /// Refuses a date that has not begun in any time zone.
     pub fn has_seen(self, field: &str, date: PartialDate) -> Result<(), Invalid> {
         match self.0 {
             Some(today) if date > today => Err(Invalid::new(field, "is in the future".into())),
@@ -34,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_date_is_of_the_future_when_it_has_come_nowhere() {
+    fn a_future_date_has_not_begun_in_any_time_zone() {
         let noon = UnixMillis::read("now", "2026-11-27T12:00:00Z").expect("a time");
         let seen = |date: &str| Today::at(noon).has_seen("date", date.parse().expect("a date")).is_ok();
         // It is already two in the morning on Kiritimati.

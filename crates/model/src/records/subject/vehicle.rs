@@ -1,4 +1,4 @@
-//! What is known of a vehicle alone. Its VIN and tags are registrations, its plates are plates.
+//! Fields specific to vehicles. VINs and tags are stored as registrations, and plates as plates.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +13,7 @@ const YEAR_MIN: u16 = 1885;
 /// A vehicle.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Vehicle {
-    /// Of its model (VYR).
+    /// The model year (VYR).
     pub year: Option<u16>,
     /// VMA, such as `FORD`.
     pub make: Option<String>,
@@ -32,14 +32,14 @@ pub struct Vehicle {
 
 impl Vehicle {
     pub(super) fn validate(&self, today: Today) -> Result<(), Invalid> {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { year, make, model, style, colour, owner, plate_year, plate_kind } = self;
         for (field, year) in [("year", year), ("plate_year", plate_year)] {
             if year.is_some_and(|year| !(YEAR_MIN..=9999).contains(&year)) {
                 return Err(Invalid::new(field, format!("must be a year from {YEAR_MIN} on")));
             }
         }
-        // Models of a year are sold in the one before.
+        // Vehicles go on sale in the year before their model year.
         if year.is_some_and(|year| year > today.year().saturating_add(1)) {
             return Err(Invalid::new("year", "is in the future".into()));
         }

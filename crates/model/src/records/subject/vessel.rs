@@ -1,5 +1,5 @@
-//! What is known of a vessel alone. Its numbers are registrations, its flag is a country, and names that it had are
-//! former ones.
+//! Fields specific to vessels. Numbers are stored as registrations, the flag as a country, and earlier names as former
+//! names.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +20,7 @@ pub struct Vessel {
 
 impl Vessel {
     pub(super) fn validate(&self) -> Result<(), Invalid> {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { hull_kind, hull_colour, gross_tonnage, previous_port, last_port, next_port } = self;
         if *gross_tonnage == Some(0) {
             return Err(Invalid::new("gross_tonnage", "is nothing".into()));

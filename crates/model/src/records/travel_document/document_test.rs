@@ -1,4 +1,4 @@
-//! What a document must hold, and how it stands: example by example, and as properties.
+//! Example and property tests for the validation and status of travel documents.
 
 use proptest::prelude::*;
 use proptest::sample::select;
@@ -40,7 +40,7 @@ fn wrong(change: impl FnOnce(&mut TravelDocument)) -> String {
 }
 
 #[test]
-fn what_is_wrong_is_named_with_its_field_and_rule() {
+fn document_errors_name_the_field_and_rule() {
     assert_eq!(passport().validate().and_then(|()| passport().validate_at(NOW)), Ok(()));
     assert_eq!(wrong(|it| it.number = " - ".into()), "number: holds no letter or digit");
     assert!(wrong(|it| it.number = "123-45-6789".into()).starts_with("number: is formatted as a Social Security"));
@@ -85,7 +85,7 @@ fn r19_tribal_cards_and_enhanced_licences_are_records_of_a_kind_of_their_own() {
 }
 
 #[test]
-fn a_document_comes_back_as_it_was_stored() {
+fn a_document_round_trips() {
     let visa = TravelDocument {
         visa_class: Some("B1/B2".into()),
         visa_entries: Some(VisaEntries::Multiple),
@@ -100,7 +100,7 @@ fn a_document_comes_back_as_it_was_stored() {
 }
 
 #[test]
-fn a_zone_is_held_against_what_its_issuer_told() {
+fn a_zone_is_compared_with_the_issuers_record() {
     let zone = ShownDocument::of(&mrz::read(ZONE, NOW).expect("a zone"));
     assert_eq!((zone.number.as_str(), zone.country.as_deref()), ("L898902C3", Some("SWE")));
     assert_eq!((zone.holder.as_deref(), zone.kind.as_deref()), (Some("ANNA MARIA ERIKSSON"), Some("passport")));
@@ -121,7 +121,7 @@ fn a_zone_is_held_against_what_its_issuer_told() {
 }
 
 #[test]
-fn of_several_documents_of_a_number_the_one_of_the_state_that_is_shown_is_meant() {
+fn the_issuing_state_selects_among_documents_with_the_same_number() {
     let of = |country: &str| TravelDocument { country: country.into(), ..passport() };
     let stolen = |document: TravelDocument| TravelDocument { status: DocumentStatus::Stolen, ..document };
     let meant_of = |documents: &[TravelDocument], country: Option<&str>, kind: Option<&str>| {
@@ -182,7 +182,7 @@ fn some_shown() -> impl Strategy<Value = ShownDocument> {
 
 proptest! {
     #[test]
-    fn time_alone_makes_a_valid_document_expired_and_nothing_else(
+    fn time_only_changes_a_valid_document_to_expired(
         document in some_document(),
         shown in some_shown(),
         first in 0..END,
@@ -197,13 +197,13 @@ proptest! {
     }
 
     #[test]
-    fn what_nobody_told_of_is_never_valid(shown in some_shown(), now: u64) {
+    fn a_document_without_an_issuer_record_is_never_valid(shown in some_shown(), now: u64) {
         let unknown = Standing { state: StandingState::Unknown, holder_differs: false };
         prop_assert_eq!(standing(None, &shown, UnixMillis(now)), unknown);
     }
 
     #[test]
-    fn a_document_that_was_reported_is_hidden_by_no_other_record_of_it(
+    fn another_record_never_hides_a_reported_document(
         mut documents in proptest::collection::vec(some_document(), 1..5),
         shown in some_shown(),
     ) {

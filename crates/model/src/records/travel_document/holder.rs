@@ -1,10 +1,9 @@
-//! Whether who shows a document may be the one whom its issuer told of. Lenient, since a difference sends somebody to a
-//! second look: names are compared as a machine readable zone writes them (ICAO Doc 9303 part 3, section 6), a word
-//! that is cut short or left out is none, nor is the order of words.
+//! Checks whether the person presenting a document may be the holder in the issuer's record. The check is lenient,
+//! because a mismatch sends the traveller to secondary. Names are compared in machine readable zone form (ICAO Doc 9303
+//! part 3, section 6), ignoring word order and truncated or omitted words.
 //!
-//! What it does not cover: another way to write a name of a script that the zone has no table for (Arabic, Chinese),
-//! another name after a marriage, pet names, typing errors. Screening compares names by what they sound like; this does
-//! not.
+//! It does not handle other transliterations of scripts that have no ICAO table (Arabic, Chinese), married names,
+//! nicknames or typos. Unlike screening, it does not compare names phonetically.
 
 use ::mrz::CyrillicLanguage::{Belarusian, Bulgarian, Macedonian, Russian, Serbian, Ukrainian};
 use unicode_normalization::UnicodeNormalization;
@@ -13,11 +12,10 @@ use unicode_normalization::char::is_combining_mark;
 use super::{ShownDocument, TravelDocument};
 use crate::base::date::PartialDate;
 
-/// Letters that issuers write for one letter with a sign, each in one way or the other: `MUELLER` and `MULLER`.
+/// Accented letters that issuers transliterate in either of two ways: `MUELLER` and `MULLER`.
 const ONE_LETTER: [(&str, &str); 5] = [("AE", "A"), ("OE", "O"), ("UE", "U"), ("AA", "A"), ("XX", "")];
 
-/// Whether name or date of birth speak against it that the holder shows the document. What is not stated speaks against
-/// nobody.
+/// Whether the name or date of birth contradicts the issuer's record. A missing value is never a mismatch.
 pub(super) fn differs(document: &TravelDocument, shown: &ShownDocument) -> bool {
     let born = document.birth_date.zip(shown.birth_date);
     let named = shown.holder.as_deref().filter(|_| !document.names.is_empty());
@@ -25,8 +23,7 @@ pub(super) fn differs(document: &TravelDocument, shown: &ShownDocument) -> bool 
         || named.is_some_and(|name| !document.names.iter().any(|held| may_be_one_name(held, name)))
 }
 
-/// Whether two dates may be the same day. Zones have two digits for a year, and whoever is a hundred is taken for a
-/// child.
+/// Whether two dates may be the same day. Zones have two-digit years, so a centenarian reads as a child.
 fn may_be_one_date(one: PartialDate, other: PartialDate) -> bool {
     let agree = |one: Option<u8>, other: Option<u8>| one.zip(other).is_none_or(|(one, other)| one == other);
     (one.year() - other.year()) % 100 == 0 && agree(one.month(), other.month()) && agree(one.day(), other.day())
@@ -70,10 +67,10 @@ fn may_be_one_name(one: &str, other: &str) -> bool {
     })
 }
 
-/// Whether all words of the name of fewer words stand in the other one, whole or cut; or both have the same letters in
-/// the same order.
+/// Whether every word of the shorter name occurs in the other, whole or truncated, or both have the same letters in the
+/// same order.
 fn words_agree(one: Vec<String>, other: Vec<String>) -> bool {
-    // A name of another script than the zone's says nothing here.
+    // A name in a script that the zone cannot represent is not evidence of a mismatch.
     if one.is_empty() || other.is_empty() || one.concat() == other.concat() {
         return true;
     }
@@ -97,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_one_however_a_zone_writes_or_cuts_them() {
+    fn names_match_despite_transliteration_and_truncation() {
         for (one, other) in [
             ("Anna Maria Eriksson", "ANNA MARIA ERIKSSON"),
             ("Anna Maria Eriksson", "ERIKSSON ANNA"),
@@ -132,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_one_where_no_part_that_both_know_differs() {
+    fn dates_match_if_their_known_parts_agree() {
         let date = |text: &str| text.parse::<PartialDate>().expect(text);
         for (one, other, same) in [
             ("1974-08-12", "1974-08-12", true),

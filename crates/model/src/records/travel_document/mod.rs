@@ -1,6 +1,5 @@
-//! A travel document as its issuer tells of it (F54, F55): passports, visas and cards. This is what
-//! gets sealed. Whether one is for the lane alone (R19) must be known before it is opened: the kind of its record says
-//! so.
+//! A travel document as reported by its issuer (F54, F55): passports, visas and cards. This is the encrypted body. The
+//! record's kind says whether it is restricted to primary (R19), because that must be known before decryption.
 
 mod holder;
 mod shown;
@@ -28,7 +27,7 @@ crate::coded! {
     pub enum TravelDocumentKind {
         1 "passport" => Passport,
         2 "visa" => Visa,
-        /// Of a lawful permanent resident, or of another state's.
+        /// A lawful permanent resident's card, or another state's residence permit.
         3 "residence-permit" => ResidencePermit,
         /// An enhanced driver's licence (EDL).
         4 "enhanced-licence" => EnhancedLicence,
@@ -40,7 +39,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// What is reported of a document. That it has expired is no report: its date says so.
+    /// The status reported for a document. Expiry is not a status; it follows from the date.
     pub enum DocumentStatus {
         1 "valid" => Valid,
         2 "lost" => Lost,
@@ -50,7 +49,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// For how many entries a visa is good.
+    /// How many entries a visa allows.
     pub enum VisaEntries {
         1 "one" => One,
         2 "two" => Two,
@@ -63,23 +62,23 @@ crate::coded! {
 pub struct TravelDocument {
     pub kind: TravelDocumentKind,
     pub number: String,
-    /// Who issued it: ISO 3166-1 alpha-3, or what passports carry for an organisation.
+    /// The issuer: ISO 3166-1 alpha-3, or an organisation's passport code.
     pub country: String,
-    /// The holder's, given names first, the one to show before others. None of a blank that was stolen.
+    /// The holder's names, each with given names first, starting with the display name. Empty for a stolen blank.
     pub names: Vec<String>,
     /// ISO 3166-1 alpha-3.
     pub nationality: Option<String>,
     pub birth_date: Option<PartialDate>,
     pub sex: Option<Sex>,
-    /// Of a visa, the first day on which it is valid.
+    /// For a visa, the first day of validity.
     pub issued: Option<PartialDate>,
     pub expires: Option<PartialDate>,
     pub status: DocumentStatus,
-    /// Since when the status holds.
+    /// When the status took effect.
     pub status_since: Option<PartialDate>,
-    /// Who reported it to the issuer, in his words.
+    /// Who reported the status, as described by the issuer.
     pub reported_by: Option<String>,
-    /// Of a visa, such as `B1/B2`.
+    /// The class of a visa, such as `B1/B2`.
     pub visa_class: Option<String>,
     pub visa_entries: Option<VisaEntries>,
 }
@@ -95,14 +94,14 @@ const DAY_AHEAD_MS: u64 = 24 * 60 * 60 * 1_000;
 const VISA_AHEAD_MS: u64 = 366 * DAY_AHEAD_MS;
 
 impl TravelDocumentKind {
-    /// Whether it is asked for at primary alone and never shared (R19).
+    /// Whether it may be queried only at primary and is never shared (R19).
     pub fn is_enhanced(self) -> bool {
         matches!(self, Self::EnhancedLicence | Self::TribalCard)
     }
 }
 
 impl TravelDocument {
-    /// A document of which nothing else is known.
+    /// A document with only the required fields.
     pub fn new(kind: TravelDocumentKind, number: impl Into<String>, country: impl Into<String>) -> Self {
         Self {
             kind,
@@ -162,7 +161,7 @@ impl TravelDocument {
         Ok(())
     }
 
-    /// Checks that nothing is to come which must have been: by UTC, with a day for who is ahead of it.
+    /// Checks that past events are not dated in the future, allowing one day for time zones ahead of UTC.
     pub fn validate_at(&self, now: UnixMillis) -> Result<(), Invalid> {
         let Some(tomorrow) = now.after(DAY_AHEAD_MS).day() else { return Ok(()) };
         if self.is_not_yet_valid(now.after(VISA_AHEAD_MS)) {
@@ -210,7 +209,7 @@ impl TravelDocument {
         if self.kind.is_enhanced() { RecordKind::EnhancedDocument } else { RecordKind::TravelDocument }
     }
 
-    /// The name to show: the holder's, or of what has none the number.
+    /// The name to display: the holder's name, or else the number.
     pub fn display_name(&self) -> &str {
         self.names.first().unwrap_or(&self.number)
     }
@@ -221,20 +220,20 @@ impl TravelDocument {
     }
 }
 
-/// The key of a document's number: whatever its blanks and signs, and never by what reads alike, which is the number of
-/// another one.
+/// The key of a document number. It ignores blanks and punctuation, but never folds look-alike characters, which would
+/// give another document's number.
 pub fn key_of(text: &str) -> Result<NumberKey, Invalid> {
     number("number", text)?;
     Ok(NumberKey { kind: NumberKind::Document, form: NumberForm::Exact, text: normalise_number(text) })
 }
 
-/// The code of a state, or of an organisation that issues documents, by whatever name.
+/// Resolves the name or code of an issuing state or organisation to its code.
 pub fn state_of(field: &str, text: &str) -> Result<&'static str, Invalid> {
     let reason = "is not a known country or organisation; use ISO 3166-1 alpha-3, or the code in its passports";
     country::code_of(text).ok_or_else(|| Invalid::new(field, reason.into()))
 }
 
-/// Checks that a state stands by its code, so that documents of one state are found as such.
+/// Checks that a state is given by its code, so that all its documents use the same value.
 fn state_code(field: &str, code: &str) -> Result<(), Invalid> {
     match state_of(field, code)? {
         known if known == code => Ok(()),

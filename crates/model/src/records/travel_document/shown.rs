@@ -1,4 +1,4 @@
-//! How a document stands that somebody shows: by what its issuer told of it, by what is read from it, and by the time.
+//! The status of a presented document, derived from the issuer's record, the document's own data and the time.
 
 use super::{DocumentStatus, TravelDocument, TravelDocumentKind, holder};
 use crate::base::date::PartialDate;
@@ -9,27 +9,27 @@ use crate::identity::licence::LicenceKind;
 use crate::identity::mrz::Mrz;
 
 crate::coded! {
-    /// How a document stands.
+    /// The status of a presented document.
     pub enum StandingState {
         1 "valid" => Valid,
         2 "lost" => Lost,
         3 "stolen" => Stolen,
         4 "revoked" => Revoked,
         5 "expired" => Expired,
-        /// No issuer told of it, which says nothing for it.
+        /// No issuer has reported it. This is not evidence that it is valid.
         6 "unknown" => Unknown,
     }
 }
 
-/// What is known of a document that is shown.
+/// The result of checking a presented document.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Standing {
     pub state: StandingState,
-    /// What is shown of the holder and what the issuer told of him do not agree.
+    /// The presented holder data contradicts the issuer's record.
     pub holder_differs: bool,
 }
 
-/// A document as it is shown: read from its machine readable zone, or typed.
+/// A presented document, read from its machine readable zone or typed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ShownDocument {
     /// Empty where it cannot be read.
@@ -51,7 +51,7 @@ impl StandingState {
 }
 
 impl ShownDocument {
-    /// What a machine readable zone says of its document.
+    /// The document described by a machine readable zone.
     pub fn of(zone: &Mrz) -> Self {
         Self {
             number: zone.number.clone().unwrap_or_default(),
@@ -89,8 +89,8 @@ impl ShownDocument {
     }
 }
 
-/// How a document stands. What was reported counts before its date; where the issuer told of none, the date that is
-/// shown does.
+/// The status of a document. A report takes precedence over expiry. Without an issuer's record, the presented expiry
+/// date is used.
 pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: UnixMillis) -> Standing {
     let Some(document) = document else { return Standing { state: StandingState::Unknown, holder_differs: false } };
     let state = match document.status {
@@ -99,7 +99,7 @@ pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: U
         DocumentStatus::Revoked => StandingState::Revoked,
         DocumentStatus::Valid => {
             let expires = document.expires.or(shown.expires);
-            // A day beyond the calendar is after every one of it.
+            // A time beyond the calendar's range is after every expiry date.
             let over = expires.is_some_and(|expires| now.day().is_none_or(|today| expires.is_over(today)));
             if over { StandingState::Expired } else { StandingState::Valid }
         }
@@ -107,11 +107,10 @@ pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: U
     Standing { state, holder_differs: holder::differs(document, shown) }
 }
 
-/// Which of the documents of one number is the one that is shown, by its place. States number as they like: where one
-/// is shown, a document of another state is another document, and where none of its own is there, none is meant and the
-/// one that is shown is not known. Of its own, those of its kind come before others, since kinds are typed and read
-/// with errors; then one that was reported, so that it is not hidden by another record of it; then the one that is good
-/// for longest.
+/// Returns the index of the presented document among those with the same number. Each state has its own numbering, so
+/// if the issuing state is known, only its documents are candidates, and there may be none. Candidates are ranked
+/// rather than filtered by kind, because kinds are often mistyped or misread. Next comes a reported document, so that a
+/// duplicate record cannot hide it, and then the one with the latest expiry.
 pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usize> {
     let of = shown.country.as_deref().map(|text| country::code_of(text).unwrap_or(text));
     let kind = shown.kind.as_deref().and_then(TravelDocumentKind::from_code);

@@ -1,11 +1,12 @@
-//! Names of feeds. Lists of lookouts and feeds of documents are brought in by the same commands, and each removes what
-//! it no longer names: so that neither takes the other's records for its own, the names of feeds stand apart.
+//! Names of document feeds. Lookout lists and document feeds are imported by the same commands, and an import removes
+//! the records that its source no longer lists. Feeds have their own namespace so that neither removes the other's
+//! records.
 
 use crate::base::error::Invalid;
 use crate::base::ids::{SourceList, check_code};
 use crate::base::limits::CODE_CHARS_MAX;
 
-/// What the source list of a feed begins with.
+/// The prefix of a feed's source list.
 const APART: &str = "documents:";
 
 /// The source list of a feed.
@@ -18,7 +19,7 @@ pub fn source_of(feed: &str) -> Result<SourceList, Invalid> {
     SourceList::new(&format!("{APART}{feed}"))
 }
 
-/// The feed that a source list is of; None where it is a list of lookouts.
+/// The feed name of a source list, or `None` for a lookout list.
 pub fn feed_of(source: &SourceList) -> Option<&str> {
     source.as_str().strip_prefix(APART)
 }
@@ -28,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_feed_has_a_name_that_no_list_has() {
+    fn feed_names_never_collide_with_list_names() {
         let source = source_of("dos-passports").expect("a code");
         assert_eq!((source.as_str(), feed_of(&source)), ("documents:dos-passports", Some("dos-passports")));
         assert_eq!(feed_of(&SourceList::new("dos-passports").expect("a code")), None);

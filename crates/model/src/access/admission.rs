@@ -1,5 +1,5 @@
-//! Admission: how much each may ask, and who comes first when more is asked than can be done (threats T02, T07). Pure: time is
-//! handed in, in nanoseconds of a clock that never goes back.
+//! Admission control: rate limits, and priorities under overload (threats T02, T07). This module is pure: callers pass
+//! in the time, in nanoseconds of a monotonic clock.
 
 mod limit;
 mod line;
@@ -26,32 +26,32 @@ const LOW_WAIT_MAX: Nanos = 4 * SECOND;
 /// An answer is slow if it takes more than this many times the usual time.
 const SLOWER_MAX: u64 = 2;
 
-/// The purposes that say where a question is asked.
+/// The purpose codes that identify where a query is made.
 const SECONDARY: &str = "secondary";
 
-/// What comes before what. The first two have places of their own, so that no flood of questions stalls them.
+/// Request priorities, highest first. The first two have their own permits, so a flood of queries cannot stall them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
     /// People, sessions, revocations, the cluster.
     Control,
-    /// Changes of lookouts and overrides: they wait for a log and not for a processor.
+    /// Changes to lookouts and overrides. They wait for the log rather than for a CPU.
     Write,
-    /// Questions at the lane.
+    /// Queries at the lane.
     Primary,
-    /// Questions at secondary inspection.
+    /// Queries at secondary inspection.
     Secondary,
-    /// Questions at the desk, and reading.
+    /// Subject queries and reads.
     Subject,
-    /// Files of questions, lists, comparisons; and who says himself that he can wait.
+    /// Batch queries, lists, comparisons, and requests that the caller marked as low priority.
     Batch,
 }
 
 impl Priority {
-    /// All, the first first.
+    /// All priorities, highest first.
     pub const ALL: [Self; 6] = [Self::Control, Self::Write, Self::Primary, Self::Secondary, Self::Subject, Self::Batch];
 
-    /// The priority of what needs a function; None is what needs a certificate or a session alone. Who gives way lowers
-    /// his own question, and nobody can raise one.
+    /// The priority of a request. `function` is `None` if it needs only a certificate or a session. With `gives_way` a
+    /// caller can lower a query's priority, but nothing can raise it.
     pub fn of(function: Option<Function>, purpose: &Purpose, gives_way: bool) -> Self {
         use Function as F;
         let Some(function) = function else { return Self::Control };
@@ -128,8 +128,8 @@ impl Priority {
         }
     }
 
-    /// How long one waits for a place: at first, so that a burst passes; and once the queue has not been empty for as long,
-    /// so that a queue that stands makes nobody late. None: as long as it takes.
+    /// The queueing timeouts: a long one that absorbs a burst, and a short one that applies once the queue has been
+    /// non-empty for that long, so that a standing queue adds little latency. `None` means no timeout.
     fn patience(self) -> Option<(Nanos, Nanos)> {
         match self {
             Self::Primary | Self::Secondary => Some((SECOND, 400 * MILLISECOND)),
@@ -138,7 +138,7 @@ impl Priority {
         }
     }
 
-    /// The longest wait for a place of a request by itself, if there is one. A row of a stream waits as long as it takes.
+    /// The longest time that a standalone request waits for a permit, if limited. A row of a stream waits indefinitely.
     pub fn wait_max(self) -> Option<Nanos> {
         match self {
             Self::Batch => Some(LOW_WAIT_MAX),
@@ -146,7 +146,8 @@ impl Priority {
         }
     }
 
-    /// When who found no place may come again: the later, the more can wait. Each attempt that is refused costs work, too.
+    /// The retry delay after a request got no permit. It is longer for lower priorities, because refusals also cost
+    /// work.
     pub fn come_again(self) -> Nanos {
         match self {
             Self::Control | Self::Write | Self::Primary => 500 * MILLISECOND,
@@ -155,7 +156,7 @@ impl Priority {
         }
     }
 
-    /// Of so many places, how many it and all after it may hold: a rest is always left to those before it.
+    /// How many permits this and all lower priorities may hold together. Some are always left for higher priorities.
     fn share(self, limit: usize, beside_lanes: bool) -> usize {
         let share = match self {
             Self::Control | Self::Write | Self::Primary => limit,
@@ -168,7 +169,7 @@ impl Priority {
     }
 }
 
-/// A bucket of tokens for each key. Each is one number: when it would be full but for what was taken.
+/// A token bucket per key. Each bucket is stored as one number: the time at which it is full again.
 #[derive(Debug, Clone)]
 pub struct Buckets<K> {
     interval: Nanos,
@@ -178,25 +179,25 @@ pub struct Buckets<K> {
 }
 
 impl<K: Ord + Clone> Buckets<K> {
-    /// Buckets of a rate, for so many keys at most.
+    /// Buckets with the given rate, for at most `max` keys.
     pub fn new(rate: Rate, max: usize) -> Self {
         Self::each(SECOND / u64::from(rate.per_second.max(1)), rate.burst, max)
     }
 
-    /// Buckets that get a token each time this has passed, and hold so many.
+    /// Buckets that gain a token every `interval` and hold up to `burst` tokens.
     pub fn each(interval: Nanos, burst: u32, max: usize) -> Self {
         let interval = interval.max(1);
         let tolerance = interval.saturating_mul(u64::from(burst.max(1)) - 1);
         Self { interval, tolerance, max: max.max(1), full_at: BTreeMap::new() }
     }
 
-    /// After which time there is a token.
+    /// The time until a token is available.
     pub fn wait(&self, key: &K, now: Nanos) -> Nanos {
         let full_at = self.full_at.get(key).copied().unwrap_or(0);
         full_at.saturating_sub(now.saturating_add(self.tolerance))
     }
 
-    /// Takes a token that is there within this time and says when it is; otherwise nothing is taken.
+    /// Takes a token if one is available within `within`, and returns the wait for it. Otherwise takes nothing.
     pub fn take(&mut self, key: &K, now: Nanos, within: Nanos) -> Result<Nanos, Nanos> {
         let full_at = self.full_at.get(key).copied().unwrap_or(0).max(now);
         let wait = self.wait(key, now);
@@ -208,7 +209,7 @@ impl<K: Ord + Clone> Buckets<K> {
         Ok(wait)
     }
 
-    /// Buckets that are full say nothing and go first; then the fullest, which loses least by being forgotten.
+    /// Evicts full buckets first, since they hold no information, and then the fullest, which loses the least.
     fn make_room(&mut self, key: &K, now: Nanos) {
         if self.full_at.len() < self.max || self.full_at.contains_key(key) {
             return;
@@ -221,24 +222,25 @@ impl<K: Ord + Clone> Buckets<K> {
         }
     }
 
-    /// Buckets that are kept.
+    /// The number of buckets.
     pub fn len(&self) -> usize {
         self.full_at.len()
     }
 
-    /// Whether none is kept.
+    /// Whether there are no buckets.
     pub fn is_empty(&self) -> bool {
         self.full_at.is_empty()
     }
 }
 
-/// What each owes for requests that were refused unread, and how slowly he is listened to for it.
+/// Tracks each client's debt for requests that were refused unread, and how much its reads are throttled as a result.
 #[derive(Debug, Clone)]
 pub struct Debts<K>(Buckets<K>);
 
-/// A pause is this part of the debt. All of it would leave none, and what piled up meanwhile would come at once.
+/// A pause is the debt divided by this. Pausing for the whole debt would clear it, and the backlog would then arrive at
+/// once.
 const PAUSE_PART: u64 = 8;
-/// Shorter than a client waits for a sign of life: a new connection costs more than a slow one.
+/// Shorter than a client's keep-alive timeout, because a new connection costs more than a slow one.
 const PAUSE_MAX: Nanos = 2 * SECOND;
 
 impl<K: Ord + Clone> Default for Debts<K> {
@@ -250,11 +252,11 @@ impl<K: Ord + Clone> Default for Debts<K> {
 impl<K: Ord + Clone> Debts<K> {
     /// Counts a refusal.
     pub fn refused(&mut self, who: &K, now: Nanos) {
-        // Beyond the longest pause a debt grows no more, so that who stops is soon heard again.
+        // The debt is capped at the longest pause, so a client that stops recovers quickly.
         let _ = self.0.take(who, now, PAUSE_MAX * PAUSE_PART);
     }
 
-    /// The pause between two small reads from him; 0: he is read like anybody.
+    /// The pause between two small reads from this client. Zero means no throttling.
     pub fn pause(&self, who: &K, now: Nanos) -> Nanos {
         (self.0.wait(who, now) / PAUSE_PART).min(PAUSE_MAX)
     }

@@ -27,7 +27,7 @@ fn the_lane_comes_before_secondary_before_the_desk_before_batches() {
 }
 
 #[test]
-fn who_gives_way_lowers_his_question_and_raises_nothing() {
+fn a_caller_can_lower_a_querys_priority_but_not_raise_it() {
     for function in Function::ALL {
         for text in ["primary", "secondary", "other"] {
             let [usual, lowered] = [false, true].map(|way| Priority::of(Some(*function), &purpose(text), way));
@@ -61,9 +61,10 @@ fn buckets_that_are_full_are_forgotten_before_any_other() {
 }
 
 proptest! {
-    /// Whoever asks as often as he can gets his burst and his rate, whatever else happens, and memory stays bounded.
+    /// A caller that sends as fast as possible gets its burst and its rate regardless of other callers, and memory
+    /// stays bounded.
     #[test]
-    fn t07_nobody_takes_more_than_his_rate(
+    fn t07_no_caller_exceeds_its_rate(
         asks in proptest::collection::vec((0_u8..6, 0_u64..100), 1..400),
     ) {
         let (mut buckets, mut now) = (Buckets::new(RATE, 6), 0);
@@ -87,7 +88,7 @@ proptest! {
 }
 
 #[test]
-fn t07_who_keeps_to_no_hint_is_refused_at_a_bounded_rate_over_any_connections_and_heard_again_once_he_stops() {
+fn t07_a_client_that_ignores_retry_hints_is_throttled_on_all_connections_until_it_stops() {
     for connections in [1, 10, 300] {
         let (mut debts, mut next_read, mut refused) = (Debts::default(), vec![0; connections], 0);
         while let Some(now) = next_read.iter_mut().min().filter(|now| **now < 60 * SECOND) {

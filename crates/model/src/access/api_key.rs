@@ -1,4 +1,4 @@
-//! API keys. A key stands in for the certificate of a system, so that system's agreements decide what it may do.
+//! API keys. A key replaces a system's certificate, so that system's agreements decide what it may do.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

@@ -1,5 +1,5 @@
-//! Why the gate refuses. The code is what the audit keeps; what the caller reads never tells whether a
-//! record exists.
+//! Reasons for denying access. The audit log keeps the code. The text for the caller never reveals whether a record
+//! exists.
 
 /// Declares the reasons with their rule and code.
 macro_rules! denials {
@@ -12,7 +12,7 @@ macro_rules! denials {
             /// All of them, in the order of their rules.
             pub const ALL: &'static [Self] = &[$(Self::$variant),+];
 
-            /// The rule that it is of.
+            /// The id of the rule that it enforces.
             pub const fn rule(self) -> &'static str {
                 match self { $(Self::$variant => $rule),+ }
             }
@@ -22,7 +22,7 @@ macro_rules! denials {
                 match self { $(Self::$variant => $code),+ }
             }
 
-            /// What is said to who is refused for it, and what he may do about it.
+            /// The message for the caller, including any remedy.
             pub const fn text(self) -> &'static str {
                 match self { $(Self::$variant => $text),+ }
             }
@@ -40,11 +40,11 @@ denials! {
     "R01" "BI_NONE" => BackgroundMissing: "your background investigation is not adjudicated or is on hold: ask your control officer",
     /// The background investigation is too old: ANACI 10 years, BI 5.
     "R02" "BI_STALE" => BackgroundStale: "your background investigation is too old: ask your control officer",
-    /// The kind of background investigation does not bear this.
+    /// The type of background investigation does not permit this.
     "R03" "BI_TYPE" => BackgroundType: "your type of background investigation does not permit this",
     /// The Security and Privacy Awareness course was not passed within a year.
     "R04" "COURSE" => Course: "your Security and Privacy Awareness course is more than a year old: pass it again",
-    /// No national, and no exception for a foreign service national.
+    /// The user is not a national and has no foreign service national exception.
     "R05" "NATION" => Nationality: "your recorded nationality status does not permit this",
     /// The agency has no agreement in force that names this.
     "R06" "MOA" => Agreement: "no active agreement with your agency covers this request",
@@ -52,21 +52,21 @@ denials! {
     "R07" "CERT" => Certification: "your account was not certified within a year: ask your control officer",
     /// The consent banner in force was not acknowledged at this log-on.
     "R08" "CONSENT" => Consent: "you have not acknowledged the current banner: log on again",
-    /// Duties that one person must not join.
+    /// Separation of duties forbids it.
     "R09" "DUTY" => Duty: "your account category does not permit this function",
     /// The NCIC certification of a holder lapsed.
     "R10" "NCIC" => Ncic: "your NCIC certification has expired: recertify to regain access",
-    /// No role carries the function.
+    /// None of the caller's roles grants the function.
     "R11" "FUNC" => Function: "none of your roles grants this function: ask your control officer",
-    /// The transaction that carried the function is not open now.
+    /// The temporary assignment that grants the function is not active.
     "R12" "TXN" => Transaction: "your temporary assignment to this function is not active",
-    /// The function would bear it, the record does not, or the other way round.
+    /// The function permits the action and the record does not, or vice versa.
     "R13" "TXN_REC" => TransactionRecord: "this function does not permit the action on this record",
-    /// The station is none of the caller's.
+    /// The station is not one of the caller's.
     "R14" "STATION" => Station: "this is not your station, or not the one that you signed on at",
     /// Level 2 takes no new records.
     "R16" "LEVEL2" => LevelTwo: "level 2 is no longer used",
-    /// No class of the caller is among the record's.
+    /// The caller is in none of the record's classes.
     "R17" "L3" => LevelThree: "you are not in any of the record's classes",
     /// The caller is not named, nor the creator.
     "R18" "L4" => LevelFour: "the record does not name you",
@@ -74,7 +74,7 @@ denials! {
     "R19" "ETC_EDL" => EnhancedDocument: "these documents are restricted to CBP primary inspection",
     /// The record is another agency's.
     "R20" "OWNER" => Owner: "the record belongs to another agency",
-    /// An SCO assigns only what he may use and assign, to users of his own.
+    /// A control officer may assign only functions that they hold and may assign, and only to their own users.
     "R21" "DELEG" => Delegation: "control officers can grant only functions that they hold and may assign, and only to their own users",
     /// Approval by somebody who may not approve this.
     "R22" "APPROVE" => Approval: "somebody else must approve this",
@@ -85,9 +85,9 @@ denials! {
     "R27" "REDISS" => Redissemination: "redissemination is not authorised",
     /// No approved case of disclosure.
     "R28" "CASE" => DisclosureCase: "an approved disclosure case is required",
-    /// The system link has no agreement of its own, or does what it does not name.
+    /// The system link has no agreement of its own, or the agreement does not cover the action.
     "R29" "ISA" => SystemLink: "no active agreement covers this system, certificate and function",
-    /// The set is closed to this agency.
+    /// The dataset is closed to this agency.
     "R30" "CLOSED" => Closed: "you do not have access to this dataset",
 }
 
@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_are_read_as_they_are_written_and_no_two_are_alike() {
+    fn denial_codes_round_trip_and_are_unique() {
         for denial in Denial::ALL {
             assert_eq!(Denial::from_code(denial.code()), Some(*denial));
         }

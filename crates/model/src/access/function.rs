@@ -1,13 +1,13 @@
-//! Service functions: what a role carries and a request needs (R11).
+//! Service functions: the permissions that roles grant and requests require (R11).
 
 crate::coded! {
     /// A service function.
     pub enum Function {
-        /// Questions at the lane, with the lookouts on primary.
+        /// Queries at the lane, against the lookouts on primary.
         1 "primary-query" => PrimaryQuery,
-        /// Questions by parameters, and why a record is found or not.
+        /// Subject queries, and explanations of why a record does or does not match.
         2 "subject-query" => SubjectQuery,
-        /// A file of questions, each row decided by itself.
+        /// Batch queries. Each row is decided separately.
         3 "batch-vetting" => BatchVetting,
         4 "record-view" => RecordView,
         5 "record-history" => RecordHistory,
@@ -23,7 +23,7 @@ crate::coded! {
         20 "matching-policies" => MatchingPolicies,
         21 "matching-compare" => MatchingCompare,
         30 "audit-read" => AuditRead,
-        /// Signs of misuse in the audit: for internal affairs, and for nobody else whatever he holds.
+        /// Reads misuse findings from the audit log. Restricted to internal affairs, even if another user holds it.
         31 "findings-read" => FindingsRead,
         40 "cluster-status" => ClusterStatus,
         41 "cluster-administration" => ClusterAdministration,
@@ -48,27 +48,27 @@ crate::coded! {
         67 "session-end" => SessionEnd,
         70 "export" => Export,
         71 "print" => Print,
-        /// Asks for cases of disclosure, and enters what was disclosed by word or letter.
+        /// Requests disclosure cases, and records oral or written disclosures.
         72 "disclosure-case" => DisclosureCase,
-        /// The privacy officer's decision about a case, and for whom the accounting is kept.
+        /// The privacy officer's decisions on disclosure cases, and on whom the accounting is kept for.
         73 "disclosure-approve" => DisclosureApprove,
         /// Reads the accounting of disclosures, and cases.
         74 "disclosure-read" => DisclosureRead,
-        /// NCIC, III, Nlets and CPIC; whoever holds it needs the certification (R10).
+        /// NCIC, III, Nlets and CPIC. Holders need the NCIC certification (R10).
         80 "ncic-query" => NcicQuery,
         /// Subject records, links between records, and travel documents that are entered by hand.
         90 "record-create" => RecordCreate,
         91 "record-update" => RecordUpdate,
         92 "record-remove" => RecordRemove,
-        /// What the issuers of travel documents report of them, in bulk.
+        /// Bulk imports of travel document data from issuers.
         93 "document-feed" => DocumentFeed,
         /// The officer's disposition at the lane, which is a crossing.
         94 "crossing-record" => CrossingRecord,
         /// The history of primary queries and of crossings (F19.4, F28).
         95 "query-history" => QueryHistory,
-        /// Puts reference tables: ports, classes of admission, dispositions and the like (F30).
+        /// Sets reference tables: ports, classes of admission, dispositions and the like (F30).
         96 "reference-tables" => ReferenceTables,
-        /// Lets the officers of one's own port be answered while it is cut off, and reads what they missed.
+        /// Authorises offline operation of the holder's own port, and reads the hits that it missed.
         97 "island-authorise" => IslandAuthorise,
         /// Works the secondary queue of one's own port.
         100 "secondary-inspect" => SecondaryInspect,

@@ -1,4 +1,5 @@
-//! What a caller may see, and the one question whether he sees a record. Pure sets: it is asked of every candidate of a search.
+//! What a caller may see, and the visibility check for a record. It uses only set operations, because it runs on every
+//! search candidate.
 
 use std::collections::BTreeSet;
 
@@ -12,13 +13,13 @@ use crate::base::ids::{AgencyId, UserId};
 use crate::records::labels::{Label, Labels, Visibility};
 use crate::records::record::Dataset;
 
-/// What a caller may see. There is no grant of everything (R30): each is a set.
+/// What a caller may see. Every grant is an explicit set; there is no wildcard (R30).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grants {
     user: UserId,
     agency: AgencyId,
     datasets: BTreeSet<Dataset>,
-    /// What the agreements of an agency outside the department name; None where none is needed (R06).
+    /// The datasets that an external agency's agreements cover. `None` if no agreement is needed (R06).
     agreed: Option<BTreeSet<Dataset>>,
     level_one: bool,
     classes: BTreeSet<ClassId>,
@@ -27,7 +28,7 @@ pub struct Grants {
 /// How much of a record a caller sees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sight {
-    /// Nothing, not even that it is there.
+    /// Nothing, not even that it exists.
     None,
     /// The action and the minimal identifiers of a lookout that is on primary (NoMissedLookout).
     Primary,
@@ -48,25 +49,25 @@ impl Grants {
         }
     }
 
-    /// Of somebody who sees no record whole: of a lookout on primary he is shown what every lane is.
+    /// Grants that show no record in full. A lookout on primary still shows what every lane sees.
     pub fn none(user: UserId, agency: AgencyId) -> Self {
         Self { user, agency, datasets: BTreeSet::new(), agreed: None, level_one: false, classes: BTreeSet::new() }
     }
 
-    /// The dataset labels of which a record must have one.
+    /// A visible record must have one of these dataset labels.
     pub fn datasets(&self) -> Vec<Label> {
         self.datasets.iter().copied().filter(|dataset| self.agreed(*dataset)).map(Label::Dataset).collect()
     }
 
-    /// The labels of which a record must have one beside its dataset. A level 4 record that has one may still be hidden:
-    /// what an index gives is always checked on the stored record.
+    /// A visible record must have one of these labels besides its dataset. A level 4 record that has one may still be
+    /// hidden, so index results are always rechecked against the stored record.
     pub fn labels(&self) -> Vec<Label> {
         let level_one = self.level_one.then_some(Label::LevelOne);
         let classes = self.classes.iter().cloned().map(Label::Class);
         level_one.into_iter().chain(classes).chain([Label::User(self.user.clone())]).collect()
     }
 
-    /// The label by which the index of level 4 is asked.
+    /// The label for searching the level 4 index.
     pub fn user_label(&self) -> Label {
         Label::User(self.user.clone())
     }
@@ -75,14 +76,14 @@ impl Grants {
         self.agreed.as_ref().is_none_or(|datasets| datasets.contains(&dataset))
     }
 
-    /// Whether level 4 records of an owner are open to his agency at all: of an agency outside the department its own, and
-    /// those of an owner whose memorandum names him (1.2 g).
+    /// Whether the caller is eligible for an owner's level 4 records. A member of an external agency is eligible for
+    /// that agency's own, and for those of an owner whose memorandum names them (1.2 g).
     fn eligible_for_level_four(&self, owner: &AgencyId) -> bool {
         self.agreed.is_none() || self.agency == *owner || self.classes.contains(&ClassId::level_four(owner))
     }
 }
 
-/// Why a record is hidden; `None` where it is not. For the audit alone: no caller is told of what is hidden.
+/// Why a record is hidden, or `None` if it is visible. For the audit log only: callers never learn of hidden records.
 pub fn why_hidden(grants: &Grants, labels: &Labels) -> Option<Denial> {
     if !grants.agreed(labels.dataset) {
         return Some(Denial::Agreement);
@@ -110,8 +111,8 @@ pub fn visible(grants: &Grants, labels: &Labels) -> bool {
     why_hidden(grants, labels).is_none()
 }
 
-/// How much of a record is seen. A lookout on primary shows its action to every primary officer, whatever its level and
-/// dataset; a question at the desk never shows less than a whole record.
+/// How much of a record is visible. A lookout on primary shows its action to every primary officer, whatever its level
+/// and dataset. A subject query shows a record in full or not at all.
 pub fn sight(grants: &Grants, labels: &Labels, on_primary: bool, function: Function) -> Sight {
     if visible(grants, labels) {
         Sight::Full

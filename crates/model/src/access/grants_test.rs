@@ -1,4 +1,4 @@
-//! Each visibility rule by itself, and the laws of labels and grants as properties.
+//! Tests of each visibility rule, and property tests of labels and grants.
 
 use proptest::prelude::*;
 
@@ -24,12 +24,12 @@ fn with(change: impl FnOnce(&mut Principal)) -> Principal {
 }
 
 #[test]
-fn r15_level_one_is_seen_by_all_whose_investigation_bears_it() {
+fn r15_level_one_is_visible_to_all_with_a_sufficient_investigation() {
     assert_eq!(hidden(&officer(), &labels("ICE", AccessLevel::One, &[])), None);
 }
 
 #[test]
-fn r03_where_an_anaci_does_not_bear_it_ones_own_agencys_is_seen_and_anothers_by_its_owners_grant() {
+fn r03_an_anaci_sees_its_own_agencys_records_and_others_only_by_the_owners_grant() {
     let mut anaci = with(|it| it.level_one = false);
     assert_eq!(hidden(&anaci, &labels("CBP", AccessLevel::One, &[])), None);
     assert_eq!(hidden(&anaci, &labels("ICE", AccessLevel::One, &[])), Some(Denial::BackgroundType));
@@ -47,7 +47,7 @@ fn r17_one_class_is_enough_and_without_one_it_is_hidden() {
 }
 
 #[test]
-fn r18_named_or_creator_and_of_an_outside_agency_only_by_a_memorandum_that_names_him() {
+fn r18_level_four_needs_a_named_user_or_creator_and_a_memorandum_for_external_users() {
     let named = labels("ICE", AccessLevel::Four, &["U:smith"]);
     assert_eq!(hidden(&officer(), &named), None);
     assert_eq!(hidden(&with(|it| it.user = user("creator")), &named), None);
@@ -66,7 +66,7 @@ fn r18_named_or_creator_and_of_an_outside_agency_only_by_a_memorandum_that_names
 }
 
 #[test]
-fn r06_r30_a_set_that_was_not_opened_is_closed_to_everybody() {
+fn r06_r30_datasets_are_closed_by_default() {
     let mut record = labels("CBP", AccessLevel::One, &[]);
     record.dataset = Dataset::Seacats;
     for category in crate::access::principal::Category::ALL {
@@ -149,7 +149,7 @@ fn some_labels() -> impl Strategy<Value = Labels> {
         })
 }
 
-/// How many of the grants can be taken away one by one.
+/// Every variant of the grants with one grant removed.
 fn without(grants: &Grants) -> Vec<Grants> {
     let mut fewer = Vec::new();
     let mut less = |change: &dyn Fn(&mut Grants)| {
@@ -174,7 +174,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(20_000))]
 
     #[test]
-    fn visible_is_labels_that_meet_grants_in_a_dataset_that_is_open(grants in some_grants(), labels in some_labels()) {
+    fn a_record_is_visible_if_a_label_is_granted_and_its_dataset_is_open(grants in some_grants(), labels in some_labels()) {
         let indexed = labels.indexed();
         let meets = |granted: Vec<Label>| indexed.iter().any(|label| granted.contains(label));
         let eligible = match labels.visibility {

@@ -1,6 +1,6 @@
-//! Who may do and see what: the functions, the reasons of refusals, what the gate knows of a caller, his
-//! standing, and the labels by which lists and searches are cut to what he may see. The gate's policies say the same in
-//! Cedar (`access/`); tests there hold both against each other.
+//! Authorisation: functions, denial reasons, the facts about a caller, account eligibility, and the labels that filter
+//! lists and searches. The Cedar policies in `access/` express the same rules, and tests there check that the two
+//! agree.
 
 pub mod admission;
 pub mod admit;

@@ -29,7 +29,7 @@ const CREDENTIAL_ID_BYTES_MAX: usize = 1_023;
 const PUBLIC_KEY_BYTES_MAX: usize = 512;
 const HOST_BYTES_MAX: usize = 253;
 
-/// What every refused passkey reads as.
+/// The message for every refused passkey.
 pub const PASSKEY_REFUSED: &str = "this passkey was not accepted for this user: try again, or use your password. After \
                                    several failures, your control officer must unlock the account";
 
@@ -155,7 +155,7 @@ impl Passkeys {
         Self { user, keys: Vec::new(), spent: Vec::new(), confirmed: Vec::new(), version: 0 }
     }
 
-    /// Takes a challenge, once.
+    /// Consumes a challenge. Each can be used only once.
     pub fn spend(&mut self, challenge: RequestId, now: UnixMillis) -> Result<(), PasskeyFault> {
         let has_expired = |it: &RequestId| now.since(it.time()) >= CHALLENGE_MS;
         if has_expired(&challenge) || challenge.time().since(now) > SKEW_MS {
@@ -172,7 +172,7 @@ impl Passkeys {
         Ok(())
     }
 
-    /// Takes what a node has verified, once.
+    /// Accepts an assertion that a node has verified. Each can be used only once.
     pub fn take(&mut self, assertion: &Assertion, now: UnixMillis) -> Result<(), PasskeyFault> {
         let at = self.keys.iter().position(|it| it.id() == assertion.passkey).ok_or(PasskeyFault::Unknown)?;
         self.spend(assertion.challenge, now)?;
@@ -207,7 +207,7 @@ impl Passkeys {
         self.confirmed.contains(&(session.handle, session.factor))
     }
 
-    /// Without what every sign-in changes and only the directory reads.
+    /// A copy without the fields that every sign-in changes and only the directory reads.
     pub fn apart_from_sign_ins(mut self) -> Self {
         self.spent.clear();
         self.keys.iter_mut().for_each(|key| key.counter = 0);

@@ -1,5 +1,5 @@
-//! The access policies of one version as they are kept in the directory: their text and by whom. What a text means is known to
-//! `access/` alone; here is what holds of any.
+//! A version of the access policies as stored in the directory: their text, author and approver. Only `access/`
+//! interprets the text.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -10,21 +10,22 @@ use crate::base::ids::UserId;
 use crate::base::limits::ACCESS_POLICIES_BYTES_MAX;
 use crate::records::record::Stamp;
 
-/// One version of the access policies. Every version is kept as long as the audit, so that any decision can be made again.
+/// One version of the access policies. Every version is kept as long as the audit log, so that any decision can be
+/// replayed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicyBundle {
-    /// 1 is the first that anybody put.
+    /// The first stored version is 1.
     pub version: u64,
     /// The version of the Cedar language that the text is written in.
     pub cedar_language: String,
     /// SHA-256 of the schema that the text was checked against.
     pub schema_sha256: [u8; 32],
-    /// SHA-256 of the decisions that the text was held against before it was put.
+    /// SHA-256 of the test decisions that the text was checked against before it was stored.
     pub decisions_sha256: [u8; 32],
     /// All policies.
     pub text: String,
     pub author: UserId,
-    /// Somebody else than the author.
+    /// Never the author.
     pub approver: UserId,
 }
 
@@ -33,7 +34,7 @@ impl Stored for PolicyBundle {
     const VERSION: u8 = 1;
 }
 
-/// Policies that somebody proposes, with what they were checked against by the node that he asked.
+/// Proposed policies, with what the receiving node checked them against.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicyDraft {
     /// One more than the version in force.
@@ -44,7 +45,7 @@ pub struct PolicyDraft {
     pub text: String,
 }
 
-/// Policies that wait for another person's approval. There is one at a time: a later proposal takes its place.
+/// Policies awaiting a second person's approval. There is one proposal at a time, and a later one replaces it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProposedBundle {
     pub draft: PolicyDraft,
@@ -62,7 +63,7 @@ impl PolicyDraft {
         check(self.version, &self.text, &self.cedar_language)
     }
 
-    /// What tells it from any other draft, so that nobody approves another than he read.
+    /// Identifies this draft, so that an approver approves exactly what they read.
     pub fn digest(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
         hash.update(self.version.to_be_bytes());
@@ -74,14 +75,14 @@ impl PolicyDraft {
         hash.finalize().into()
     }
 
-    /// SHA-256 of the text alone, as `sha256sum` gives it of the file.
+    /// SHA-256 of the text alone, equal to `sha256sum` of the file.
     pub fn text_sha256(&self) -> [u8; 32] {
         sha256(&self.text)
     }
 
-    /// The bundle that it becomes by its approval.
+    /// Converts an approved draft into a bundle.
     pub fn approved(self, author: UserId, approver: UserId) -> PolicyBundle {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { version, cedar_language, schema_sha256, decisions_sha256, text } = self;
         PolicyBundle { version, cedar_language, schema_sha256, decisions_sha256, text, author, approver }
     }
@@ -106,14 +107,14 @@ fn check(version: u64, text: &str, cedar_language: &str) -> Result<(), Invalid> 
 }
 
 impl PolicyBundle {
-    /// SHA-256 of the text alone, as `sha256sum` gives it of the file.
+    /// SHA-256 of the text alone, equal to `sha256sum` of the file.
     pub fn text_sha256(&self) -> [u8; 32] {
         sha256(&self.text)
     }
 
     /// What was proposed.
     pub fn draft(&self) -> PolicyDraft {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Self { version, cedar_language, schema_sha256, decisions_sha256, text, author: _, approver: _ } =
             self.clone();
         PolicyDraft { version, cedar_language, schema_sha256, decisions_sha256, text }
@@ -161,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_draft_is_told_from_any_other_and_is_what_was_approved() {
+    fn a_draft_has_a_unique_digest_that_survives_approval() {
         let draft = bundle().draft();
         assert_eq!(draft.clone().approved(bundle().author, bundle().approver), bundle());
         let changes: [fn(&mut PolicyDraft); 5] = [
@@ -179,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn it_reads_as_it_was_stored() {
+    fn a_policy_bundle_round_trips() {
         let bytes = encode(&bundle()).expect("encodes");
         assert_eq!(decode::<PolicyBundle>(&bytes), Ok(bundle()));
     }

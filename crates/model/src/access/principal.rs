@@ -1,6 +1,6 @@
-//! What the gate knows of a caller when it decides: facts of his profile, his agency and its agreements, taken together at one
-//! applied index of the directory. Dates are compared with the decision's own time, so that a fact that lapses between two
-//! requests is seen by the second.
+//! The facts that authorisation uses about a caller: their profile, agency and agreements, read at one applied index of
+//! the directory. Dates are compared with the time of each decision, so an expiry between two requests affects the
+//! second.
 
 use std::collections::BTreeSet;
 
@@ -24,20 +24,20 @@ crate::coded! {
 crate::coded! {
     /// Kinds of background investigation (F15, F16).
     pub enum BackgroundKind {
-        /// Type 1: good for 10 years; data of other agencies on their owner's grant alone.
+        /// Type 1: valid for 10 years. Other agencies' data needs a grant from its owner.
         1 "anaci" => Anaci,
-        /// Type 2: good for 5 years.
+        /// Type 2: valid for 5 years.
         2 "bi" => Full,
     }
 }
 
-/// A caller as the gate knows him.
+/// A caller, as seen by authorisation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Principal {
     pub user: UserId,
     pub agency: AgencyId,
     pub category: Category,
-    /// Versions of profile and agreements, for the decision that is made on them.
+    /// The versions of the profile and agreements that a decision is based on.
     pub profile_version: u64,
     pub agreement_version: u64,
     /// A decision below this epoch is refused by every group that has the floor.
@@ -45,38 +45,38 @@ pub struct Principal {
 
     /// Closed, lapsed, suspended or not yet approved accounts are not active (R23).
     pub active: bool,
-    /// An adjudicated investigation that OPR does not hold (R01), its kind, and until when it is current (R02).
+    /// The kind and expiry (R02) of an adjudicated investigation that OPR does not hold (R01).
     pub background: Option<(BackgroundKind, UnixMillis)>,
-    /// Until when the course counts (R04).
+    /// When the course expires (R04).
     pub course_until: Option<UnixMillis>,
     /// A national, or a foreign service national (R05).
     pub national: bool,
     pub foreign_service_national: bool,
-    /// Until when the account is certified (R07).
+    /// When the account's certification expires (R07).
     pub certified_until: Option<UnixMillis>,
-    /// Until when the NCIC certification counts; asked of holders of such functions alone (R10).
+    /// When the NCIC certification expires. Only holders of NCIC functions need it (R10).
     pub ncic_until: Option<UnixMillis>,
-    /// Of an agency outside the department: what the agreements in force name (R06). None: no agreement is needed.
+    /// For an external agency, the scope of the agreements in force (R06). `None` if no agreement is needed.
     pub agreement: Option<AgreementScope>,
 
-    /// Functions of his roles (R11).
+    /// The functions of the caller's roles (R11).
     pub functions: BTreeSet<Function>,
-    /// Functions of transactions with their windows, from inclusive, to exclusive (R12).
+    /// Temporarily assigned functions, each with its inclusive start and exclusive end (R12).
     pub transactions: Vec<(Function, UnixMillis, UnixMillis)>,
-    /// Where he works (R14).
+    /// The stations where the caller works (R14).
     pub stations: BTreeSet<PortId>,
 
-    /// Datasets that he may see (F79).
+    /// The datasets that the caller may see (F79).
     pub datasets: BTreeSet<Dataset>,
-    /// Classes of users that he is in: his agency's own, and those of memoranda in force with their windows applied (R17).
+    /// The caller's classes: their agency's own, and those from memoranda currently in force (R17).
     pub classes: BTreeSet<ClassId>,
-    /// Whether level 1 records of other agencies are open to him (1.2 a).
+    /// Whether the caller may see other agencies' level 1 records (1.2 a).
     pub level_one: bool,
 }
 
 impl Principal {
-    /// A caller of the department whom nothing opens anything: no function, no station, no dataset, no class. For tests and
-    /// measurements, which say with `..` what he has beyond it; the directory's callers are made field by field.
+    /// A caller in the department without any function, station, dataset or class. Tests and benchmarks extend it with
+    /// `..`; production code sets every field explicitly.
     pub fn of_nothing(user: UserId, agency: AgencyId) -> Self {
         Self {
             user,
@@ -103,31 +103,32 @@ impl Principal {
     }
 }
 
-/// What the agreements of an agency name that are in force.
+/// The combined scope of an agency's agreements in force.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AgreementScope {
-    /// Until when the first of them that carries the access is in force and reviewed; None: none is.
+    /// The earliest time at which one of the agreements that grant the access ends or needs review. `None` if none is
+    /// in force.
     pub until: Option<UnixMillis>,
     pub functions: BTreeSet<Function>,
     pub datasets: BTreeSet<Dataset>,
-    /// Whether what is seen may be passed on (R27).
+    /// Whether the data may be redisseminated (R27).
     pub redissemination: bool,
 }
 
 impl Principal {
-    /// Whether he holds a function by role, or by a transaction that is open at a time.
+    /// Whether the caller holds a function through a role or an active temporary assignment.
     pub fn holds(&self, function: Function, now: UnixMillis) -> bool {
         self.functions.contains(&function) || self.transaction(function, now).is_some()
     }
 
-    /// The window of a transaction for a function that is open at a time, from inclusive, to exclusive.
+    /// The inclusive start and exclusive end of an active temporary assignment of a function.
     pub fn transaction(&self, function: Function, now: UnixMillis) -> Option<(UnixMillis, UnixMillis)> {
         let open =
             |(own, from, to): &&(Function, UnixMillis, UnixMillis)| *own == function && *from <= now && now < *to;
         self.transactions.iter().find(open).map(|(_, from, to)| (*from, *to))
     }
 
-    /// Whether he holds a function that needs the NCIC certification, be its transaction open or not.
+    /// Whether the caller holds a function that needs the NCIC certification, even through an inactive assignment.
     pub fn is_ncic_holder(&self) -> bool {
         let functions = self.functions.iter().chain(self.transactions.iter().map(|(function, ..)| function));
         functions.copied().any(Function::needs_ncic)

@@ -84,7 +84,7 @@ crate::numbered! {
     /// When an investigation was completed or a course was passed.
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
     pub enum When {
-        /// As of the signature of the person who records it.
+        /// At the time when the person who records it signs.
         1 => Attested(()),
         2 => At(UnixMillis),
     }

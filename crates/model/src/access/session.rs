@@ -1,7 +1,7 @@
 //! Sessions: who is signed on, from which certificate and station, and for how long.
 //!
-//! They are kept in the directory, so that every node knows them and an account that is suspended loses them everywhere at one
-//! index. A session is known by the SHA-256 of its handle; the handle itself is the caller's alone.
+//! Sessions are stored in the directory, so every node knows them and a suspension ends them everywhere at one log
+//! index. A session is identified by the SHA-256 of its handle; only the caller has the handle itself.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -16,17 +16,17 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::Hash;
 
-/// A session that nothing came from for so long has ended (AC-12).
+/// A session ends after this much inactivity (AC-12).
 pub const IDLE_MAX_MS: u64 = 15 * 60 * 1_000;
-/// A session ends after so long in any case (IA-11).
+/// The maximum lifetime of a session (IA-11).
 pub const TOTAL_MAX_MS: u64 = 12 * 60 * 60 * 1_000;
-/// A sign of life is written down when the last one is older than this, so that a question costs no write.
+/// Session activity is recorded only if the last record is older than this, so most queries cost no write.
 pub const SEEN_EVERY_MS: u64 = 30 * 1_000;
 
-/// A factor is fresh for so long, and then what gives powers asks for it again (step-up).
+/// How long an authentication counts as recent. After that, privileged actions require re-authentication (step-up).
 pub const FACTOR_FRESH_MS: u64 = 5 * 60 * 1_000;
 
-/// What asks for a fresh factor: what gives powers, or approves that they are given.
+/// The functions that require recent authentication: those that grant privileges or approve grants.
 pub const STEP_UP_FUNCTIONS: &[Function] = &[
     Function::FunctionGrant,
     Function::UserApprove,
@@ -37,7 +37,7 @@ pub const STEP_UP_FUNCTIONS: &[Function] = &[
     Function::DisclosureApprove,
 ];
 
-/// Sessions that one user may have at once (AC-10): the oldest ends when another begins.
+/// The maximum number of concurrent sessions per user (AC-10). A further session ends the oldest.
 pub fn sessions_max(category: Category) -> usize {
     match category {
         Category::General | Category::Supervisor => 2,
@@ -45,7 +45,8 @@ pub fn sessions_max(category: Category) -> usize {
     }
 }
 
-/// What is shown at each log-on and must be acknowledged (F43, AC-8). Whoever changes a letter of it asks everybody anew.
+/// The banner that must be acknowledged at each log-on (F43, AC-8). Any change to it requires everyone to acknowledge
+/// it again.
 pub const BANNER: &str = "\
 You are about to use a government system. It is for authorised use alone.
 Use of it is monitored, recorded and audited; you have no expectation of privacy in it.
@@ -58,16 +59,16 @@ pub fn banner_digest() -> Hash {
     Sha256::digest(BANNER.as_bytes()).into()
 }
 
-/// SHA-256 of a handle, by which its session is known.
+/// The SHA-256 of a handle, which identifies its session.
 pub fn digest_of(handle: &Handle) -> Hash {
     Sha256::digest(handle).into()
 }
 
-/// What the caller shows of his session: random, and nobody's but his.
+/// The random secret that a caller presents for a session.
 pub type Handle = [u8; 32];
 
 crate::coded! {
-    /// How somebody proved who he is.
+    /// How a user authenticated.
     pub enum LogOnPath {
         1 "certificate" => Certificate,
         2 "password" => Password,
@@ -84,16 +85,16 @@ pub struct Session {
     pub agency: AgencyId,
     pub station: PortId,
     pub path: LogOnPath,
-    /// SHA-256 of the certificate of the connection that it was begun on; it is good on no other.
+    /// SHA-256 of the client certificate that started the session. The session is valid only with that certificate.
     pub certificate: Option<Hash>,
     /// SHA-256 of the consent banner that was acknowledged (R08).
     pub banner: Hash,
-    /// The user's epoch when it began: an account that was suspended since has another.
+    /// The user's epoch when the session began. A later suspension changes the account's epoch.
     pub epoch: u64,
     pub begun: UnixMillis,
     pub seen: UnixMillis,
     pub locked: bool,
-    /// When its user last proved who he is.
+    /// When the user last authenticated.
     pub factor: UnixMillis,
 }
 
@@ -106,7 +107,7 @@ impl Stored for Session {
     }
 }
 
-/// Before there was a step-up: the one factor is that of the log-on.
+/// The layout from before step-up, in which the only authentication is the log-on.
 #[derive(Serialize, Deserialize)]
 struct SessionV1 {
     handle: Hash,
@@ -130,33 +131,33 @@ impl From<SessionV1> for Session {
     }
 }
 
-/// Why a session does not carry a request.
+/// Why a session is not valid for a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SessionFault {
-    /// Idle or total time is over, or the account has another epoch.
+    /// The idle timeout or maximum lifetime has passed, or the account's epoch has changed.
     Ended,
-    /// Begun on another certificate.
+    /// The session was started with another certificate.
     OtherCertificate,
     Locked,
 }
 
 impl Session {
-    /// Whether it has ended by its times.
+    /// Whether it has timed out.
     pub fn is_over(&self, now: UnixMillis) -> bool {
         now.since(self.seen) >= IDLE_MAX_MS || now.since(self.begun) >= TOTAL_MAX_MS
     }
 
-    /// Whether a sign of life at a time must be written down.
+    /// Whether activity at `now` must be recorded.
     pub fn is_stale(&self, now: UnixMillis) -> bool {
         now.since(self.seen) >= SEEN_EVERY_MS
     }
 
-    /// Whether its user proved himself lately enough for what gives powers.
+    /// Whether the user authenticated recently enough for privileged actions.
     pub fn is_fresh(&self, now: UnixMillis) -> bool {
         now.since(self.factor) < FACTOR_FRESH_MS
     }
 
-    /// Whether it carries a request that comes now on a connection with this certificate, of a user with this epoch.
+    /// Checks that the session is valid at `now` for this certificate and user epoch.
     pub fn check(&self, now: UnixMillis, certificate: Option<Hash>, epoch: u64) -> Result<(), SessionFault> {
         if self.is_over(now) || (self.epoch != epoch && !planted(KnownBug::SessionOutlivesSuspension)) {
             return Err(SessionFault::Ended);
@@ -168,7 +169,7 @@ impl Session {
     }
 }
 
-/// Which of a user's sessions end when another one begins: those that are over, and then the oldest beyond his number.
+/// The sessions of a user that end when a new one begins: the expired ones, then the oldest beyond the limit.
 pub fn displaced(mut held: Vec<Session>, category: Category, now: UnixMillis) -> Vec<Hash> {
     let (over, mut live): (Vec<Session>, Vec<Session>) = held.drain(..).partition(|session| session.is_over(now));
     live.sort_by_key(|session| (session.begun, session.handle));
@@ -221,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn t10_a_session_is_good_on_its_own_certificate_and_epoch_alone() {
+    fn t10_a_session_is_valid_only_for_its_certificate_and_epoch() {
         let session = session(1, NOW, NOW);
         let now = UnixMillis(NOW + 1);
         assert_eq!(session.check(now, Some([8; 32]), 3), Err(SessionFault::OtherCertificate));
@@ -232,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn a_factor_is_fresh_for_five_minutes_and_a_session_of_before_has_that_of_its_log_on() {
+    fn a_factor_is_fresh_for_five_minutes_and_old_sessions_use_their_log_on_time() {
         let now = session(1, NOW, NOW);
         assert!(
             now.is_fresh(UnixMillis(NOW + FACTOR_FRESH_MS - 1)) && !now.is_fresh(UnixMillis(NOW + FACTOR_FRESH_MS))
@@ -247,7 +248,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn nobody_has_more_sessions_than_his_number(
+        fn no_user_exceeds_the_session_limit(
             times in proptest::collection::vec((0u64..20 * 3_600_000, 0u64..3_600_000), 0..8),
             category in proptest::sample::select(Category::ALL),
         ) {
@@ -260,7 +261,7 @@ mod tests {
             prop_assert!(left.iter().all(|session| !session.is_over(now)));
             let live = all.iter().filter(|session| !session.is_over(now)).count();
             prop_assert_eq!(left.len(), live.min(sessions_max(category) - 1), "no more end than must");
-            // Those that stay began no earlier than those that ended while they were live.
+            // No surviving session is older than a live session that was displaced.
             let ended = all.iter().filter(|session| gone.contains(&session.handle) && !session.is_over(now)).map(|session| session.begun).max();
             prop_assert!(left.iter().all(|session| Some(session.begun) >= ended));
         }

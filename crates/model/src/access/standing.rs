@@ -1,8 +1,8 @@
-//! Whether a caller may do anything at all, use a function, and work at a station.
-//! There is no superuser: no category is spared any of it (R30).
+//! Checks whether a caller is eligible at all, may use a function, and may work at a station. There is no superuser:
+//! the checks apply to every category (R30).
 //!
-//! Each check comes in two forms: all reasons, which the policies in `access/` must give as well, and the first, which the
-//! audit shows as the reason.
+//! Each check has two forms. One returns all denial reasons, which the policies in `access/` must also give. The other
+//! returns the first, which the audit log records.
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
@@ -11,8 +11,8 @@ use crate::base::ids::PortId;
 use crate::base::time::UnixMillis;
 
 crate::coded! {
-    /// What stays open to somebody whose course or certification lapsed, so that he can renew it; and the end of a session,
-    /// which is open to everybody.
+    /// Actions that stay available after a course or certification lapses, so that the user can renew it. Ending a
+    /// session is always available.
     pub enum Remedy {
         1 "take-course" => TakeCourse,
         2 "recertify" => Recertify,
@@ -20,27 +20,27 @@ crate::coded! {
     }
 }
 
-/// What foreign service nationals may use: their profile is limited to questions and what these find (R05).
+/// The functions that foreign service nationals may use: only queries and viewing their results (R05).
 pub const FOREIGN_SERVICE_FUNCTIONS: &[Function] =
     &[Function::PrimaryQuery, Function::SubjectQuery, Function::RecordView, Function::OverrideList];
 
-/// What systems maintenance may use: nothing that reads or writes the content of a record, nor the audit, which names persons
-/// (R09). A list of what is allowed, so that a new function is closed until somebody thought of it.
+/// The functions that systems maintenance may use: none that reads or writes record content or the audit log, which
+/// names people (R09). This is an allowlist, so new functions are denied by default.
 pub const MAINTENANCE_FUNCTIONS: &[Function] =
     &[Function::MatchingPolicies, Function::ClusterStatus, Function::ClusterAdministration];
 
-/// What security administrators may use: they review the audit and whom it tells of, and end sessions; they read no record and
-/// change no powers (R09).
+/// The functions that security administrators may use. They review the audit log and its users, and end sessions, but
+/// read no records and change no privileges (R09).
 pub const SECURITY_ADMINISTRATOR_FUNCTIONS: &[Function] =
     &[Function::AuditRead, Function::FindingsRead, Function::ClusterStatus, Function::UserView, Function::SessionEnd];
 
-/// Whether something counts until a time that has not come: the boundary itself is too late.
+/// Whether `until` is still in the future. The boundary itself counts as expired.
 fn current(until: Option<UnixMillis>, now: UnixMillis) -> bool {
     until.is_some_and(|until| now < until)
 }
 
-/// Every reason for which a person may do nothing, in the order in which they are told (R23, R01, R02, R05, R10, R06, R04, R07):
-/// a lapsed NCIC certification is told before everything else that can be healed.
+/// Every reason that bars a person from all actions, in reporting order (R23, R01, R02, R05, R10, R06, R04, R07). A
+/// lapsed NCIC certification comes before all other renewable lapses.
 pub fn standing_denials(principal: &Principal, now: UnixMillis) -> Vec<Denial> {
     let stale = principal.background.is_some_and(|(_, until)| !current(Some(until), now));
     let outside_agreement = principal.agreement.as_ref().is_some_and(|agreement| !current(agreement.until, now));
@@ -57,14 +57,14 @@ pub fn standing_denials(principal: &Principal, now: UnixMillis) -> Vec<Denial> {
     ])
 }
 
-/// Whether a person is in standing.
+/// Checks that a person is eligible.
 pub fn standing(principal: &Principal, now: UnixMillis) -> Result<(), Denial> {
     first(standing_denials(principal, now))
 }
 
-/// Whether a remedy is open: a lapsed course, certification of the account or NCIC certification closes none, or two that
-/// lapse together would lock the user out for good. Whoever has no investigation, no agreement or no active account renews
-/// nothing by himself.
+/// Checks that a remedy is available. A lapsed course, account certification or NCIC certification blocks no remedy,
+/// because two simultaneous lapses would otherwise lock the user out permanently. A user without an investigation, an
+/// agreement or an active account cannot renew anything.
 pub fn remedy(principal: &Principal, remedy: Remedy, now: UnixMillis) -> Result<(), Denial> {
     let renewable = |denial: &Denial| matches!(denial, Denial::Course | Denial::Certification | Denial::Ncic);
     match remedy {
@@ -75,7 +75,7 @@ pub fn remedy(principal: &Principal, remedy: Remedy, now: UnixMillis) -> Result<
     }
 }
 
-/// Every reason for which a person may not use a function, in the order in which they are told (R11, R12, R06, R09, R05).
+/// Every reason that bars a person from a function, in reporting order (R11, R12, R06, R09, R05).
 pub fn function_denials(principal: &Principal, function: Function, now: UnixMillis) -> Vec<Denial> {
     let holds = principal.holds(function, now);
     let by_transaction = principal.transactions.iter().any(|(own, ..)| *own == function);
@@ -90,7 +90,8 @@ pub fn function_denials(principal: &Principal, function: Function, now: UnixMill
     ])
 }
 
-/// Whether a person may use a function. That he may use it on a record is another question; he needs both (R13).
+/// Checks that a person may use a function. Access to a particular record is checked separately, and both are required
+/// (R13).
 pub fn function(principal: &Principal, function: Function, now: UnixMillis) -> Result<(), Denial> {
     first(function_denials(principal, function, now))
 }
@@ -110,8 +111,8 @@ pub fn station(principal: &Principal, station: &PortId) -> Result<(), Denial> {
     if principal.stations.contains(station) { Ok(()) } else { Err(Denial::Station) }
 }
 
-/// Every reason for which a system link may not use a function. It has no investigation and takes no course; it acts under an
-/// agreement of its own that names what it does (R29), holds the function (R11, R12), and can be suspended (R23).
+/// Every reason that bars a system link from a function. A system needs no investigation or course. It needs its own
+/// agreement that covers the action (R29), must hold the function (R11, R12), and can be suspended (R23).
 pub fn system_denials(principal: &Principal, function: Function, now: UnixMillis) -> Vec<Denial> {
     let named = |agreement: &crate::access::principal::AgreementScope| {
         current(agreement.until, now) && agreement.functions.contains(&function)

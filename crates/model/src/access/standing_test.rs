@@ -1,4 +1,4 @@
-//! Each rule of standing, function and station by itself.
+//! Tests of each eligibility, function and station rule.
 
 use super::*;
 use crate::access::principal::AgreementScope;
@@ -25,7 +25,7 @@ fn agreement(until: UnixMillis, functions: &[Function]) -> Option<AgreementScope
 }
 
 #[test]
-fn an_officer_in_standing_stands_until_the_millisecond_at_which_his_facts_lapse() {
+fn an_officer_is_eligible_until_the_exact_millisecond_of_expiry() {
     assert_eq!(standing(&officer(), before()), Ok(()));
     assert_eq!(
         standing_denials(&officer(), lapsed()),
@@ -34,7 +34,7 @@ fn an_officer_in_standing_stands_until_the_millisecond_at_which_his_facts_lapse(
 }
 
 #[test]
-fn r23_who_is_suspended_does_nothing_but_log_off() {
+fn r23_a_suspended_user_can_only_log_off() {
     let suspended = with(|it| it.active = false);
     assert_eq!(standing(&suspended, before()), Err(Denial::Suspended));
     assert_eq!(remedy(&suspended, Remedy::TakeCourse, before()), Err(Denial::Suspended));
@@ -49,7 +49,7 @@ fn r01_without_an_investigation_nothing_is_open() {
 }
 
 #[test]
-fn r02_an_investigation_ages() {
+fn r02_an_investigation_expires() {
     let until = |ms| with(|it| it.background = it.background.map(|(kind, _)| (kind, UnixMillis(ms))));
     assert_eq!(standing(&until(NOW.0 + 1), NOW), Ok(()));
     assert_eq!(standing(&until(NOW.0), NOW), Err(Denial::BackgroundStale));
@@ -69,7 +69,7 @@ fn r05_foreign_service_nationals_use_what_their_profile_is_limited_to() {
 }
 
 #[test]
-fn r06_an_agency_outside_works_under_an_agreement_that_names_the_function() {
+fn r06_an_external_agency_needs_an_agreement_that_names_the_function() {
     let outside = |until| {
         with(|it| {
             it.agreement = agreement(until, &[Function::SubjectQuery]);
@@ -84,7 +84,7 @@ fn r06_an_agency_outside_works_under_an_agreement_that_names_the_function() {
 }
 
 #[test]
-fn r04_r07_r10_what_lapsed_closes_all_but_its_remedy() {
+fn r04_r07_r10_a_lapse_blocks_everything_but_its_remedy() {
     let lapsed = with(|it| {
         it.course_until = None;
         it.certified_until = Some(NOW);
@@ -98,7 +98,7 @@ fn r04_r07_r10_what_lapsed_closes_all_but_its_remedy() {
 }
 
 #[test]
-fn r10_the_certification_is_asked_of_holders_alone_be_their_transaction_open_or_not() {
+fn r10_only_holders_need_the_certification_even_if_their_transaction_is_inactive() {
     assert_eq!(standing(&officer(), NOW), Ok(()));
     let ended = with(|it| it.transactions = vec![(Function::NcicQuery, UnixMillis(0), UnixMillis(1))]);
     assert_eq!(standing(&ended, NOW), Err(Denial::Ncic));

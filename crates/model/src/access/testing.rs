@@ -19,7 +19,7 @@ pub fn user(text: &str) -> UserId {
     UserId::new(text).expect("a code")
 }
 
-/// An officer of CBP in standing, with no function.
+/// An eligible CBP officer without any function.
 pub fn officer() -> Principal {
     let later = Some(UnixMillis(NOW.0 + 1));
     Principal {

@@ -1,5 +1,5 @@
-//! What the matcher compares is the identifiers of a lookout. Here records of other kinds, and people who stood at a
-//! lane, are put into that form, so that one score says how like a question any of them is (F24).
+//! Converts other kinds of record, and travellers seen at a lane, into the lookout form that the matcher compares. One
+//! score then measures how well any of them matches a query (F24).
 
 use crate::base::date::BirthDate;
 use crate::identity::fields::{Country, CountryRole, Document, DocumentKind, Name, NameKind, Plate};
@@ -23,7 +23,7 @@ fn document(kind: DocumentKind, number: &str) -> Document {
 }
 
 impl SubjectRecord {
-    /// What identifies the subject, as the matcher takes it.
+    /// The subject's identifiers, in the matcher's form.
     pub fn likeness(&self) -> Lookout {
         let licences = self.licences.iter().map(|licence| document(DocumentKind::DriverLicence, &licence.number));
         Lookout {
@@ -42,7 +42,7 @@ impl SubjectRecord {
 }
 
 impl TravelDocument {
-    /// What identifies its holder, as the matcher takes it.
+    /// The holder's identifiers, in the matcher's form.
     pub fn likeness(&self) -> Lookout {
         let holder = Query {
             birth_date: self.birth_date.map(BirthDate::exact),
@@ -55,7 +55,7 @@ impl TravelDocument {
 }
 
 impl Query {
-    /// The traveller whom it asks about, with the plate of his vehicle, as the matcher takes a record.
+    /// The queried traveller and vehicle plate, as a record for the matcher.
     pub fn likeness(&self) -> Lookout {
         let national = |code: &String| Country { role: CountryRole::Nationality, code: code.clone() };
         Lookout {
@@ -70,7 +70,7 @@ impl Query {
 }
 
 impl Crossing {
-    /// The question that a lane would ask about who crossed.
+    /// The query that a lane would make for this traveller.
     pub fn question(&self) -> Query {
         Query {
             name: self.name.clone(),

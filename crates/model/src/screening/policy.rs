@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_that_is_for_list_and_purpose_holds() {
+    fn the_first_policy_for_a_list_and_purpose_applies() {
         let policies = Policies {
             version: 3,
             policies: vec![
@@ -253,7 +253,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_record_is_searched_by_what_holds_for_it(policies in proptest::collection::vec(some_policy(), 0..5), asked in proptest::option::of(0u32..1_000_000)) {
+        fn each_record_is_searched_under_its_own_policy(policies in proptest::collection::vec(some_policy(), 0..5), asked in proptest::option::of(0u32..1_000_000)) {
             let policies = Policies { version: 1, policies };
             let asked = asked.map(Score::from_parts);
             for why in PURPOSES {

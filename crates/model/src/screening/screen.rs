@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_question_without_a_letter_or_digit_is_refused_by_field() {
+    fn a_query_without_a_letter_or_digit_is_refused_by_field() {
         for name in ["???", "★★★", "-'.", "\u{640}\u{640}", "\u{2bc}\u{301}"] {
             let error = asks(Some(name), None).validate().expect_err(name);
             assert_eq!(error.to_string(), "name: holds no letter or digit");
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn t02_a_question_of_initials_alone_is_refused_by_field_and_short_names_are_not() {
+    fn t02_a_query_of_only_initials_is_refused_by_field_and_short_names_are_not() {
         for name in ["J", "j.", "J K", "J. K. ", "Ω", "Ж", "É", "E\u{301}", "Ｘ", "D'", "7", "ع"] {
             let error = asks(Some(name), None).validate().expect_err(name);
             assert_eq!(error.field, "name", "{name}");
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nothing_speaks_for_is_no_hit() {
+    fn a_zero_score_is_not_a_hit() {
         let mut hits = vec![hit(1, 0), hit(2, 1), hit(3, 7_000)];
         rank(&mut hits, 10);
         assert_eq!(hits.iter().map(|hit| hit.score.parts()).collect::<Vec<_>>(), [7_000, 1]);

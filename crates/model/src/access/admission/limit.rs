@@ -4,12 +4,12 @@ use super::{Nanos, SLOWER_MAX};
 
 /// Answers between two adjustments.
 pub(super) const WINDOW: u32 = 32;
-/// Under load, the usual time grows by at most this part of itself in a window.
+/// Under load, the usual time grows by at most `1 / DRIFT` of itself per window.
 const DRIFT: u64 = 4_096;
-/// Without load it moves this part of the way to the window's mean: lists grow, and leaders move away.
+/// Without load it moves `1 / CALM_STEP` of the way to the window's mean, because lists grow and leaders move.
 const CALM_STEP: u64 = 8;
 
-/// How many requests work at a time: more while that slows nobody, fewer when it does.
+/// The concurrency limit. It grows while latency stays normal and shrinks when latency rises.
 #[derive(Debug, Clone)]
 pub struct Limit {
     least: usize,

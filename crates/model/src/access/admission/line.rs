@@ -6,12 +6,14 @@ use super::pace::Pace;
 use super::{Limit, MILLISECOND, Nanos, Priority, SECOND};
 use crate::base::limits::ADMISSION_QUEUE_MAX;
 
-/// So many low-priority requests under way are a crowd, and so are fewer batch steps, which can be large.
+/// The number of low-priority requests in flight that counts as a crowd. The number for batch steps is lower, because
+/// they can be large.
 const CROWD: usize = 6;
 const BATCH_CROWD: usize = 3;
-/// A paced request is refused on arrival if so many are queued before it, and their pauses last so long.
+/// A paced request is refused on arrival if this many are queued before it and their pauses add up to this time.
 const BACKLOG: (u64, Nanos) = (64, 250 * MILLISECOND);
-/// One permit in so many goes to the low priorities first, and one of theirs in so many to batches, so that none starves.
+/// One in this many permits goes to the low priorities first, and one in this many of theirs to batches, so that none
+/// starves.
 const LAST_FIRST: u64 = 16;
 const BATCH_FIRST: u64 = 4;
 /// Parked requests of primary for each permit of the highest limit. Other priorities have one.

@@ -10,7 +10,7 @@ fn admitted(line: &mut Line<u32>, now: Nanos) -> Vec<(u32, bool)> {
 }
 
 #[test]
-fn a_free_place_goes_to_the_first_priority_that_waits_and_within_it_to_who_came_first() {
+fn permits_are_granted_by_priority_then_in_arrival_order() {
     let mut line = Line::new(Limit::fixed(1));
     assert_eq!(line.enter(Priority::Subject, false, 0, || 0), Entry::In);
     for (number, priority) in
@@ -29,12 +29,12 @@ fn a_free_place_goes_to_the_first_priority_that_waits_and_within_it_to_who_came_
 }
 
 #[test]
-fn batches_never_hold_more_than_their_share_and_get_a_place_in_sixteen() {
+fn batches_stay_within_their_share_and_get_one_permit_in_sixteen() {
     let mut line = Line::new(Limit::fixed(8));
     let entered: Vec<Entry> = (0..4).map(|number| line.enter(Priority::Batch, false, 0, || number)).collect();
     assert_eq!(entered.iter().filter(|entry| **entry == Entry::In).count(), 2, "a quarter");
     assert_eq!(line.enter(Priority::Primary, false, 0, || 9), Entry::In, "the rest is for others");
-    // A stream of primary questions that never ends: the batch still gets on.
+    // The batch makes progress despite an endless stream of primary queries.
     let mut line = Line::new(Limit::fixed(1));
     assert_eq!(line.enter(Priority::Primary, false, 0, || 0), Entry::In);
     line.enter(Priority::Batch, false, 0, || 1);
@@ -47,30 +47,30 @@ fn batches_never_hold_more_than_their_share_and_get_a_place_in_sixteen() {
             break;
         }
     }
-    // The place that was free at first is one of them.
+    // The permit that was free at the start counts as one turn.
     assert_eq!(turns + 1, LAST_FIRST);
 }
 
 #[test]
-fn a_burst_may_wait_and_a_queue_that_stands_makes_nobody_late() {
+fn a_burst_may_wait_but_a_standing_queue_times_out_early() {
     let mut line = Line::new(Limit::fixed(1));
     assert_eq!(line.enter(Priority::Primary, false, 0, || 0), Entry::In);
     line.enter(Priority::Primary, false, 0, || 1);
     assert_eq!(admitted(&mut line, 900 * MILLISECOND), [], "a burst waits");
     line.enter(Priority::Primary, false, 900 * MILLISECOND, || 2);
-    // The first waited too long; and since the queue was never empty since, the second waits 400 ms and no more.
+    // The first timed out. The queue has not been empty since, so the second waits at most 400 ms.
     assert_eq!(admitted(&mut line, 1_100 * MILLISECOND), [(1, false)]);
     assert_eq!(admitted(&mut line, 1_301 * MILLISECOND), [(2, false)]);
     line.enter(Priority::Primary, false, 1_400 * MILLISECOND, || 3);
     assert_eq!(admitted(&mut line, 2_000 * MILLISECOND), [], "it was empty: a burst may wait again");
-    // Batches and revocations wait as long as it takes.
+    // Batches and revocations have no timeout.
     line.enter(Priority::Batch, false, 0, || 4);
     line.enter(Priority::Control, false, 0, || 5);
     assert_eq!(admitted(&mut line, 100 * SECOND), [(3, false)]);
 }
 
 #[test]
-fn places_become_fewer_where_more_make_answers_slow_and_more_again_where_they_do_not() {
+fn the_limit_shrinks_when_latency_rises_and_grows_when_it_does_not() {
     let mut line: Line<u32> = Line::new(Limit::between(4, 16, 64));
     let mut window = |full: bool, took: Nanos| {
         let places = line.places();
@@ -176,7 +176,7 @@ fn a_late_lane_leaves_a_flood_eight_requests_a_second_of_which_desk_and_batches_
 }
 
 #[test]
-fn beside_the_lane_a_flood_is_served_by_pauses_whose_ends_are_called_for_and_who_would_wait_in_vain_is_told() {
+fn a_flood_beside_the_lane_is_paced_by_alarms_and_its_backlog_is_refused() {
     let mut line: Line<u32> = Line::new(Limit::between(16, 16, 64));
     let now = 10 * SECOND;
     for _ in 0..WINDOW {
@@ -211,10 +211,10 @@ fn beside_the_lane_a_flood_is_served_by_pauses_whose_ends_are_called_for_and_who
 }
 
 proptest! {
-    /// Whatever comes and goes, in whatever order: places and queues keep their bounds, everybody who waited is told once,
-    /// and no place stays empty while somebody waits who may have it.
+    /// For any sequence of operations, permits and queues stay within their limits, every waiter is woken exactly once,
+    /// and no permit stays free while an eligible request waits.
     #[test]
-    fn places_and_queues_keep_their_bounds_and_nobody_is_forgotten(
+    fn permits_and_queues_stay_bounded_and_no_waiter_is_lost(
         steps in proptest::collection::vec((0_usize..6, 0_u8..4, 0_u64..50), 1..300),
         places in 1_usize..12,
     ) {

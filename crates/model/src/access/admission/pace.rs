@@ -1,56 +1,57 @@
 //! The pause between low-priority requests, which is all that slows them for the lanes (decision 62).
 //!
 //! One request at a time can keep a small machine busy, so permits cannot protect the lanes. In a flood the pause grows
-//! while lanes are late, and decays by itself. The rate may grow by half in a window, so that a flood is met before it has
-//! made anybody late. Without a flood there is no pause: a machine has slow moments of its own.
+//! while lanes are late, and decays by itself. The rate may grow by half per window, so a flood is throttled before it
+//! delays the lanes. Without a flood there is no pause, because a machine is sometimes slow for other reasons.
 
 use super::{MILLISECOND, Nanos, SECOND, SLOWER_MAX};
 
-/// Each request that finds a crowd counts for so long; it is a flood from sixteen of them on.
+/// How long each request that finds a crowd is counted. Sixteen of them make a flood.
 const CROWD_COUNTS: Nanos = 250 * MILLISECOND;
 const FLOOD_FROM: Nanos = 16 * CROWD_COUNTS;
-/// It lasts so long after the last of them at most: those who were refused come again within that time.
+/// The longest that a flood lasts after the last such request. Refused clients retry within this time.
 const FLOOD_LASTS: Nanos = 3 * SECOND;
-/// A window is judged after so many answers at the lane, and no sooner than this: few answers tell nothing, and many in a moment neither.
+/// The minimum number of lane answers in a window, followed by its minimum duration. Too few answers, or too short a
+/// time, give no reliable signal.
 const ANSWERS_MIN: u64 = 5;
 const WINDOW_MIN: Nanos = 100 * MILLISECOND;
-/// Where the lane asks seldom it ends all the same.
+/// A window ends after this time even if the lanes are nearly idle.
 const WINDOW_MAX: Nanos = SECOND;
-/// However late the lane is, eight a second are served.
+/// However late the lanes are, eight low-priority requests are served per second.
 const PAUSE_MAX: Nanos = 125 * MILLISECOND;
-/// In this time a pause shrinks to nothing, unless the lane is late again.
+/// A pause decays to zero over this time, unless the lanes are late again.
 const RECOVERY: Nanos = 2 * SECOND;
-/// After a quiet time one is served in so many times what an answer usually takes.
+/// The initial pause after a quiet period, as a multiple of the usual latency.
 const OPENING: u64 = 4;
-/// So many may come together.
+/// The number of requests that may be served in a burst.
 const BURST: u64 = 4;
 
 #[derive(Debug, Clone, Default)]
 struct Window {
     since: Nanos,
-    /// Answers at the lane, those that were late, and what all took together.
+    /// The number of lane answers, how many were late, and their total latency.
     answers: u64,
     late: u64,
     took: Nanos,
-    /// Of those who can wait.
+    /// Low-priority requests served.
     served: u64,
 }
 
 /// The pace of one node.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Pace {
-    /// What an answer at the lane takes on an idle node; 0: not known yet, and nobody pauses.
+    /// The lane latency on an idle node. Zero until it is known, which disables pauses.
     usual: Nanos,
-    /// What the last two answers at the lane took.
+    /// The latencies of the last two lane answers.
     latest: [Nanos; 2],
     window: Window,
-    /// The pause by which they come a half more often than in the last window.
+    /// The pause that gives 1.5 times the rate of the last window.
     growing: Nanos,
     /// The pause when the lane was last late, and when that was.
     slowed: (Nanos, Nanos),
-    /// When the pauses of all who were served are over.
+    /// When the pauses of all served requests end.
     rested_at: Nanos,
-    /// When all who found a crowd are forgotten.
+    /// When the last request that found a crowd stops counting.
     calm_at: Nanos,
 }
 
@@ -59,7 +60,7 @@ impl Pace {
         self.calm_at.saturating_sub(now) >= FLOOD_FROM
     }
 
-    /// The pause between two of them now.
+    /// The current pause between two low-priority requests.
     pub(super) fn pause(&self, now: Nanos) -> Nanos {
         if !self.is_flood(now) {
             return 0;
@@ -67,9 +68,10 @@ impl Pace {
         self.left_of_slowing(now).max(self.growing.min(self.opening())).max(self.backlog()).min(PAUSE_MAX)
     }
 
-    /// After which time the next one may be served.
+    /// The time until the next low-priority request may be served.
     pub(super) fn wait(&self, now: Nanos) -> Nanos {
-        // A pause that grows must not let more come together. Timers tick in milliseconds: a shorter wait would be a longer one.
+        // A growing pause must not allow a larger burst. Timers tick in milliseconds, so a shorter wait would be
+        // rounded up.
         let early = (BURST - 1) * self.pause(now).min(self.opening()) + MILLISECOND;
         self.rested_at.saturating_sub(now.saturating_add(early))
     }
@@ -80,7 +82,7 @@ impl Pace {
             self.calm_at.max(now).saturating_add(CROWD_COUNTS).min(now.saturating_add(FLOOD_FROM + FLOOD_LASTS));
     }
 
-    /// The lane was answered.
+    /// Records the latency of a lane answer.
     pub(super) fn answered(&mut self, took: Nanos, usual: Nanos, now: Nanos) {
         self.usual = usual;
         self.latest = [self.latest[1], took];
@@ -90,7 +92,7 @@ impl Pace {
         self.judge(now);
     }
 
-    /// One of them is served; `beside_the_lane`: the next one waits for the pause after him.
+    /// Records a served low-priority request. With `beside_the_lane`, the next one must wait for the pause.
     pub(super) fn served(&mut self, beside_the_lane: bool, now: Nanos) {
         self.judge(now);
         self.window.served += 1;
@@ -122,11 +124,11 @@ impl Pace {
         }
         let apart = lasted / served.max(1);
         self.growing = apart / 3 * 2;
-        // Most, and not their mean: one traveller with a common name is no sign of anything.
+        // Use the majority, not the mean: one slow query for a common name does not indicate overload.
         if answers >= ANSWERS_MIN && late * 2 > answers {
             let pause = match served {
                 0 => self.left_of_slowing(now),
-                // If few came, it was not for a pause.
+                // If few requests arrived, the pause was not the cause.
                 _ => self.left_of_slowing(now).max(apart.min(took / answers)).min(PAUSE_MAX) / 2 * 3,
             };
             self.slowed = (pause.min(PAUSE_MAX), now);
@@ -143,7 +145,7 @@ mod tests {
 
     const USUAL: Nanos = 4 * MILLISECOND;
 
-    /// A lane that is answered fifty times a second, beside ten thousand a second who can wait.
+    /// A lane with fifty queries a second, beside ten thousand low-priority requests a second.
     struct Flood {
         pace: Pace,
         now: Nanos,
@@ -157,7 +159,8 @@ mod tests {
             Self { pace, now: 10 * SECOND }
         }
 
-        /// How many are served in so many milliseconds; `took` is told the number of the lane's answer and how many were served since the last.
+        /// Returns how many requests are served in this many milliseconds. `took` receives the index of the lane answer
+        /// and the number served since the previous one.
         fn served(&mut self, milliseconds: u64, took: impl Fn(u64, u64) -> Nanos) -> u64 {
             let (mut served, mut before) = (0, 0);
             for step in 1..=milliseconds * 10 {
@@ -177,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_is_let_in_little_by_little_and_wholly_where_the_lane_stays_quick() {
+    fn a_flood_ramps_up_to_full_rate_while_the_lane_stays_fast() {
         let mut flood = Flood::after_a_quiet_time();
         assert!(flood.served(100, |_, _| USUAL) <= 100 * MILLISECOND / (OPENING * USUAL) + BURST + 1);
         flood.served(2_000, |_, _| USUAL);
@@ -185,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lane_that_is_late_leaves_eight_a_second_and_all_again_when_it_is_quick() {
+    fn a_late_lane_limits_a_flood_to_eight_a_second_until_it_recovers() {
         let mut flood = Flood::after_a_quiet_time();
         flood.served(2_000, |_, _| 5 * USUAL);
         let served = flood.served(10_000, |_, _| 5 * USUAL);
@@ -203,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn answers_that_take_long_by_themselves_slow_nobody() {
+    fn inherently_slow_answers_cause_no_throttling() {
         let mut flood = Flood::after_a_quiet_time();
         let every_third = |number, _| if number % 3 == 0 { 50 * USUAL } else { USUAL };
         flood.served(3_000, every_third);
@@ -211,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn they_get_about_what_the_lane_leaves() {
+    fn low_priority_requests_get_about_the_spare_capacity() {
         for bears in [100, 1_000] {
             let mut flood = Flood::after_a_quiet_time();
             let took = |_, since_the_last: u64| if since_the_last * 50 > bears { 3 * USUAL } else { USUAL };
@@ -239,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_pauses_while_nothing_is_known_of_the_lane() {
+    fn there_is_no_pause_until_the_lane_latency_is_known() {
         let mut pace = Pace::default();
         for now in (0..5_000).map(|step| step * MILLISECOND) {
             pace.crowded(now);
@@ -251,7 +254,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_the_lane_takes_the_next_one_is_served_within_a_burst_of_the_longest_pauses(
+        fn the_wait_is_bounded_for_any_lane_latency(
             steps in proptest::collection::vec((0_u64..200, 0_u64..5_000, 0_u64..100), 1..300),
         ) {
             let (mut pace, mut now) = (Pace::default(), 0);

@@ -1,9 +1,10 @@
-//! How much may be shown to whom: data, put as a whole. What a set leaves out is as it is built in.
+//! Daily quotas on the records shown to callers. The configuration is replaced as a whole, and omitted values take
+//! their defaults.
 //!
-//! The numbers that are built in are such that no honest officer meets them. At the desk: a hundred travellers in a
-//! long shift, ten hits each, is a thousand records. At the lane: a hundred travellers an hour for twelve hours, four records each.
-//! An agency of the department: of a million people who cross in a day three in a hundred go to secondary inspection, five records
-//! each. One outside it: a thousand officers, ten records each.
+//! The defaults are high enough that normal work never reaches them. Subject queries: a hundred travellers in a long
+//! shift with ten hits each make a thousand records. The lane: a hundred travellers an hour for twelve hours, with four
+//! records each. An agency of the department: 3% of a million daily travellers go to secondary inspection, with five
+//! records each. An external agency: a thousand officers with ten records each.
 
 use std::collections::BTreeMap;
 
@@ -19,19 +20,20 @@ use crate::base::limits::{BUDGET_EXCEPTIONS_MAX, BUDGET_MAX};
 use crate::records::record::Stamp;
 
 crate::coded! {
-    /// On which way records are shown: each has a budget of its own, and its own end.
+    /// A channel through which records are shown. Each has its own quota and its own behaviour when that is spent.
     pub enum Way {
-        /// Questions, views and lists at the desk. Who has spent this is refused until a part of it is forgotten.
+        /// Subject queries, views and lists. Over quota, the caller is refused until some records age out of the count.
         1 "desk" => Desk,
-        /// Questions at the lane, which is never stopped: beyond the budget a hit shows what every lane sees, and no more.
+        /// Lane queries, which are never refused. Over quota, a hit shows only the minimal data that every lane sees.
         2 "lane" => Lane,
-        /// Files of questions, comparisons, and systems, which ask for many people: beyond the budget they go on, slowly.
+        /// Batch queries, comparisons, and systems that act for many users. Over quota, they continue at a throttled
+        /// rate.
         3 "vetting" => Vetting,
     }
 }
 
 impl Way {
-    /// The way of what is done by a function; `None` where it shows no records, or shows them as evidence to who watches others.
+    /// The channel that a function uses. `None` if it shows no records, or shows them only as evidence for oversight.
     pub fn of(function: Function, is_system: bool) -> Option<Self> {
         use Function as F;
         match function {
@@ -97,26 +99,26 @@ impl Way {
     }
 }
 
-/// Budgets: records within a day.
+/// Quotas, in distinct records per day.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Budgets {
-    /// Of one account at the desk.
+    /// Per account, for subject queries.
     pub desk: u32,
-    /// Of one account at the lane.
+    /// Per account, at the lane.
     pub lane: u32,
-    /// Of one account that vets files, and of one system.
+    /// Per account for batch vetting, and per system.
     pub vetting: u32,
-    /// Of all accounts of an agency of the department together, at the desk.
+    /// For the subject queries of all accounts of one agency of the department together.
     pub agency: u32,
-    /// The same of an agency outside it.
+    /// The same for an external agency.
     pub agency_outside: u32,
-    /// What an account has at the desk in any case: while its agency has spent its own, those are stopped who were shown more, and
-    /// the others go on.
+    /// The subject query quota that every account is guaranteed. When an agency has spent its quota, only accounts
+    /// above this are refused.
     pub sparing: u32,
-    /// At the desk, of who holds the role: of several the most, and instead of `desk`.
+    /// Subject query quotas by role, which replace `desk`. A user with several roles gets the highest.
     pub roles: BTreeMap<RoleId, u32>,
-    /// Of single agencies.
+    /// Quotas of individual agencies.
     pub agencies: BTreeMap<AgencyId, u32>,
 }
 
@@ -135,7 +137,7 @@ impl Default for Budgets {
     }
 }
 
-/// The budgets that somebody put; as long as nobody has, those that are built in hold.
+/// The configured quotas. The defaults apply until some are set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BudgetsInForce {
     pub budgets: Budgets,
@@ -148,19 +150,19 @@ impl Stored for BudgetsInForce {
     const VERSION: u8 = 1;
 }
 
-/// What one caller may be shown on one way.
+/// One caller's quota on one channel.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Allowance {
-    /// His own budget.
+    /// The caller's own quota.
     pub own: u32,
-    /// That of his agency, where it counts.
+    /// The agency's quota, if it applies.
     pub agency: Option<u32>,
-    /// What he has in any case.
+    /// The guaranteed minimum.
     pub sparing: u32,
 }
 
 impl Budgets {
-    /// The budgets' object in request memory and audit.
+    /// The id of the quota configuration in request deduplication and audit events.
     pub fn object() -> RecordId {
         RecordId::of_object("budgets", "")
     }
@@ -184,7 +186,7 @@ impl Budgets {
         Ok(())
     }
 
-    /// What somebody of an agency may be shown who holds these roles, so many times.
+    /// The quota of a user of an agency with these roles, scaled by a factor.
     pub fn allowance<'a>(
         &self,
         way: Way,
@@ -200,19 +202,19 @@ impl Budgets {
         let usual = if agency.external { self.agency_outside } else { self.agency };
         let together = self.agencies.get(&agency.id).copied().unwrap_or(usual);
         let times = |budget: u32| budget.saturating_mul(times.max(1));
-        // One bot must not slow the lanes of a whole agency, nor its vetting.
+        // One bot must not slow down the lanes or the vetting of a whole agency.
         let agency = (way == Way::Desk).then_some(times(together));
         Allowance { own: times(own), agency, sparing: times(self.sparing) }
     }
 }
 
 impl Allowance {
-    /// Whether so much may have been shown to him, and to his agency.
+    /// Whether these counts for the caller and the agency are within the quota.
     pub fn allows(&self, own: u32, agency: u32) -> bool {
         own <= self.own && (own <= self.sparing || self.agency.is_none_or(|most| agency <= most))
     }
 
-    /// Whether nothing more is left after so much.
+    /// Whether these counts use up the quota.
     pub fn is_spent(&self, own: u32, agency: u32) -> bool {
         !self.allows(own.saturating_add(1), agency.saturating_add(1))
     }
@@ -254,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn t02_who_was_shown_little_goes_on_while_his_agency_has_spent_its_budget() {
+    fn t02_a_light_user_continues_when_the_agency_has_spent_its_budget() {
         let allowance = Allowance { own: 20, agency: Some(100), sparing: 5 };
         assert!(allowance.allows(20, 100) && !allowance.allows(21, 100));
         assert!(!allowance.allows(6, 101) && allowance.allows(5, 101));
@@ -280,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn t02_whatever_shows_records_at_the_desk_counts_and_the_lane_and_evidence_do_not_stop() {
+    fn t02_all_desk_functions_count_and_the_lane_and_evidence_are_never_refused() {
         assert_eq!(Way::of(Function::PrimaryQuery, false), Some(Way::Lane));
         assert_eq!(Way::of(Function::PrimaryQuery, true), Some(Way::Lane));
         for function in [Function::SubjectQuery, Function::RecordView, Function::RecordHistory, Function::RecordList] {

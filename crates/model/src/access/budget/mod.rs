@@ -1,9 +1,9 @@
-//! Budgets of distinct subjects (T02): how many records an account, and an agency's accounts together, may be shown whole within a
-//! day. Whoever asks fuzzy questions to see all that there is sees so much of it and no more, through however many nodes and accounts.
+//! Daily quotas of distinct subjects (T02): how many records an account, and all accounts of an agency together, may
+//! see in full within a day. This bounds scraping by fuzzy queries, across any number of nodes and accounts.
 //!
-//! What counts is a record that was not shown to its holder within a day, by whatever answer: a hit, a view, a version, a row of a
-//! list. How often he is shown it does not. The directory counts for all nodes ([`Shown`]), and each node judges by that what it is
-//! about to answer ([`Allowance`]).
+//! A record counts the first time that it is shown to the quota's holder within a day, whether as a hit, a view, a
+//! version or a list row. Repeats do not count. The directory keeps the count for all nodes ([`Shown`]), and each node
+//! checks its answers against it ([`Allowance`]).
 
 pub mod budgets;
 pub mod shown;

@@ -1,9 +1,9 @@
-//! What the holder of a budget was shown whole within a day: of each record a mark, and the hour in which it was new to him. So the
-//! same record counts once, through whichever nodes and however often, and what is told twice changes nothing.
+//! The records that a quota holder saw in full within a day: a mark for each, with the hour in which it was first
+//! shown. A record therefore counts once across all nodes, and duplicate reports have no effect.
 //!
-//! Up to [`SHOWN_KEPT_MAX`] records are counted one by one. Of more, one in two is kept and stands for two, then one in four, and so
-//! on (adaptive sampling, Flajolet 1990): marks are keyed, so nobody chooses records that are not kept. The count is then right
-//! within some 2 %, and what is stored stays bounded.
+//! Up to [`SHOWN_KEPT_MAX`] records are counted exactly. Beyond that, one in two is kept and counts double, then one in
+//! four, and so on (adaptive sampling, Flajolet 1990). Marks are keyed, so a caller cannot pick records that are not
+//! sampled. The count is then accurate to about 2%, and storage stays bounded.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,11 +16,11 @@ use crate::base::time::UnixMillis;
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
 const DAY_MS: u64 = 24 * HOUR_MS;
-/// A record counts in its hour and in so many after it: for a day at least, and an hour more at most.
+/// A record counts in its own hour and for this many more: between 24 and 25 hours in all.
 const HOURS: u32 = 24;
 
 crate::numbered! {
-    /// Whose budget it is.
+    /// The holder of a quota.
     #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
     pub enum Holder {
         1 => Account(UserId),
@@ -40,7 +40,7 @@ impl Holder {
         }
     }
 
-    /// The id of its object in audit.
+    /// Its id in the audit log.
     pub fn object(&self) -> RecordId {
         match self {
             Self::Account(user) => Party::User(user.clone()).object(),
@@ -50,13 +50,13 @@ impl Holder {
     }
 }
 
-/// What stands for a record: a part of its keyed token, so that the directory does not hold who saw which record.
+/// Represents a record by part of its keyed token, so that the directory does not reveal who saw which record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Mark(pub u32);
 
 impl Mark {
-    /// Up to which level it is kept: half of all marks have 0, a quarter 1.
+    /// The highest sampling level at which it is kept: half of all marks have level 0, a quarter level 1, and so on.
     fn level(self) -> u32 {
         self.0.trailing_zeros()
     }
@@ -67,11 +67,11 @@ impl Mark {
 pub struct Shown {
     pub holder: Holder,
     pub way: Way,
-    /// Each mark that is kept stands for 2 to the power of this.
+    /// The sampling level. Each kept mark represents 2 to this power records.
     level: u32,
     /// In order of mark, each with its hour since 1970.
     marks: Vec<(Mark, u32)>,
-    /// When it was told that the budget is spent, as long as it is.
+    /// When the spent quota was reported. Cleared when it is no longer spent.
     told: Option<UnixMillis>,
 }
 
@@ -89,50 +89,50 @@ fn counts(at: u32, now: u32) -> bool {
 }
 
 impl Shown {
-    /// Nothing yet.
+    /// An empty set.
     pub fn none(holder: Holder, way: Way) -> Self {
         Self { holder, way, level: 0, marks: Vec::new(), told: None }
     }
 
-    /// Whether nothing is kept: then it is not stored.
+    /// Whether the set is empty. An empty set is not stored.
     pub fn is_empty(&self) -> bool {
         self.marks.is_empty()
     }
 
-    /// Whether nothing of it counts any more.
+    /// Whether all marks have expired.
     pub fn is_over(&self, now: UnixMillis) -> bool {
         !self.marks.iter().any(|(_, at)| counts(*at, hour(now)))
     }
 
-    /// How many records it is.
+    /// The estimated number of records.
     pub fn count(&self, now: UnixMillis) -> u32 {
         let kept = self.marks.iter().filter(|(_, at)| counts(*at, hour(now))).count() as u64;
         u32::try_from(kept << self.level.min(32)).unwrap_or(u32::MAX)
     }
 
-    /// Whether a record is known to be among them: of those that are not kept nobody knows.
+    /// Whether a record is known to be in the set. Unsampled records never are.
     pub fn has(&self, mark: Mark, now: UnixMillis) -> bool {
         let found = self.marks.binary_search_by_key(&mark, |(mark, _)| *mark).ok();
         found.is_some_and(|at| counts(self.marks[at].1, hour(now)))
     }
 
-    /// Once nothing counts any more, all are kept again.
+    /// The sampling level, which resets once all marks have expired.
     fn level(&self, now: UnixMillis) -> u32 {
         if self.is_over(now) { 0 } else { self.level }
     }
 
-    /// For how many records one stands.
+    /// How many records each mark represents.
     pub fn each(&self, now: UnixMillis) -> u32 {
         1 << self.level(now).min(31)
     }
 
-    /// Those that the count grows by: neither known to be among them nor left out.
+    /// The marks that would increase the count: those that are sampled and not yet in the set.
     pub fn new_of(&self, marks: impl Iterator<Item = Mark>, now: UnixMillis) -> Vec<Mark> {
         let level = self.level(now);
         marks.filter(|mark| mark.level() >= level && !self.has(*mark, now)).collect()
     }
 
-    /// Adds records; whether anything changed by it.
+    /// Adds records, and returns whether the set changed.
     pub fn add(&mut self, marks: &[Mark], now: UnixMillis) -> bool {
         if self.new_of(marks.iter().copied(), now).is_empty() {
             return false;
@@ -158,7 +158,7 @@ impl Shown {
         true
     }
 
-    /// Whether the budget is spent and nobody was told so within a day; from now on somebody is.
+    /// Whether the quota is spent and this has not been reported within a day. If so, marks it as reported.
     pub fn is_news(&mut self, budget: u32, now: UnixMillis) -> bool {
         let spent = self.count(now) >= budget;
         let told = self.told.filter(|at| spent && now.since(*at) < DAY_MS);
@@ -166,7 +166,7 @@ impl Shown {
         spent && told.is_none()
     }
 
-    /// When so much of it counts no more that a budget is not spent.
+    /// When enough marks expire for the count to fall below the quota.
     pub fn frees(&self, budget: u32, now: UnixMillis) -> UnixMillis {
         let mut hours: Vec<u32> = self.marks.iter().map(|(_, at)| *at).filter(|at| counts(*at, hour(now))).collect();
         hours.sort_unstable();
@@ -192,7 +192,7 @@ mod tests {
         Shown::none(Holder::Account(UserId::new("officer").expect("code")), Way::Desk)
     }
 
-    /// As a keyring marks records: evenly.
+    /// Uniformly distributed marks, like those from a keyring.
     fn mark(record: u32) -> Mark {
         let digest = Sha256::digest(record.to_be_bytes());
         Mark(u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]))
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn t02_beyond_what_is_kept_one_stands_for_many_and_the_count_stays_near() {
+    fn t02_the_sampled_count_stays_close_to_the_true_count() {
         let (mut shown, mut at_once) = (nothing(), nothing());
         let records = 40 * SHOWN_KEPT_MAX as u32;
         for first in (0..records).step_by(1_000) {
@@ -228,13 +228,13 @@ mod tests {
         assert!(shown.new_of(marks(0..records).into_iter(), START).is_empty(), "kept or not");
         let new = shown.new_of(marks(records..2 * records).into_iter(), START).len() as u32 * shown.each(START);
         assert!(new.abs_diff(records) < records / 15, "{new}");
-        // A day later nothing is left, and the next ones are counted one by one.
+        // A day later all marks have expired, and counting is exact again.
         shown.add(&marks(0..10), START.after(2 * DAY_MS));
         assert_eq!((shown.count(START.after(2 * DAY_MS)), shown.level), (10, 0));
     }
 
     #[test]
-    fn t02_that_a_budget_is_spent_is_news_once_a_day_and_again_after_it_was_free() {
+    fn t02_a_spent_budget_is_reported_once_a_day_and_again_after_it_recovers() {
         let mut shown = nothing();
         shown.add(&marks(0..9), START);
         assert!(!shown.is_news(10, START));
@@ -250,9 +250,9 @@ mod tests {
     }
 
     proptest! {
-        /// Against the plain count: a set for each hour.
+        /// Compares with an exact count that keeps one set per hour.
         #[test]
-        fn t02_what_is_counted_is_distinct_records_of_a_day(
+        fn t02_counts_distinct_records_per_day(
             steps in proptest::collection::vec((0u64..20, proptest::collection::vec(0u32..60, 0..12)), 1..40),
             budget in 1u32..40,
         ) {
@@ -282,7 +282,7 @@ mod tests {
         }
 
         #[test]
-        fn t02_the_order_in_which_nodes_tell_does_not_matter(
+        fn t02_the_order_of_node_reports_does_not_matter(
             records in proptest::collection::vec(proptest::collection::vec(0u32..300, 0..40), 1..10),
         ) {
             let told: Vec<Vec<Mark>> = records.into_iter().map(|records| records.into_iter().map(mark).collect()).collect();

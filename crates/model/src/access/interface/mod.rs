@@ -34,7 +34,7 @@ pub struct Interface {
 }
 
 impl Interface {
-    /// The id under which an interface stands in the audit log.
+    /// The id of an interface in the audit log.
     pub fn object(name: &str) -> RecordId {
         RecordId::of_object("interface", name)
     }

@@ -1,4 +1,4 @@
-//! An agency: whose people have accounts, and who sets their control officers.
+//! An agency: the organisation that accounts belong to, with its national control officers.
 
 use std::collections::BTreeSet;
 
@@ -16,17 +16,17 @@ pub struct Agency {
     pub name: String,
     /// Outside the department: its users need an agreement in force (R06, F77).
     pub external: bool,
-    /// The agency that runs the system: it checks accounts, drafts agreements and gives rights to assign (F37). Set by
-    /// the founding ceremony and by nothing else.
+    /// The agency that operates the system: it vets accounts, drafts agreements and grants rights to assign (F37). Set
+    /// only at cluster bootstrap.
     pub operator: bool,
-    /// National system control officers: above the control officers of its users (F37).
+    /// National system control officers, who rank above the control officers of its users (F37).
     pub national: BTreeSet<UserId>,
     /// Whether its members accepted that what they enter at level 1 is visible to all (F74).
     pub accepts_level_one: bool,
     pub active: bool,
-    /// One more with each change that takes something away from all of its users.
+    /// Incremented by each change that reduces the access of all its users.
     pub epoch: u64,
-    /// 1 when made, one more with each change.
+    /// Starts at 1 and is incremented by each change.
     pub version: u64,
 }
 
@@ -47,7 +47,7 @@ impl Agency {
         self.national.contains(user)
     }
 
-    /// Whether this version takes something away from the users of an earlier one.
+    /// Whether this version gives its users less access than an earlier one.
     pub fn narrows(&self, before: &Self) -> bool {
         (before.active && !self.active)
             || (!before.external && self.external)
@@ -55,7 +55,7 @@ impl Agency {
     }
 }
 
-/// Checks that a text is there, not too long and without control characters.
+/// Checks that a text is not empty, not too long and free of control characters.
 pub(crate) fn check_text(field: &str, text: &str, max: usize) -> Result<(), Invalid> {
     let length = text.chars().count();
     if text.trim().is_empty() {

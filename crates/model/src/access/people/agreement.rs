@@ -1,5 +1,5 @@
-//! Agreements with agencies (R06, R27, R29; F63-F66, F77): what an agency outside the department may see and do, and by
-//! which systems. In force from the last of three steps by three persons, as long as it is reviewed every year.
+//! Agreements with agencies (R06, R27, R29; F63-F66, F77): what an external agency may see and do, and through which
+//! systems. An agreement takes effect after three steps by three different people, and must be reviewed every year.
 
 use std::collections::BTreeSet;
 
@@ -22,13 +22,13 @@ crate::coded! {
         1 "moa" => Moa,
         /// Information sharing and access agreement.
         2 "isaa" => Isaa,
-        /// Interconnection security agreement: for links between systems, and for no person (R29).
+        /// Interconnection security agreement. It covers links between systems, never people (R29).
         3 "isa" => Isa,
     }
 }
 
 crate::coded! {
-    /// How far an agreement is; whether an approved one is in force, its dates say.
+    /// An agreement's stage of approval. The dates of an approved agreement determine whether it is in force.
     pub enum AgreementStage {
         1 "drafted" => Drafted,
         /// The privacy officer reviewed it.
@@ -46,20 +46,20 @@ pub struct SystemPrincipal {
     pub certificate: String,
 }
 
-/// What an agreement names.
+/// The terms of an agreement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AgreementTerms {
     pub kind: AgreementKind,
     pub functions: BTreeSet<Function>,
     pub datasets: BTreeSet<Dataset>,
     pub levels: BTreeSet<AccessLevel>,
-    /// Whether what is seen may be passed on (R27).
+    /// Whether the data may be redisseminated (R27).
     pub redissemination: bool,
     /// The legal authority that the agency names (F63).
     pub authority: String,
-    /// Of an ISA alone (R29).
+    /// Only for an ISA (R29).
     pub systems: BTreeSet<SystemPrincipal>,
-    /// From inclusive, to exclusive.
+    /// The start is inclusive and the end is exclusive.
     pub effective: UnixMillis,
     pub expires: UnixMillis,
 }
@@ -75,7 +75,7 @@ pub struct Agreement {
     pub reviewed: Option<Stamp>,
     pub approved: Option<Stamp>,
     pub ended: Option<Stamp>,
-    /// The last review: the privacy officer's first one, then those of each year.
+    /// The latest review: first the privacy officer's, then the annual ones.
     pub annual_review: Option<Stamp>,
     pub version: u64,
 }
@@ -114,7 +114,7 @@ pub(crate) fn check_certificate(field: &str, name: &str) -> Result<(), Invalid> 
 }
 
 impl Agreement {
-    /// When it stops to be in force unless it is reviewed again: at its end, or a year after its last review.
+    /// When it lapses unless reviewed again: at its end date or a year after its last review, whichever is earlier.
     pub fn until(&self) -> Option<UnixMillis> {
         let reviewed = self.annual_review.as_ref()?.at;
         Some(self.terms.expires.min(reviewed.years_later(AGREEMENT_REVIEW_YEARS)))
@@ -126,12 +126,12 @@ impl Agreement {
         self.stage == AgreementStage::Approved && current
     }
 
-    /// Whether it carries the access of people, not that of systems.
+    /// Whether it grants access to people rather than systems.
     pub fn is_for_people(&self) -> bool {
         self.terms.kind != AgreementKind::Isa
     }
 
-    /// Who took a step towards its force.
+    /// Whether a user performed one of its approval steps.
     pub fn took_a_step(&self, user: &UserId) -> bool {
         let steps = [Some(&self.drafted), self.reviewed.as_ref(), self.approved.as_ref()];
         steps.into_iter().flatten().any(|stamp| stamp.by == *user)

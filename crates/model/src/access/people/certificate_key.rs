@@ -1,8 +1,8 @@
-//! The key under which a certificate finds its account.
+//! The key that maps a certificate to its account.
 
 use sha2::{Digest, Sha256};
 
-/// What stands for a certificate's name in a key: the first bytes of its SHA-256, since keys hold no names.
+/// The first bytes of the SHA-256 of a certificate's name. Storage keys must not contain names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CertificateKey(pub [u8; 16]);
 

@@ -1,5 +1,5 @@
-//! What somebody proves himself by who has no certificate of his own: a password and one-time codes, and what
-//! shuts that path alone when somebody tries it (T12). Both factors are sealed; nodes open them, the directory compares steps.
+//! Credentials for users without their own certificate: a password and one-time codes, with a lockout that affects only
+//! password log-on (T12). Both factors are encrypted. Nodes decrypt them, and the directory compares time steps.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,10 +18,10 @@ use crate::crypto::totp;
 
 /// Failures within this time are counted together (AC-7).
 pub const FAILURES_WINDOW_MS: u64 = 15 * 60 * 1_000;
-/// A secret of enrolment is good for so long.
+/// How long an enrolment secret is valid.
 pub const ENROLMENT_MS: u64 = 72 * 60 * 60 * 1_000;
 
-/// Failures that lock the path of a password.
+/// The number of failures that locks password log-on.
 pub fn failures_max(category: Category) -> usize {
     match category {
         Category::General | Category::Supervisor => 5,
@@ -30,31 +30,31 @@ pub fn failures_max(category: Category) -> usize {
 }
 
 crate::coded! {
-    /// Why a log-on by password failed. The audit alone is told; the caller reads one text for all of them.
+    /// Why a password log-on failed. Only the audit log records this; the caller always gets the same message.
     pub enum LogOnFault {
         1 "unknown-account" => Unknown,
         2 "wrong-password" => Password,
         3 "wrong-code" => Code,
         4 "used-code" => Used,
         5 "path-locked" => Locked,
-        /// What was proven is not in force any more, or was proven too long ago.
+        /// The verified factors have been replaced, or were verified too long ago.
         6 "stale-proof" => Stale,
         7 "wrong-enrolment" => Enrolment,
     }
 }
 
 impl LogOnFault {
-    /// Whether it counts towards the lock. What a caller cannot bring about by guessing does not.
+    /// Whether it counts towards the lockout. Failures that guessing cannot cause do not.
     pub fn counts(self) -> bool {
         matches!(self, Self::Password | Self::Code | Self::Used)
     }
 }
 
-/// What every failure reads as.
+/// The message for every failure.
 pub const LOG_ON_REFUSED: &str = "no log-on by this user, password and code: a code works once, and after several failures your control \
                                   officer must open this way again (`portcullis user unlock`)";
 
-/// A one-time secret by which its holder sets his first factors, issued by his control officer.
+/// A one-time secret, issued by a control officer, with which a user sets their first factors.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Enrolment {
     /// SHA-256 of the SHA-256 of the secret.
@@ -67,30 +67,30 @@ pub struct Enrolment {
 pub struct Factors {
     /// The slow hash of the password, as a PHC string.
     pub password: Sealed,
-    /// The secret of its codes, a `CodeSecret`.
+    /// The one-time code secret, a `CodeSecret`.
     pub codes: Sealed,
     pub set: UnixMillis,
 }
 
-/// What a node checked: both factors of this version, the code being that of a step.
+/// What a node has verified: both factors of this version, and the time step of the code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Proven {
     pub version: u64,
     pub step: u64,
 }
 
-/// The path of a password of one account.
+/// The password log-on state of one account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Credential {
     pub user: UserId,
     pub enrolment: Option<Enrolment>,
     pub factors: Option<Factors>,
-    /// The last step whose code was taken: it and those before are taken no more.
+    /// The time step of the last accepted code. Codes of this and earlier steps are refused.
     pub last_step: u64,
-    /// Failures that still count, oldest first; a log-on forgets them, and the lock ends them before they grow.
+    /// Failures that still count, oldest first. A log-on clears them, and the lockout bounds their number.
     pub failures: Vec<UnixMillis>,
     pub locked: Option<UnixMillis>,
-    /// One more with each change of its factors.
+    /// Incremented whenever the factors change.
     pub version: u64,
 }
 
@@ -100,12 +100,12 @@ impl Stored for Credential {
 }
 
 impl Credential {
-    /// Nothing set, nothing failed.
+    /// The initial state, without factors or failures.
     pub fn none(user: UserId) -> Self {
         Self { user, enrolment: None, factors: None, last_step: 0, failures: Vec::new(), locked: None, version: 0 }
     }
 
-    /// Counts a failure; whether it locks the path.
+    /// Counts a failure, and returns whether it causes a lockout.
     pub fn failed(&mut self, category: Category, now: UnixMillis) -> bool {
         if self.locked.is_some() {
             return false;
@@ -119,7 +119,7 @@ impl Credential {
         locks
     }
 
-    /// Takes what a node checked, once: the same code is taken no more, on whichever node it was shown.
+    /// Accepts a node's verification. Each code is accepted only once across all nodes.
     pub fn take(&mut self, proven: Proven, now: UnixMillis) -> Result<(), LogOnFault> {
         if self.locked.is_some() && !planted(KnownBug::RightPasswordOpensTheLock) {
             return Err(LogOnFault::Locked);
@@ -136,7 +136,7 @@ impl Credential {
         Ok(())
     }
 
-    /// Takes a secret of enrolment, once. Who issued it answers for its bearer, so the path is open again.
+    /// Consumes an enrolment secret. Its issuer vouches for the user, so this also lifts a lockout.
     pub fn enrol(&mut self, proof: &Hash, now: UnixMillis) -> Result<(), LogOnFault> {
         let good = self.enrolment.as_ref().is_some_and(|enrolment| {
             now < enrolment.until && Ceremony { digest: enrolment.digest }.is_proven_by(proof)
@@ -149,7 +149,7 @@ impl Credential {
         Ok(())
     }
 
-    /// Puts other factors in force. Codes that were taken before stay taken.
+    /// Replaces the factors. Codes that were already used stay used.
     pub fn set(&mut self, password: Sealed, codes: Option<Sealed>, now: UnixMillis) -> Result<(), Invalid> {
         let missing = || Invalid::new("codes", "are missing: there are none yet".into());
         let held = || self.factors.as_ref().map(|factors| factors.codes.clone());
@@ -161,7 +161,7 @@ impl Credential {
         Ok(())
     }
 
-    /// Opens the path again.
+    /// Lifts a lockout.
     pub fn open(&mut self) {
         self.failures.clear();
         self.locked = None;
@@ -183,7 +183,7 @@ mod tests {
         Sealed { algorithm: 1, key: 1, nonce: [0; 12], ciphertext: vec![1] }
     }
 
-    /// A failure at each of these times, in milliseconds from the first; after which of them the path is locked.
+    /// Each case has failure times in milliseconds from the first, and the failure that causes the lockout.
     #[test]
     fn t12_failures_lock_by_their_number_within_a_window() {
         let table: [(Category, &[u64], Option<usize>); 7] = [
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_proven_of_other_factors_or_long_ago_is_not_taken() {
+    fn an_old_proof_or_one_for_replaced_factors_is_refused() {
         let mut credential = credential();
         let now = UnixMillis(NOW);
         let step = totp::step_of(now);
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_of_enrolment_is_good_once_and_for_three_days() {
+    fn an_enrolment_secret_is_valid_once_and_for_three_days() {
         let mut credential = credential();
         let (proof, until) = (crate::access::people::founding::proof(b"secret"), UnixMillis(NOW + ENROLMENT_MS));
         credential.enrolment = Some(Enrolment { digest: Ceremony::of(b"secret").digest, until });
@@ -251,9 +251,9 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever is shown in whatever order, on however many nodes: no step is taken twice, and none after a later one.
+        /// In any order and on any number of nodes, no time step is accepted twice or after a later one.
         #[test]
-        fn t11_a_code_is_taken_once(shown in proptest::collection::vec((0u64..7, 0u64..4), 0..40)) {
+        fn t11_a_code_is_accepted_once(shown in proptest::collection::vec((0u64..7, 0u64..4), 0..40)) {
             let mut credential = credential();
             credential.set(sealed(), Some(sealed()), UnixMillis(NOW)).expect("sets");
             let first = totp::step_of(UnixMillis(NOW));

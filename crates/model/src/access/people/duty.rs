@@ -1,4 +1,4 @@
-//! Duties that one person must not join (R09, R22): which functions a category may hold, who may act as what.
+//! Separation of duties (R09, R22): which functions each category may hold and use.
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
@@ -8,8 +8,8 @@ use crate::base::ids::{AgencyId, UserId};
 
 use Function::*;
 
-/// Functions that change people and powers, or disclose records: each command of `command/people/` and `command/disclosure/` asks for
-/// one of them.
+/// Functions that change accounts and privileges, or disclose records. Each command in `command/people/` and
+/// `command/disclosure/` requires one of them.
 const ADMINISTRATION: [Function; 20] = [
     UserRequest,
     UserApprove,
@@ -34,8 +34,8 @@ const ADMINISTRATION: [Function; 20] = [
     ReferenceTables,
 ];
 
-/// Whether a category may hold a function at all (R09). Control officers may hold any, since they assign only what they
-/// hold; what they may do with it, [`may_act`] says of our commands and the gate of all others.
+/// Whether a category may hold a function (R09). Control officers may hold any, because they can assign only what they
+/// hold. Use is restricted by [`may_act`] for administrative commands, and by the access policies for the rest.
 pub fn may_hold(category: Category, function: Function) -> bool {
     match category {
         Category::ControlOfficer => true,
@@ -46,18 +46,19 @@ pub fn may_hold(category: Category, function: Function) -> bool {
     }
 }
 
-/// A control officer's own.
+/// The functions of a control officer.
 fn keeps_accounts(function: Function) -> bool {
     matches!(function, FunctionGrant | UserCertify | UserClose)
 }
 
-/// A supervisor's, and in part a control officer's.
+/// The functions of a supervisor, some of which a control officer shares.
 fn needs_rank(function: Function) -> bool {
     matches!(function, UserRequest | UserReinstate | LookoutApprove | IslandAuthorise | CaseApprove)
 }
 
-/// Whether a category may change people and powers, or end a session, by a function (R09). Control officers keep accounts; they approve
-/// none, put no role and no agency, and record no standing: else they could give what they may not assign.
+/// Whether a category may use a function to change accounts and privileges or to end a session (R09). Control officers
+/// maintain accounts, but may not approve them, define roles or agencies, or record eligibility. Otherwise they could
+/// grant what they may not assign.
 pub fn may_act(category: Category, function: Function) -> bool {
     if function == SessionEnd {
         return matches!(category, Category::ControlOfficer | Category::SecurityAdministrator);
@@ -72,13 +73,13 @@ pub fn may_act(category: Category, function: Function) -> bool {
         }
 }
 
-/// Whether somebody may approve what another entered (R22): a supervisor of the same agency, and another person.
+/// Checks that the approver is a supervisor of the owning agency and not the creator (R22).
 pub fn may_approve(creator: &UserId, owner: &AgencyId, approver: &Principal) -> Result<(), Denial> {
     let allowed = approver.user != *creator && approver.category == Category::Supervisor && approver.agency == *owner;
     if allowed { Ok(()) } else { Err(Denial::Approval) }
 }
 
-/// Whether something is the caller's agency's to change or to open to others (R20).
+/// Checks that the caller's agency is the owner, which alone may change or share the object (R20).
 pub fn owns(owner: &AgencyId, caller: &AgencyId) -> Result<(), Denial> {
     if owner == caller { Ok(()) } else { Err(Denial::Owner) }
 }

@@ -1,5 +1,5 @@
-//! Revocation floors: a decision that was made on less than the floor of its caller, of his
-//! agency or of everybody is refused by every group that has the floor.
+//! Revocation floors. A group that has a floor refuses any access decision based on an epoch below it. Floors apply to
+//! a user, an agency or everyone.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,13 +8,13 @@ use crate::base::caller::{Caller, Decision};
 use crate::base::ids::{AgencyId, RecordId, UserId};
 
 crate::numbered! {
-    /// Whom a floor is for.
+    /// The callers that a floor applies to.
     #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
     pub enum Party {
         1 => User(UserId),
         2 => Agency(AgencyId),
-        /// All callers: a role was narrowed, whose holders nobody counts. Its epoch is the directory's log index of the
-        /// change, compared with the one that the decision was made at.
+        /// All callers. Used when a role loses functions, because its holders are not tracked. The epoch is the
+        /// directory log index of the change, and is compared with the decision's index.
         3 => Everyone(()),
     }
 }
@@ -36,7 +36,7 @@ impl Party {
         }
     }
 
-    /// The id of its object in request memory and audit.
+    /// Its id in request deduplication and audit events.
     pub fn object(&self) -> RecordId {
         let kind = match self {
             Self::User(_) => "user",
@@ -47,7 +47,7 @@ impl Party {
     }
 }
 
-/// The floors that a decision must reach, each with what it was made on.
+/// The parties whose floors apply to a decision, each with the epoch that the decision was based on.
 pub fn asked_of(caller: &Caller, decision: &Decision) -> [(Party, u64); 3] {
     [
         (Party::User(caller.user.clone()), decision.epochs.user),

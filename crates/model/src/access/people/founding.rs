@@ -1,4 +1,4 @@
-//! The founding ceremony: how a cluster without any account gets its first ones.
+//! Cluster bootstrap (the founding ceremony), which creates the first accounts.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -6,14 +6,14 @@ use sha2::{Digest, Sha256};
 use crate::base::codec::Stored;
 use crate::crypto::note::{SignatureKind, SignerKey};
 
-/// Before what the digest of a ceremony's key is made of: no proof of the kind that was shown before has this length.
+/// The domain prefix for the digest of a bootstrap key. With it, the input never has the length of an old-style proof.
 const KEY: &[u8] = b"portcullis/founding/key/1";
 
-/// What a cluster is initialised with for its ceremony: a digest, twice removed from the one-time secret. Who reads the
-/// state or the log finds nothing by which he could hold it.
+/// The bootstrap verifier that a cluster is initialised with: a digest two one-way steps from the one-time secret.
+/// Reading the state or the log therefore does not allow anyone to bootstrap the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ceremony {
-    /// Of the public key that the secret stands for; in clusters of before, SHA-256 of the SHA-256 of the secret.
+    /// The digest of the public key derived from the secret. In older clusters, SHA-256 of the SHA-256 of the secret.
     pub digest: [u8; 32],
 }
 
@@ -23,28 +23,28 @@ impl Stored for Ceremony {
 }
 
 impl Ceremony {
-    /// What the cluster keeps of a secret that signs the ceremony.
+    /// The verifier for a secret that signs the bootstrap request.
     pub fn signed(secret: &[u8]) -> Self {
         Self { digest: digest_of(&signer(secret).verifier().bytes()) }
     }
 
-    /// Whether a secret stands for this key.
+    /// Whether this key was derived from the secret.
     pub fn is_of_key(&self, key: &[u8; 32]) -> bool {
         digest_of(key) == self.digest
     }
 
-    /// What the cluster keeps of a secret that is shown: of enrolment, and of ceremonies of before.
+    /// The verifier for a secret whose proof is presented directly: for enrolment, and for bootstrap in older clusters.
     pub fn of(secret: &[u8]) -> Self {
         Self { digest: sha256(&proof(secret)) }
     }
 
-    /// Whether a ceremony carries the proof that it knows the secret.
+    /// Whether a proof shows knowledge of the secret.
     pub fn is_proven_by(&self, proof: &[u8; 32]) -> bool {
         sha256(proof) == self.digest
     }
 }
 
-/// The key that a one-time secret stands for: it signs the ceremony, and the node that is asked does not learn it.
+/// Derives the key that signs the bootstrap request from the one-time secret. The node never learns this key.
 pub fn signer(secret: &[u8]) -> SignerKey {
     SignerKey::named("portcullis/founding", SignatureKind::Log, &sha256(&[KEY, secret].concat()))
 }
@@ -53,7 +53,7 @@ fn digest_of(key: &[u8; 32]) -> [u8; 32] {
     sha256(&[KEY, &key[..]].concat())
 }
 
-/// What is shown of a secret: its SHA-256.
+/// The proof of a secret: its SHA-256.
 pub fn proof(secret: &[u8]) -> [u8; 32] {
     sha256(secret)
 }

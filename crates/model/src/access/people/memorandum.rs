@@ -1,5 +1,5 @@
-//! An owner's memorandum to the Custodian of Records (R17, F19.3): what of an agency's level 3 and 4 records others may
-//! see.
+//! An owner's memorandum to the Custodian of Records (R17, F19.3). It states which of the agency's level 3 and 4
+//! records others may see.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::base::time::UnixMillis;
 use crate::records::record::{AccessLevel, Stamp};
 
 crate::coded! {
-    /// How far a memorandum is; whether an accepted one is in force, its window says.
+    /// A memorandum's stage of approval. The dates of an accepted memorandum determine whether it is in force.
     pub enum MemorandumStage {
         1 "drafted" => Drafted,
         /// The custodian accepted it.
@@ -28,18 +28,18 @@ crate::coded! {
 }
 
 crate::numbered! {
-    /// What a memorandum opens.
+    /// The records that a memorandum grants access to.
     #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
     pub enum MemorandumSubject {
         /// A class of the owner's level 3 records.
         1 => Class(ClassId),
-        /// The owner's level 4 records that name the grantee beside (1.2 g).
+        /// The owner's level 4 records that also name the grantee (1.2 g).
         2 => LevelFour(()),
     }
 }
 
 crate::numbered! {
-    /// To whom.
+    /// The recipient of the access.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Grantee {
         1 => Agency(AgencyId),
@@ -47,15 +47,15 @@ crate::numbered! {
     }
 }
 
-/// What a memorandum says.
+/// The terms of a memorandum.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MemorandumTerms {
     pub owner: AgencyId,
     pub subject: MemorandumSubject,
     pub grantee: Grantee,
-    /// By which functions.
+    /// The functions that it covers.
     pub verbs: BTreeSet<Function>,
-    /// From inclusive, to exclusive.
+    /// The start is inclusive and the end is exclusive.
     pub from: UnixMillis,
     pub to: UnixMillis,
 }
@@ -67,7 +67,7 @@ pub struct Memorandum {
     pub terms: MemorandumTerms,
     pub stage: MemorandumStage,
     pub drafted: Stamp,
-    /// The last time: each year a custodian looks at it anew.
+    /// The latest acceptance. A custodian must renew it every year.
     pub accepted: Option<Stamp>,
     pub ended: Option<Stamp>,
     pub version: u64,
@@ -78,7 +78,7 @@ impl Stored for Memorandum {
     const VERSION: u8 = 1;
 }
 
-/// Functions by which a record is read, so that a memorandum with one of them lets its class be seen.
+/// The functions that read records. A memorandum with any of them makes its class visible.
 const READING: [Function; 6] = [
     Function::PrimaryQuery,
     Function::SubjectQuery,
@@ -89,7 +89,7 @@ const READING: [Function; 6] = [
 ];
 
 impl Grantee {
-    /// Its agencies or users, as floors know them.
+    /// Its agencies or users, as parties of revocation floors.
     pub fn parties(&self) -> Vec<Party> {
         match self {
             Self::Agency(agency) => vec![Party::Agency(agency.clone())],
@@ -130,7 +130,7 @@ impl MemorandumTerms {
 }
 
 impl Memorandum {
-    /// When it stops to be in force unless it is accepted again: at its end, or a year after it was accepted last.
+    /// When it lapses unless accepted again: at its end date or a year after its last acceptance, whichever is earlier.
     pub fn until(&self) -> Option<UnixMillis> {
         let accepted = self.accepted.as_ref()?.at;
         Some(self.terms.to.min(accepted.after(MEMORANDUM_REVIEW_MS)))
@@ -142,28 +142,28 @@ impl Memorandum {
         self.stage == MemorandumStage::Accepted && current
     }
 
-    /// Whether it names a user himself.
+    /// Whether it names a user individually.
     pub fn names(&self, user: &UserId) -> bool {
         matches!(&self.terms.grantee, Grantee::Users(users) if users.contains(user))
     }
 
-    /// Whether it is for a member of an agency, named or not.
+    /// Whether it covers a member of an agency, by name or through the agency.
     pub fn is_for(&self, user: &UserId, agency: &AgencyId) -> bool {
         self.names(user) || matches!(&self.terms.grantee, Grantee::Agency(grantee) if grantee == agency)
     }
 
-    /// Whether it opens its records to a function.
+    /// Whether it covers a function.
     pub fn has_verb(&self, function: Function) -> bool {
         self.terms.verbs.contains(&function)
     }
 
-    /// Whether by one of its verbs a record is read.
+    /// Whether it covers any function that reads records.
     pub fn opens_reading(&self) -> bool {
         READING.into_iter().any(|function| self.has_verb(function))
     }
 
-    /// The levels of whose records it opens some. The class of an owner's own members opens its level 1 records as
-    /// well.
+    /// The access levels of the records that it covers. The class of the owner's own members also covers level 1
+    /// records.
     pub fn levels(&self) -> &'static [AccessLevel] {
         match &self.terms.subject {
             MemorandumSubject::Class(class) if *class == ClassId::members(&self.terms.owner) => {
@@ -174,7 +174,7 @@ impl Memorandum {
         }
     }
 
-    /// The class that its grantees are in by it.
+    /// The class that it puts its grantees in.
     pub fn class(&self) -> ClassId {
         match &self.terms.subject {
             MemorandumSubject::Class(class) => class.clone(),

@@ -1,11 +1,9 @@
-//! People and powers: agencies and their agreements, roles, accounts and what keeps them in standing.
-//! All of it is kept in the directory; here are the stored forms and the pure rules over them. The commands that change
-//! them stand in `command/people/`.
+//! Accounts and privileges: agencies, agreements, roles, accounts and their eligibility. All of it is stored in the
+//! directory. This module has the stored types and their pure rules; the commands are in `command/people/`.
 //!
-//! An account's access at a time is a [`Principal`](crate::access::principal::Principal), made by
-//! [`principal::principal`]. What lapses by time lapses there, without an entry in the log. What somebody takes away
-//! bumps an epoch, and a floor of that epoch goes to every group ([`floor`]), so that decisions on what was before are
-//! refused.
+//! An account's access at a given time is a [`Principal`](crate::access::principal::Principal), built by
+//! [`principal::principal`]. Expiry is evaluated there and needs no log entry. A revocation increments an epoch and
+//! sends a floor with that epoch to every group ([`floor`]), so that decisions based on the earlier state are refused.
 
 pub mod agency;
 pub mod agreement;

@@ -1,4 +1,5 @@
-//! What an account, an agency and their papers come to at a time: R01-R07, R10, R15, R17, R20, R27, R29; stored forms.
+//! The access that results from an account, its agency, agreements and memoranda (R01-R07, R10, R15, R17, R20, R27,
+//! R29), and their stored forms.
 
 use std::collections::BTreeSet;
 
@@ -74,7 +75,7 @@ fn r03_an_anaci_opens_other_agencies_records_only_by_a_memorandum_that_names_the
 }
 
 #[test]
-fn r01_without_an_investigation_nothing_of_others_is_open() {
+fn r01_without_an_investigation_other_agencies_records_are_hidden() {
     let mut profile = officer(&[]);
     profile.standing.opr_hold = true;
     let memoranda = [memorandum("FBI", Grantee::Agency(agency("CBP")), &[Function::RecordView])];
@@ -84,7 +85,7 @@ fn r01_without_an_investigation_nothing_of_others_is_open() {
 }
 
 #[test]
-fn r17_a_memorandum_that_opens_no_reading_puts_nobody_in_its_class() {
+fn r17_a_memorandum_without_a_read_function_grants_no_class() {
     let export = [memorandum("FBI", Grantee::Agency(agency("CBP")), &[Function::Export])];
     let found = principal(&officer(&[]), &an_agency("CBP"), &[], &[], &export, NOW);
     assert_eq!(found.classes.len(), 1);
@@ -104,7 +105,7 @@ fn r06_r27_an_agency_outside_the_department_has_what_its_agreements_name() {
     assert_eq!(one.datasets, BTreeSet::from([Dataset::Tecs]), "F79: APIS is not named");
     assert!(one.level_one);
     assert_eq!(open(&one, Function::PrimaryQuery, NOW), Ok(()));
-    // A second one that forbids to pass on, and of another agency, and one of a system.
+    // Add an agreement that forbids redissemination, one of another agency, and one for a system.
     let mut second = an_agreement("isaa", "FBI", terms(&[Function::RecordView], NOW), NOW);
     second.terms.expires = UnixMillis(NOW.0 + DAY_MS);
     second.terms.levels = BTreeSet::from([AccessLevel::Three]);
@@ -122,7 +123,7 @@ fn r06_r27_an_agency_outside_the_department_has_what_its_agreements_name() {
 }
 
 #[test]
-fn r17_r18_to_an_agency_outside_a_memorandum_opens_only_levels_that_its_agreement_names_beside() {
+fn r17_r18_a_memorandum_for_an_external_agency_is_limited_to_its_agreements_levels() {
     use AccessLevel::{Four, One, Three};
     let (view, query) = (Function::RecordView, Function::SubjectQuery);
     let agent = an_account("agent", "FBI", Category::General, &[view, query], NOW);
@@ -165,7 +166,7 @@ fn r17_r18_to_an_agency_outside_a_memorandum_opens_only_levels_that_its_agreemen
 }
 
 #[test]
-fn r27_a_function_that_no_agreement_names_is_shut() {
+fn r27_a_function_that_no_agreement_names_is_denied() {
     let agent = an_account("agent", "FBI", Category::General, &[Function::PrimaryQuery, Function::Export], NOW);
     let fbi = Agency { external: true, ..an_agency("FBI") };
     let moa = an_agreement("moa", "FBI", terms(&[Function::PrimaryQuery], NOW), NOW);
@@ -236,7 +237,7 @@ fn r11_roles_and_own_functions_count_and_roles_of_others_do_not() {
 }
 
 #[test]
-fn r09_what_a_category_may_not_hold_counts_for_nothing() {
+fn r09_functions_that_a_category_may_not_hold_are_ignored() {
     let mut profile = officer(&[Function::RecordView, Function::AuditRead, Function::ClusterStatus]);
     for (category, functions) in [
         (Category::Maintenance, vec![Function::ClusterStatus]),
@@ -257,7 +258,7 @@ fn r21_frozen_grants_count_for_nothing() {
     assert!(!of(&profile).holds(Function::RecordView, NOW) && !of(&profile).holds(Function::Export, NOW));
 }
 
-/// Whether a function is open to an account at all.
+/// Whether an account may use a function.
 fn open(principal: &Principal, asked: Function, now: UnixMillis) -> Result<(), Denial> {
     standing(principal, now).and_then(|()| function(principal, asked, now))
 }
@@ -267,7 +268,7 @@ fn transaction(function: Function, from: UnixMillis, to: UnixMillis) -> Transact
 }
 
 #[test]
-fn r10_a_lapsed_ncic_certification_trumps_and_both_remedies_stay_open_side_by_side() {
+fn r10_a_lapsed_ncic_certification_is_reported_first_and_both_remedies_stay_open() {
     let mut profile = officer(&[Function::PrimaryQuery, Function::NcicQuery]);
     let found = of(&profile);
     assert_eq!(open(&found, Function::PrimaryQuery, NOW), Err(Denial::Ncic));
@@ -282,7 +283,7 @@ fn r10_a_lapsed_ncic_certification_trumps_and_both_remedies_stay_open_side_by_si
     assert_eq!(open(&of(&profile), Function::PrimaryQuery, NOW), Err(Denial::Course));
     profile.standing.course_passed = Some(NOW);
     assert_eq!(open(&of(&profile), Function::PrimaryQuery, NOW), Ok(()));
-    // Who holds none of its functions needs none of its certifications.
+    // A user without NCIC functions needs no NCIC certification.
     assert_eq!(open(&of(&officer(&[Function::PrimaryQuery])), Function::PrimaryQuery, NOW), Ok(()));
 }
 
@@ -296,8 +297,8 @@ fn r23_a_suspended_account_has_no_remedy_of_its_own() {
     assert_eq!(open(&of(&profile), Function::PrimaryQuery, NOW), Err(Denial::Suspended));
 }
 
-/// An account as large as they usually are: ids as long as UUIDs, three roles, two stations, a transaction, a
-/// certificate, and 300 bytes of sealed personal data.
+/// An account of typical size: UUID-length ids, three roles, two stations, a transaction, a certificate, and 300 bytes
+/// of encrypted personal data.
 fn usual() -> Profile {
     let uuid = |n: u32| UserId::new(&format!("{n:08x}-0000-4000-8000-000000000000")).expect("code");
     let mut profile =
@@ -319,7 +320,7 @@ fn usual() -> Profile {
 #[test]
 fn the_stored_account_of_a_user_is_small() {
     let bytes = codec::encode(&usual()).expect("encodes").len();
-    // 300 of them are sealed; 90,000 accounts take less than 80 MB.
+    // 300 of these bytes are encrypted. 90,000 accounts take less than 80 MB.
     assert!((600..=880).contains(&bytes), "{bytes}");
 }
 
@@ -329,7 +330,7 @@ fn comes_back<T: Stored + PartialEq + std::fmt::Debug>(value: &T) {
 }
 
 #[test]
-fn what_is_stored_of_people_comes_back() {
+fn stored_account_types_round_trip() {
     let mut profile = usual();
     comes_back(&profile);
     profile.proposed_assign =
@@ -357,7 +358,7 @@ fn no_two_stored_types_of_people_share_a_tag() {
 
 proptest! {
     #[test]
-    fn r02_r04_r07_r10_what_is_open_now_is_shut_once_any_date_is_over(
+    fn r02_r04_r07_r10_access_ends_when_any_date_passes(
         course in 0u64..800, certified in 0u64..800, ncic in 0u64..900, background in 0u64..4_000, ahead in 0u64..5_000,
     ) {
         let at = |days: u64| UnixMillis(NOW.0 - days * DAY_MS);

@@ -1,5 +1,5 @@
-//! The personal data of an account's holder (F44): sealed before they are proposed, opened for who reads the account, and for the
-//! rules that look for misuse (`misuse/`), which must know whom he may not ask about.
+//! The personal data of an account holder (F44). It is encrypted before it is proposed to the log. It is decrypted for
+//! readers of the account, and for the misuse rules (`misuse/`), which need to know whom the holder may not query.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,7 @@ use crate::identity::number::normalise_number;
 use crate::identity::ssn::{self, Ssn};
 
 crate::coded! {
-    /// What somebody is to an account's holder.
+    /// How a person is related to an account holder.
     pub enum RelationKind {
         1 "spouse" => Spouse,
         2 "former-spouse" => FormerSpouse,
@@ -23,7 +23,7 @@ crate::coded! {
         5 "sibling" => Sibling,
         /// Other kin.
         6 "kin" => Kin,
-        /// Lives with him.
+        /// Lives with the holder.
         7 "household" => Household,
         8 "neighbour" => Neighbour,
         9 "friend" => Friend,
@@ -31,7 +31,7 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// Up to which classification somebody is cleared.
+    /// A security clearance level.
     pub enum Clearance {
         1 "confidential" => Confidential,
         2 "secret" => Secret,
@@ -39,34 +39,34 @@ crate::coded! {
     }
 }
 
-/// Somebody near an account's holder, as his background investigation names him.
+/// A person close to an account holder, as named in the background investigation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Relation {
     pub kind: RelationKind,
     pub name: String,
     pub birth_date: Option<BirthDate>,
-    /// The number of his passport.
+    /// Their passport number.
     pub document: Option<String>,
 }
 
-/// Who stands behind an account.
+/// The holder of an account.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Personal {
-    /// All of his name.
+    /// The full name.
     pub name: String,
-    /// How he is reached.
+    /// Contact details.
     pub contact: Option<String>,
-    /// His badge number.
+    /// The badge number.
     pub badge: Option<String>,
-    /// Tells him from his namesakes.
+    /// Distinguishes the holder from namesakes.
     pub birth_date: Option<BirthDate>,
-    /// His documents and plates, by their numbers.
+    /// The holder's document and plate numbers.
     pub numbers: Vec<String>,
     pub relations: Vec<Relation>,
-    /// His name part by part.
+    /// The parts of the name, starting with the family name.
     pub family: Option<String>,
     pub given: Option<String>,
-    /// His middle name or its initial.
+    /// The middle name or initial.
     pub middle: Option<String>,
     pub home_address: Option<String>,
     pub work_address: Option<String>,
@@ -75,7 +75,7 @@ pub struct Personal {
     pub clearance: Option<Clearance>,
     #[serde(with = "ssn::in_sealed_body")]
     pub social_security: Option<Ssn>,
-    /// By which the government knows him where it is not by his number of social security.
+    /// A government identifier used instead of the SSN.
     pub federal_id: Option<String>,
 }
 
@@ -87,7 +87,7 @@ struct PersonalV1 {
     badge: Option<String>,
 }
 
-/// The second one.
+/// The second layout.
 #[derive(Serialize, Deserialize)]
 struct PersonalV2 {
     name: String,
@@ -123,12 +123,12 @@ impl Stored for Personal {
     }
 }
 
-/// Fields of free text, each as long as the longest.
+/// The number of free-text fields. Each is assumed to have the maximum length.
 const TEXTS: usize = 9;
-/// Bytes of a relation beside its name, or of a number beside its characters.
+/// The overhead in bytes of a relation besides its name, or of a number besides its characters.
 const BESIDE: usize = 24;
 
-// Four bytes a character, with lengths, frame and the tag of the seal.
+// Four bytes per character, plus lengths, the frame and the authentication tag.
 const _: () = assert!(
     (TEXTS + RELATIONS_MAX) * (4 * PERSONAL_CHARS_MAX + BESIDE)
         + (1 + TELEPHONES_MAX + OWN_NUMBERS_MAX + RELATIONS_MAX) * (4 * NUMBER_CHARS_MAX + BESIDE)
@@ -172,7 +172,7 @@ impl Personal {
     }
 }
 
-/// Checks a number that is not of social security.
+/// Checks a number other than an SSN.
 fn check_number(field: &str, number: &str) -> Result<(), Invalid> {
     check_text(field, number, NUMBER_CHARS_MAX)?;
     if normalise_number(number).is_empty() {
@@ -221,7 +221,7 @@ mod tests {
     fn every_field_is_checked_and_the_longest_fit_their_bound() {
         let personal = longest();
         assert_eq!(personal.validate(), Ok(()));
-        // The seal adds its tag of 16 bytes.
+        // Encryption adds a 16-byte tag.
         assert!(encode(&personal).expect("encodes").len() + 16 <= PERSONAL_BYTES_MAX);
         let wrong = |change: fn(&mut Personal)| {
             let mut changed = personal.clone();
@@ -243,9 +243,9 @@ mod tests {
         assert_eq!(wrong(|it| it.relations.push(it.relations[0].clone())), "relations");
     }
 
-    /// The bytes of an account's data as they were written in earlier layouts.
+    /// Decodes personal data as written in earlier layouts.
     #[test]
-    fn what_was_stored_in_earlier_layouts_reads_as_it_was() {
+    fn decodes_personal_data_in_earlier_layouts() {
         #[allow(non_local_definitions, reason = "of this test alone")]
         impl Stored for PersonalV1 {
             const TAG: u16 = Personal::TAG;
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn t27_a_holders_number_of_social_security_is_not_printed() {
+    fn t27_a_holders_ssn_is_not_printed() {
         let printed = format!("{:?}", longest());
         assert!(printed.contains("Ssn(..)") && !printed.contains("6789"), "{printed}");
     }

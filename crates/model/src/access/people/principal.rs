@@ -1,4 +1,4 @@
-//! From the directory's objects to what the gate knows of a caller at a time.
+//! Builds the facts that authorisation needs about a caller from the directory's objects.
 
 use std::collections::BTreeSet;
 
@@ -13,14 +13,14 @@ use crate::base::ids::{AgencyId, UserId};
 use crate::base::time::UnixMillis;
 use crate::records::record::AccessLevel;
 
-/// A caller's facts at a time. `roles` are the newest versions of the profile's roles, `agreements` those of its
-/// agency, `memoranda` at least those for its user and agency; what is for somebody else is left aside.
+/// The facts about a caller at a given time. `roles` are the newest versions of the profile's roles, `agreements` are
+/// those of its agency, and `memoranda` include those for its user and agency. Objects for other users are ignored.
 ///
-/// - Frozen grants count as none (R21), nor does what the category may not hold (R09).
-/// - With an ANACI, only a memorandum that names the user opens another agency's records (R03); level 1 is open to both
-///   kinds, since who enters at level 1 has agreed to that (1.2 a).
-/// - An agency outside the department sees what its profile and its agreements both name (F79), and by a memorandum only levels
-///   that its agreements name beside (1.2 g).
+/// - Frozen grants are ignored (R21), as are functions that the category may not hold (R09).
+/// - With an ANACI, only a memorandum that names the user opens another agency's records (R03). Level 1 is open to both
+///   kinds of investigation, because agencies that enter records at level 1 have agreed to that (1.2 a).
+/// - An external agency sees only what both its profile and its agreements name (F79). A memorandum opens only the
+///   levels that its agreements also name (1.2 g).
 pub fn principal(
     profile: &Profile,
     agency: &Agency,
@@ -52,7 +52,7 @@ pub fn principal(
         agency: profile.agency.clone(),
         category: profile.category,
         profile_version: profile.version,
-        // Versions only grow and nothing is ever deleted, so the sum tells each state of them apart.
+        // Versions only grow and nothing is deleted, so their sum identifies each state.
         agreement_version: own.iter().fold(agency.version, |sum, one| sum.saturating_add(one.version)),
         epoch: profile.epoch,
         active: profile.is_active() && agency.active,
@@ -72,13 +72,13 @@ pub fn principal(
     }
 }
 
-/// The epochs that a decision on a caller stands on.
+/// The epochs that a decision about this caller is based on.
 pub fn epochs(profile: &Profile, agency: &Agency) -> Epochs {
     Epochs { user: profile.epoch, agency: agency.epoch }
 }
 
-/// What the agreements in force name together. `until` is the first end among them, since what holds afterwards is
-/// less; passing on is allowed only where all allow it (R27).
+/// The combined scope of the agreements in force. `until` is their earliest end, because the scope shrinks then.
+/// Redissemination is allowed only if all of them allow it (R27).
 fn scope(in_force: &[&Agreement]) -> AgreementScope {
     AgreementScope {
         until: in_force.iter().filter_map(|one| one.until()).min(),
@@ -88,13 +88,13 @@ fn scope(in_force: &[&Agreement]) -> AgreementScope {
     }
 }
 
-/// The levels that agreements name together.
+/// The union of the agreements' levels.
 fn levels(agreements: &[&Agreement]) -> BTreeSet<AccessLevel> {
     agreements.iter().flat_map(|one| one.terms.levels.iter().copied()).collect()
 }
 
-/// The classes that those of some memoranda open to a user which are in force and for him (R17, R03); `agreed` are the
-/// levels that the agreements of an agency outside the department name.
+/// The classes that a user gets from the memoranda that are in force and apply to them (R17, R03). `agreed` holds the
+/// levels named by an external agency's agreements.
 fn opened<'a>(
     (user, agency, background): (&UserId, &AgencyId, Option<BackgroundKind>),
     agreed: Option<&BTreeSet<AccessLevel>>,
@@ -120,8 +120,8 @@ pub fn links_of(agreements: Vec<Agreement>, system: &UserId, certificate: &str) 
     agreements.into_iter().filter(names).collect()
 }
 
-/// A system's facts at a time: what those of its links name that are in force (R29). None: it has no links. It is nobody's account:
-/// it has no investigation, no station and no roles.
+/// The facts about a system at a given time, from its links that are in force (R29). Returns `None` if it has no links.
+/// A system is not an account: it has no investigation, station or roles.
 pub fn system_principal(agency: &Agency, links: &[Agreement], system: &UserId, now: UnixMillis) -> Option<Principal> {
     if links.is_empty() {
         return None;
@@ -152,8 +152,8 @@ pub fn system_principal(agency: &Agency, links: &[Agreement], system: &UserId, n
     })
 }
 
-/// What a caller sees by one function: of the agreements and memoranda that he was made of those alone count that name it, each
-/// with its own datasets, levels and class (R06, R17, R29).
+/// What a caller sees through one function. Only the agreements and memoranda that name the function count, each with
+/// its own datasets, levels and class (R06, R17, R29).
 pub fn grants_by(
     caller: &Principal,
     function: Function,
@@ -163,7 +163,7 @@ pub fn grants_by(
     Grants::of(&narrowed(caller, function, (agreements, memoranda), now))
 }
 
-/// The caller with what he has by one function alone.
+/// The caller, restricted to the access that one function gives.
 pub fn narrowed(
     caller: &Principal,
     function: Function,
@@ -181,7 +181,7 @@ pub fn narrowed(
         narrowed.level_one &= levels.contains(&AccessLevel::One);
         agreed = Some(levels);
     }
-    // The classes of a caller do not tell by which function they are open (R13).
+    // A caller's classes do not record which functions they apply to (R13).
     let who = (&caller.user, &caller.agency, caller.background.map(|(kind, _)| kind));
     let his = opened(who, agreed.as_ref(), memoranda.iter().filter(|one| one.has_verb(function)), now);
     let own = ClassId::members(&caller.agency);

@@ -1,7 +1,7 @@
-//! An account: who stands behind it, what keeps it in standing, what it may do, and who may change that (F36-F44).
+//! An account: its holder, eligibility and privileges, and who may change them (F36-F44).
 //!
-//! The personal data of its holder are sealed; the directory knows people by codes. An account's id is never given
-//! again.
+//! The holder's personal data is encrypted, and the directory identifies people only by code. Account ids are never
+//! reused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,14 +33,14 @@ crate::coded! {
     }
 }
 
-/// A suspension, and the first of the two who must lift it.
+/// A suspension, with the first of the two approvals needed to lift it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Suspension {
     pub cause: Cause,
     pub at: UnixMillis,
     /// None: automatic.
     pub by: Option<UserId>,
-    /// Who agreed to lift it so far, and in which of the two capacities.
+    /// Who has agreed to lift it so far, and in which capacity.
     pub agreed: Option<(UserId, Capacity)>,
 }
 
@@ -53,14 +53,15 @@ crate::coded! {
 }
 
 crate::numbered! {
-    /// The state of an account as somebody set it. An active one lapses by the dates of its standing, without an entry.
+    /// The administratively set state of an account. An active account also lapses when its eligibility expires,
+    /// without a log entry.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum AccountState {
         1 => Requested(Stamp),
         /// Who approved it.
         2 => Active(Stamp),
         3 => Suspended(Suspension),
-        /// For ever.
+        /// Closed permanently.
         4 => Closed(Stamp),
     }
 }
@@ -70,11 +71,11 @@ crate::numbered! {
 pub struct Background {
     pub kind: BackgroundKind,
     pub completed: UnixMillis,
-    /// Favourably.
+    /// Whether it was adjudicated favourably.
     pub adjudicated: bool,
 }
 
-/// What keeps an account in standing.
+/// The investigation, courses and certifications that keep an account eligible.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
     pub background: Option<Background>,
@@ -86,7 +87,7 @@ pub struct Standing {
     pub foreign_service_national: bool,
 }
 
-/// A function for a temporary assignment (R12), from inclusive, to exclusive.
+/// A temporary assignment of a function (R12). The start is inclusive and the end is exclusive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transaction {
     pub function: Function,
@@ -122,29 +123,29 @@ pub struct Profile {
     pub control_officer: Option<UserId>,
     pub supervisors: BTreeSet<UserId>,
     pub stations: BTreeSet<PortId>,
-    /// Never none: what an account may do, it may do over datasets (F79).
+    /// Never empty: an account's functions always apply to specific datasets (F79).
     pub datasets: BTreeSet<Dataset>,
     pub roles: BTreeMap<RoleId, Stamp>,
-    /// Functions beside those of the roles.
+    /// Functions granted in addition to those of the roles.
     pub functions: BTreeMap<Function, Stamp>,
     pub transactions: Vec<Transaction>,
-    /// It has a new control officer who has not affirmed its grants: none of them counts until then (R21).
+    /// Set while a new control officer has not affirmed the account's grants. Until then, none of them applies (R21).
     pub frozen: bool,
-    /// What its holder may assign to others, if he is a control officer.
+    /// What the holder may assign to others as a control officer.
     pub assign: BTreeSet<AssignRight>,
     pub proposed_assign: Option<ProposedAssign>,
     /// Names of certificates that log-on accepts.
     pub certificates: BTreeSet<String>,
-    /// Names, number of social security, badge, addresses, telephones (F44).
+    /// Names, SSN, badge, addresses and telephone numbers (F44).
     pub personal: Sealed,
     pub requested: Stamp,
     pub last_activity: UnixMillis,
-    /// One more with each change that takes something away from it.
+    /// Incremented by each change that reduces its access.
     pub epoch: u64,
     pub version: u64,
 }
 
-/// An account that nobody used for so long is shut until its control officer opens it again (AC-2(3)).
+/// An account that is unused for this long is disabled until its control officer re-enables it (AC-2(3)).
 pub const INACTIVE_MS: u64 = 35 * 24 * 60 * 60 * 1_000;
 
 impl Stored for Profile {
@@ -153,7 +154,7 @@ impl Stored for Profile {
 }
 
 impl Profile {
-    /// Checks what is bounded.
+    /// Checks the size limits.
     pub fn validate(&self) -> Result<(), Invalid> {
         check_count("supervisors", self.supervisors.len(), SUPERIORS_MAX)?;
         check_count("stations", self.stations.len(), STATIONS_MAX)?;
@@ -177,12 +178,12 @@ impl Profile {
         matches!(self.state, AccountState::Active(_))
     }
 
-    /// Whether nobody used it for so long that nobody may log on by it.
+    /// Whether it is disabled because of inactivity.
     pub fn is_inactive(&self, now: UnixMillis) -> bool {
         now.since(self.last_activity) >= INACTIVE_MS
     }
 
-    /// Whether it is closed, for ever.
+    /// Whether it is permanently closed.
     pub fn is_closed(&self) -> bool {
         matches!(self.state, AccountState::Closed(_))
     }
@@ -192,7 +193,7 @@ impl Profile {
         !(self.roles.is_empty() && self.functions.is_empty() && self.transactions.is_empty())
     }
 
-    /// Whether it lacks something that an earlier version had: then its epoch goes up.
+    /// Whether it has less access than an earlier version, in which case its epoch is incremented.
     pub fn narrows(&self, before: &Self, now: UnixMillis) -> bool {
         let mut open = before.transactions.iter().filter(|one| now < one.to);
         (before.is_active() && !self.is_active())

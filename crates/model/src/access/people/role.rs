@@ -1,4 +1,4 @@
-//! A role: what a job carries of service functions (R11). Put as a whole; earlier versions stay.
+//! A role: the service functions that a job needs (R11). It is replaced as a whole, and earlier versions are kept.
 
 use std::collections::BTreeSet;
 

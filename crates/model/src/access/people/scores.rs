@@ -1,5 +1,5 @@
-//! The denial score of an account (R23, 1.2 c): repeated unauthorised attempts suspend it. Kept in the directory, so
-//! that whoever tries on many nodes is counted once for the cluster.
+//! The denial score of an account (R23, 1.2 c): repeated unauthorised attempts suspend it. The score is kept in the
+//! directory, so attempts on all nodes add up.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ pub const LONG_WINDOW_MS: u64 = 24 * 60 * 60 * 1000;
 pub const LONG_SCORE: u32 = 10;
 
 crate::coded! {
-    /// What was denied. A miss by id counts alike whether the id is hidden or does not exist (T05).
+    /// What was denied. A failed lookup by id counts the same whether the record is hidden or does not exist (T05).
     pub enum DenialKind {
         1 "function" => Function,
         2 "transaction-or-station" => TransactionOrStation,
@@ -25,7 +25,7 @@ crate::coded! {
 }
 
 impl DenialKind {
-    /// What one of them adds to the score.
+    /// How much one denial adds to the score.
     pub const fn weight(self) -> u8 {
         match self {
             Self::Function | Self::TransactionOrStation => 2,
@@ -35,7 +35,8 @@ impl DenialKind {
     }
 }
 
-/// The denials of one account that still count, oldest first: the long score ends it before it grows.
+/// The denials of one account that still count, oldest first. Suspension at the long window's score bounds their
+/// number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Scores {
     pub user: UserId,
@@ -48,12 +49,12 @@ impl Stored for Scores {
 }
 
 impl Scores {
-    /// None yet.
+    /// An empty score.
     pub fn none(user: UserId) -> Self {
         Self { user, entries: Vec::new() }
     }
 
-    /// Adds a denial and forgets those that count no more; whether the account is to be suspended.
+    /// Adds a denial and drops expired ones. Returns whether the account must be suspended.
     pub fn add(&mut self, kind: DenialKind, now: UnixMillis) -> bool {
         self.entries.retain(|(at, _)| now.since(*at) < LONG_WINDOW_MS);
         self.entries.push((now, kind.weight()));
@@ -90,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn r23_what_is_a_quarter_of_an_hour_old_to_the_millisecond_counts_no_more() {
+    fn r23_a_denial_leaves_the_short_window_after_exactly_fifteen_minutes() {
         let mut scores = scores();
         assert!(!scores.add(DenialKind::Function, START));
         assert!(!scores.add(DenialKind::Export, later(SHORT_WINDOW_MS)));

@@ -1,5 +1,5 @@
-//! What of people and powers a reader sees (F36). He must hold the function that his call asks for in any
-//! case; here is which objects he then sees. What is hidden reads as what does not exist.
+//! Which accounts, agreements and memoranda a reader can see (F36). The reader must also hold the function that the
+//! call requires. A hidden object is reported as nonexistent.
 
 use crate::access::function::Function;
 use crate::access::people::memorandum::Grantee;
@@ -8,7 +8,7 @@ use crate::access::principal::Principal;
 use crate::base::ids::AgencyId;
 use crate::base::time::UnixMillis;
 
-/// Who reads.
+/// The reader.
 #[derive(Debug, Clone, Copy)]
 pub struct Viewer<'a> {
     pub principal: &'a Principal,
@@ -16,14 +16,14 @@ pub struct Viewer<'a> {
 }
 
 impl Viewer<'_> {
-    /// Whether he sees what is an agency's own: the agency that runs the system answers for all accounts and agreements, any
-    /// other sees its own.
+    /// Whether the reader sees an agency's objects. The operating agency is responsible for all accounts and
+    /// agreements; any other agency sees only its own.
     pub fn sees_own_of(&self, agency: &AgencyId) -> bool {
         self.agency.operator || self.agency.id == *agency
     }
 
-    /// Whether he sees an account: as one of his agency, or because he stands above it. A control officer may keep accounts of
-    /// another agency.
+    /// Whether the reader sees an account, through its agency or as one of its superiors. A control officer may manage
+    /// accounts of another agency.
     pub fn sees_account(&self, account: &Profile) -> bool {
         let user = &self.principal.user;
         self.sees_own_of(&account.agency)
@@ -31,7 +31,7 @@ impl Viewer<'_> {
             || account.supervisors.contains(user)
     }
 
-    /// Whether he sees a memorandum: as one of its owner or of those who gain, or as a custodian, who is neither.
+    /// Whether the reader sees a memorandum, through its owner or grantees, or as a custodian.
     pub fn sees_memorandum(&self, memorandum: &Memorandum, now: UnixMillis) -> bool {
         let gains = match &memorandum.terms.grantee {
             Grantee::Agency(agency) => self.agency.id == *agency,
@@ -60,11 +60,11 @@ mod tests {
         sees(Viewer { principal: &principal, agency: &agency })
     }
 
-    /// Every reader of the cast and every account of it.
+    /// Checks every test reader against every test account.
     #[test]
-    fn an_account_is_seen_by_its_agency_by_the_operator_and_by_who_stands_above_it() {
+    fn an_account_is_visible_to_its_agency_the_operator_and_its_superiors() {
         let mut world = World::with_people();
-        // A control officer of another agency than the operator's keeps an account of a third.
+        // A control officer outside the operating agency manages an account of a third agency.
         world.edit("agent", |agent| agent.control_officer = Some(user("custodian")));
         let names: Vec<String> = world.all(PROFILES).keys().map(ToString::to_string).collect();
         for reader in &names {

@@ -1,4 +1,5 @@
-//! Keys that people sign with (T16), and from when on they must. The private halves are their holders': no node has one.
+//! Users' signing keys (T16), and when signatures became mandatory. Only the holders have the private keys; no node
+//! does.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,13 +10,13 @@ use crate::crypto::certificate::CertificateName;
 use crate::crypto::note::{SignatureKind, VerifierKey};
 use crate::records::record::Stamp;
 
-/// The public key by which the holder of an account signs what gives rights. There is one; a new one takes its place.
+/// The public key with which an account holder signs grants of rights. Each account has one, and a new key replaces it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SigningKey {
     pub user: UserId,
     /// Ed25519.
     pub key: [u8; 32],
-    /// Who put it on record.
+    /// Who registered it.
     pub enrolled: Stamp,
 }
 
@@ -24,7 +25,7 @@ impl Stored for SigningKey {
     const VERSION: u8 = 1;
 }
 
-/// Signatures are demanded of everybody. Nothing takes this back.
+/// Marks signatures as mandatory for everyone. This cannot be undone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signatures {
     pub since: UnixMillis,
@@ -36,13 +37,13 @@ impl Stored for Signatures {
 }
 
 impl SigningKey {
-    /// The key under its name, as its holder has it; None for bytes that are no key.
+    /// The named verifier key, as its holder knows it. Returns `None` if the bytes are not a valid key.
     pub fn verifier(&self, cluster: ClusterId) -> Option<VerifierKey> {
         VerifierKey::new(&key_name(cluster, &self.user), SignatureKind::Log, &self.key).ok()
     }
 }
 
-/// The name of a person's signing key: that of his certificates. A plus would end it.
+/// The name of a user's signing key, which is the name in their certificates. A plus sign would terminate it.
 pub fn key_name(cluster: ClusterId, user: &UserId) -> String {
     CertificateName::user(cluster, user.clone()).to_string().replace('+', "%2B")
 }

@@ -1,26 +1,26 @@
-//! How long what keeps an account in standing counts.
+//! The validity periods of investigations, courses, certifications and reviews.
 
 use crate::access::people::profile::{Background, Standing};
 use crate::access::principal::BackgroundKind;
 use crate::base::time::UnixMillis;
 
-/// An ANACI, by years (R02).
+/// The validity of an ANACI (R02).
 pub const ANACI_YEARS: u8 = 10;
-/// A full background investigation, by years (R02).
+/// The validity of a full background investigation (R02).
 pub const FULL_YEARS: u8 = 5;
-/// The Security and Privacy Awareness course, by years (R04).
+/// The validity of the Security and Privacy Awareness course (R04).
 pub const COURSE_YEARS: u8 = 1;
-/// The NCIC certification, by years (R10).
+/// The validity of the NCIC certification (R10).
 pub const NCIC_YEARS: u8 = 2;
-/// An account's certification, by milliseconds of 365 days (R07).
+/// The validity of an account's certification: 365 days (R07).
 pub const CERTIFICATION_MS: u64 = 365 * 24 * 60 * 60 * 1000;
-/// An agreement without a review, by years (R06).
+/// How long an agreement stays in force without a review (R06).
 pub const AGREEMENT_REVIEW_YEARS: u8 = 1;
-/// A memorandum that no custodian accepts anew, by milliseconds of 365 days (R17).
+/// How long a memorandum stays in force without a custodian's renewal: 365 days (R17).
 pub const MEMORANDUM_REVIEW_MS: u64 = 365 * 24 * 60 * 60 * 1000;
 
 impl Background {
-    /// Until when it is current (R02).
+    /// When it expires (R02).
     pub fn until(&self) -> UnixMillis {
         let years = match self.kind {
             BackgroundKind::Anaci => ANACI_YEARS,
@@ -37,22 +37,22 @@ impl Standing {
         Some((found.kind, found.until()))
     }
 
-    /// Until when the course counts (R04).
+    /// When the course expires (R04).
     pub fn course_until(&self) -> Option<UnixMillis> {
         self.course_passed.map(|passed| passed.years_later(COURSE_YEARS))
     }
 
-    /// Until when the NCIC certification counts (R10).
+    /// When the NCIC certification expires (R10).
     pub fn ncic_until(&self) -> Option<UnixMillis> {
         self.ncic_passed.map(|passed| passed.years_later(NCIC_YEARS))
     }
 
-    /// Until when the account is certified (R07).
+    /// When the account's certification expires (R07).
     pub fn certified_until(&self) -> Option<UnixMillis> {
         self.certified_at.map(|at| UnixMillis(at.0.saturating_add(CERTIFICATION_MS)))
     }
 
-    /// Whether another one lasts less long, or less well: then it took something away.
+    /// Whether `after` expires sooner or is weaker, and so reduces access.
     pub fn is_narrowed_by(&self, after: &Self) -> bool {
         after.background() < self.background()
             || after.course_until() < self.course_until()

@@ -1,6 +1,6 @@
-//! The entries that a table has as long as nobody has put it.
+//! The default entries of each table, used until an operator sets it.
 //!
-//! Countries and jurisdictions of plates are whole. Only the best-known ports (`data/ports.csv`: Schedule D code, name,
+//! Countries and plate jurisdictions are complete. Only the best-known ports (`data/ports.csv`: Schedule D code, name,
 //! state, time zone) and classes of admission are included; operators import the full tables.
 
 use crate::access::reference::{Entry, TIME_ZONE, Table, TableName};
@@ -44,7 +44,7 @@ impl TableName {
     }
 }
 
-/// A table with the entries that this program knows: its version 0.
+/// The built-in table, which is version 0.
 pub fn built_in(name: TableName) -> Table {
     let entries = match name {
         TableName::Countries => countries(),
@@ -62,7 +62,7 @@ fn listed(entries: &[(&str, &str)]) -> Vec<Entry> {
     entries.iter().map(|(code, text)| Entry::new(*code, *text)).collect()
 }
 
-/// With their two letters; the codes that passports carry beside ISO 3166-1 have none.
+/// Countries with their alpha-2 codes. Passport codes outside ISO 3166-1 have none.
 fn countries() -> Vec<Entry> {
     let rows = country::rows().map(|(alpha3, alpha2, name, _)| match alpha2 {
         "" => Entry::new(alpha3, name),
@@ -71,7 +71,7 @@ fn countries() -> Vec<Entry> {
     rows.collect()
 }
 
-/// States by the code of their post, then every country, since a record may know no more than that.
+/// States by postal code, then every country, because a record may give only the country.
 fn plate_jurisdictions() -> Vec<Entry> {
     let states = plate_state::rows().map(|(code, country, name)| Entry::new(code, name).with("country", country));
     let countries = country::rows().filter(|(_, alpha2, ..)| !alpha2.is_empty());
@@ -103,7 +103,7 @@ mod tests {
     use crate::access::reference::validate;
 
     #[test]
-    fn every_built_in_table_is_whole_and_could_be_put_as_it_is() {
+    fn every_built_in_table_is_complete_and_valid() {
         for name in TableName::ALL {
             let table = built_in(*name);
             assert_eq!(validate(&table.entries), Ok(()), "{name}");
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_that_others_name_are_there() {
+    fn codes_referenced_elsewhere_exist() {
         let text = |table, code: &str| built_in(table).entry(code).map(|entry| entry.text.clone());
         for class in ["B1", "B2", "F1", "H1B", "WB", "WT", "LPR", "PAR", "USC"] {
             assert!(text(TableName::ClassesOfAdmission, class).is_some(), "{class}");

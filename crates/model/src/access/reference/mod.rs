@@ -1,5 +1,5 @@
-//! Reference tables: the codes that records and officers use, what each means, and when it is in force (F30). They are
-//! kept in the directory, each version for ever, so that what a record said in its day can be read later.
+//! Reference tables: the codes that records and officers use, with their meanings and validity periods (F30). The
+//! directory keeps every version permanently, so that old records can still be interpreted.
 
 mod built_in;
 mod outcomes;
@@ -24,7 +24,7 @@ use crate::records::admission::ClassRules;
 use crate::records::record::Stamp;
 
 crate::coded! {
-    /// The tables that there are.
+    /// The available tables.
     pub enum TableName {
         1 "countries" => Countries,
         2 "ports" => Ports,
@@ -37,7 +37,7 @@ crate::coded! {
 }
 
 impl TableName {
-    /// The table that somebody names.
+    /// Parses a table name.
     pub fn named(text: &str) -> Result<Self, Invalid> {
         Self::from_code(text).ok_or_else(|| {
             let names: Vec<&str> = Self::ALL.iter().map(|name| name.code()).collect();
@@ -57,7 +57,7 @@ impl TableName {
         })
     }
 
-    /// What its codes are.
+    /// A description of its codes.
     pub fn about(self) -> &'static str {
         match self {
             Self::Countries => "countries by ISO 3166-1 alpha-3, with the codes that passports carry beside it",
@@ -74,14 +74,14 @@ impl TableName {
 /// A code and what it means.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Unique in its table, whatever the case of its letters.
+    /// Unique in its table, ignoring case.
     pub code: String,
     pub text: String,
-    /// The first day on which it is in force, by UTC; none: always was.
+    /// The first day of validity, in UTC. `None` means no start date.
     pub valid_from: Option<PartialDate>,
-    /// The last one.
+    /// The last day of validity.
     pub valid_until: Option<PartialDate>,
-    /// Whatever else the table says of it, by name.
+    /// Additional fields, by name.
     pub fields: BTreeMap<String, String>,
 }
 
@@ -92,7 +92,7 @@ impl Entry {
         Self { code, text, valid_from: None, valid_until: None, fields: BTreeMap::new() }
     }
 
-    /// The same with one field more.
+    /// Adds a field.
     pub fn with(mut self, field: &str, value: &str) -> Self {
         self.fields.insert(field.to_string(), value.to_string());
         self
@@ -123,25 +123,25 @@ impl Entry {
         Ok(())
     }
 
-    /// What it takes of a command at most.
+    /// An upper bound on its encoded size in a command.
     fn bytes(&self) -> usize {
         let field = |(name, value): (&String, &String)| FIELD_FRAME_BYTES + name.len() + value.len();
         ENTRY_FRAME_BYTES + self.code.len() + self.text.len() + self.fields.iter().map(field).sum::<usize>()
     }
 }
 
-/// Bytes around the texts of a field: their two lengths.
+/// The encoding overhead of a field: the lengths of its name and value.
 const FIELD_FRAME_BYTES: usize = 8;
-/// Bytes around those of an entry: lengths and days.
+/// The encoding overhead of an entry: lengths and dates.
 const ENTRY_FRAME_BYTES: usize = 32;
 
 /// One version of a table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Table {
     pub name: TableName,
-    /// 1 when somebody first put it; 0 of what is built in.
+    /// The built-in table is version 0, and the first stored one is version 1.
     pub version: u64,
-    /// Who put it.
+    /// Who stored it.
     pub put: Option<Stamp>,
     /// In order of their codes.
     pub entries: Vec<Entry>,
@@ -177,14 +177,14 @@ impl Table {
         BTreeSet::from_iter(before.keys().chain(after.keys())).into_iter().filter_map(loosened).collect()
     }
 
-    /// The entry of a code, whatever the case of its letters.
+    /// Finds the entry for a code, ignoring case.
     pub fn entry(&self, code: &str) -> Option<&Entry> {
         let code = code.trim();
         self.entries.iter().find(|entry| entry.code.eq_ignore_ascii_case(code))
     }
 }
 
-/// What is wrong with single entries, each with its place in the list: all of it, so that a file is mended at once.
+/// Every error in individual entries, each with its index, so that a file can be fixed in one pass.
 pub fn faults(entries: &[Entry]) -> Vec<(usize, Invalid)> {
     let mut codes = BTreeSet::new();
     let fault = |(at, entry): (usize, &Entry)| {
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named_with_its_entry() {
+    fn table_errors_name_the_entry() {
         let wrong = |entries: &[Entry]| validate(entries).expect_err("wrong").to_string();
         let good = Entry::new("B1", "a visitor");
         assert_eq!(
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn tables_are_found_by_the_names_that_there_are() {
+    fn tables_are_found_by_name() {
         for name in TableName::ALL {
             assert_eq!(TableName::named(name.code()), Ok(*name));
         }
@@ -301,7 +301,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn an_entry_never_takes_more_than_it_is_counted_for(entry in some_entry()) {
+        fn an_entry_never_exceeds_its_estimated_size(entry in some_entry()) {
             prop_assert!(codec::bytes_of(&entry).expect("encodes").len() <= entry.bytes());
         }
 

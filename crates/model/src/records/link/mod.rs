@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn link_errors_name_the_field() {
         let now = UnixMillis::of_day("2027-03-15").expect("a day");
         let wrong = |link: Link| link.validate(now).expect_err("wrong").to_string();
         let since = |text: &str| Link { since: text.parse().ok(), ..link() };

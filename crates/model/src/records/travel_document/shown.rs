@@ -108,8 +108,8 @@ pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: U
 }
 
 /// Returns the index of the presented document among those with the same number. Each state has its own numbering, so
-/// if the issuing state is known, only its documents are candidates, and there may be none. Candidates are ranked
-/// rather than filtered by kind, because kinds are often mistyped or misread. Next comes a reported document, so that a
+/// if the issuing state is known, only its documents are candidates, and there may be none. A matching kind wins
+/// but excludes nothing, because kinds can be mistyped or misread. Next comes a reported document, so that a
 /// duplicate record cannot hide it, and then the one with the latest expiry.
 pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usize> {
     let of = shown.country.as_deref().map(|text| country::code_of(text).unwrap_or(text));

@@ -20,7 +20,7 @@ use crate::base::time::UnixMillis;
 pub const MATCHES_MAX: usize = 100;
 /// Characters of a note.
 pub const NOTE_CHARS_MAX: usize = 500;
-/// From the last decision.
+/// Counted from the last decision.
 pub const KEPT_YEARS: u8 = 2;
 
 /// The decision that a row is not a listed party. It holds no field of either.

@@ -17,7 +17,7 @@ const TEXT_CHARS_MAX: usize = 250;
 const ADDRESS_CHARS_MAX: usize = 512;
 
 crate::coded! {
-    /// In what capacity somebody travels.
+    /// The capacity in which a person travels.
     pub enum Role {
         1 "passenger" => Passenger,
         2 "crew" => Crew,
@@ -201,7 +201,8 @@ impl Traveller {
         format!("{}\n{}\n{own}", self.status == Some(Status::Booked), self.locator)
     }
 
-    /// Whom this line of a cancellation or close-out means. A locator alone means the whole reservation.
+    /// Selects the travellers that this line of a cancellation or close-out refers to. A locator alone selects the
+    /// whole reservation.
     pub fn selector(&self) -> Option<u64> {
         if !self.reference.is_empty() {
             return Some(digest(&[&self.locator, &self.reference]));

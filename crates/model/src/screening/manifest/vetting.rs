@@ -1,4 +1,4 @@
-//! From what screening found and what an officer decided to the one word that a carrier is told.
+//! Derives the boarding result for a carrier from the screening findings and an officer's decision.
 
 use std::collections::BTreeSet;
 
@@ -59,7 +59,7 @@ pub struct Screening {
     pub problems: Vec<String>,
     /// Whether all records were searched. If not, it is repeated.
     pub is_complete: bool,
-    /// Of the traveller as screened.
+    /// The identity digest of the traveller as screened.
     pub identity: u64,
 }
 

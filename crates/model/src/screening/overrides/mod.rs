@@ -123,7 +123,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn what_tells_nobody_apart_is_refused_by_field() {
+    fn an_override_without_an_identifier_is_refused_by_field() {
         assert_eq!(told_apart().validate(), Ok(()));
         let wrong = |change: fn(&mut Override)| {
             let mut content = told_apart();
@@ -163,7 +163,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn it_expires_later_than_now_and_not_too_late() {
+    fn the_expiry_is_in_the_future_and_within_the_limit() {
         let now = UnixMillis(5_000);
         for (expires, fits) in [
             (now, false),

@@ -1,4 +1,4 @@
-//! Overrides apply to whom they tell apart and to nobody else; never to the one looked for.
+//! Tests that an override applies only to the cleared person, and never to the listed one.
 
 use super::super::tests::told_apart;
 use super::*;
@@ -28,7 +28,7 @@ fn asks(name: &str, date: &str, document: &str) -> Query {
 }
 
 #[test]
-fn the_innocent_person_is_known_by_document_or_by_name_and_date() {
+fn the_cleared_person_is_identified_by_document_or_by_name_and_date() {
     let lookout = wanted(&["1970-01-02"], &["RU 1", "BS 00123"]);
     for (name, date, document, applies) in [
         ("Ivan Petrov", "", "bg123456", true),
@@ -37,19 +37,19 @@ fn the_innocent_person_is_known_by_document_or_by_name_and_date() {
         ("PETROV, IVAN", "1985-06-07", "", true),
         ("Iván Petröv", "1985-06-07", "", true),
         ("Ivan Petrov", "1985-06-07", "OTHER 1", true),
-        // The distinguisher is not there.
+        // The distinguishing identifier is missing.
         ("Ivan Petrov", "", "", false),
         ("Ivan Petrov", "1985", "", false),
         ("Ivan Petrov", "1985-06", "", false),
         ("Ivan Petrov", "circa 1985-06-07", "", false),
         ("Ivan Petrov", "1985-06-07/1985-06-08", "", false),
         ("", "1985-06-07", "OTHER 1", false),
-        // Another person of the name, and another name of the date.
+        // The same name with another date, and another name with the same date.
         ("Ivan Petrov", "1985-06-08", "", false),
         ("Ivan Petrov", "1985-06-08", "BG123456", false),
         ("Iwan Petrow", "1985-06-07", "", false),
         ("Ivan Ivan Petrov", "1985-06-07", "", false),
-        // The one looked for.
+        // The listed person.
         ("Ivan Petrov", "1970-01-02", "", false),
         ("Ivan Petrov", "1985-06-07", "RU-1", false),
         ("Ivan Petrov", "1985-06-07", "8S-OO123", false),
@@ -72,7 +72,7 @@ fn accents_are_folded_and_letters_of_other_scripts_are_not() {
 }
 
 #[test]
-fn what_may_be_the_lookouts_own_tells_nobody_apart() {
+fn an_identifier_that_may_be_the_lookouts_does_not_distinguish() {
     for (own, may) in [
         ("1985-06-07", true),
         // Day and month swapped.
@@ -102,7 +102,7 @@ fn what_may_be_the_lookouts_own_tells_nobody_apart() {
 }
 
 #[test]
-fn who_comes_with_a_plate_of_the_lookout_is_not_told_apart() {
+fn a_traveller_with_the_lookouts_plate_is_not_cleared() {
     let mut lookout = wanted(&["1970-01-02"], &[]);
     lookout.plates.push(Plate { number: "AB 12".into(), jurisdiction: None });
     let with = |plate: &str| Query { plate: Some(plate.into()), ..asks("Ivan Petrov", "1985-06-07", "BG123456") };
@@ -111,7 +111,7 @@ fn who_comes_with_a_plate_of_the_lookout_is_not_told_apart() {
 }
 
 fn number() -> impl Strategy<Value = String> {
-    // Few of them, so that they meet, in several ways of writing.
+    // Few distinct numbers, so that they collide, in several spellings.
     (0..4_u8, 0..3_u8).prop_map(|(number, way)| match way {
         0 => format!("AB{number}"),
         1 => format!("a-b {number}"),
@@ -164,7 +164,7 @@ prop_compose! {
 
 proptest! {
     #[test]
-    fn an_override_never_hides_the_one_looked_for(content in override_(), lookout in lookout(), query in query(), at: u8) {
+    fn an_override_never_hides_the_listed_person(content in override_(), lookout in lookout(), query in query(), at: u8) {
         let at = UnixMillis(at.into());
         if !content.applies(&lookout, &query, at) {
             return Ok(());
@@ -182,14 +182,14 @@ proptest! {
     }
 
     #[test]
-    fn what_was_refused_at_recording_never_applies(content in override_(), lookout in lookout(), query in query()) {
+    fn an_override_that_fails_validation_never_applies(content in override_(), lookout in lookout(), query in query()) {
         if content.check_distinct(&lookout).is_err() {
             prop_assert!(!content.applies(&lookout, &query, UnixMillis(0)));
         }
     }
 
     #[test]
-    fn whose_distinguisher_is_asked_for_is_overridden(content in override_(), lookout in lookout(), way in 0..3_usize) {
+    fn a_query_with_the_distinguishing_identifier_is_overridden(content in override_(), lookout in lookout(), way in 0..3_usize) {
         prop_assume!(content.check_distinct(&lookout).is_ok() && content.expires > UnixMillis(0));
         let written = |number: &str| [number.to_string(), number.to_lowercase(), format!(" {number}-")][way].clone();
         for number in &content.documents {
@@ -203,7 +203,7 @@ proptest! {
     }
 
     #[test]
-    fn a_day_that_a_lookout_states_tells_nobody_apart(year in 1900..=2000_i16, month in 1..=12_u8, day in 1..=28_u8, shape in 0..5_u8) {
+    fn a_listed_date_of_birth_does_not_distinguish(year in 1900..=2000_i16, month in 1..=12_u8, day in 1..=28_u8, shape in 0..5_u8) {
         let day = PartialDate::new(year, Some(month), Some(day)).expect("date");
         let text = day.to_string();
         let own = match shape {

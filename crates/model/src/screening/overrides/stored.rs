@@ -1,4 +1,5 @@
-//! An override as it is stored beside its lookout: what `apply` may read, and the sealed content that it never opens.
+//! An override as stored beside its lookout: a header that `apply` may read, and encrypted content that it never
+//! decrypts.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,15 +9,15 @@ use crate::base::time::UnixMillis;
 use crate::crypto::sealed::Sealed;
 use crate::records::record::{Dataset, Stamp};
 
-/// What the writer states of an override; `apply` adds who recorded it, when, and for which version of the lookout.
+/// The fields that a writer supplies. `apply` adds the author, the time and the lookout's version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OverrideDraft {
     pub id: OverrideId,
     pub dataset: Dataset,
     pub lookout: RecordId,
-    /// As in the sealed content.
+    /// A copy of the expiry in the encrypted content.
     pub expires: UnixMillis,
-    /// Keyed digest of the content, so that a request id used for another one is known without opening it.
+    /// Keyed digest of the content, which detects a request id reused for different content without decrypting it.
     pub content: Token,
     pub sealed: Sealed,
 }
@@ -30,7 +31,7 @@ pub struct OverrideHeader {
     /// The version of the lookout that the person was compared with.
     pub made_for: u64,
     pub recorded: Stamp,
-    /// The agency of who recorded it.
+    /// The author's agency.
     pub agency: AgencyId,
     pub expires: UnixMillis,
     /// Who ended it before it expired.
@@ -50,7 +51,7 @@ impl Stored for StoredOverride {
 }
 
 impl OverrideHeader {
-    /// Whether nobody ended it and it has not expired: it applies, unless a later version of its lookout makes it void.
+    /// Whether it has neither been ended nor expired. It then applies, unless a later version of its lookout voids it.
     pub fn in_force(&self, at: UnixMillis) -> bool {
         self.ended.is_none() && at < self.expires
     }

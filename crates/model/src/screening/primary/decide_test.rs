@@ -1,4 +1,4 @@
-//! What the lane's answer never does, whatever is found.
+//! Invariants of the lane's answer that hold for any findings.
 
 use proptest::collection::btree_set;
 use proptest::option;
@@ -15,7 +15,7 @@ use crate::screening::overrides::Mark;
 use crate::screening::primary::{Cause, VEHICLE, of_document, of_hits};
 use crate::screening::screen::{Hit, Score};
 
-/// Characters of a reason at most, so that it is one line of any screen.
+/// The maximum length of a reason, so that it fits on one line of any screen.
 const REASON_CHARS_MAX: usize = 120;
 
 fn hit(action: Action, overridden: bool, document_state: Option<DocumentState>) -> Hit {
@@ -86,7 +86,7 @@ fn a_partial_answer_without_a_hit_is_never_clear() {
 }
 
 #[test]
-fn the_gravest_ground_gives_the_reason_and_the_officers_safety_is_said() {
+fn the_most_severe_ground_gives_the_reason_and_safety_warnings_are_reported() {
     let grounds = [of_hits(2, &[hit(Action::ArmedAndDangerous, false, None)]), of_document(1, "expired", false)];
     let outcome = decide(&grounds.concat().into_iter().collect(), false);
     assert_eq!(outcome.reason, "Armed and dangerous: keep your distance (and 1 more); not fully checked");
@@ -101,7 +101,7 @@ fn ground() -> impl Strategy<Value = Ground> {
 
 proptest! {
     #[test]
-    fn whatever_else_is_found_never_lets_anybody_go_on(
+    fn further_findings_never_turn_the_advice_into_go(
         grounds in btree_set(ground(), 0..8),
         more in ground(),
         is_whole: bool,
@@ -126,7 +126,7 @@ proptest! {
     }
 
     #[test]
-    fn a_ground_reads_as_it_is_written(ground in ground(), text: String) {
+    fn a_ground_round_trips_through_text(ground in ground(), text: String) {
         prop_assert_eq!(ground.to_string().parse::<Ground>(), Ok(ground));
         prop_assert!(text.parse::<Ground>().is_err() || text.contains(' '));
     }

@@ -13,7 +13,7 @@ pub struct Allowance {
     pub limit: StayLimit,
     pub today: Day,
     pub used: u32,
-    /// Of a stay that begins today.
+    /// The length of the longest stay that can begin today.
     pub left: u32,
     /// False if more days may have been used: records were not read, or a departure is missing.
     pub is_exact: bool,

@@ -45,7 +45,7 @@ fn a_bucket_gives_its_burst_at_once_and_then_its_rate() {
     assert_eq!(buckets.take(&"user", 0, 0), Err(50 * MILLISECOND));
     assert_eq!(buckets.take(&"other", 0, 0), Ok(0), "nobody pays for another");
     assert_eq!(buckets.take(&"user", 50 * MILLISECOND, 0), Ok(0));
-    // Whoever can wait is told how long, and each a turn of his own.
+    // A caller that can wait is told for how long, and each gets a separate turn.
     assert_eq!(buckets.take(&"user", 50 * MILLISECOND, SECOND), Ok(50 * MILLISECOND));
     assert_eq!(buckets.take(&"user", 50 * MILLISECOND, SECOND), Ok(100 * MILLISECOND));
 }

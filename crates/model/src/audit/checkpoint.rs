@@ -1,5 +1,5 @@
-//! Checkpoints (C2SP tlog-checkpoint): the size and root of a log, signed by it and cosigned by witnesses, who each saw that it only
-//! grew. What a verifier asks of one is its [`super::trust::Trust`].
+//! Checkpoints (C2SP tlog-checkpoint): the size and root of a log, signed by the log and cosigned by witnesses that
+//! each checked that it only grew. [`super::trust::Trust`] holds a verifier's requirements.
 
 use super::merkle::Hash;
 use super::note::{Note, SignerKey, from_base64, to_base64};
@@ -19,18 +19,18 @@ pub struct Checkpoint {
 #[error("the checkpoint is malformed: {0}")]
 pub struct Malformed(pub &'static str);
 
-/// The identity of the log that an audit group of a cluster keeps; [`super::shard::named`] makes that of a year of it.
+/// The origin of an audit group's log. [`super::shard::named`] derives the origin of one year from it.
 pub fn origin(cluster: ClusterId, group: GroupId) -> String {
     format!("portcullis/{cluster}/{group}")
 }
 
-/// A number as these formats write it: decimal, no leading zeroes.
+/// Parses a decimal number without leading zeros.
 pub fn decimal(text: &str) -> Option<u64> {
     let number: u64 = text.parse().ok()?;
     (number.to_string() == text).then_some(number)
 }
 
-/// A hash as these formats write it.
+/// Parses a hash in the checkpoint format.
 pub fn hash_of(text: &str) -> Option<Hash> {
     from_base64(text)?.try_into().ok()
 }
@@ -41,7 +41,7 @@ impl Checkpoint {
         format!("{}\n{}\n{}\n", self.origin, self.size, to_base64(&self.root))
     }
 
-    /// Reads the text of a note; lines after the third are somebody's extensions, which nobody here relies on.
+    /// Parses the text of a note. Lines after the third are extensions and are ignored.
     pub fn parse(text: &str) -> Result<Self, Malformed> {
         let malformed = Malformed("expected lines of origin, size and root");
         let lines: Vec<&str> = text.strip_suffix('\n').ok_or(malformed.clone())?.split('\n').collect();
@@ -54,7 +54,7 @@ impl Checkpoint {
         Ok(Self { origin: origin.to_string(), size, root })
     }
 
-    /// Signed by its log.
+    /// Signs the checkpoint with the log's key.
     pub fn signed(&self, log: &SignerKey) -> Note {
         let text = self.text();
         Note { signatures: vec![log.sign(&text, 0)], text }
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_checkpoint_is_refused() {
+    fn a_malformed_checkpoint_is_refused() {
         let root = to_base64(&[5; 32]);
         for text in [
             String::new(),

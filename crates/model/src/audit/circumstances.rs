@@ -1,5 +1,5 @@
-//! In which session, by which powers and on which state something was done: the part of an event's header that lets a decision be made
-//! again years later. Events of before there was a gate, and of what the cluster does by itself, have none.
+//! The session, privileges and state under which an action was taken. This part of an event's header lets a decision be
+//! replayed years later. It is absent from events that predate authentication, and from the cluster's own actions.
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -7,10 +7,10 @@ use sha2::{Digest, Sha256};
 
 use crate::crypto::merkle::Hash;
 
-/// How the audit names a session: by this nobody goes on with it.
+/// Identifies a session in the audit log. It cannot be used to resume the session.
 pub type SessionName = [u8; 16];
 
-/// The name of the session that is known by the digest of its handle.
+/// Derives a session's name from the digest of its handle.
 pub fn session_name(handle: &Hash) -> SessionName {
     let digest = Sha256::new().chain_update(b"portcullis/session-name").chain_update(handle).finalize();
     let mut name = [0; 16];
@@ -18,17 +18,17 @@ pub fn session_name(handle: &Hash) -> SessionName {
     name
 }
 
-/// Where and by what an event came about.
+/// The context of an event.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(map)]
 pub struct Circumstances {
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub session: Option<SessionName>,
-    /// Of the account.
+    /// The account's category.
     #[n(1)]
     pub category: Option<String>,
-    /// By which function.
+    /// The function used.
     #[n(2)]
     pub function: Option<String>,
     /// The directory's applied index that the decision was made at.

@@ -1,6 +1,6 @@
-//! What a question met and its asker may not see (F60): the best of it, for the audit alone. Of an event everybody who holds the log
-//! sees how long its sealed payload is and by how many tokens it is found. So there are as many places whatever was met, each of as
-//! many bytes.
+//! The best matches of a query that the caller may not see (F60), recorded only for the audit log. Anyone with the log
+//! can see the length of an event's encrypted payload and its number of tokens, so the list is padded to a fixed number
+//! of fixed-size entries.
 
 use std::cmp::Reverse;
 
@@ -12,13 +12,13 @@ use crate::base::ids::RecordId;
 use crate::base::limits::DENIED_MAX;
 use crate::screening::screen::Score;
 
-/// Bytes of the code of a rule, the rest of them zero.
+/// The size of a rule code, which is padded with zeros.
 const CODE_BYTES: usize = 8;
-/// The id of a place without a record.
+/// The id in a padding entry.
 const NOBODY: [u8; 16] = [0; 16];
 
-/// A record that was denied; all zero where there is none. Its numbers are bytes, the most significant first, since small ones are
-/// shorter as numbers.
+/// A denied record, or all zeros for padding. Numbers are fixed-width big-endian bytes, because integer encodings vary
+/// in length.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct DeniedRecord {
@@ -37,7 +37,7 @@ pub struct DeniedRecord {
     code: [u8; CODE_BYTES],
 }
 
-/// The best of what a question met and its asker may not see.
+/// The best matches of a query that the caller may not see.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Denied {
@@ -46,7 +46,7 @@ pub struct Denied {
 }
 
 impl DeniedRecord {
-    /// A record that met a question so well, and the rule that hides it.
+    /// A matching record with its score and the rule that hides it.
     pub fn new(id: RecordId, version: u64, score: Score, denial: Denial) -> Self {
         let mut code = [0; CODE_BYTES];
         code.iter_mut().zip(denial.code().bytes()).for_each(|(place, letter)| *place = letter);
@@ -58,12 +58,12 @@ impl DeniedRecord {
         RecordId(self.id)
     }
 
-    /// The version that was met.
+    /// The version that matched.
     pub fn version(&self) -> u64 {
         u64::from_be_bytes(self.version)
     }
 
-    /// How well it met the question.
+    /// The match score.
     pub fn score(&self) -> Score {
         Score::from_parts(u32::from_be_bytes(self.score))
     }
@@ -75,7 +75,7 @@ impl DeniedRecord {
 }
 
 impl Denied {
-    /// The best of these, each record once.
+    /// Keeps the best of these matches, without duplicate records.
     pub fn of(mut met: Vec<DeniedRecord>) -> Self {
         met.sort_unstable_by_key(|record| (record.id, Reverse(record.score)));
         met.dedup_by_key(|record| record.id);
@@ -89,8 +89,8 @@ impl Denied {
         self.places.iter().filter(|place| place.id != NOBODY)
     }
 
-    /// An id for each place, by which its event is found. Where there is no record one stands in that is nobody's, made of a digest
-    /// of what was asked: the same question brings the same ids again, whether or not it met anybody.
+    /// One lookup id per entry. Padding entries get dummy ids derived from the query's digest, so repeating a query
+    /// gives the same ids whether or not it matched anyone.
     pub fn ids(&self, asked: [u8; 32]) -> impl Iterator<Item = RecordId> {
         self.places.iter().zip(0_u8..).map(move |(place, number)| {
             if place.id != NOBODY {
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_reads_as_it_was_written_whatever_hides_it() {
+    fn a_denied_record_round_trips_for_every_denial() {
         for denial in Denial::ALL {
             let record = DeniedRecord::new(RecordId([7; 16]), 300, Score::from_parts(912_345), *denial);
             assert_eq!((record.id(), record.version(), record.score().parts()), (RecordId([7; 16]), 300, 912_345));

@@ -242,7 +242,7 @@ pub struct EventPayload {
     pub more_possible: Option<Vec<u16>>,
 }
 
-/// A time from inclusive, to exclusive.
+/// A time range with an inclusive start and an exclusive end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Window {
@@ -506,7 +506,7 @@ mod tests {
 
     /// A header of version 1 and the header after it, as bincode wrote them before there were circumstances.
     #[test]
-    fn headers_of_version_1_read_as_they_were_also_in_the_midst_of_others() {
+    fn version_1_headers_decode_alone_and_in_a_sequence() {
         #[derive(Serialize, Deserialize)]
         struct Two(EventHeader, EventHeader, u32);
         impl Stored for Two {
@@ -520,7 +520,7 @@ mod tests {
         let bytes = crate::base::codec::encode(&Two(first.clone(), second.clone(), 9)).expect("encodes");
         let Two(read, after, last) = crate::base::codec::decode(&bytes).expect("decodes");
         assert_eq!((read, after, last), (first.clone(), second, 9));
-        // Its bytes are those of its fields and of nothing else, as they were written when the layout was derived.
+        // Its encoding is exactly that of its fields, as when the layout was derived.
         let alone = crate::base::codec::bytes_of(&first).expect("encodes");
         let written = concat!(
             "0105050505050505050505050505050505040101010432343034076f66666963657203434250077072696d617279",
@@ -571,7 +571,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn headers_and_payloads_come_back_from_cbor(terms: Vec<(String, String)>, at: u64, code: Option<String>) {
+        fn headers_and_payloads_round_trip_through_cbor(terms: Vec<(String, String)>, at: u64, code: Option<String>) {
             let mut header = EventHeader::new(EventKind::Query, RequestId([1; 16]), &caller(), UnixMillis(at));
             header.code = code;
             prop_assert_eq!(&minicbor::decode::<EventHeader>(&header.to_cbor()).expect("decodes"), &header);

@@ -1,22 +1,22 @@
-//! What events are found by without reading all of them: the keys of the log's index.
+//! The keys of the audit log's index, which find events without a full scan.
 
 use super::circumstances::SessionName;
 use super::event::EventDraft;
 use crate::base::ids::{RecordId, Token};
 
-/// One way to an event.
+/// One lookup key of an event.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub enum FoundBy {
     User(String),
     Port(String),
     Session(SessionName),
-    /// A record that was changed, which the event says in clear.
+    /// A changed record, which the event names in plaintext.
     Changed(RecordId),
-    /// What its sealed part tells of ([`super::subject`]).
+    /// A subject of the encrypted payload ([`super::subject`]).
     Token(Token),
 }
 
-/// All ways to an event.
+/// All lookup keys of an event.
 pub fn ways(event: &EventDraft) -> Vec<FoundBy> {
     let header = &event.header;
     let session = header.circumstances.as_ref().and_then(|it| it.session);

@@ -1,7 +1,8 @@
-//! The audit groups of a cluster, and which of them takes the events of a node (decision 64).
+//! The audit groups of a cluster, and which of them receives a node's events (decision 64).
 //!
-//! Each is a log of its own, with its own tree, key and numbers. [`FIRST`] has the directory's changes and what islands
-//! hand over. Without a layout it also has all other changes, and the answers of regions that have no log.
+//! Each group is a separate log with its own tree, key and sequence numbers. [`FIRST`] receives the directory's changes
+//! and the events that islands upload. Without a layout it also receives all other changes, and the answers of regions
+//! that have no log.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +11,10 @@ use serde::{Deserialize, Serialize};
 use crate::base::codec::Stored;
 use crate::base::ids::{GroupId, NodeId};
 
-/// The one that every cluster has.
+/// The audit group that every cluster has.
 pub const FIRST: GroupId = GroupId::Audit(0);
 
-/// Those that were added, by their numbers from 1 on, as the directory keeps them.
+/// The added audit groups by number, starting at 1. Stored in the directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditGroups(pub BTreeMap<u16, Added>);
 
@@ -25,25 +26,26 @@ impl Stored for AuditGroups {
 /// An audit group that was added.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Added {
-    /// Whose nodes give it their events, and vote in it.
+    /// The region whose nodes send it their events and vote in it.
     pub region: String,
     /// Its first voters, with their addresses.
     pub founders: BTreeMap<NodeId, String>,
 }
 
 impl AuditGroups {
-    /// All of them, in their order.
+    /// All audit groups, in order.
     pub fn all(&self) -> impl Iterator<Item = GroupId> {
         std::iter::once(FIRST).chain(self.regions().map(|(group, _)| group))
     }
 
-    /// Those that were added, each with its region.
+    /// The added groups, each with its region.
     pub fn regions(&self) -> impl Iterator<Item = (GroupId, &str)> {
         self.0.iter().map(|(number, added)| (GroupId::Audit(*number), added.region.as_str()))
     }
 
-    /// All of them, in the order in which a node gives them its events: its region's, the first, those of other regions. Where there
-    /// is a choice nodes begin at different ones, so that they share a region's load, and that of a group that is lost.
+    /// All audit groups in a node's order of preference: those of its region, the first group, then those of other
+    /// regions. Nodes start at different groups where there is a choice, which spreads a region's load and that of a
+    /// lost group.
     pub fn preferred_by(&self, node: NodeId, region: &str) -> Vec<GroupId> {
         let spread = |is_own: bool| {
             let such = self.regions().filter(|(_, of)| (*of == region) == is_own);
@@ -56,7 +58,7 @@ impl AuditGroups {
     }
 }
 
-/// How a message names the log of an event: the first by nothing, as programs do that know no other.
+/// The name of an event's log in a message. It is empty for the first group, as in versions that know no other.
 pub fn told(group: GroupId) -> String {
     if group == FIRST { String::new() } else { group.to_string() }
 }

@@ -1,4 +1,4 @@
-//! The coded words of an event: what happened, what came of it, and what made it durable. Their numbers are for ever.
+//! The codes of an event: what happened, its outcome, and what made it durable. Their numbers never change.
 
 crate::coded! {
     /// What happened.
@@ -25,15 +25,15 @@ crate::coded! {
         33 "session-list" => SessionList,
         34 "who-am-i" => WhoAmI,
         35 "denials" => Denials,
-        /// Requests of a user beyond his rate, counted together.
+        /// A summary of a user's rate-limited requests.
         36 "excess" => Excess,
-        /// A budget of distinct records was spent by what its user was shown.
+        /// A user spent a daily quota of distinct records.
         37 "budget-spent" => BudgetSpent,
-        /// A replica refused what a member proposed without the signature of who gives it: an alarm (T16).
+        /// An alarm: a replica refused a grant that a node proposed without the grantor's signature (T16).
         38 "signature-refused" => SignatureRefused,
-        /// Requests that named nobody whom the cluster knows, counted together.
+        /// A summary of requests from unidentified callers.
         39 "unidentified" => Unidentified,
-        /// Changes of an account, each by its name, since they are what is reviewed.
+        /// Account changes each have their own kind, because they are reviewed individually.
         40 "user-request" => UserRequest,
         41 "user-approve" => UserApprove,
         42 "standing" => Standing,
@@ -61,24 +61,24 @@ crate::coded! {
         70 "user-view" => UserView,
         71 "powers-view" => PowersView,
         72 "password-set" => PasswordSet,
-        /// Failures locked the path of a password.
+        /// Repeated failures locked password log-on.
         73 "password-lock" => PasswordLock,
         74 "session-lock" => SessionLock,
-        /// A factor was shown again: a locked session is open, and a step-up is fresh.
+        /// A user re-authenticated, which unlocks the session and satisfies step-up.
         75 "session-prove" => SessionProve,
-        /// The path of a password, or an account that was not used, is open again.
+        /// A password lockout was lifted, or an inactive account was re-enabled.
         76 "unlock" => Unlock,
-        /// A one-time secret was issued by which its holder sets his factors, or his signing key was put on record.
+        /// An enrolment secret was issued, or a signing key was registered.
         77 "enrol" => Enrol,
-        /// Signs of misuse were asked for; what came of it is in no event.
+        /// Misuse findings were requested. No event records the findings themselves.
         80 "findings-read" => FindingsRead,
-        /// Who stands behind an account, and who is near him, was recorded anew.
+        /// An account holder's personal data and relations were updated.
         81 "personal" => Personal,
         195 "register-write" => RegisterWrite,
         196 "personnel-write" => PersonnelWrite,
         /// A user took a test or acknowledged a notice.
         197 "training" => Training,
-        /// A disclosure by word or letter, entered by hand.
+        /// An oral or written disclosure was entered manually.
         90 "disclosure-record" => DisclosureRecord,
         91 "disclosure-request" => DisclosureRequest,
         92 "disclosure-decide" => DisclosureDecide,
@@ -86,19 +86,19 @@ crate::coded! {
         93 "disclosure-use" => DisclosureUse,
         /// Reading of the accounting and of cases.
         94 "disclosure-view" => DisclosureView,
-        /// For whom the accounting is kept.
+        /// The scope of the accounting was changed.
         95 "disclosure-scope" => DisclosureScope,
-        /// A node started: by which settings, and which keys of data it unwrapped.
+        /// A node started. Records its settings and the data encryption keys that it unwrapped.
         100 "node-start" => NodeStart,
-        /// A step of a lookout's life by somebody.
+        /// A user took a step in a lookout's lifecycle.
         110 "advance" => Advance,
-        /// The time of lookouts on primary ended.
+        /// Lookouts expired from primary.
         111 "expire" => Expire,
-        /// A record is to be kept for a matter, or no longer.
+        /// A hold on a record was placed or released.
         112 "hold" => Hold,
         113 "notice-list" => NoticeList,
         114 "notice-read" => NoticeRead,
-        /// All that a lane has was asked about: the row of the history of primary queries (F28).
+        /// A lane inspection. This is the row in the history of primary queries (F28).
         120 "inspect" => Inspect,
         /// What the officer decided: the crossings of an encounter.
         121 "dispose" => Dispose,
@@ -108,35 +108,35 @@ crate::coded! {
         124 "subject-query" => SubjectQuery,
         125 "look-back" => LookBack,
         126 "load" => Load,
-        /// Somebody told the owner of a record what differs from it.
+        /// A user reported a discrepancy to a record's owner.
         133 "discrepancy-note" => DiscrepancyNote,
-        /// A reference table was put, as a whole.
+        /// A reference table was replaced.
         135 "table-put" => TablePut,
         137 "link-create" => LinkCreate,
         138 "link-end" => LinkEnd,
-        /// A walk along the links of a record.
+        /// A record's links were traversed.
         139 "link-show" => LinkShow,
         /// A travel document was entered or changed by hand.
         140 "document-write" => DocumentWrite,
-        /// Reading of travel documents, by id, by number and as they are shown.
+        /// Travel documents were read by id, by number or as presented.
         141 "document-view" => DocumentView,
-        /// A step of what an issuer reports in bulk.
+        /// One step of a bulk import from an issuer.
         142 "document-feed" => DocumentFeed,
         /// An image was attached to a record, or taken off it.
         143 "image-write" => ImageWrite,
         /// Reading of the images of a record.
         144 "image-view" => ImageView,
-        /// A supervisor let his port be an island, or withdrew that.
+        /// A supervisor authorised a port to operate as an island, or withdrew the authorisation.
         150 "island-authorise" => IslandAuthorise,
-        /// A node began to keep events in its spools.
+        /// A node began to spool its events.
         151 "island-open" => IslandOpen,
-        /// It ended that; the code says why.
+        /// A node stopped spooling. The code gives the reason.
         152 "island-close" => IslandClose,
-        /// An island's answer lacked a lookout that its copy had missed, or its officer's access was narrowed meanwhile.
+        /// An island's answer missed a lookout that its replica lacked, or its officer's access had been reduced.
         153 "late-hit" => LateHit,
         /// Reading of the late hits of a port.
         154 "late-hit-list" => LateHitList,
-        /// The cluster was made anew of backups: one for each who signed the plan, which is its text.
+        /// The cluster was restored from backups. There is one event per signer, with the plan as its text.
         160 "restore" => Restore,
         170 "api-key-issue" => ApiKeyIssue,
         171 "api-key-revoke" => ApiKeyRevoke,
@@ -194,8 +194,8 @@ crate::coded! {
 }
 
 impl EventKind {
-    /// Whether somebody wrote words into a record by it, or beside one: whoever may see the record is told them, and
-    /// nobody else.
+    /// Whether this kind of event writes text into a record or beside one. Only users who may see the record may read
+    /// that text.
     pub fn writes(self) -> bool {
         matches!(
             self,
@@ -218,21 +218,21 @@ impl EventKind {
 }
 
 crate::coded! {
-    /// What came of it.
+    /// The outcome of an event.
     pub enum Verdict {
         1 "answered" => Answered,
         2 "refused" => Refused,
         3 "changed" => Changed,
         4 "unchanged" => Unchanged,
-        /// It was not served, or not to its end; nobody was told anything of any record.
+        /// The request was not completed, and no record data was returned.
         5 "failed" => Failed,
-        /// Something is about to be done to the cluster: another event of the same id says what came of it.
+        /// A cluster operation is starting. Another event with the same id records its outcome.
         6 "begun" => Begun,
     }
 }
 
 crate::coded! {
-    /// What made the event durable before the answer left.
+    /// What made the event durable before the answer was sent.
     pub enum ReleasedBy {
         1 "quorum" => Quorum,
         2 "outbox" => Outbox,

@@ -1,7 +1,7 @@
-//! A leaf of the audit log: the event's header, the log's time and position, and a commitment to the sealed payload.
+//! A leaf of the audit log: the event's header, the log's time and position, and a commitment to the encrypted payload.
 //!
-//! The leaf's bytes are made in `apply` and are what the tree hashes; the payload lies beside them, so that it can be
-//! destroyed one day while every proof holds.
+//! `apply` builds the leaf's bytes, which the tree hashes. The payload is stored separately, so it can be destroyed
+//! later without invalidating any proof.
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -15,16 +15,16 @@ use crate::crypto::merkle::{self, Hash};
 use crate::crypto::sealed::Sealed;
 use crate::crypto::sha::sha256;
 
-/// What a leaf's bytes say: a canonical CBOR array.
+/// A decoded leaf. Its encoding is a canonical CBOR array.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Leaf {
     #[n(0)]
     pub version: u16,
-    /// Its number in the log, from 0; it goes on across years.
+    /// Its index in the log, starting at 0 and continuing across years.
     #[n(1)]
     pub index: u64,
-    /// Log time: never runs back.
+    /// Log time, which never decreases.
     #[n(2)]
     pub recorded_ms: u64,
     /// SHA-256 of the stored form of the sealed payload.
@@ -33,16 +33,17 @@ pub struct Leaf {
     pub payload: [u8; 32],
     #[n(4)]
     pub header: EventHeader,
-    /// The event's number within its session, from 1. Events without a session, and those of before they were numbered, have none.
+    /// The event's number within its session, starting at 1. Absent without a session, and in events that predate
+    /// numbering.
     #[n(5)]
     pub session_sequence: Option<u64>,
     /// The same within its port.
     #[n(6)]
     pub port_sequence: Option<u64>,
-    /// Of the first event of a year: how the year before ended.
+    /// For the first event of a year: how the previous year ended.
     #[n(7)]
     pub follows: Option<YearEnd>,
-    /// Of an event that an island handed over: where it stood in its chain.
+    /// For an event that an island uploaded: its position in the island's chain.
     #[n(8)]
     pub spooled: Option<Spooled>,
 }
@@ -73,22 +74,22 @@ struct NewLeaf<'a> {
 }
 
 impl Leaf {
-    /// Reads a leaf's bytes, wherever it stands.
+    /// Decodes a leaf without checking its position.
     pub fn read(bytes: &[u8]) -> Result<Self, minicbor::decode::Error> {
         minicbor::decode(bytes)
     }
 
-    /// When it took place, in milliseconds: by the log's time, and by an island's own where the log came to have it later.
+    /// When the event took place, in milliseconds: log time, or the island's own time for a spooled event.
     pub fn time_ms(&self) -> u64 {
         if self.spooled.is_some() { self.header.at_ms } else { self.recorded_ms }
     }
 
-    /// Whether that was at one time or later, and before another.
+    /// Whether the event took place at or after `since` and before `until`.
     pub fn is_within(&self, since: Option<UnixMillis>, until: Option<UnixMillis>) -> bool {
         since.is_none_or(|since| since.0 <= self.time_ms()) && until.is_none_or(|until| self.time_ms() < until.0)
     }
 
-    /// What its event is known by, wherever it stands and however often.
+    /// The digest that identifies its event, regardless of position and duplicates.
     pub fn event_digest(&self) -> Hash {
         digest_of_event(&self.header, &self.payload)
     }
@@ -97,7 +98,7 @@ impl Leaf {
 /// The version of a leaf whose event came from a spool.
 const OF_A_SPOOL: u16 = 4;
 
-/// The same of an event before the log.
+/// The same digest for an event that is not in the log yet.
 pub fn event_digest(event: &EventDraft) -> Result<Hash, CodecError> {
     Ok(digest_of_event(&event.header, &digest(&event.payload)?))
 }
@@ -106,8 +107,8 @@ fn digest_of_event(header: &EventHeader, payload: &[u8; 32]) -> Hash {
     sha256(&[&header.to_cbor(), payload])
 }
 
-/// The receipt that was given for the event of a leaf: the leaf's hash; or, where an island answered before there was a leaf,
-/// the event's place in the chain of that node.
+/// The receipt that was given for a leaf's event. It is the leaf's hash or, if an island answered before the leaf
+/// existed, the event's position in that node's chain.
 pub fn receipt_of(leaf: &[u8]) -> Hash {
     // The version is the first item of a short array, and a small number is one byte.
     let read = (leaf.get(1).map(|version| u16::from(*version)) == Some(OF_A_SPOOL)).then(|| Leaf::read(leaf).ok());
@@ -115,7 +116,7 @@ pub fn receipt_of(leaf: &[u8]) -> Hash {
     place.map_or_else(|| merkle::leaf_hash(leaf), |place| place.head)
 }
 
-/// The numbers that the log gives an event.
+/// The sequence numbers that the log assigns to an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Numbers {
     pub session: Option<u64>,
@@ -150,8 +151,8 @@ pub enum LeafError {
 }
 
 impl StoredLeaf {
-    /// Makes the leaf of an event at a position. Pure: every replica makes the same bytes. Without numbers it is of the first version, and
-    /// of the third where it begins a year.
+    /// Builds the leaf of an event at a position. This is deterministic, so every replica produces the same bytes. A
+    /// leaf without sequence numbers has version 1, and one that begins a year has version 3.
     pub fn record(
         draft: &EventDraft,
         index: u64,
@@ -162,7 +163,7 @@ impl StoredLeaf {
         Self::record_from((draft, None), index, recorded, numbers, follows)
     }
 
-    /// The same of an event that may come from a spool, and is of the fourth version then.
+    /// The same for an event that may come from a spool, in which case the leaf has version 4.
     pub fn record_from(
         (draft, spooled): (&EventDraft, Option<Spooled>),
         index: u64,
@@ -194,7 +195,7 @@ impl StoredLeaf {
         merkle::leaf_hash(&self.bytes)
     }
 
-    /// Reads the leaf and checks that it stands where it says and that its payload is the one it commits to.
+    /// Decodes the leaf, and checks its index and its commitment to the payload.
     pub fn open(&self, index: u64) -> Result<Leaf, LeafError> {
         let leaf =
             Leaf::read(&self.bytes).map_err(|error| LeafError::Undecodable { index, reason: error.to_string() })?;
@@ -217,7 +218,7 @@ mod tests {
     use super::*;
     use crate::command::testing::event;
 
-    /// The layout of a leaf before there were years: its bytes stand in audit logs for ever.
+    /// The layout of a leaf before logs were split by year. Audit logs hold these bytes permanently.
     #[derive(Debug, PartialEq, Encode, Decode)]
     #[cbor(array)]
     struct LeafBefore {
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaf_that_begins_no_year_has_the_bytes_that_it_had_before_there_were_years() {
+    fn a_leaf_that_begins_no_year_keeps_the_old_encoding() {
         let numbers = Some(Numbers { session: None, port: 7 });
         let end = YearEnd { year: 2026, size: 3, root: [9; 32] };
         for (numbers, follows, version) in

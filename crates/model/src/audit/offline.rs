@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::crypto::merkle::Hash;
 
-/// What a leaf says of the spool that its event came from. With it the receipt of an island's answer follows from the leaf.
+/// A leaf's record of the spool that its event came from. It allows the receipt of an island's answer to be derived
+/// from the leaf.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(array)]
 pub struct Spooled {
@@ -16,22 +17,23 @@ pub struct Spooled {
     #[n(1)]
     #[cbor(with = "minicbor::bytes")]
     pub head: Hash,
-    /// Whether it does not go on from what was taken before it: a gap or a fork.
+    /// Whether it does not continue from the previously accepted entry: a gap or a fork.
     #[n(2)]
     pub incident: bool,
 }
 
-/// In the sealed part of a late hit: which answer lacked it.
+/// Part of a late hit's encrypted payload: the answer that missed it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Late {
-    /// Where the answer's event stands.
+    /// The log index of the answer's event.
     #[n(0)]
     pub answer: u64,
-    /// Of each result, the question that it is a hit of: the travellers in their order from 0, then the vehicle.
+    /// For each result, the query that it matches: the travellers in order from 0, then the vehicle.
     #[n(1)]
     pub questions: Vec<u16>,
-    /// Travellers whose document is reported lost, stolen or revoked, which the lane was not told, each with how it stands.
+    /// Travellers whose document was reported lost, stolen or revoked without the lane being told, each with its
+    /// status.
     #[n(2)]
     pub documents: Vec<(u16, String)>,
 }

@@ -1,5 +1,5 @@
-//! The proof that one leaf stands in the log (C2SP tlog-proof): a text that whoever holds the leaf and the keys checks years later,
-//! without the cluster and without this program.
+//! An inclusion proof for one leaf (C2SP tlog-proof). Anyone with the leaf and the keys can check this text years
+//! later, without the cluster or this software.
 
 use super::checkpoint::{decimal, hash_of};
 use super::merkle::{self, Hash, ProofError};
@@ -7,7 +7,7 @@ use super::note::{Note, to_base64};
 use super::trust::{Believed, Trust, TrustError};
 
 const HEAD: &str = "c2sp.org/tlog-proof@v1";
-/// Hashes of a path at most: a tree has no more levels.
+/// The maximum length of a path, given the maximum height of a tree.
 const PATH_MAX: usize = 63;
 
 /// A proof of inclusion.
@@ -39,7 +39,7 @@ impl Proof {
         if lines.next() != Some(HEAD) {
             return Err(NotProven::Malformed("its header is invalid"));
         }
-        // What an application adds is not authenticated, and nothing here relies on it.
+        // Application data is not authenticated, so it is ignored.
         lines.next_if(|line| line.starts_with("extra "));
         let index = lines.next().and_then(|line| line.strip_prefix("index ")).and_then(decimal);
         let index = index.ok_or(NotProven::Malformed("it has no index"))?;
@@ -50,7 +50,7 @@ impl Proof {
         Ok(Self { index, path, checkpoint })
     }
 
-    /// Checks that a leaf stands where the proof says, in a log that is believed.
+    /// Checks that a leaf is at the proof's index in a trusted log.
     pub fn verify(&self, leaf: &[u8], trust: &Trust) -> Result<Believed, NotProven> {
         let believed = trust.check(&self.checkpoint)?;
         let (size, root) = (believed.checkpoint.size, believed.checkpoint.root);
@@ -76,7 +76,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     #[test]
-    fn a_proof_holds_for_its_leaf_alone_and_no_changed_byte_of_it_goes_unseen() {
+    fn a_proof_holds_only_for_its_leaf_and_any_changed_byte_is_detected() {
         let key = SignerKey::new("log.example", SignatureKind::Log, &[1; 32]).expect("named");
         let trust = Trust::of_log(key.verifier());
         let (mut frontier, mut nodes) = (merkle::Frontier::default(), BTreeMap::new());

@@ -1,5 +1,5 @@
-//! What an audit group has published of its log: the newest signed checkpoint, the newest one that witnesses cosigned, and whether its
-//! replicas were found to have no common history.
+//! What an audit group has published: the newest signed checkpoint, the newest cosigned one, and whether its replicas
+//! have diverged.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use crate::base::ids::NodeId;
 /// A signed checkpoint, as it is handed out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Noted {
-    /// Events of the whole log up to it; the note counts those of its year.
+    /// The size of the whole log at this checkpoint. The note counts only the events of its year.
     pub size: u64,
     pub root: Hash,
     /// The note: text, the log's signature, cosignatures.
@@ -24,7 +24,7 @@ pub struct Published {
     pub latest: Option<Noted>,
     /// The newest with a cosignature.
     pub witnessed: Option<Noted>,
-    /// The size at which no majority of replicas had one root: nothing is appended any more.
+    /// The size at which no majority of replicas agreed on a root. Nothing is appended after that.
     pub split_at: Option<u64>,
 }
 
@@ -33,12 +33,12 @@ impl Stored for Published {
     const VERSION: u8 = 1;
 }
 
-/// What the roots of a group's replicas at one size say.
+/// The result of comparing the replicas' roots at one size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Verdict {
     /// A majority of voters has this root.
     Root(Hash),
-    /// No root can have a majority, whoever has not answered.
+    /// No root can reach a majority, whatever the remaining voters answer.
     Split,
     /// Too few have answered.
     Unknown,
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_majority_of_all_voters_decides_and_nobody_who_was_not_asked_is_counted() {
+    fn a_root_needs_a_majority_of_all_voters() {
         let roots = |of: &[u8]| (1..).map(NodeId).zip(of.iter().map(|root| [*root; 32])).collect::<Vec<_>>();
         for (of, voters, verdict) in [
             (&[1, 1, 1][..], 3, Verdict::Root([1; 32])),
@@ -81,7 +81,7 @@ mod tests {
         ] {
             assert_eq!(judge(&roots(of), voters), verdict, "{of:?} of {voters}");
         }
-        // Who answers twice has one vote.
+        // A node that answers twice has one vote.
         let twice = [(NodeId(1), [1; 32]), (NodeId(1), [1; 32])];
         assert_eq!(judge(&twice, 3), Verdict::Unknown);
     }

@@ -1,10 +1,10 @@
-//! What events of the lane keep of those who stood there, for whoever may not read all of it.
+//! Redacts traveller data in lane events for readers who may not see all of it.
 
 use crate::audit::event::{TRAVELLER, Term};
 use crate::identity::licence::is_enhanced_barcode;
 use crate::records::crossing::is_enhanced;
 
-/// The terms that tell of a document.
+/// The terms that describe a document.
 const OF_A_DOCUMENT: [&str; 11] = [
     "mrz",
     "document",
@@ -28,8 +28,8 @@ pub fn declares_enhanced(term: &Term) -> bool {
     }
 }
 
-/// Leaves out of an event's terms the documents that are asked about at primary alone (R19, F55): of each traveller who
-/// showed one that he showed it. His name, where it was typed, stays.
+/// Removes primary-only documents from an event's terms (R19, F55), including the fact that one was presented. A typed
+/// name is kept.
 pub fn without_enhanced_documents(terms: &mut Vec<Term>) {
     let mut kept = Vec::with_capacity(terms.len());
     for of_one in terms.chunk_by(|_, next| next.field != TRAVELLER) {

@@ -1,6 +1,6 @@
-//! An answer's event stands in the log at least once: an append whose outcome was lost is repeated, and then two leaves hold
-//! the event, each with numbers of its own. Whoever counts what was done counts it once; whoever verifies sees that both say
-//! the same.
+//! An answer's event is logged at least once. An append with an unknown outcome is retried, which can leave two leaves
+//! for one event, each with its own sequence numbers. Counting must treat them as one, and verification checks that
+//! they agree.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,21 +9,21 @@ use super::merkle::Hash;
 use crate::base::limits::{REPEATED_WITHIN_MS, REPEATS_KEPT_MAX};
 use crate::base::time::UnixMillis;
 
-/// The event of an answer, by what tells it from others.
+/// The fields that identify an answer's event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Answer {
-    /// Where its leaf stands in the log.
+    /// The index of its leaf.
     pub index: u64,
     pub recorded: UnixMillis,
-    /// The event's own id: a node draws one for each request that it answers.
+    /// The event's id. A node generates one for each request that it answers.
     pub id: [u8; 16],
-    /// The same for two leaves of one event alone.
+    /// A digest that is equal only for two leaves of the same event.
     pub content: Hash,
 }
 
 impl Answer {
-    /// The answer that a leaf is of. None of any other event: the parts of one change share an id, and so does what a request
-    /// left in several groups.
+    /// The answer that a leaf records. `None` for other events, whose ids are not unique: the parts of one change share
+    /// an id, as do a request's events in several groups.
     pub fn of(leaf: &Leaf) -> Option<Self> {
         leaf.header.answer?;
         let content = leaf.event_digest();
@@ -31,18 +31,19 @@ impl Answer {
     }
 }
 
-/// What an answer is among those before it.
+/// How an answer relates to earlier ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Repeat {
-    /// It stands there for the first time.
+    /// This is its first occurrence.
     First,
-    /// The leaf at this index is of the same event.
+    /// The leaf at this index records the same event.
     Again(u64),
-    /// The event at this index has its id and another content: one request has one answer, so one of the two was made up.
+    /// The event at this index has the same id but different content. A request has only one answer, so one of the two
+    /// is forged.
     Other(u64),
 }
 
-/// The answers of the last [`REPEATED_WITHIN_MS`], and [`REPEATS_KEPT_MAX`] of them at most.
+/// The answers of the last [`REPEATED_WITHIN_MS`], up to [`REPEATS_KEPT_MAX`].
 #[derive(Debug, Default)]
 pub struct Repeats {
     answers: BTreeMap<[u8; 16], (u64, Hash)>,
@@ -51,7 +52,7 @@ pub struct Repeats {
 }
 
 impl Repeats {
-    /// Takes the next answer of the log.
+    /// Processes the next answer in the log.
     pub fn take(&mut self, answer: &Answer) -> Repeat {
         while let Some((at, id)) = self.order.front().copied()
             && (answer.recorded.since(at) > REPEATED_WITHIN_MS || self.order.len() >= REPEATS_KEPT_MAX)
@@ -84,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn two_leaves_of_one_answer_are_told_from_two_answers_with_one_id() {
+    fn duplicates_are_distinguished_from_different_answers_with_one_id() {
         let leaf = |index: u64, answer: Option<[u8; 32]>, user: &str| {
             let mut draft = event();
             (draft.header.answer, draft.header.user) = (answer, user.to_string());
@@ -106,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_held_is_bounded_in_time_and_in_number() {
+    fn remembered_answers_are_bounded_in_time_and_number() {
         let mut repeats = Repeats::default();
         assert_eq!(repeats.take(&answer(0, 0, 0)), Repeat::First);
         assert_eq!(repeats.take(&answer(1, REPEATED_WITHIN_MS, 0)), Repeat::Again(0));

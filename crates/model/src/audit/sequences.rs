@@ -1,5 +1,5 @@
-//! Events are numbered within their session and within their port, by the log as it takes them in. Whoever has a piece of the log sees
-//! by the numbers alone whether anything is missing, doubled or in another order.
+//! The log numbers events within their session and within their port as it appends them. The numbers alone show whether
+//! a part of the log has missing, duplicated or reordered events.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use super::leaf::Leaf;
 use crate::access::session::TOTAL_MAX_MS;
 use crate::base::time::UnixMillis;
 
-/// A session's number is forgotten so long after its first event: the session has ended by then, and what waited for the log since has
-/// been delivered a day ago.
+/// A session's counter is dropped this long after its first event. By then the session has ended, and queued events
+/// have had a day to be delivered.
 pub const SESSION_KEPT_MS: u64 = TOTAL_MAX_MS + 24 * 60 * 60 * 1_000;
 
 /// The last number within a scope.
@@ -21,7 +21,8 @@ pub struct Last {
 }
 
 impl Last {
-    /// The number of an event that is recorded now. A session's begins anew when it is forgotten, whether or not its row is gone by then.
+    /// The number for an event recorded at `now`. An expired session counter restarts, whether or not its row has been
+    /// deleted yet.
     pub fn after(last: Option<Self>, scope: &Scope, now: UnixMillis) -> Self {
         let forgotten = |last: &Self| matches!(scope, Scope::Session(_)) && now.since(last.begun) >= SESSION_KEPT_MS;
         match last.filter(|last| !forgotten(last)) {
@@ -31,14 +32,14 @@ impl Last {
     }
 }
 
-/// Within what events are numbered.
+/// The scope within which events are numbered.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
     Session(SessionName),
     Port(String),
 }
 
-/// What the numbers of a log say is wrong.
+/// An inconsistency in a log's sequence numbers.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "event {index} is number {found} of its {scope}, and {expected} was expected: events are missing, duplicated or out of order"
@@ -50,40 +51,40 @@ pub struct Gap {
     pub found: u64,
 }
 
-/// The numbers of a log so far, event by event from its beginning.
+/// Verifies a log's sequence numbers, one event at a time.
 #[derive(Debug, Default)]
 pub struct Sequences {
     last: BTreeMap<Scope, Last>,
-    /// When the sessions were looked through for those that are forgotten.
+    /// When expired sessions were last swept.
     swept: UnixMillis,
-    /// Where the log is read from here on and not from its beginning: which numbers were given before is not known.
+    /// Set if reading starts in the middle of the log, so that earlier numbers are unknown.
     since: Option<UnixMillis>,
 }
 
 impl Sequences {
-    /// The numbers of a log that is read from one event on, recorded at this time.
+    /// Starts verifying at an event that was recorded at `time`.
     pub fn since(time: UnixMillis) -> Self {
         Self { since: Some(time), ..Self::default() }
     }
 
-    /// The next number of a scope, where `found` is one that may be.
+    /// The expected next number in a scope. This is `found` if that value is possible.
     fn next(&self, scope: &Scope, found: u64, now: UnixMillis) -> Last {
         let last = self.last.get(scope).copied();
         let next = Last::after(last, scope, now);
         let Some(since) = self.since.filter(|_| found != next.number) else { return next };
         let session = matches!(scope, Scope::Session(_));
         match last {
-            // It may have begun before, as late as just before.
+            // The scope may have begun at any time before reading started.
             None if !session || now.since(since.before(1)) < SESSION_KEPT_MS => {
                 Last { number: found, begun: since.before(1) }
             }
-            // Or so early that it is forgotten by now.
+            // The session may also have begun so early that its counter has expired and restarted.
             Some(last) if session && last.begun < since && found == 1 => Last { number: 1, begun: now },
             _ => next,
         }
     }
 
-    /// Takes the next event. Those of before events were numbered have no number.
+    /// Checks the next event. Events that predate numbering have no number.
     pub fn take(&mut self, leaf: &Leaf) -> Result<(), Gap> {
         let now = UnixMillis(leaf.recorded_ms);
         let session = leaf.header.circumstances.as_ref().and_then(|it| it.session);
@@ -110,7 +111,7 @@ impl Sequences {
     }
 }
 
-/// How often sessions are looked through.
+/// How often expired sessions are swept.
 const SWEEP_MS: u64 = 60_000;
 
 #[cfg(test)]
@@ -181,10 +182,10 @@ mod tests {
     }
 
     proptest! {
-        /// What the log numbers verifies, however it came in entries; and a piece that lacks an event of which a later one of the same
-        /// session or port is left, has one twice, or has two of one session swapped, does not.
+        /// The log's own numbering verifies, however events were batched. Verification fails if an event is removed
+        /// before a later one of its session or port, if one is duplicated, or if two of one session are swapped.
         #[test]
-        fn what_is_missing_doubled_or_swapped_within_a_session_or_port_is_seen(
+        fn missing_duplicated_or_swapped_events_are_detected(
             entries in prop::collection::vec((0u64..3, prop::collection::vec((prop::option::of(0u8..3), 0u8..2), 1..5)), 1..12),
             at: prop::sample::Index,
             other: prop::sample::Index,
@@ -198,7 +199,7 @@ mod tests {
             let whole = leaves(&world);
             prop_assert_eq!(check(&whole), Ok(()), "an unaltered log has no gap");
             let at = at.index(whole.len());
-            // Nor has it one for whoever reads on from an event that others were recorded before.
+            // There is also no gap for a reader that starts in the middle of the log.
             let from = (at..whole.len()).find(|from| *from == 0 || whole[*from].recorded_ms > whole[from - 1].recorded_ms);
             if let Some(rest) = from.map(|from| &whole[from..]) {
                 let mut sequences = Sequences::since(UnixMillis(rest[0].recorded_ms));

@@ -1,6 +1,6 @@
-//! The years of an audit log. Each year is a tree of its own under an origin of its own, so that it can be exported,
-//! verified and one day retired by itself. Events are numbered on across years; the first event of a year commits to the end of the year
-//! before, so that whoever holds the final checkpoint of the one and the events of the other knows that nothing lies between them.
+//! The yearly shards of an audit log. Each year is a separate tree with its own origin, so it can be exported, verified
+//! and retired independently. Event indexes continue across years. The first event of a year commits to the end of the
+//! previous year, which proves that nothing lies between that year's final checkpoint and the next year's events.
 
 use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -30,7 +30,7 @@ pub struct Shard {
     pub year: u16,
     /// The number of its first event.
     pub first: u64,
-    /// None: the log begins with it.
+    /// `None` for the first year of the log.
     pub follows: Option<YearEnd>,
 }
 
@@ -50,7 +50,7 @@ pub fn year_of(time: UnixMillis) -> u16 {
     time.year().max(FIRST_YEAR)
 }
 
-/// The years of a log that have events, in order; there is at least one. Sizes are numbers of events of the whole log.
+/// The years of a log that have events, in order. There is at least one. Sizes count the events of the whole log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Shards {
     years: Vec<Shard>,
@@ -103,14 +103,15 @@ impl Shards {
         self.after(shard).map_or(self.size, |next| next.first)
     }
 
-    /// The year of the next checkpoint, of a log whose newest one is of this size: a year is published to its end before another one is.
+    /// The year of the next checkpoint, given the size of the newest one. A year is published to its end before the
+    /// next begins.
     pub fn published_next(&self, size: u64) -> Shard {
         let shard = self.at(size);
         self.after(shard).filter(|next| next.first == size).unwrap_or(shard)
     }
 
-    /// The year that an event of this log time begins, if it does, where `newest` is the edge of the newest year's tree. Log time never
-    /// runs back, so nothing comes to a year that was closed.
+    /// The new year that an event at this log time begins, if any. `newest` is the frontier of the newest year's tree.
+    /// Log time never decreases, so a closed year gets no more events.
     pub fn begun_at(&self, time: UnixMillis, newest: &Frontier) -> Option<Shard> {
         let (year, before) = (year_of(time), self.newest());
         (year > before.year).then(|| {
@@ -157,7 +158,7 @@ mod tests {
         }
     }
 
-    /// Appends entries of events, each so many hours after the one before.
+    /// Appends log entries, each a number of hours after the previous one.
     fn world(entries: &[(u64, usize)]) -> World {
         let mut world = World::audit();
         world.time = at("2026-12-20");
@@ -182,8 +183,8 @@ mod tests {
     }
 
     proptest! {
-        /// Whoever holds the leaves of the years, in order, recomputes each year by itself; every event and every earlier size is proven
-        /// within its year; each year's first event, and no other, says how the one before ended; numbers go on without a gap.
+        /// Each year can be recomputed from its own leaves. Every event and every earlier size is provable within its
+        /// year. Only a year's first event commits to the end of the previous year, and indexes have no gaps.
         #[test]
         fn each_year_is_a_tree_of_its_own_that_follows_the_last(
             entries in prop::collection::vec((0u64..6_000, 1usize..5), 1..25),
@@ -215,7 +216,7 @@ mod tests {
                 let old_root = root_at(&read, old).expect("a root");
                 prop_assert_eq!(check_consistency(old, size, &proof, old_root, root), Ok(()));
                 before = Some(YearEnd { year: shard.year, size, root });
-                // Whatever is put in at the end of a year gives it another end than the next one states.
+                // Appending anything to a year makes its end differ from what the next year commits to.
                 frontier.append(leaf_hash(b"slipped in"));
                 prop_assert_ne!(frontier.root(), root);
             }

@@ -1,5 +1,6 @@
-//! Of what and whom an event tells, for whoever asks the audit later: records by id, people by name, documents and plates by number.
-//! They stand beside the log as tokens that are keyed like those of records, since an event's own words are sealed.
+//! The subjects of an event, for later searches of the audit log: records by id, people by name, documents and plates
+//! by number. An event's payload is encrypted, so these are stored beside the log as keyed tokens, like those of
+//! records.
 
 use std::collections::BTreeSet;
 
@@ -18,36 +19,37 @@ use crate::identity::{licence, mrz};
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
     Record(RecordId),
-    /// Its words in one order, whatever their writing.
+    /// A name, as normalised and sorted words.
     Name(String),
     /// Letters and digits of a document, plate or registration.
     Number(String),
-    /// A record that the asker was denied. Apart from those that were found, so that nobody tells by both together which it was.
+    /// A record that was denied to the caller. It has a separate token, so that comparing tokens does not reveal which
+    /// record it was.
     Denied(RecordId),
-    /// The date of birth of somebody who stood at a lane.
+    /// The date of birth of a traveller at a lane.
     Born(String),
 }
 
 impl Subject {
-    /// A name as somebody writes it; `None` where nothing of it is a letter or digit.
+    /// The subject for a name. `None` if it has no letter or digit.
     pub fn name(text: &str) -> Option<Self> {
         sorted_words(text).map(Self::Name)
     }
 
-    /// A number; `None` where nothing of it is left, or where it was masked before it was written down.
+    /// The subject for a number. `None` if it is empty after normalisation, or was masked before it was logged.
     pub fn number(text: &str) -> Option<Self> {
         let number = normalise_number(crate::identity::written::number_in(text));
         if number.is_empty() || text.contains('*') { None } else { Some(Self::Number(number)) }
     }
 
-    /// A plate, in each way in which it may be written with its state and without.
+    /// The subjects for every spelling of a plate, with and without its state.
     pub fn plate(text: &str) -> Vec<Self> {
         let writings = Number::new(NumberKind::Plate, &plate_with_state(text)).writings();
         writings.into_iter().map(Self::Number).collect()
     }
 }
 
-/// What the payload of an event tells of.
+/// The subjects of an event's payload.
 pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
     let mut subjects: BTreeSet<Subject> = payload.records().map(|(id, _)| Subject::Record(id)).collect();
     subjects.extend(payload.beside.iter().flat_map(|beside| &beside.queries).copied().map(mentions::subject_of));
@@ -67,7 +69,7 @@ pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
             "documents" => subjects.extend(value.split(',').filter_map(Subject::number)),
             "visa" if !value.contains('<') => subjects.extend(Subject::number(value)),
             "mrz" | "chip_mrz" | "visa" => {
-                // What cannot be read was asked by nothing.
+                // An unreadable zone contributed nothing to the query.
                 if let Ok(zone) = mrz::read(value, at) {
                     subjects.extend(zone.number.as_deref().and_then(Subject::number));
                     subjects.extend(zone.name.as_deref().and_then(Subject::name));
@@ -88,7 +90,7 @@ pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
     subjects
 }
 
-/// What tells one question from another: the names and numbers that it is about.
+/// A digest of the queried names and numbers, which identifies a query.
 fn digest(subjects: &BTreeSet<Subject>) -> [u8; 32] {
     let mut digest = Sha256::new();
     for subject in subjects {
@@ -146,9 +148,9 @@ mod tests {
         assert_eq!((Subject::name(" ,- "), Subject::number("- ")), (None, None));
     }
 
-    /// Whoever has the log and no key sees the tokens alone.
+    /// Anyone with the log but no key can see the tokens.
     #[test]
-    fn what_was_denied_is_found_by_and_the_number_of_ways_is_the_same_without_it() {
+    fn denied_records_are_searchable_and_do_not_change_the_token_count() {
         let (id, at) = (RecordId([7; 16]), UnixMillis(0));
         let met = DeniedRecord::new(id, 1, Score::MAX, Denial::LevelFour);
         let asked = |terms: &[(&str, &str)], met: &[DeniedRecord]| {
@@ -166,7 +168,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_terms_are_taken(field in "name|document|mrz|id|documents", value: String) {
+        fn any_terms_are_accepted(field in "name|document|mrz|id|documents", value: String) {
             drop(subjects(&payload(&[(&field, &value)]), UnixMillis(0)));
         }
     }

@@ -7,10 +7,10 @@ use super::merkle::{Hash, Node, ProofError, ReadNode, empty_root, node_hash};
 pub const TILE_WIDTH: u64 = 256;
 /// Levels of the tree in a tile.
 const TILE_LEVELS: u8 = 8;
-/// Bytes of a leaf at most: its length is written in two.
+/// The maximum size of a leaf, because its length is written in two bytes.
 pub const LEAF_BYTES_MAX: usize = u16::MAX as usize;
 
-/// What a file is of.
+/// What a file contains.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub enum Kind {
     /// Hashes of subtrees of `256^level` leaves.
@@ -34,7 +34,7 @@ impl Tile {
         self.index * TILE_WIDTH
     }
 
-    /// Where it lies below the log's directory.
+    /// Its path within the log's directory.
     pub fn path(&self) -> String {
         let kind = match self.kind {
             Kind::Hashes(level) => level.to_string(),
@@ -43,7 +43,8 @@ impl Tile {
         format!("tile/{kind}/{}", self.within())
     }
 
-    /// Its place among its kind: thousands, each but the last after an `x`, and the width of one that is not full.
+    /// Its index as a path: groups of three digits, all but the last prefixed with `x`, followed by the width if it is
+    /// partial.
     pub fn within(&self) -> String {
         let (mut rest, mut index) = (self.index / 1000, format!("{:03}", self.index % 1000));
         while rest > 0 {
@@ -54,7 +55,7 @@ impl Tile {
         format!("{index}{partial}")
     }
 
-    /// Whether a log of so many leaves has all of it.
+    /// Whether a log of this size contains the whole tile.
     pub fn is_within(&self, size: u64) -> bool {
         let level = match self.kind {
             Kind::Hashes(level) => u32::from(level) * u32::from(TILE_LEVELS),
@@ -94,7 +95,7 @@ impl Tile {
     }
 }
 
-/// The files of one kind over so many hashes or leaves.
+/// The files of one kind that cover `count` hashes or leaves.
 fn of_kind(kind: Kind, count: u64) -> impl Iterator<Item = Tile> {
     (0..count.div_ceil(TILE_WIDTH)).map(move |index| {
         let width = TILE_WIDTH.min(count - index * TILE_WIDTH);
@@ -102,18 +103,18 @@ fn of_kind(kind: Kind, count: u64) -> impl Iterator<Item = Tile> {
     })
 }
 
-/// The bundles of a log of so many leaves.
+/// The bundles of a log of this size.
 pub fn bundles(size: u64) -> impl Iterator<Item = Tile> {
     of_kind(Kind::Entries, size)
 }
 
-/// The tiles of a log of so many leaves, the lowest level first.
+/// The tiles of a log of this size, the lowest level first.
 pub fn tiles(size: u64) -> impl Iterator<Item = Tile> {
     let levels = std::iter::successors(Some((0, size)), |(level, count)| Some((level + 1, count / TILE_WIDTH)));
     levels.take_while(|(_, count)| *count > 0).flat_map(|(level, count)| of_kind(Kind::Hashes(level), count))
 }
 
-/// Makes the tiles of a log that comes leaf by leaf, with no more in memory than the last tile of each level.
+/// Builds a log's tiles leaf by leaf, keeping only the last tile of each level in memory.
 #[derive(Debug, Default)]
 pub struct TileBuilder {
     levels: Vec<(u64, Vec<Hash>)>,
@@ -161,14 +162,14 @@ pub(crate) fn subtree(hashes: &[Hash]) -> Hash {
     level.first().copied().unwrap_or_else(empty_root)
 }
 
-/// Appends a leaf to a bundle. None: it is too long for one.
+/// Appends a leaf to a bundle. Returns `None` if the leaf is too long.
 pub fn push_entry(bundle: &mut Vec<u8>, leaf: &[u8]) -> Option<()> {
     bundle.extend_from_slice(&u16::try_from(leaf.len()).ok()?.to_be_bytes());
     bundle.extend_from_slice(leaf);
     Some(())
 }
 
-/// The leaves of a bundle. None: it is cut.
+/// The leaves of a bundle. Returns `None` if it is truncated.
 pub fn entries(mut bundle: &[u8]) -> Option<Vec<&[u8]>> {
     let mut leaves = Vec::new();
     while !bundle.is_empty() {
@@ -228,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bundle_gives_its_leaves_back_and_one_that_is_cut_none() {
+    fn a_bundle_round_trips_and_a_truncated_one_is_refused() {
         let mut bundle = Vec::new();
         for leaf in [&b"one"[..], b"", &[7; LEAF_BYTES_MAX]] {
             push_entry(&mut bundle, leaf).expect("fits");
@@ -255,7 +256,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whoever has our tiles alone proves each leaf and each earlier size, by an implementation that is not ours.
+        /// An independent implementation can prove each leaf and each earlier size from our tiles alone.
         #[test]
         fn an_independent_implementation_verifies_our_trees(size in 1u64..700, at: u64, old: u64) {
             use tlog_tiles::{Hash as TheirHash, HashReader, check_record, check_tree, prove_record, prove_tree};

@@ -1,17 +1,17 @@
-//! Whom a verifier believes (C2SP tlog-policy): logs, witnesses, and how many of which witnesses must have cosigned. One text serves
-//! the auditor who verifies, the node that asks its witnesses, and tools that are not ours.
+//! A verifier's trust policy (C2SP tlog-policy): the logs, the witnesses, and the quorum of cosignatures required.
+//! Auditors, nodes and third-party tools all use the same text.
 
 use std::collections::BTreeSet;
 
 use super::checkpoint::{Checkpoint, Malformed};
 use super::note::{Note, NoteError, SignatureKind, VerifierKey};
 
-/// Lines of a policy at most.
+/// The maximum number of lines in a policy.
 const LINES_MAX: usize = 1_000;
 /// The quorum that asks for no witness.
 const NONE: &str = "none";
 
-/// A log that is believed.
+/// A trusted log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Log {
     pub key: VerifierKey,
@@ -21,7 +21,7 @@ pub struct Log {
 /// A witness.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Witness {
-    /// Its name in the policy alone.
+    /// Its name, which is local to the policy.
     pub name: String,
     pub key: VerifierKey,
     pub url: Option<String>,
@@ -52,7 +52,7 @@ pub struct PolicyError {
     pub reason: String,
 }
 
-/// Why a checkpoint is not believed.
+/// Why a checkpoint is not trusted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TrustError {
     #[error(transparent)]
@@ -65,7 +65,7 @@ pub enum TrustError {
     Witnesses { quorum: String, found: Vec<String> },
 }
 
-/// A checkpoint that is believed.
+/// A verified checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Believed {
     pub checkpoint: Checkpoint,
@@ -74,7 +74,7 @@ pub struct Believed {
 }
 
 impl Trust {
-    /// Believes one log, without witnesses.
+    /// Trusts one log, without witnesses.
     pub fn of_log(key: VerifierKey) -> Self {
         Self { logs: vec![Log { key, url: None }], ..Self::default() }
     }
@@ -183,7 +183,7 @@ impl Trust {
         &self.witnesses
     }
 
-    /// Who of the witnesses cosigned; an error where a signature is forged.
+    /// The witnesses that cosigned. A forged signature is an error.
     pub fn cosigned(&self, note: &Note) -> Result<Vec<(String, u64)>, NoteError> {
         let mut cosigned = Vec::new();
         for witness in &self.witnesses {
@@ -200,7 +200,7 @@ impl Trust {
     pub fn suffices(&self, cosigned: &[(String, u64)]) -> bool {
         let Some(quorum) = &self.quorum else { return true };
         let mut seen: BTreeSet<&str> = cosigned.iter().map(|(name, _)| name.as_str()).collect();
-        // A group stands behind its members, so that one pass is enough.
+        // A group is defined after its members, so one pass is enough.
         for group in &self.groups {
             if group.members.iter().filter(|member| seen.contains(member.as_str())).count() >= group.needed {
                 seen.insert(&group.name);
@@ -212,12 +212,12 @@ impl Trust {
     /// Checks who signed a checkpoint.
     pub fn check(&self, note: &Note) -> Result<Believed, TrustError> {
         let checkpoint = Checkpoint::parse(&note.text)?;
-        // Who believes a log believes it in every year.
+        // Trust in a log extends to all of its years.
         let mut logs = self.logs.iter().filter_map(|log| log.key.for_origin(&checkpoint.origin)).peekable();
         if logs.peek().is_none() {
             return Err(TrustError::Origin(checkpoint.origin));
         }
-        // A log may have one key after another; its checkpoint is signed by one of them.
+        // A log may have changed its key. Any one of its keys may sign the checkpoint.
         let mut unsigned = None;
         let signed = logs.find_map(|key| match key.verify(note) {
             Ok(_) => Some(Ok(())),
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_is_believed_with_its_log_and_the_witnesses_that_the_policy_asks_for() {
+    fn a_checkpoint_is_trusted_with_its_log_and_the_required_witnesses() {
         let (nested, stranger) = ("group pair all w2 w3\n\tgroup either any pair w4 \nquorum either\n", witness(9));
         for (lines, cosigners, enough) in [
             ("quorum none", &[][..], true),
@@ -307,7 +307,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkpoint_of_another_log_or_key_is_not_believed_nor_one_with_a_forged_cosignature() {
+    fn a_wrong_log_wrong_key_or_forged_cosignature_is_not_trusted() {
         let trust = Trust::parse(&policy("quorum none")).expect("a policy");
         let other = Checkpoint { origin: "log.example/audit-1".into(), ..checkpoint() }.signed(&log(1));
         assert!(matches!(trust.check(&other), Err(TrustError::Origin(_))));
@@ -316,20 +316,20 @@ mod tests {
         forged.bytes[70] ^= 1;
         let note = checkpoint().signed(&log(1)).with(forged);
         assert_eq!(trust.check(&note), Err(TrustError::Note(NoteError::Forged("w2.example".into()))));
-        // Whoever believes a log believes it in each year, and no log whose name merely begins alike.
+        // Trust covers every year of a log, but not another log whose name has the same prefix.
         let of = |origin: String, seed| Checkpoint { origin, ..checkpoint() }.signed(&log(seed).for_year(2031));
         assert!(trust.check(&of(format!("{ORIGIN}/2031"), 1)).is_ok());
         assert!(trust.check(&of(format!("{ORIGIN}/2032"), 1)).is_err() && trust.check(&of(ORIGIN.into(), 1)).is_err());
         assert!(trust.check(&of(format!("{ORIGIN}/2031"), 2)).is_err());
         assert!(matches!(trust.check(&of(format!("{ORIGIN}/a/2031"), 1)), Err(TrustError::Origin(_))));
-        // A log that has changed its key is believed under both.
+        // A log that has changed its key is trusted under both.
         let both = policy(&format!("log {}\nquorum none", log(6).verifier()));
         let both = Trust::parse(&both).expect("a policy");
         assert!(both.check(&checkpoint().signed(&log(6))).is_ok() && both.check(&checkpoint().signed(&log(1))).is_ok());
     }
 
     #[test]
-    fn what_is_no_policy_is_refused_with_its_line() {
+    fn a_malformed_policy_is_refused_with_its_line() {
         let again = format!("witness w9 {}\nquorum none", witness(2).verifier());
         for (lines, part) in [
             ("", "no quorum line"),

@@ -1,11 +1,12 @@
-//! What a witness does (C2SP tlog-witness): it keeps the newest checkpoint of each log that it watches, and cosigns one only where it
-//! is shown that the log grew out of that. So nobody shows two histories of one log to two people.
+//! The witness protocol (C2SP tlog-witness). A witness keeps the newest checkpoint of each log, and cosigns a new one
+//! only with a proof that it extends that checkpoint. A log therefore cannot show different histories to different
+//! readers.
 
 use super::checkpoint::{Checkpoint, decimal, hash_of};
 use super::merkle::{self, Hash};
 use super::note::{Note, NoteError, VerifierKey, to_base64};
 
-/// Hashes of a proof at most.
+/// The maximum number of hashes in a proof.
 const PROOF_MAX: usize = 63;
 
 /// A log asks for a cosignature.
@@ -13,7 +14,7 @@ const PROOF_MAX: usize = 63;
 pub struct AddCheckpoint {
     /// The size of the checkpoint that the witness cosigned last, as the log knows it.
     pub old: u64,
-    /// That the log grew from there.
+    /// The consistency proof from that size.
     pub proof: Vec<Hash>,
     pub note: Note,
 }
@@ -68,7 +69,7 @@ impl AddCheckpoint {
         Checkpoint::parse(&self.note.text).map_err(|error| Refused::Malformed(error.to_string()))
     }
 
-    /// Whether a witness that saw `latest` of the log with this key cosigns; returns what it keeps from now on.
+    /// Decides whether to cosign, given the log's key and the `latest` checkpoint seen. Returns the checkpoint to keep.
     pub fn decide(&self, key: &VerifierKey, latest: Option<&Checkpoint>) -> Result<Checkpoint, Refused> {
         let next = self.checkpoint()?;
         if next.origin != key.name() {
@@ -110,7 +111,7 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::BTreeMap;
 
-    /// A log whose leaves say which history they are of.
+    /// A log whose leaves identify the history that they belong to.
     struct Log {
         nodes: BTreeMap<merkle::Node, Hash>,
         roots: Vec<Hash>,
@@ -170,7 +171,7 @@ mod tests {
     }
 
     proptest! {
-        /// T09: of a log that forked, was cut or restored from a backup, a witness cosigns one history alone.
+        /// T09: if a log is forked, truncated or restored from a backup, a witness cosigns only one history.
         #[test]
         fn t09_a_witness_cosigns_one_history_of_a_log(
             leaves in prop::collection::vec(0u8..4, 1..40),

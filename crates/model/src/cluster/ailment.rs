@@ -1,33 +1,33 @@
-//! What is wrong with a node's machine before it does harm (decision 58). A node finds its own ailments by [`Examination`], tells them to
-//! its peers, and gives leadership away while it has any.
+//! Health conditions of a node's machine, detected before they cause harm (decision 58). A node finds its own with
+//! [`Examination`], reports them to its peers, and transfers leadership while it has any.
 
 use std::fmt;
 
 crate::coded! {
-    /// One thing that is wrong.
+    /// One health condition.
     pub enum Ailment {
-        /// Less is free on the device of its data than its reserve.
+        /// Free space on the data device is below the reserve.
         1 "disk-full" => DiskFull,
-        /// Syncs of its log take long.
+        /// Log syncs are slow.
         2 "disk-slow" => DiskSlow,
         /// Its clock is far from those of the others.
         3 "clock" => Clock,
         4 "memory" => Memory,
-        /// Of files and connections.
+        /// It is running out of file descriptors.
         5 "descriptors" => Descriptors,
     }
 }
 
-/// A sync of the log that takes so long is slow.
+/// A log sync that takes this long is slow.
 pub const SYNC_SLOW_MS: u64 = 500;
-/// A clock that differs by so much is wrong. A message that waited on its way makes one look late by less.
+/// A clock with this offset is wrong. Message delays cause smaller apparent offsets.
 pub const CLOCK_OFF_MS: u64 = 3_000;
-/// Looks in a row that find a disk slow or a clock wrong before it is called so, and that find it well before it is called that.
+/// The consecutive checks needed to declare a disk slow or a clock wrong, and to declare it healthy again.
 const LOOKS: (u32, u32) = (3, 10);
-/// Hundredths of a limit from which on a node is short, and below which it is no longer.
+/// The usage, in percent of a limit, at which a shortage begins and below which it ends.
 const SHORT_PERCENT: (u64, u64) = (90, 85);
 
-/// Those of a node, as peers tell them: a bit for each number.
+/// A node's health conditions as sent to peers, with one bit per number.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Ailments(pub u32);
 
@@ -37,12 +37,12 @@ impl Ailments {
         self.0 & (1 << ailment.number()) != 0
     }
 
-    /// Whether there are none, also of those that a newer program knows.
+    /// Whether there are none, including those that only a newer software version knows.
     pub fn is_well(self) -> bool {
         self.0 == 0
     }
 
-    /// Those that this program knows.
+    /// The conditions that this software version knows.
     pub fn iter(self) -> impl Iterator<Item = Ailment> {
         Ailment::ALL.iter().copied().filter(move |ailment| self.has(*ailment))
     }
@@ -60,7 +60,7 @@ impl fmt::Display for Ailments {
     }
 }
 
-/// How much there is of something, and how much of it is taken.
+/// The capacity and usage of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Use {
     pub used: u64,
@@ -68,14 +68,14 @@ pub struct Use {
 }
 
 impl Use {
-    /// Whether too little is left, of which `was` says that it was so before.
+    /// Whether too little is left. `was` is the previous result, for hysteresis.
     pub fn is_short(self, was: bool) -> bool {
         let percent = if was { SHORT_PERCENT.1 } else { SHORT_PERCENT.0 };
         u128::from(self.used) * 100 >= u128::from(self.limit) * u128::from(percent)
     }
 }
 
-/// What a machine has left; None where it does not tell.
+/// A machine's resource usage. `None` where the machine does not report it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Room {
     /// Bytes.
@@ -85,17 +85,17 @@ pub struct Room {
     pub descriptors: Option<Use>,
 }
 
-/// What one look at a node finds.
+/// The measurements of one health check.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Signs {
     pub room: Room,
-    /// The longest sync since the look before, or the one that is under way.
+    /// The longest sync since the previous check, including one in progress.
     pub sync_ms: u64,
-    /// How far its clock is from the others'; None: that cannot be told now.
+    /// The clock's offset from the other nodes. `None` if currently unknown.
     pub clock_off_ms: Option<u64>,
 }
 
-/// A verdict that changes only when so many looks in a row speak against it.
+/// A verdict that changes only after enough consecutive checks contradict it.
 #[derive(Debug, Clone, Copy, Default)]
 struct Steady {
     is_ill: bool,
@@ -112,7 +112,8 @@ impl Steady {
     }
 }
 
-/// Finds ailments look by look. Each is harder to lose than to get, so that leadership does not go to and fro.
+/// Detects health conditions from successive checks. A condition is harder to clear than to raise, so that leadership
+/// does not flap.
 #[derive(Debug, Clone, Default)]
 pub struct Examination {
     reserve: u64,
@@ -122,12 +123,12 @@ pub struct Examination {
 }
 
 impl Examination {
-    /// Of a node that is to keep so many bytes of its disk free.
+    /// For a node that must keep `reserve` bytes of its disk free.
     pub fn new(reserve: u64) -> Self {
         Self { reserve, ..Self::default() }
     }
 
-    /// What the node has after one more look.
+    /// Processes one check, and returns the node's current conditions.
     pub fn look(&mut self, Signs { room, sync_ms, clock_off_ms }: Signs) -> Ailments {
         let was = |ailment| self.found.has(ailment);
         let reserve = self.reserve.saturating_add(if was(Ailment::DiskFull) { self.reserve / 4 } else { 0 });
@@ -153,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_short_is_found_at_once_and_well_only_with_room_to_spare() {
+    fn a_shortage_is_raised_at_once_and_cleared_only_with_a_margin() {
         let used = |used| Some(Use { used, limit: 1_000 });
         let disk = |at| Signs { room: Room { disk: used(at), ..Room::default() }, ..Signs::default() };
         let full = found(&mut Examination::new(100), [900, 901, 880, 875, 880].map(disk));
@@ -165,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_slow_after_three_looks_in_a_row_and_well_after_ten() {
+    fn a_disk_is_slow_after_three_consecutive_checks_and_healthy_after_ten() {
         let mut examination = Examination::new(0);
         let sync = |sync_ms| Signs { sync_ms, ..Signs::default() };
         assert_eq!(found(&mut examination, [900, 900, 1, 900, 900, 900].map(sync)), ["", "", "", "", "", "disk-slow"]);
@@ -173,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_cannot_be_compared_stays_what_it_was_found_to_be() {
+    fn a_clock_that_cannot_be_compared_keeps_its_last_state() {
         let mut examination = Examination::new(0);
         let off = |clock_off_ms| Signs { clock_off_ms, ..Signs::default() };
         assert_eq!(found(&mut examination, [Some(CLOCK_OFF_MS); 3].map(off))[2], "clock");

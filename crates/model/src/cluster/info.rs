@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use crate::base::codec::Stored;
 use crate::base::ids::{ClusterId, NodeId};
 
-/// What a cluster is, and how many groups it has; kept in the directory.
+/// A cluster's identity and its number of groups. Stored in the directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterInfo {
     pub cluster: ClusterId,
     pub records_groups: u16,
-    /// That it was founded with. Those that were added take no command of a caller, and so need no floors.
+    /// The number at bootstrap. Audit groups added later accept no caller commands, so they need no revocation floors.
     pub audit_groups: u16,
 }
 

@@ -1,8 +1,9 @@
-//! Feature levels: what the members of a cluster may write, since all of them read it (decision 54).
+//! Feature levels: the formats that a cluster's members may write because all of them can read them (decision 54).
 //!
-//! A program knows the levels up to its own, and writes what the level of a group allows. So programs of two versions run side by
-//! side, and a node can go back to the older one, until an operator raises the level. That is an entry of each log: from there on
-//! all replicas of the group do what is new, and one that does not know the level stops.
+//! Each software version supports all levels up to its own, and writes only what a group's level allows. Two versions
+//! can therefore run side by side, and a node can be downgraded, until an operator raises the level. The raise is an
+//! entry in each group's log: from there on all replicas use the new behaviour, and one that does not support the level
+//! stops.
 
 use std::fmt;
 
@@ -11,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::access::function::Function;
 use crate::base::codec::Stored;
 
-/// A level; each has all of those before it.
+/// A feature level. Each includes all earlier ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Level(pub u16);
 
@@ -21,7 +22,7 @@ impl Stored for Level {
 }
 
 impl Level {
-    /// Of a group that was never raised, and of a program that tells no level.
+    /// The level of a group that was never raised, and of a software version that reports none.
     pub const FIRST: Self = Self(1);
     /// Islands, drills, placement and the function `island-authorise`; records groups keep which entry changed which lookout.
     pub const ISLANDS: Self = Self(2);
@@ -52,15 +53,15 @@ impl Level {
     pub const NATIONAL: Self = Self(14);
     /// Guarded log time, and later checks of history that a lane could not read.
     pub const INTEGRITY: Self = Self(15);
-    /// This program's.
+    /// The newest level that this software version supports.
     pub const NEWEST: Self = Self::INTEGRITY;
 
-    /// The level that a node has told.
+    /// The level that a node has reported.
     pub fn told(number: u32) -> Self {
         Self(u16::try_from(number).unwrap_or(u16::MAX)).max(Self::FIRST)
     }
 
-    /// From which on somebody may be given a function.
+    /// The level from which a function may be granted.
     pub fn of_function(function: Function) -> Self {
         use Function as F;
         match function {
@@ -99,7 +100,7 @@ mod tests {
     use crate::command::testing::event;
 
     #[test]
-    fn a_command_of_before_needs_a_later_level_once_it_names_a_later_function() {
+    fn an_old_command_needs_a_later_level_if_it_names_a_later_function() {
         let role = |functions: &[Function]| {
             let (role, functions) = (RoleId::new("chief").expect("a code"), functions.iter().copied().collect());
             Command::PutRole(PutRole { role, functions, expected_version: 0, event: event() })
@@ -109,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_level_is_raised_from_any_and_applied_by_who_knows_it() {
+    fn a_level_can_be_raised_from_any_and_is_applied_only_if_supported() {
         let raise = Command::RaiseLevel(Level(9));
         assert_eq!((Level::of(&raise), Level::to_apply(&raise)), (Level::FIRST, Level(9)));
         assert_eq!(Level::told(0), Level::FIRST);

@@ -1,5 +1,5 @@
-//! Messages between groups: put into the outbox by `decide`, delivered at least once by the group's leader, dropped by
-//! the receiver when its cursor has passed them.
+//! Messages between groups. `decide` puts them in the outbox, the group's leader delivers them at least once, and the
+//! receiver drops those that its cursor has passed.
 
 use serde::{Deserialize, Serialize};
 
@@ -43,20 +43,20 @@ pub struct Lane {
 }
 
 crate::numbered! {
-    /// What one group tells another.
+    /// A message from one group to another.
     #[derive(Debug, Clone, PartialEq, Eq)]
     // Nearly all are events, so nothing is gained by boxing them.
     #[allow(clippy::large_enum_variant)]
     pub enum Message {
         1 => Audit(EventDraft),
-        /// Of the directory, to every other group.
+        /// From the directory to every other group.
         2 => Floor(Floor),
-        /// Of the slot of a link, to those of its ends.
+        /// From a link's slot to the slots of its ends.
         3 => Link(Told),
     }
 }
 
-/// A message in its lane.
+/// A message in its queue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Posted {
     pub lane: Lane,

@@ -1,20 +1,19 @@
-//! The move of a slot from one records group to another: what either group may do at each step, and who answers
-//! meanwhile.
+//! Moves a slot between records groups: what each group may do at each step, and which one serves queries meanwhile.
 //!
 //! ```text
 //! owner:  begin ──> freeze ──> hand over ──> drop      (call off: any time before it handed over)
 //! taker:          stage ... ──> seal ──> adopt         (clear: after the owner called off)
 //! ```
 //!
-//! The owner's log alone decides: until it hands over it can call off, afterwards it cannot, and there is no two-phase
-//! commit. Whoever carries the steps between the groups may die, repeat and delay any of them: each
-//! names its move and rests on a fact that stays true, such as *this move was sealed with this digest* or *this move
-//! was called off*. What it may not do is invent one.
+//! Only the owner's log decides the outcome, without two-phase commit: the owner can cancel until it hands over, and
+//! not afterwards. The mover that relays the steps may fail, repeat or delay any of them, because each names its move
+//! and relies on a fact that stays true, such as *this move was sealed with this digest* or *this move was called off*.
+//! The mover must not invent such a fact.
 //!
-//! What moves with a slot is all that its rules read: every version of its records with their tokens, deadlines and
-//! links, their overrides, its request ids, the cursors of the lanes that lead to it, the last sequences of the lanes
-//! that come from it, and the owner's log time (decision 16). Messages that are still in the owner's outbox stay there
-//! and are delivered from there. [`crate::command::move_slots`] takes the steps; the rules are checked by `chaos/models/slot_move.rs`.
+//! Everything that a slot's rules read moves with it: every version of its records with their tokens, deadlines and
+//! links, their overrides, its request ids, the cursors of its incoming queues, the last sequence numbers of its
+//! outgoing queues, and the owner's log time (decision 16). Messages still in the owner's outbox are delivered from
+//! there. [`crate::command::move_slots`] takes the steps, and `chaos/models/slot_move.rs` checks the rules.
 
 use std::fmt;
 
@@ -23,14 +22,14 @@ use serde::{Deserialize, Serialize};
 use crate::base::ids::GroupId;
 use crate::crypto::merkle::Hash;
 
-/// One attempt to move a slot. The moves of a slot are ordered, so that what is left of an older one is known as such.
+/// One attempt to move a slot. A slot's moves are ordered, so leftovers of an older one can be recognised.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct MoveId {
-    /// The ownership that the move would end; it counts 1, 2, 3 ... with each group that owns the slot.
+    /// The ownership epoch that the move would end. It starts at 1 and is incremented with each new owner.
     pub epoch: u64,
-    /// Which attempt of that ownership it is.
+    /// The attempt number within that epoch.
     pub attempt: u64,
-    /// The group that is given the slot; no other one takes anything of the move.
+    /// The destination group. No other group accepts any part of the move.
     pub to: GroupId,
 }
 
@@ -40,27 +39,27 @@ impl fmt::Debug for MoveId {
     }
 }
 
-/// What a group has to do with a slot.
+/// A group's state for one slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Holding {
-    /// The newest ownership that was this group's; 0 if none was.
+    /// The last epoch in which this group owned the slot, or 0 if it never did.
     pub epoch: u64,
-    /// The newest move to this group that is over: what is late of it or of an older one is refused.
+    /// The newest finished move to this group. Late steps of it or of older moves are refused.
     pub over: Option<MoveId>,
     pub role: Role,
 }
 
-/// What a group is to a slot.
+/// A group's role for a slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Role {
-    /// It has nothing of it; if it had it once, it knows to whom it went.
+    /// It has no data of the slot. A former owner records the slot's destination.
     Without { to: Option<GroupId> },
-    /// It owns the slot; while a move is under way it leaves.
+    /// It owns the slot. `leaving` is set during a move.
     Owner { attempts: u64, leaving: Option<Leaving> },
-    /// It has handed the slot over and keeps what it had, so that questions go on finding it until the taker has shown
-    /// that it owns the slot.
+    /// It has handed the slot over, but keeps the data so that queries still find it until the destination confirms its
+    /// ownership.
     Keeper { to: GroupId },
-    /// It is being given the slot. Sealed: everything is here, and no part is taken any more.
+    /// It is receiving the slot. Once sealed, the copy is complete and no more parts are accepted.
     Taker { id: MoveId, sealed: Option<Hash> },
 }
 
@@ -68,11 +67,11 @@ pub enum Role {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Leaving {
     pub to: GroupId,
-    /// Nothing of the slot changes any more, so that its digest is final.
+    /// The slot no longer changes, so its digest is final.
     pub frozen: bool,
 }
 
-/// Why a step is not taken. Nothing has changed then.
+/// Why a step was refused. The state is unchanged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotTaken {
     #[error("the move is over here, or was never begun")]
@@ -83,22 +82,22 @@ pub enum NotTaken {
     Differs,
 }
 
-/// What a group says to a write, or to a message that is addressed to the slot.
+/// A group's response to a write or a message for the slot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
     Take,
-    /// The slot is leaving: the same group or the next owner takes it soon.
+    /// The slot is moving. This group or the next owner will accept the request soon.
     Wait,
     Elsewhere(GroupId),
-    /// It never had the slot, or does not have it yet: the directory's map says who does.
+    /// It does not have the slot yet, or never had it. The directory's map names the owner.
     NotMine,
 }
 
-/// What a group can say about a slot to a question that asks several groups.
+/// A group's claim on a slot in a query that reads several groups.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Claim {
     Never,
-    /// It had the slot up to this ownership and has nothing of it any more.
+    /// It owned the slot until this epoch, and no longer has its data.
     Dropped(u64),
     Keeps(u64),
     Owns(u64),
@@ -113,9 +112,8 @@ impl Claim {
     }
 }
 
-/// Whose records of a slot answer a question, by what the groups claimed at the moment each was read: those of the
-/// newest ownership that any of them had. None: nobody of them has these any more, so the answer lacks the slot and is
-/// partial.
+/// The group whose records of a slot answer a query: the one with the newest epoch among the claims, each made when its
+/// group was read. Returns `None` if no group still has those records, in which case the answer is partial.
 pub fn answers(claims: &[(GroupId, Claim)]) -> Option<GroupId> {
     let newest = claims.iter().max_by_key(|(_, claim)| claim.epoch())?;
     matches!(newest.1, Claim::Keeps(_) | Claim::Owns(_)).then_some(newest.0)
@@ -132,7 +130,7 @@ impl Holding {
         Self { epoch: 1, over: None, role: Role::Owner { attempts: 0, leaving: None } }
     }
 
-    /// What it says to a write or a message.
+    /// The response to a write or a message.
     pub fn answer(&self) -> Answer {
         match self.role {
             Role::Owner { leaving: Some(Leaving { frozen: true, .. }), .. } => Answer::Wait,
@@ -142,7 +140,7 @@ impl Holding {
         }
     }
 
-    /// What it says to a question.
+    /// The claim for a query.
     pub fn claim(&self) -> Claim {
         match self.role {
             Role::Owner { .. } => Claim::Owns(self.epoch),
@@ -152,7 +150,7 @@ impl Holding {
         }
     }
 
-    /// The move that is under way from here.
+    /// The outgoing move in progress.
     pub fn leaving(&self) -> Option<(MoveId, Leaving)> {
         match self.role {
             Role::Owner { attempts, leaving: Some(leaving) } => {
@@ -166,7 +164,7 @@ impl Holding {
         Self { role, ..self }
     }
 
-    /// Whether this is the move that is under way from here.
+    /// Checks that this is the outgoing move in progress.
     fn leaves_by(&self, id: MoveId) -> Result<(u64, Leaving), NotTaken> {
         match self.leaving() {
             Some((current, leaving)) if current == id => Ok((id.attempt, leaving)),
@@ -174,7 +172,7 @@ impl Holding {
         }
     }
 
-    /// Owner: begins a move, or goes on with the one to the same group.
+    /// Owner: begins a move, or continues the current one to the same group.
     pub fn begin(self, to: GroupId) -> Result<Self, NotTaken> {
         match self.role {
             Role::Owner { attempts, leaving: None } => {
@@ -186,19 +184,19 @@ impl Holding {
         }
     }
 
-    /// Owner: takes no write and no message any more, so that what is copied from now on is final.
+    /// Owner: stops accepting writes and messages, so that any later copy is final.
     pub fn freeze(self, id: MoveId) -> Result<Self, NotTaken> {
         let (attempts, leaving) = self.leaves_by(id)?;
         Ok(self.with(Role::Owner { attempts, leaving: Some(Leaving { frozen: true, ..leaving }) }))
     }
 
-    /// Owner: gives the move up and is what it was. From then on the taker may be told to clear.
+    /// Owner: cancels the move and returns to its previous state. The destination may then be told to clear.
     pub fn call_off(self, id: MoveId) -> Result<Self, NotTaken> {
         let (attempts, _) = self.leaves_by(id)?;
         Ok(self.with(Role::Owner { attempts, leaving: None }))
     }
 
-    /// Owner: the step that cannot be taken back. `own` is the digest of what it has, `sealed` the one that the taker
+    /// Owner: the irreversible step. `own` is the digest of its rows, and `sealed` is the digest that the destination
     /// sealed.
     pub fn hand_over(self, id: MoveId, own: Hash, sealed: Hash) -> Result<Self, NotTaken> {
         let (_, leaving) = self.leaves_by(id)?;
@@ -211,7 +209,7 @@ impl Holding {
         Ok(self.with(Role::Keeper { to: leaving.to }))
     }
 
-    /// Keeper: forgets the slot once the taker is seen to own it, and once nothing of it is left in the outbox.
+    /// Keeper: drops the slot once the destination is known to own it and the outbox has none of its messages.
     pub fn drop_kept(self, owned: MoveId, outbox_is_empty: bool) -> Result<Self, NotTaken> {
         match self.role {
             Role::Keeper { to } if owned.epoch == self.epoch && outbox_is_empty => {
@@ -221,8 +219,8 @@ impl Holding {
         }
     }
 
-    /// Taker: takes a part of a move, if it is this group that is given the slot. A part of a newer move says that an
-    /// older one was called off; whatever is here of that is to be thrown away (`Begins::Anew`).
+    /// Destination: accepts a part of a move to this group. A part of a newer move implies that the older one was
+    /// cancelled, so its staged rows must be discarded (`Begins::Anew`).
     pub fn stage(self, me: GroupId, id: MoveId) -> Result<(Self, Begins), NotTaken> {
         let fresh = (self.with(Role::Taker { id, sealed: None }), Begins::Anew);
         match self.role {
@@ -236,7 +234,7 @@ impl Holding {
         }
     }
 
-    /// Taker: closes what was copied, if it is what the frozen owner announced.
+    /// Destination: seals the copy if its digest is the one that the frozen owner announced.
     pub fn seal(self, id: MoveId, staged: Hash, announced: Hash) -> Result<Self, NotTaken> {
         match self.role {
             Role::Taker { id: current, sealed: None } if current == id => {
@@ -247,8 +245,8 @@ impl Holding {
         }
     }
 
-    /// Taker: owns the slot. Only for a move that its owner has handed over; the group's log time must become at least
-    /// what the owner's was, or a request id that the owner had forgotten as too old would be taken anew.
+    /// Destination: takes ownership, only after the owner has handed over. The group's log time must be raised to at
+    /// least the owner's, or it would accept a request id that the owner had already dropped as too old.
     pub fn adopt(self, id: MoveId) -> Result<Self, NotTaken> {
         match self.role {
             Role::Taker { id: current, sealed: Some(_) } if current == id => {
@@ -258,7 +256,7 @@ impl Holding {
         }
     }
 
-    /// Taker: throws away what it has of a move that its owner called off.
+    /// Destination: discards the staged rows of a cancelled move.
     pub fn clear(self, id: MoveId) -> Result<Self, NotTaken> {
         let over = self.over.max(Some(id));
         match self.role {
@@ -293,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_move_changes_the_owner_and_each_step_may_come_twice() {
+    fn a_move_changes_the_owner_and_each_step_is_idempotent() {
         let (mut x, mut y) = (Holding::first(), Holding::never());
         assert_eq!((x.answer(), y.answer()), (Answer::Take, Answer::NotMine));
         x = x.begin(Y).expect("begins");
@@ -327,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_move_that_was_called_off_leaves_the_owner_as_it_was_and_nothing_late_of_it_is_taken() {
+    fn a_cancelled_move_leaves_the_owner_unchanged_and_its_late_steps_are_refused() {
         let mut x = Holding::first().begin(Y).expect("begins").freeze(FIRST).expect("freezes");
         let mut y = staged(Holding::never(), FIRST).seal(FIRST, [1; 32], [1; 32]).expect("seals");
         x = x.call_off(FIRST).expect("calls off");

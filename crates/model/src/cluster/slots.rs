@@ -1,4 +1,4 @@
-//! Sets of slots, and which records group a cluster gave each at first.
+//! Sets of slots, and their initial assignment to records groups.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,7 +13,7 @@ use crate::base::limits::SLOTS;
 /// For each slot the group that owns it until it moves ([`crate::cluster::scale`]); kept in the directory and in each records group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotMap {
-    /// One more with each change of ownership.
+    /// Incremented by each change of ownership.
     pub version: u64,
     owners: Vec<u16>,
 }
@@ -40,7 +40,8 @@ impl SlotMap {
         self.owner(slot) == Some(group)
     }
 
-    /// The map after a slot has moved to another records group: one version more. None for what is no slot or no records group.
+    /// The next version of the map, with a slot moved to another records group. Returns `None` for an invalid slot or a
+    /// group of another kind.
     pub fn moved(&self, slot: SlotId, to: GroupId) -> Option<Self> {
         let GroupId::Records(number) = to else { return None };
         let mut moved = Self { version: self.version + 1, owners: self.owners.clone() };
@@ -57,12 +58,12 @@ impl SlotMap {
     }
 }
 
-/// Some of the slots; written as `0-99,512`.
+/// A set of slots, written as `0-99,512`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotSet([u64; SLOTS as usize / 64]);
 
 impl SlotSet {
-    /// All of them.
+    /// All slots.
     pub fn all() -> Self {
         Self([u64::MAX; SLOTS as usize / 64])
     }
@@ -72,17 +73,17 @@ impl SlotSet {
         self.0.get(usize::from(slot.0 / 64)).is_some_and(|word| word >> (slot.0 % 64) & 1 == 1)
     }
 
-    /// In their order.
+    /// The slots in ascending order.
     pub fn iter(self) -> impl Iterator<Item = SlotId> + Clone {
         (0..SLOTS).map(SlotId).filter(move |slot| self.contains(*slot))
     }
 
-    /// How many they are.
+    /// The number of slots.
     pub fn len(&self) -> u32 {
         self.0.iter().map(|word| word.count_ones()).sum()
     }
 
-    /// Whether there is none.
+    /// Whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -132,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_set_of_slots_reads_as_it_is_written() {
+    fn a_slot_set_round_trips_through_text() {
         let set: SlotSet = "1023, 5,0-2,63-64".parse().expect("reads");
         assert_eq!((set.to_string().as_str(), set.len()), ("0-2,5,63-64,1023", 7));
         assert_eq!(SlotSet::all().to_string().parse(), Ok(SlotSet::all()));

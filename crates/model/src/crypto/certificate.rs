@@ -1,5 +1,5 @@
-//! Names that our certificates carry, as URIs among the subject's alternative names: which node of which
-//! cluster, which user, which system of which agency.
+//! The identities in our certificates, as URIs in the subject alternative names: a node of a cluster, a user, or an
+//! agency's system.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,14 +16,14 @@ pub struct CertificateName {
     pub bearer: Bearer,
 }
 
-/// What bears a name within a cluster.
+/// The holder of a certificate within a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bearer {
     Node(NodeId),
     User(UserId),
     /// A system of an agency, under an agreement of its own (R29).
     Service(AgencyId, UserId),
-    /// A machine at a station of an agency: whoever works at it proves himself by a password and a code.
+    /// A machine at an agency's station. Its users authenticate with a password and a one-time code.
     Terminal(AgencyId, PortId),
     /// A web portal. It acts only with the session or API key of whoever uses it.
     Portal(UserId),
@@ -63,7 +63,7 @@ impl fmt::Display for CertificateName {
 impl FromStr for CertificateName {
     type Err = Invalid;
 
-    /// One text for each name: what would print otherwise is refused.
+    /// Parses a name. Only the canonical spelling is accepted.
     fn from_str(text: &str) -> Result<Self, Invalid> {
         let bad = || Invalid::new("certificate", format!("`{text}` is not a valid node, user or service name"));
         let (cluster, rest) = text.strip_prefix(SCHEME).and_then(|rest| rest.split_once('/')).ok_or_else(bad)?;
@@ -106,7 +106,7 @@ mod tests {
     const CLUSTER: &str = "00112233445566778899aabbccddeeff";
 
     #[test]
-    fn names_read_as_they_print_and_nothing_else_is_one() {
+    fn names_round_trip_and_other_spellings_are_refused() {
         for rest in
             ["node/1", "node/18446744073709551615", "user/officer-1", "service/OFAC/vetting", "terminal/CBP/2404"]
         {

@@ -12,11 +12,11 @@ use zeroize::Zeroizing;
 
 use crate::crypto::origin;
 
-/// Signatures that a note may carry at most; the format asks for at least 16.
+/// The maximum number of signatures on a note. The format requires support for at least 16.
 pub const SIGNATURES_MAX: usize = 64;
-/// Bytes of a note at most.
+/// The maximum size of a note.
 pub const NOTE_BYTES_MAX: usize = 64 * 1024;
-/// Characters of a key's name at most.
+/// The maximum length of a key's name.
 const NAME_MAX: usize = 255;
 /// Before the name of a private key, as the Go tools write it.
 const PRIVATE: &str = "PRIVATE+KEY+";
@@ -94,7 +94,7 @@ pub fn from_base64(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// Whether this may name a key.
+/// Checks that a text is a valid key name.
 fn check_name(name: &str) -> Result<(), NoteError> {
     let bad = |c: char| c.is_whitespace() || c.is_control() || c == '+';
     if name.is_empty() || name.len() > NAME_MAX || name.contains(bad) {
@@ -108,7 +108,7 @@ fn key_id(name: &str, kind: SignatureKind, key: &[u8; 32]) -> u32 {
     u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]])
 }
 
-/// What a cosignature is over.
+/// The message that a cosignature signs.
 fn cosigned(text: &str, time: u64) -> Vec<u8> {
     format!("cosignature/v1\ntime {time}\n{text}").into_bytes()
 }
@@ -123,7 +123,7 @@ struct KeyText {
 
 /// Reads `NAME+ID+KEY`.
 fn parse_key(text: &str) -> Result<KeyText, NoteError> {
-    // A plus may stand in the base64, and in nothing before it.
+    // Only the base64 part may contain a plus sign.
     let mut parts = text.splitn(3, '+');
     let (Some(name), Some(id), Some(key)) = (parts.next(), parts.next(), parts.next()) else {
         return Err(NoteError::Key("expected NAME+ID+KEY"));
@@ -139,14 +139,14 @@ fn parse_key(text: &str) -> Result<KeyText, NoteError> {
     Ok(KeyText { name: name.to_string(), kind, bytes: Zeroizing::new(key), id })
 }
 
-/// Whether an Ed25519 key signed a text. Strict: one signature has one form, and weak keys sign nothing.
+/// Whether an Ed25519 key signed a text. Verification is strict: it rejects malleable signatures and weak keys.
 pub fn is_signed_by(key: &[u8; 32], text: &str, signature: &[u8; 64]) -> bool {
     let signature = ed25519_dalek::Signature::from_bytes(signature);
     let key = ed25519_dalek::VerifyingKey::from_bytes(key);
     key.is_ok_and(|key| key.verify_strict(text.as_bytes(), &signature).is_ok())
 }
 
-/// Whether these bytes are a key that somebody can sign with.
+/// Whether these bytes are a usable public key.
 pub fn is_key(key: &[u8; 32]) -> bool {
     ed25519_dalek::VerifyingKey::from_bytes(key).is_ok_and(|key| !key.is_weak())
 }
@@ -160,7 +160,7 @@ impl VerifierKey {
         Ok(Self { name: name.to_string(), kind, key })
     }
 
-    /// The key alone.
+    /// The raw key.
     pub fn bytes(&self) -> [u8; 32] {
         self.key.to_bytes()
     }
@@ -187,8 +187,7 @@ impl VerifierKey {
         key_id(&self.name, self.kind, self.key.as_bytes())
     }
 
-    /// The key by which the same log signs another of its years: the same bytes under the origin of that year. None where the origin is of
-    /// another log.
+    /// The same key under the origin of another year of its log. Returns `None` if the origin belongs to another log.
     pub fn for_origin(&self, origin: &str) -> Option<Self> {
         let same = origin::split(&self.name).0 == origin::split(origin).0;
         same.then(|| Self { name: origin.to_string(), ..self.clone() })
@@ -199,7 +198,7 @@ impl VerifierKey {
         self.key == other.key
     }
 
-    /// Whether a signature says that it is by this key.
+    /// Whether a signature claims to be from this key.
     pub fn is_named_by(&self, signature: &Signature) -> bool {
         signature.name == self.name && signature.id == self.id()
     }
@@ -224,7 +223,7 @@ impl VerifierKey {
             }
         };
         let bytes = <[u8; 64]>::try_from(bytes).map_err(|_| forged())?;
-        // Strict: one signature has one form, and weak keys are none.
+        // Strict verification rejects malleable signatures and weak keys.
         let verified = self.key.verify_strict(&message, &ed25519_dalek::Signature::from_bytes(&bytes));
         verified.map(|()| time).map_err(|_| forged())
     }
@@ -250,7 +249,7 @@ impl SignerKey {
         Ok(Self::named(name, kind, seed))
     }
 
-    /// The same under a name that is known to be one.
+    /// The same for a name that is known to be valid.
     pub(crate) fn named(name: &str, kind: SignatureKind, seed: &[u8; 32]) -> Self {
         Self { name: name.to_string(), kind, key: ed25519_dalek::SigningKey::from_bytes(seed) }
     }
@@ -329,7 +328,7 @@ impl fmt::Display for Signature {
 }
 
 impl Note {
-    /// Reads a note. What it says is believed only once a key has verified it.
+    /// Parses a note. Its content is untrusted until a key has verified it.
     pub fn parse(bytes: &[u8]) -> Result<Self, NoteError> {
         if bytes.len() > NOTE_BYTES_MAX {
             return Err(NoteError::Malformed("it is too long"));
@@ -347,7 +346,7 @@ impl Note {
         Ok(Self { text: format!("{text}\n"), signatures })
     }
 
-    /// The same of a text that nobody may have signed yet, and that has no blank line of its own.
+    /// Parses a text that may be unsigned and has no blank line of its own.
     pub fn signed_or_not(text: String) -> Result<Self, NoteError> {
         if text.contains("\n\n") {
             return Self::parse(text.as_bytes());
@@ -355,7 +354,7 @@ impl Note {
         Ok(Self { text: format!("{}\n", text.trim_end()), signatures: Vec::new() })
     }
 
-    /// The note with one signature more, unless that key signed already.
+    /// Adds a signature, unless its key has already signed.
     pub fn with(mut self, signature: Signature) -> Self {
         if !self.signatures.iter().any(|one| one.name == signature.name && one.id == signature.id) {
             self.signatures.push(signature);
@@ -420,13 +419,13 @@ mod tests {
         let mut later = note.clone();
         later.signatures[0].bytes[7] = 6;
         assert!(witness.verifier().verify(&later).is_err());
-        // One that holds is no help to one that does not.
+        // A valid signature does not make up for an invalid one.
         let both = Note { signatures: [note.signatures.clone(), later.signatures].concat(), ..note };
         assert!(witness.verifier().verify(&both).is_err());
     }
 
     #[test]
-    fn what_is_no_note_or_key_is_refused_with_its_reason() {
+    fn a_malformed_note_or_key_is_refused_with_its_reason() {
         for note in [
             "",
             "a\n",
@@ -464,7 +463,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_a_note_or_refused_and_what_is_read_is_written_again(bytes: Vec<u8>, text in "[a-z\n]{1,40}") {
+        fn any_bytes_are_refused_or_round_trip_as_a_note(bytes: Vec<u8>, text in "[a-z\n]{1,40}") {
             if let Ok(note) = Note::parse(&bytes) {
                 prop_assert_eq!(note.to_string().into_bytes(), bytes);
             }

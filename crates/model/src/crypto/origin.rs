@@ -1,11 +1,11 @@
 //! The name under which each year of a log is signed.
 
-/// All that was recorded up to the end of this year is one tree, under an origin without a year, as it was before there were years: a
-/// replica that applies such events by this program makes the log that an earlier one made. What an earlier program recorded later still is
-/// in it as well.
+/// All events up to the end of this year form one tree, under an origin without a year, as before logs were split by
+/// year. Replaying them therefore builds the same log as earlier versions did. Later events that an earlier version
+/// recorded are also in this tree.
 pub const FIRST_YEAR: u16 = 2026;
 
-/// The log's origin, and the year, of the origin of a year.
+/// Splits a year's origin into the log's origin and the year.
 pub fn split(origin: &str) -> (&str, u16) {
     let year = |text: &str| {
         let year = text.parse().ok().filter(|_| text.len() == 4 && text.bytes().all(|byte| byte.is_ascii_digit()));

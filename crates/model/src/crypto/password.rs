@@ -1,6 +1,7 @@
-//! Passwords: how long they must be, and which are refused because everybody tries them first.
+//! Password rules: a minimum length, and a blocklist of common choices.
 //!
-//! No composition is asked for: length, and a list, do more (SP 800-63B). A second factor always goes with them.
+//! There are no composition rules, because length and a blocklist are more effective (SP 800-63B). A password is always
+//! used with a second factor.
 
 use std::fmt;
 
@@ -9,13 +10,13 @@ use unicode_normalization::UnicodeNormalization;
 use crate::base::error::Invalid;
 use crate::base::ids::UserId;
 
-/// Characters at least, with a second factor.
+/// The minimum length, given that there is a second factor.
 pub const PASSWORD_CHARS_MIN: usize = 12;
-/// Bytes at most, so that nobody lets us hash a book.
+/// The maximum size, which bounds the cost of hashing.
 pub const PASSWORD_BYTES_MAX: usize = 512;
-/// Different characters at least.
+/// The minimum number of distinct characters.
 const DIFFERENT_MIN: usize = 6;
-/// A user's name of fewer characters may stand within a password by chance.
+/// A shorter user name may occur in a password by chance.
 const NAME_CHARS_MIN: usize = 4;
 
 const WORDS: &str = include_str!("../../data/password_words.txt");
@@ -31,7 +32,7 @@ impl fmt::Debug for Password {
 }
 
 impl Password {
-    /// What was typed; keyboards write one letter in several ways, which are made one here (NFKC).
+    /// Normalises a typed password with NFKC, because keyboards encode the same letter in different ways.
     pub fn new(field: &str, typed: &str) -> Result<Self, Invalid> {
         if typed.len() > PASSWORD_BYTES_MAX {
             return Err(Invalid::new(field, format!("is longer than {PASSWORD_BYTES_MAX} bytes")));
@@ -71,13 +72,14 @@ impl Password {
     }
 }
 
-/// Whether most characters are the one before, or its neighbour in the alphabet or the numbers.
+/// Whether most characters repeat the previous one or are adjacent to it in the alphabet or the digits.
 fn is_run(signs: &[char]) -> bool {
     let near = signs.windows(2).filter(|two| (two[0] as u32).abs_diff(two[1] as u32) <= 1).count();
     near * 4 >= (signs.len() - 1) * 3
 }
 
-/// Whether it is words of the list and nothing else, with signs and digits around them, between them or in place of letters.
+/// Whether it consists only of blocklisted words, with symbols and digits around them, between them or in place of
+/// letters.
 fn is_made_of_words(signs: &[char]) -> bool {
     let letters: String = signs.iter().filter(|sign| sign.is_alphabetic()).collect();
     let ends = |sign: &&char| sign.is_alphabetic();
@@ -87,7 +89,7 @@ fn is_made_of_words(signs: &[char]) -> bool {
     [letters, meant].iter().any(|text| splits(text))
 }
 
-/// The letter that a sign stands for in `p@ssw0rd`.
+/// The letter that a symbol replaces, as in `p@ssw0rd`.
 fn meant(sign: char) -> Option<char> {
     match sign {
         '0' => Some('o'),
@@ -100,7 +102,7 @@ fn meant(sign: char) -> Option<char> {
     }
 }
 
-/// Whether a text is nothing but words of the list, or has nothing to look at.
+/// Whether a text is empty or consists only of blocklisted words.
 fn splits(text: &str) -> bool {
     let words = || WORDS.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let mut reached = vec![false; text.len() + 1];
@@ -126,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn t12_what_everybody_tries_first_is_refused() {
+    fn t12_common_passwords_are_refused() {
         for (text, reason) in [
             ("short-one!", "fewer than 12"),
             ("aaaaaaaaaaaaaaaa", "repetitive"),
@@ -153,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn one_letter_typed_in_two_ways_is_one_and_none_is_printed() {
+    fn passwords_are_normalised_and_never_printed() {
         let one = Password::new("p", "pe\u{301}niche sous la pluie").expect("reads");
         assert_eq!(one, Password::new("p", "p\u{e9}niche sous la pluie").expect("reads"));
         assert_eq!(format!("{one:?}"), "Password(..)");

@@ -1,7 +1,8 @@
-//! One-time codes by time (RFC 6238): six digits for each half minute, made of a secret that its holder's authenticator shares.
+//! Time-based one-time codes (RFC 6238): six digits every 30 seconds, derived from a secret shared with the user's
+//! authenticator.
 //!
-//! Assumes that whoever takes a code also compares its step with the last one that was taken, in the log: here nothing is
-//! remembered.
+//! This module is stateless. To prevent replay, the caller must compare a code's step with the last accepted step in
+//! the log.
 
 use std::fmt;
 
@@ -11,25 +12,25 @@ use totp_rs::{Algorithm, Builder, Secret, Totp};
 use crate::base::codec::Stored;
 use crate::base::time::UnixMillis;
 
-/// A code is good for one step of this length.
+/// The length of a time step.
 pub const STEP_MS: u64 = 30_000;
-/// Steps before and after the present one whose codes are taken: clocks of authenticators drift, and people type slowly.
+/// Codes of this many steps before and after the current one are accepted, to allow for clock drift and slow typing.
 pub const WINDOW_STEPS: u64 = 1;
-/// Steps that the log's time may lie further from a code's than the clock that took it.
+/// The further tolerance, in steps, between log time and the clock that accepted a code.
 pub const APPLIED_WINDOW_STEPS: u64 = 2;
 const DIGITS: u8 = 6;
-/// Bytes of a secret: RFC 4226 asks for 128 bits at least and recommends these.
+/// The size of a secret. RFC 4226 requires at least 128 bits and recommends this size.
 pub const SECRET_BYTES: usize = 20;
 
 crate::coded! {
-    /// What codes are made by. Most authenticators know the first alone; in an HMAC nothing is known against it.
+    /// The hash function for codes. Most authenticators support only the first, which has no known weakness in an HMAC.
     pub enum CodeDigest {
         1 "sha1" => Sha1,
         2 "sha256" => Sha256,
     }
 }
 
-/// What codes are made of: sealed where it is stored, and never printed.
+/// The shared secret. It is stored encrypted and never printed.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CodeSecret {
     digest: CodeDigest,
@@ -63,7 +64,7 @@ impl CodeSecret {
         Self { digest, key: key.to_vec() }
     }
 
-    /// The secret of a text in base 32, as an authenticator is given it.
+    /// Parses a base 32 secret, as given to an authenticator.
     pub fn of_base32(digest: CodeDigest, text: &str) -> Option<Self> {
         let key = Secret::try_from_base32(text.replace([' ', '='], "").to_ascii_uppercase()).ok()?.to_vec();
         (key.len() == SECRET_BYTES).then_some(Self { digest, key })
@@ -74,16 +75,16 @@ impl CodeSecret {
         self.generator(DIGITS).generate(step).to_string()
     }
 
-    /// The step whose code this is, of those around a time; the newest of several.
+    /// The step near `now` that has this code. If several do, the newest.
     pub fn step_of_code(&self, code: &str, now: UnixMillis) -> Option<u64> {
         let middle = step_of(now);
         let steps = middle.saturating_sub(WINDOW_STEPS)..=middle + WINDOW_STEPS;
-        // All of them, however early one fits: how long it takes tells nothing.
+        // Check every step without an early exit, so that timing reveals nothing.
         let generator = self.generator(DIGITS);
         steps.filter_map(|step| generator.check(code, step)).max()
     }
 
-    /// What an authenticator takes in, as the address of a picture that it reads.
+    /// The provisioning URI that an authenticator scans as a QR code.
     pub fn address(&self, issuer: &str, user: &str) -> String {
         let plain = |text: &str| -> String {
             text.chars().map(|c| if c.is_ascii_alphanumeric() || "-._".contains(c) { c } else { '_' }).collect()
@@ -125,7 +126,7 @@ mod tests {
         CodeSecret { digest, key: key.to_vec() }
     }
 
-    /// RFC 6238, appendix B: eight digits there, of which ours are the last six.
+    /// RFC 6238, appendix B. Its codes have eight digits, and ours are the last six.
     #[test]
     fn codes_are_those_of_the_rfc() {
         let (sha1, sha256) = (
@@ -149,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_is_taken_one_step_early_and_one_late_and_no_further() {
+    fn a_code_is_accepted_only_within_one_step() {
         let secret = secret(CodeDigest::Sha1, b"12345678901234567890");
         let step = 50_000_000;
         for (away, taken) in [(-2, false), (-1, true), (0, true), (1, true), (2, false)] {
@@ -163,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn an_authenticator_is_told_all_that_it_needs() {
+    fn the_provisioning_uri_has_all_parameters() {
         let secret = secret(CodeDigest::Sha1, b"12345678901234567890");
         assert_eq!(
             secret.address("Port cullis", "officer/7"),
@@ -173,7 +174,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_was_written_in_base_32_is_read_back(key: [u8; SECRET_BYTES], junk in any::<String>()) {
+        fn a_secret_round_trips_through_base_32(key: [u8; SECRET_BYTES], junk in any::<String>()) {
             let secret = CodeSecret::new(CodeDigest::Sha1, key);
             prop_assert_eq!(CodeSecret::of_base32(CodeDigest::Sha1, &secret.base32().to_lowercase()), Some(secret));
             let _ = CodeSecret::of_base32(CodeDigest::Sha1, &junk);

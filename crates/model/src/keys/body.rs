@@ -9,19 +9,19 @@ use crate::records::job::PartId;
 use crate::records::record::Dataset;
 
 crate::numbered! {
-    /// A body that is sealed anew.
+    /// A ciphertext to re-encrypt.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Body {
         /// Version 0 is the pending edit of a lookout.
         1 => Version((Dataset, RecordId, u64)),
         2 => Override((Dataset, RecordId, OverrideId)),
-        /// A key of data: it, its id and its bucket stay, and another root key wraps it.
+        /// A data encryption key. It keeps its value, id and bucket, and is wrapped by a new root key.
         3 => DataKey((u32, Bucket)),
         /// The personal data of an account.
         4 => Account(UserId),
-        /// The hash of its password.
+        /// The password hash of an account.
         5 => Password(UserId),
-        /// The secret of its codes.
+        /// The one-time code secret of an account.
         6 => Codes(UserId),
         7 => DisclosureCase(RecordId),
         /// The bytes of an image.
@@ -32,7 +32,7 @@ crate::numbered! {
 }
 
 impl Body {
-    /// What it is sealed for.
+    /// The scope that its ciphertext is bound to.
     pub fn scope(&self) -> Scope {
         let account = |user: &UserId| Party::User(user.clone()).object();
         match self {
@@ -49,7 +49,7 @@ impl Body {
         }
     }
 
-    /// The dataset under whose keys it is sealed; none of what is sealed under a root key.
+    /// The dataset whose keys encrypt it. `None` if a root key does.
     pub fn dataset(&self) -> Option<Dataset> {
         match self {
             Self::Version((dataset, ..)) | Self::Override((dataset, ..)) | Self::Image((dataset, _)) => Some(*dataset),

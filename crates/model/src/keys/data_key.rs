@@ -1,6 +1,6 @@
-//! Keys of data. What a dataset holds, and the payloads of the audit log, is sealed under the key of the month in which
-//! it is to be forgotten: whoever destroys that key forgets that month, in every copy there is, and nothing else. The keys are kept in
-//! the directory, each wrapped by the cluster's root key.
+//! Data encryption keys. Dataset content and audit payloads are encrypted under the key of the month in which they
+//! expire. Destroying that key erases exactly that month's data, in every copy. The keys are stored in the directory,
+//! each wrapped by the cluster's root key.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,7 @@ use crate::base::time::UnixMillis;
 use crate::crypto::sealed::Sealed;
 use crate::records::record::Dataset;
 
-/// Ids of data keys begin here; those before are root keys.
+/// The first data key id. Lower ids are root keys.
 pub const DATA_KEY_FIRST: u32 = 16;
 /// Years from its last collection that a lookout is kept (PIA p24).
 const RECORD_KEPT_YEARS: u8 = 75;
@@ -21,7 +21,7 @@ const CARRIER_KEPT_YEARS: u8 = 1;
 const AUDIT_KEPT_YEARS: u8 = 25;
 
 crate::coded! {
-    /// What has keys of its own.
+    /// A set of data with its own keys.
     pub enum KeySet {
         1 "tecs" => Tecs,
         2 "apis" => Apis,
@@ -50,7 +50,7 @@ impl From<Dataset> for KeySet {
 pub struct Month(pub u16);
 
 impl Month {
-    /// The month of a time; the last one there is, beyond the calendar.
+    /// The month of a time, clamped to the calendar's last month.
     pub fn of(time: UnixMillis) -> Self {
         let Some(day) = time.day() else { return Self(u16::MAX) };
         let year = i32::from(day.year()) - 1970;
@@ -70,7 +70,7 @@ impl std::fmt::Display for Month {
     }
 }
 
-/// What is sealed under one key at a time: a set, and the month in which it expires.
+/// The data that shares one key at a time: a set, and the month in which it expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Bucket {
     pub set: KeySet,
@@ -78,8 +78,8 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    /// The bucket of a record that is written now, be it new or changed: what it says of its own end is when it stops being in
-    /// force, and it is kept for longer.
+    /// The bucket of a record that is created or changed now. The record's own expiry is irrelevant: that ends its
+    /// validity, and it is retained for longer.
     pub fn of_record(dataset: Dataset, now: UnixMillis) -> Self {
         let years = if dataset == Dataset::Apis { CARRIER_KEPT_YEARS } else { RECORD_KEPT_YEARS };
         Self { set: dataset.into(), expires: Month::of(now.years_later(years)) }
@@ -102,14 +102,15 @@ impl std::fmt::Display for Bucket {
     }
 }
 
-/// A key of data as the directory keeps it. Of a bucket the one with the highest id seals; the others open what was sealed before.
+/// A data encryption key as stored in the directory. In each bucket, the key with the highest id encrypts; the others
+/// only decrypt.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DataKey {
     pub id: u32,
     pub bucket: Bucket,
     /// Log time.
     pub made: UnixMillis,
-    /// Under the root key, bound to id and bucket.
+    /// The key, encrypted under the root key and bound to its id and bucket.
     pub wrapped: Sealed,
 }
 
@@ -118,11 +119,11 @@ impl Stored for DataKey {
     const VERSION: u8 = 1;
 }
 
-/// A payload is sealed so long before its event is recorded at most: what waits for the log is delivered by then.
+/// The longest time between encrypting a payload and recording its event. Queued events are delivered by then.
 const RECORDED_WITHIN_MS: u64 = 24 * 60 * 60 * 1_000;
 
-/// Whether the payload of an event that was recorded at a time may be gone by now, itself or the key that it was sealed under: the
-/// month in which it was to be forgotten is over.
+/// Whether the payload of an event recorded at this time, or its key, may have been destroyed because its expiry month
+/// is over.
 pub fn may_be_destroyed(recorded: UnixMillis, now: UnixMillis) -> bool {
     Month::of(now) > Bucket::of_event(recorded.before(RECORDED_WITHIN_MS)).expires
 }
@@ -135,7 +136,7 @@ pub fn event_may_be_destroyed(id: RequestId, recorded: UnixMillis, now: UnixMill
     may_be_destroyed(if recorded.since(signed) <= VALID_MS { signed.min(recorded) } else { recorded }, now)
 }
 
-/// Of these keys, the one that a bucket is sealed under.
+/// The key among these that currently encrypts a bucket.
 pub fn newest(keys: &[DataKey], bucket: Bucket) -> Option<&DataKey> {
     keys.iter().filter(|key| key.bucket == bucket).max_by_key(|key| key.id)
 }
@@ -155,7 +156,7 @@ mod tests {
         assert_eq!(Bucket::of_record(Dataset::Tecs, now).to_string(), "tecs until 2101-11");
         assert_eq!(Bucket::of_record(Dataset::Apis, now).to_string(), "apis until 2027-11");
         assert_eq!(Bucket::of_event(now).to_string(), "audit until 2051-11");
-        // No month is passed over, whatever the day.
+        // No month is skipped, whatever the day.
         assert_eq!(Bucket::of_event(at("2027-01-31")).next().to_string(), "audit until 2052-02");
         assert_eq!(Bucket::of_event(at("2026-12-01")).next().to_string(), "audit until 2052-01");
     }
@@ -176,7 +177,7 @@ mod tests {
         let at = |text: &str| UnixMillis::of_day(text).expect("a day");
         let gone = |recorded: &str, now: &str| may_be_destroyed(at(recorded), at(now));
         assert!(!gone("2026-11-15", "2051-11-30") && gone("2026-11-15", "2051-12-01"));
-        // Sealed in November, perhaps, and recorded when the log had its quorum again.
+        // It may have been encrypted in November, and recorded when the log regained its quorum.
         assert!(gone("2026-12-01", "2051-12-01") && !gone("2026-12-02", "2051-12-31"));
         assert!(!may_be_destroyed(UnixMillis(u64::MAX), UnixMillis(u64::MAX)));
     }

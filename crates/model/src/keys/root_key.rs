@@ -1,10 +1,8 @@
-//! Root keys, as a key file holds them. Keys of data are wrapped by the one that is in force, and
-//! what has no month in which it expires is sealed under it. Another takes its place when the directory says so
-//! ([`crate::keys::root_register`]).
+//! Root keys, as stored in a key file. The current root key wraps the data encryption keys, and encrypts data that has
+//! no expiry month. The directory decides when another replaces it ([`crate::keys::root_register`]).
 //!
-//! What is made with a key and then compared, or cannot be made anew, must outlive every root key: tokens, the pepper
-//! of passwords, the key by which the audit log signs. These follow from keys of their own, which go from one key
-//! file to the next.
+//! Values that are compared later or cannot be regenerated must outlive every root key: tokens, the password pepper,
+//! and the audit log's signing key. They derive from lasting keys, which are carried from each key file to the next.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -28,12 +26,11 @@ pub type Secret = Zeroizing<[u8; 32]>;
 /// The root key that every cluster begins with.
 pub const ROOT_KEY_FIRST: u32 = 1;
 
-/// Events that are sealed under a root key stay there: a leaf commits to its ciphertext.
+/// Events encrypted under a root key are never re-encrypted, because a leaf commits to their ciphertext.
 pub(crate) const SEALED_EVENT: &str = "portcullis/seal/event";
 
-/// Purposes whose keys were derived from the first root key itself while there was no other. The list is closed: a
-/// purpose that it does not name has a key that is derived from that of [`LATER`], so that a key file need not know
-/// what programs will come to need.
+/// The purposes whose keys were derived directly from the first root key, before rotation existed. This list is closed.
+/// Any other purpose derives its key from that of [`LATER`], so a key file need not anticipate future purposes.
 const EARLY: &[&str] = &[
     "portcullis/token/1",
     "portcullis/token/1/alike",
@@ -67,23 +64,23 @@ pub struct RootKeys {
     /// The newest.
     id: u32,
     key: Secret,
-    /// Those before it under which something may stand still.
+    /// Earlier root keys that may still encrypt some data.
     earlier: BTreeMap<u32, Secret>,
-    /// Of those that were left out since, the key by which their events open.
+    /// For each dropped root key, the derived key that decrypts its events.
     events: BTreeMap<u32, Secret>,
     /// By purpose, the keys that outlive all of them.
     lasting: BTreeMap<&'static str, Secret>,
     later: Secret,
 }
 
-/// It names the keys and shows none (T27).
+/// Prints key ids but no key material (T27).
 impl fmt::Debug for RootKeys {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_tuple("RootKeys").field(&self.ids().collect::<Vec<_>>()).finish()
     }
 }
 
-/// Why the root keys of a file are not written or read.
+/// Why a key file cannot be written or read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RootKeysError {
     #[error("its earlier keys cannot be decrypted: {0}")]
@@ -92,7 +89,7 @@ pub enum RootKeysError {
     Stored(#[from] CodecError),
 }
 
-/// What a file holds beside its newest key, sealed under that.
+/// The other keys in a file, which are encrypted under its newest key.
 #[derive(Serialize, Deserialize)]
 struct Beside {
     earlier: Vec<(u32, [u8; 32])>,
@@ -114,7 +111,7 @@ impl Drop for Beside {
 }
 
 impl RootKeys {
-    /// The first key of a cluster, from which the keys that outlive it follow.
+    /// The first root key of a cluster, from which the lasting keys are derived.
     pub fn first(key: [u8; 32]) -> Self {
         Self::new(ROOT_KEY_FIRST, key)
     }
@@ -127,22 +124,22 @@ impl RootKeys {
         Self { id, key, earlier: BTreeMap::new(), events: BTreeMap::new(), lasting, later }
     }
 
-    /// The number of the newest.
+    /// The id of the newest key.
     pub fn newest(&self) -> u32 {
         self.id
     }
 
-    /// The newest itself, for whoever writes the file.
+    /// The newest key, for writing the file.
     pub fn key(&self) -> &Secret {
         &self.key
     }
 
-    /// The numbers of all of them, in their order.
+    /// The ids of all keys, in order.
     pub fn ids(&self) -> impl Iterator<Item = u32> {
         self.earlier.keys().copied().chain([self.id])
     }
 
-    /// By which nodes see whether they have the same.
+    /// Fingerprints by which nodes check that they have the same keys.
     pub fn marks(&self) -> Vec<RootMark> {
         let mark = |(id, key): (u32, &Secret)| {
             let mut check = [0; 16];
@@ -153,7 +150,7 @@ impl RootKeys {
         earlier.chain([(self.id, &self.key)]).map(mark).collect()
     }
 
-    /// The same with a newer one. Numbers from [`DATA_KEY_FIRST`] on are those of keys of data.
+    /// Adds a newer root key. Ids from [`DATA_KEY_FIRST`] on are reserved for data keys.
     pub fn followed_by(&self, key: [u8; 32]) -> Result<Self, Invalid> {
         let id = self.id + 1;
         if id >= DATA_KEY_FIRST {
@@ -165,7 +162,7 @@ impl RootKeys {
         Ok(next)
     }
 
-    /// The newest alone. Of the others is kept what opens the events that were sealed under them, and nothing else.
+    /// Keeps only the newest root key, and the derived keys that decrypt the events of the others.
     pub fn alone(&self) -> Self {
         let mut alone = self.clone();
         for (id, key) in std::mem::take(&mut alone.earlier) {
@@ -174,8 +171,8 @@ impl RootKeys {
         alone
     }
 
-    /// What the file holds beside the newest key, which opens it; nothing with a first key, from which all else
-    /// follows.
+    /// Encrypts the file's other keys under the newest. Returns `None` for a first key, from which everything else is
+    /// derived.
     pub fn beside(&self) -> Result<Option<Vec<u8>>, RootKeysError> {
         if self.id == ROOT_KEY_FIRST {
             return Ok(None);
@@ -190,14 +187,14 @@ impl RootKeys {
             lasting: lasting.chain([&self.later]).map(|key| **key).collect(),
         };
         let plain = Zeroizing::new(codec::encode(&beside)?);
-        // Made of what is sealed, so that it comes again with the same alone.
+        // The nonce is derived from the plaintext, so it repeats only for the same plaintext.
         let mut nonce = [0; 12];
         nonce.copy_from_slice(&mac(&mac(&self.key, b"portcullis/root-keys-nonce"), &plain)[..12]);
         let sealed = Keyring::single(self.id, *self.key).seal(Scope::RootKeys, nonce, &plain)?;
         Ok(Some(codec::encode(&sealed)?))
     }
 
-    /// The keys of a file: its newest, and what it holds beside.
+    /// Reads a file's keys from its newest key and the encrypted rest.
     pub fn read(id: u32, key: [u8; 32], beside: &[u8]) -> Result<Self, RootKeysError> {
         let sealed: Sealed = codec::decode(beside)?;
         let plain = Zeroizing::new(Keyring::single(id, key).open(Scope::RootKeys, &sealed)?);
@@ -218,7 +215,7 @@ impl RootKeys {
         })
     }
 
-    /// The key by which things of a purpose are sealed under a root key.
+    /// The encryption key for a purpose, derived from a root key.
     pub(crate) fn sealing(&self, id: u32, purpose: &str) -> Option<Secret> {
         let root = if id == self.id { Some(&self.key) } else { self.earlier.get(&id) };
         match root {
@@ -259,7 +256,7 @@ mod tests {
 
     const FIRST: [u8; 32] = [3; 32];
 
-    /// Whatever is made with a key that outlives root keys, but for the key of the log.
+    /// Everything derived from the lasting keys, except the log's signing key.
     fn made(ring: &Keyring) -> Vec<String> {
         let (id, text) = (RecordId([9; 16]), || "a".to_string());
         let mut made = Vec::new();
@@ -280,7 +277,8 @@ mod tests {
         made
     }
 
-    /// Fixed for ever: another token, and what a cluster holds is not found; another pepper, and nobody logs on.
+    /// These values must never change. With different tokens no stored data is found, and with a different pepper
+    /// nobody can log on.
     const MADE: &[&str] = &[
         "d3712b4c866eed0c26bc9ee7b7b75df9",
         "d1ce282c1e034c1702b764c4d7b0bab6",
@@ -318,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_made_anew_is_the_same_with_every_root_key_that_follows() {
+    fn lasting_keys_survive_root_key_rotation() {
         let first = RootKeys::first(FIRST);
         assert_eq!(first.beside().expect("writes"), None, "its file is that of before there were others");
         let second = first.followed_by([4; 32]).expect("a second");
@@ -331,14 +329,14 @@ mod tests {
             let ring = Keyring::of(keys.clone());
             assert_eq!(made(&ring), MADE, "{keys:?}");
             assert_eq!(ring.log_key("origin").expect("a name").verifier(), log, "{keys:?}");
-            // What programs will come to need follows from one key as well.
+            // Keys for future purposes are also stable.
             assert_eq!(keys.lasting("portcullis/new"), first.lasting("portcullis/new"));
         }
         assert_ne!(made(&Keyring::of(RootKeys::first([4; 32]))), MADE);
     }
 
     #[test]
-    fn a_root_key_that_is_left_out_opens_its_events_and_nothing_else() {
+    fn a_dropped_root_key_still_decrypts_its_events_and_nothing_else() {
         let first = RootKeys::first(FIRST);
         let (event, account) = (Scope::Event([1; 16]), Scope::Account(RecordId([1; 16])));
         let seal = |scope| Keyring::of(first.clone()).seal(scope, [1; 12], b"body").expect("seals");
@@ -356,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_file_holds_beside_its_key_opens_with_that_key_and_unaltered_alone() {
+    fn a_files_other_keys_decrypt_only_unaltered_and_with_its_newest_key() {
         let keys = RootKeys::first(FIRST).followed_by([4; 32]).expect("a second");
         let beside = keys.beside().expect("writes").expect("the first one");
         assert!(!beside.windows(32).any(|window| window == FIRST), "the first key is not in the open");

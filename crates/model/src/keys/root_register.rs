@@ -1,5 +1,5 @@
-//! What the directory knows of root keys, none of them among it: which is in force, under which something may stand
-//! still, and which nodes have which.
+//! The directory's metadata about root keys: which is current, which may still encrypt data, and which nodes have
+//! which. It holds no key material.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -12,7 +12,7 @@ use crate::base::time::UnixMillis;
 use crate::cluster::info::ClusterInfo;
 use crate::keys::root_key::ROOT_KEY_FIRST;
 
-/// A root key by its number, with what tells whether two nodes have the same.
+/// A root key's id, with a fingerprint that shows whether two nodes have the same key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RootMark {
     pub id: u32,
@@ -22,15 +22,15 @@ pub struct RootMark {
 /// The register of root keys; kept in the directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RootRegister {
-    /// All is sealed under this one from now on.
+    /// The key that encrypts all new data.
     pub in_force: u32,
-    /// Which one that is, and since when by log time. None: the first, as since the beginning.
+    /// Its fingerprint, and the log time at which it took effect. `None` while the first key is in force.
     pub replaced: Option<(Token, UnixMillis)>,
-    /// Something may stand under this one still, and under those between it and the one in force.
+    /// The oldest key that may still encrypt data, as may every key between it and the current one.
     pub oldest: u32,
-    /// Groups in which nothing does any more.
+    /// The groups that have no data under earlier keys any more.
     pub clear: BTreeSet<GroupId>,
-    /// By node, what it was last started with.
+    /// The keys that each node was last started with.
     pub held: BTreeMap<NodeId, Vec<RootMark>>,
 }
 
@@ -58,7 +58,7 @@ pub enum RootFault {
         "root key {0} of the key file differs from the cluster's: give all nodes the same file; nothing was changed"
     )]
     Other(u32),
-    /// It may be that this replica is behind, and it stands so no longer.
+    /// This may be temporary, if the replica is behind.
     #[error(
         "data is encrypted with root key {0}, which the key file does not have: wait until this replica has caught up, or the \
          node is started with the file that has it"
@@ -67,30 +67,30 @@ pub enum RootFault {
 }
 
 impl RootFault {
-    /// Whether it stays so whatever this replica will still hear.
+    /// Whether the fault remains however far this replica catches up.
     pub fn is_final(self) -> bool {
         !matches!(self, Self::Missing(_))
     }
 }
 
 impl RootRegister {
-    /// Whether another has taken the place of a root key.
+    /// Whether a root key has been replaced.
     pub fn is_replaced(&self, root: u32) -> bool {
         self.replaced.is_some() && root < self.in_force
     }
 
-    /// The root keys before the one in force under which something may stand still.
+    /// The earlier root keys that may still encrypt data.
     pub fn earlier(&self) -> Range<u32> {
         self.oldest..self.in_force
     }
 
-    /// Whether something of a group may stand under an earlier one.
+    /// Whether a group may still have data under an earlier key.
     pub fn awaits(&self, group: GroupId) -> bool {
         !self.earlier().is_empty() && !self.clear.contains(&group)
     }
 
-    /// The groups of which something may. Events of the audit log stay where they are and open without the root key
-    /// itself.
+    /// The groups that may still have data under an earlier key. Audit events are never re-encrypted, and can be
+    /// decrypted without the root key itself.
     pub fn left(&self, cluster: &ClusterInfo) -> Vec<GroupId> {
         let groups = std::iter::once(GroupId::Directory).chain((0..cluster.records_groups).map(GroupId::Records));
         groups.filter(|group| self.awaits(*group)).collect()
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_serves_with_the_root_keys_of_its_cluster_that_something_stands_under() {
+    fn a_node_needs_every_root_key_that_is_still_in_use() {
         let since = |id: u32| Some((mark(id).check, UnixMillis(5)));
         let first = RootRegister::default();
         let under_way = RootRegister { in_force: 2, replaced: since(2), ..RootRegister::default() };
@@ -141,7 +141,7 @@ mod tests {
             (&under_way, vec![mark(1)], outdated),
             (&under_way, vec![mark(1), mark(2)], None),
             (&under_way, vec![mark(1), other], Some(RootFault::Other(2))),
-            // A replica that is behind must not end a node that was started with the new one alone.
+            // A lagging replica must not stop a node that was started with only the new key.
             (&under_way, vec![mark(2)], Some(RootFault::Missing(1))),
             (&over, vec![mark(1)], outdated),
             (&over, vec![mark(2)], None),

@@ -1,10 +1,10 @@
-//! Sealed bodies and keyed tokens. A body is sealed before its command is proposed, so log, state and
-//! snapshots hold ciphertext; the reader and the indexer open it through a [`Keyring`].
+//! Encrypted bodies and keyed tokens. A body is encrypted before its command is proposed, so the log, state and
+//! snapshots hold only ciphertext. Readers and the indexer decrypt it with a [`Keyring`].
 //!
-//! A root key ([`crate::keys::root_key`]), which no log or state holds, wraps the keys of data ([`crate::keys::data_key`]).
-//! Records, overrides and events are sealed under keys of data, each body under a key of its own that is derived from
-//! one, so that no nonce is used twice under one key however many bodies a month has; whatever has no month in which
-//! it expires is sealed under the root key. Tokens are made with keys that outlive it.
+//! A root key ([`crate::keys::root_key`]), which is in no log or state, wraps the data encryption keys
+//! ([`crate::keys::data_key`]). Records, overrides and events each use their own key derived from a data key, so no
+//! nonce is reused under one key however many bodies a month has. Data without an expiry month is encrypted under the
+//! root key. Tokens use keys that outlive root key rotation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -35,10 +35,10 @@ use crate::records::report::tally;
 
 /// The one algorithm so far: AES-256-GCM with a 96-bit random nonce.
 pub const AES_256_GCM: u8 = 1;
-/// Bytes of a wrapped key of data: the key and the tag.
+/// The size of a wrapped data key: the key and the authentication tag.
 pub const WRAPPED_KEY_BYTES: usize = 32 + 16;
 
-/// What a body belongs to; it opens under no other.
+/// What a ciphertext is bound to. It cannot be decrypted in any other scope.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scope {
     /// The body of a record.
@@ -49,7 +49,7 @@ pub enum Scope {
     Override(Dataset, RecordId, OverrideId),
     /// The bytes of an image.
     Image(Dataset, RecordId),
-    /// Where a list goes on, which may be at a record that its reader does not see.
+    /// A list cursor, which may point to a record that its reader cannot see.
     ListPosition,
     /// The personal data of an account, by the account's object id (`people::Party::object`).
     Account(RecordId),
@@ -57,9 +57,9 @@ pub enum Scope {
     Password(RecordId),
     /// The secret of the one-time codes of an account.
     Codes(RecordId),
-    /// A key of data, by its id and bucket.
+    /// A data encryption key, by its id and bucket.
     DataKey(u32, Bucket),
-    /// What is written in a case of disclosure.
+    /// The text of a disclosure case.
     DisclosureCase(RecordId),
     /// What a key file holds beside its newest key.
     RootKeys,
@@ -132,7 +132,7 @@ impl Scope {
     }
 }
 
-/// Why a body does not open.
+/// Why a body cannot be decrypted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SealError {
     #[error(
@@ -148,12 +148,12 @@ pub enum SealError {
     Broken,
 }
 
-/// The keys of a cluster: the root keys, and the keys of data that are known.
+/// The keys of a cluster: the root keys and the known data encryption keys.
 #[derive(Clone)]
 pub struct Keyring {
     roots: RootKeys,
     tokens: Arc<TokenKeys>,
-    /// The root key that seals.
+    /// The root key used for encryption.
     in_force: u32,
     data: BTreeMap<u32, (Bucket, Arc<MacKey>)>,
     newest: BTreeMap<Bucket, u32>,
@@ -169,12 +169,12 @@ impl fmt::Debug for Keyring {
 }
 
 impl Keyring {
-    /// A keyring of one root key, without keys of data yet.
+    /// A keyring with one root key and no data keys yet.
     pub fn single(id: u32, key: [u8; 32]) -> Self {
         Self { in_force: id, ..Self::of(RootKeys::new(id, key)) }
     }
 
-    /// A keyring of the root keys of a file. The first one seals until the directory says which does.
+    /// A keyring with the root keys of a file. It encrypts with the first until the directory names the current one.
     pub fn of(roots: RootKeys) -> Self {
         Self {
             roots,
@@ -186,27 +186,28 @@ impl Keyring {
         }
     }
 
-    /// The root key that seals.
+    /// The root key used for encryption.
     pub fn in_force(&self) -> u32 {
         self.in_force
     }
 
-    /// Seals under this root key from now on; never again under one before it. Without it nothing is sealed any more.
+    /// Switches encryption to this root key. It never goes back to an earlier one, so encryption fails if this key is
+    /// missing.
     pub fn put_in_force(&mut self, root: u32) {
         self.in_force = self.in_force.max(root);
     }
 
-    /// By which nodes see whether they have the same root keys.
+    /// Fingerprints by which nodes check that they have the same root keys.
     pub fn root_marks(&self) -> Vec<RootMark> {
         self.roots.marks()
     }
 
-    /// Whether a key of data is known.
+    /// Whether a data key is known.
     pub fn knows(&self, id: u32) -> bool {
         self.data.contains_key(&id)
     }
 
-    /// The key that a bucket is sealed under.
+    /// The key that currently encrypts a bucket.
     pub fn newest(&self, bucket: Bucket) -> Option<u32> {
         self.newest.get(&bucket).copied()
     }
@@ -242,39 +243,39 @@ impl Keyring {
         Self::single(ROOT_KEY_FIRST, *self.roots.lasting("portcullis/archive"))
     }
 
-    /// The bucket of a key of data.
+    /// The bucket of a data key.
     pub fn bucket(&self, id: u32) -> Option<Bucket> {
         self.data.get(&id).map(|(bucket, _)| *bucket)
     }
 
-    /// The buckets that are known, each with the key that it is sealed under.
+    /// The known buckets, each with its current key.
     pub fn in_use(&self) -> impl Iterator<Item = (Bucket, u32)> {
         self.newest.iter().map(|(bucket, id)| (*bucket, *id))
     }
 
-    /// The keys of data that nothing is sealed under any more, since others took their place, and that something else can be
-    /// sealed under instead: not those of events, which stay under theirs.
+    /// The superseded data keys whose data can be re-encrypted. Audit keys are excluded, because events are never
+    /// re-encrypted.
     pub fn replaced(&self) -> BTreeSet<u32> {
         let of_records = self.data.iter().filter(|(_, (bucket, _))| bucket.set != KeySet::Audit);
         of_records.filter(|(id, (bucket, _))| self.newest(*bucket) != Some(**id)).map(|(id, _)| *id).collect()
     }
 
-    /// The ids of the keys of data that are known, in their order.
+    /// The ids of the known data keys, in order.
     pub fn data_key_ids(&self) -> Vec<u32> {
         self.data.keys().copied().collect()
     }
 
-    /// How many keys of data are known.
+    /// The number of known data keys.
     pub fn data_keys(&self) -> usize {
         self.data.len()
     }
 
-    /// Wraps a key of data. `nonce` must never repeat.
+    /// Wraps a data key. `nonce` must never repeat.
     pub fn wrap(&self, id: u32, bucket: Bucket, nonce: [u8; 12], key: &[u8; 32]) -> Result<Sealed, SealError> {
         self.seal(Scope::DataKey(id, bucket), nonce, key)
     }
 
-    /// Takes a key of data in.
+    /// Unwraps a data key and adds it to the keyring.
     pub fn take_in(&mut self, key: &DataKey) -> Result<(), SealError> {
         let plain = Zeroizing::new(self.open(Scope::DataKey(key.id, key.bucket), &key.wrapped)?);
         let secret = Secret::new(plain.as_slice().try_into().map_err(|_| SealError::Broken)?);
@@ -284,25 +285,25 @@ impl Keyring {
         Ok(())
     }
 
-    /// The same, with these keys of data.
+    /// Adds these data keys.
     pub fn with<'a>(mut self, keys: impl IntoIterator<Item = &'a DataKey>) -> Result<Self, SealError> {
         keys.into_iter().try_for_each(|key| self.take_in(key))?;
         Ok(self)
     }
 
-    /// Seals what expires never, or soon, under the root key. `nonce` must never repeat.
+    /// Encrypts permanent or short-lived data under the root key. `nonce` must never repeat.
     pub fn seal(&self, scope: Scope, nonce: [u8; 12], plain: &[u8]) -> Result<Sealed, SealError> {
         self.seal_under(self.in_force, scope, nonce, plain)
     }
 
-    /// Seals under the root key so that the same comes of the same: the nonce is a keyed digest of what is sealed, and so repeats with
-    /// that alone. For what two nodes must make alike, or is not to be stored twice.
+    /// Encrypts deterministically under the root key. The nonce is a keyed digest of the plaintext, so it repeats only
+    /// for the same plaintext. Use this where two nodes must produce the same bytes, or for deduplication.
     pub fn seal_alike(&self, scope: Scope, plain: &[u8]) -> Result<Sealed, SealError> {
         let digest = mac(&mac(&self.roots.lasting("portcullis/nonce"), &scope.bound_to()), plain);
         self.seal(scope, std::array::from_fn(|at| digest[at]), plain)
     }
 
-    /// Seals a body under the key of its bucket.
+    /// Encrypts a body under the key of its bucket.
     pub fn seal_in(&self, bucket: Bucket, scope: Scope, nonce: [u8; 12], plain: &[u8]) -> Result<Sealed, SealError> {
         let key = self.newest(bucket).ok_or(SealError::NoKey(bucket))?;
         self.seal_under(key, scope, nonce, plain)
@@ -315,7 +316,7 @@ impl Keyring {
         Ok(Sealed { algorithm: AES_256_GCM, key, nonce, ciphertext })
     }
 
-    /// Opens a body.
+    /// Decrypts a body.
     pub fn open(&self, scope: Scope, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
         if sealed.algorithm != AES_256_GCM {
             return Err(SealError::UnknownAlgorithm(sealed.algorithm));
@@ -338,8 +339,8 @@ impl Keyring {
         })
     }
 
-    /// The token of a number's key: equal keys have equal tokens, keys of two kinds or forms never, and no number is found
-    /// from its token.
+    /// The token of a number key. Equal keys have equal tokens, keys of different kinds or forms never do, and a token
+    /// does not reveal its number.
     pub fn token(&self, key: &NumberKey) -> Token {
         let purpose = match (key.kind, key.form) {
             (NumberKind::Document, NumberForm::Exact) => "portcullis/token/1",
@@ -352,8 +353,8 @@ impl Keyring {
         self.keyed(purpose, key.text.as_bytes())
     }
 
-    /// The token by which the audit is asked about a record, a name or a number: unlike those of records, so that nothing is learnt from
-    /// both together.
+    /// The token for searching the audit log by record, name or number. It differs from record tokens, so that the two
+    /// cannot be correlated.
     pub fn asked(&self, subject: &Subject) -> Token {
         match subject {
             Subject::Record(id) => self.keyed("portcullis/asked/record", &id.0),
@@ -370,8 +371,8 @@ impl Keyring {
         self.keyed(purpose, value)
     }
 
-    /// The token by which crossings are found: unlike that of a lookout's number, so that nothing is learnt from both
-    /// together.
+    /// The token for looking up crossings. It differs from a lookout's number token, so that the two cannot be
+    /// correlated.
     pub fn crossing(&self, way: &crossing::Way) -> Token {
         let (purpose, value) = way.keyed();
         self.keyed(purpose, value)
@@ -387,13 +388,13 @@ impl Keyring {
         tally::marked(self.keyed("portcullis/tally", tally::facts(crossing, owner).as_bytes()))
     }
 
-    /// What stands for a record among those that somebody was shown.
+    /// The mark that represents a record in quota counts.
     pub fn shown(&self, record: RecordId) -> Mark {
         let [first, second, third, fourth, ..] = self.keyed("portcullis/shown", &record.0).0;
         Mark(u32::from_be_bytes([first, second, third, fourth]))
     }
 
-    /// The token by which subject records and travel documents are found whose names or dates of birth give a clue.
+    /// The token of a blocking key, which finds subject records and travel documents by name or date of birth.
     pub fn clue(&self, clue: &str) -> Token {
         self.keyed("portcullis/clue", clue.as_bytes())
     }
@@ -413,8 +414,8 @@ impl Keyring {
         self.keyed("portcullis/content", plain)
     }
 
-    /// What tells whether two nodes have keys of one cluster, whichever root key is in force, and nothing else about
-    /// them.
+    /// A check value that shows whether two nodes have the same cluster's keys, whichever root key is current. It
+    /// reveals nothing else.
     pub fn check(&self) -> Token {
         self.keyed("portcullis/key-check", &[])
     }
@@ -430,13 +431,13 @@ impl Keyring {
         SignerKey::new(origin, SignatureKind::Log, &seed)
     }
 
-    /// What of a password is hashed: without the key nobody tries passwords on a stolen hash. By a key that outlives
-    /// every root key, since a hash cannot be made anew without its password.
+    /// The peppered password, which is the input to the slow hash. Without the key, a stolen hash cannot be
+    /// brute-forced. The key outlives root key rotation, because a hash cannot be recomputed without the password.
     pub fn pepper(&self, password: &Password) -> [u8; 32] {
         mac(&self.roots.lasting("portcullis/password"), password.bytes())
     }
 
-    /// What is drawn for a request of a user, the same at each of its attempts, and known to nobody without the key.
+    /// Secret pseudorandom bytes for a user's request. They are the same for every retry.
     pub fn drawn(&self, purpose: &str, user: &UserId, request: RequestId) -> [u8; 32] {
         let derived = self.roots.lasting(&format!("portcullis/drawn/{purpose}"));
         mac(&derived, &[&request.0[..], user.as_str().as_bytes()].concat())
@@ -519,7 +520,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_body_opens_under_the_key_of_its_bucket_and_for_its_record_alone(plain: Vec<u8>, nonce: [u8; 12], id: [u8; 16], other: [u8; 16]) {
+        fn a_body_decrypts_only_with_its_buckets_key_and_for_its_record(plain: Vec<u8>, nonce: [u8; 12], id: [u8; 16], other: [u8; 16]) {
             prop_assume!(id != other);
             let (tecs, audit) = (bucket(KeySet::Tecs, 1), bucket(KeySet::Audit, 1));
             let keys = [data_key(&ring(), 16, tecs, 1), data_key(&ring(), 17, audit, 2), data_key(&ring(), 18, tecs, 3)];
@@ -541,9 +542,9 @@ mod tests {
         }
     }
 
-    /// T28: whoever has everything but the key of a month has nothing of that month.
+    /// T28: without a month's key, none of that month's data can be decrypted.
     #[test]
-    fn t28_without_the_key_of_its_bucket_a_body_does_not_open_and_a_wrapped_key_is_good_for_its_bucket_alone() {
+    fn t28_a_body_needs_its_buckets_key_and_a_wrapped_key_is_bound_to_its_bucket() {
         let (one, two) = (bucket(KeySet::Tecs, 1), bucket(KeySet::Tecs, 2));
         let key = data_key(&ring(), 16, one, 1);
         let scope = Scope::Record(Dataset::Tecs, RecordId([1; 16]));

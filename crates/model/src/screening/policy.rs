@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_version_takes_the_place_of_the_one_that_was_looked_at() {
+    fn the_next_version_replaces_only_the_expected_one() {
         let mut world = World::default();
         let mut put = |version, policies: Vec<Policy>| {
             let envelope = world.envelope(Command::PutPolicies(Policies { version, policies }));

@@ -65,7 +65,7 @@ fn r03_an_anaci_opens_other_agencies_records_only_by_a_memorandum_that_names_the
         let found = principal(&profile, &an_agency("CBP"), &[], &[], &memoranda, NOW);
         let class = ClassId::members(&agency("FBI"));
         assert_eq!(found.classes.contains(&class), opened);
-        // What it opens it opens to its verbs: viewing, and no search that would show the same.
+        // A memorandum applies only to its own functions: viewing is allowed, but searching is not.
         let theirs = Labels::new(Dataset::Tecs, &agency("FBI"), AccessLevel::Three, &[], &user("agent"));
         let by = |function| visible(&grants_by(&found, function, (&[], &memoranda), NOW), &theirs);
         assert_eq!((by(Function::RecordView), by(Function::SubjectQuery)), (opened, false));

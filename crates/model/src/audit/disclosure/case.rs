@@ -1,5 +1,6 @@
-//! A case of disclosure (R28, F64): where no agreement opens a record, somebody asks with the written need, the use and the authority of who is to
-//! have it, another finds the condition that allows it, and it is good once.
+//! A disclosure case (R28, F64), for a record that no agreement covers. One person submits the recipient's need,
+//! intended use and authority in writing, and another determines the condition that permits it. An approved case can be
+//! used once.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +15,7 @@ use crate::crypto::sealed::Sealed;
 use crate::records::record::Stamp;
 
 crate::coded! {
-    /// How far a case is.
+    /// The stage of a case.
     pub enum CaseStage {
         1 "requested" => Requested,
         2 "approved" => Approved,
@@ -23,13 +24,13 @@ crate::coded! {
     }
 }
 
-/// What somebody decided about a case.
+/// The decision on a case.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaseDecision {
     pub by: Stamp,
-    /// The agency of who decided: it agrees that its own records are passed on (F65).
+    /// The decider's agency, which thereby consents to the disclosure of its own records (F65).
     pub agency: AgencyId,
-    /// The condition that he found; None: he refused.
+    /// The condition that permits the disclosure. `None` if the case was refused.
     pub basis: Option<Basis>,
 }
 
@@ -60,7 +61,7 @@ impl Stored for DisclosureCase {
     const VERSION: u8 = 1;
 }
 
-/// What is written in a case: names and reasons, sealed before it is proposed.
+/// The names and reasons in a case. They are encrypted before being proposed to the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CaseText {
     pub inquiry: Inquiry,
@@ -88,12 +89,12 @@ impl CaseText {
 }
 
 impl DisclosureCase {
-    /// The id of a case that this request asks for.
+    /// The id of the case that a request creates.
     pub fn id_of(request: RequestId) -> RecordId {
         RecordId::of_object("disclosure-case", &request.to_string())
     }
 
-    /// How far it is.
+    /// The current stage.
     pub fn stage(&self) -> CaseStage {
         match (&self.used, &self.decided) {
             (Some(_), _) => CaseStage::Used,
@@ -103,7 +104,7 @@ impl DisclosureCase {
         }
     }
 
-    /// Whether it opens its record at a time: approved, not used, and not for too long (R28).
+    /// Whether it permits the disclosure at `now`: approved, unused and not expired (R28).
     pub fn is_open(&self, now: UnixMillis) -> bool {
         let approved = self.decided.as_ref().filter(|_| self.stage() == CaseStage::Approved);
         approved.is_some_and(|decision| now.since(decision.by.at) < DISCLOSURE_CASE_VALID_MS)

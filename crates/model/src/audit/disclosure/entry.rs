@@ -9,13 +9,13 @@ use crate::base::limits::{AUTHORITY_CHARS_MAX, DISCLOSED_NAME_CHARS_MAX, PERSONA
 use crate::records::record::{Dataset, RecordHeader};
 
 crate::coded! {
-    /// How an entry came about.
+    /// How an entry was created.
     pub enum Origin {
-        /// With the answer that showed the record.
+        /// Automatically, with the answer that showed the record.
         1 "automatic" => Automatic,
-        /// Entered by who told of the record, by word or letter.
+        /// Manually, by the user who disclosed the record orally or in writing.
         2 "by-hand" => ByHand,
-        /// By a case that another approved (R28).
+        /// Through a case that a second person approved (R28).
         3 "case" => Case,
     }
 }
@@ -30,9 +30,10 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// The condition of the Privacy Act that allows a disclosure: 5 U.S.C. 552a(b), by its own numbers, and consent.
+    /// The Privacy Act condition that permits a disclosure: a paragraph of 5 U.S.C. 552a(b), with the same number, or
+    /// consent.
     pub enum Condition {
-        /// Within the department, by who needs it for his duties.
+        /// To a member of the department who needs it for their duties.
         1 "need-to-know" => NeedToKnow,
         2 "foia" => Foia,
         /// A routine use that the system's notice has published.
@@ -40,7 +41,7 @@ crate::coded! {
         4 "census" => Census,
         5 "statistics" => Statistics,
         6 "archives" => Archives,
-        /// At the written request of the head of an agency that enforces the law.
+        /// At the written request of the head of a law enforcement agency.
         7 "law-enforcement" => LawEnforcement,
         8 "health-or-safety" => HealthOrSafety,
         9 "congress" => Congress,
@@ -51,7 +52,7 @@ crate::coded! {
     }
 }
 
-/// Who was told.
+/// The recipient of a disclosure.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct Recipient {
@@ -74,7 +75,7 @@ pub struct Basis {
     pub reference: String,
 }
 
-/// One record that was shown or told of.
+/// One disclosed record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(array)]
 pub struct DisclosedRecord {
@@ -83,7 +84,7 @@ pub struct DisclosedRecord {
     pub id: [u8; 16],
     #[n(1)]
     pub version: u64,
-    /// A [`Dataset`]; it says of which system of records.
+    /// A [`Dataset`], which identifies the system of records.
     #[n(2)]
     pub dataset: u16,
     /// The component or agency whose record it is.
@@ -97,7 +98,7 @@ pub struct DisclosedRecord {
     pub subject: String,
 }
 
-/// Entries of the accounting by one event: each record of it is one.
+/// The accounting entries of one event, one per record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
 #[cbor(map)]
 pub struct Disclosure {
@@ -107,12 +108,12 @@ pub struct Disclosure {
     /// An [`Inquiry`].
     #[n(1)]
     pub inquiry: u16,
-    /// When the record was disclosed: an entry by hand comes after it.
+    /// When the record was disclosed. A manual entry is made later.
     #[n(2)]
     pub at_ms: u64,
     #[n(3)]
     pub to: Recipient,
-    /// Who retrieved and gave it; where somebody looked it up himself, the system.
+    /// Who retrieved and disclosed it. The system's name if the recipient looked it up directly.
     #[n(4)]
     pub given_by: String,
     #[n(5)]
@@ -126,7 +127,7 @@ pub struct Disclosure {
     pub records: Vec<DisclosedRecord>,
 }
 
-/// The system's name, where nobody else gave a record.
+/// The name recorded when the system itself disclosed a record.
 pub const GIVEN_BY_SYSTEM: &str = "Portcullis";
 
 impl Recipient {
@@ -145,12 +146,13 @@ impl Basis {
         Self { condition: condition.number(), reference: reference.into() }
     }
 
-    /// The condition, unless a newer program wrote it.
+    /// The condition, or `None` if only a newer software version knows it.
     pub fn condition(&self) -> Option<Condition> {
         Condition::from_number(self.condition)
     }
 
-    /// Checks what somebody states: a routine use is one by its letter in the published notice, any other may say more.
+    /// Validates user input. A routine use needs its letter in the published notice; other conditions may have a
+    /// reference.
     pub fn validate(&self) -> Result<(), Invalid> {
         let letters = (1..=2).contains(&self.reference.len()) && self.reference.bytes().all(|c| c.is_ascii_uppercase());
         match self.condition() {
@@ -191,7 +193,7 @@ impl DisclosedRecord {
     }
 }
 
-/// A name of any length, so that a page of records fits an event; what was cut says so.
+/// Truncates a name, with a marker, so that a page of records fits in one event.
 fn shortened(name: &str) -> String {
     match name.char_indices().nth(DISCLOSED_NAME_CHARS_MAX) {
         None => name.to_string(),

@@ -1,32 +1,32 @@
-//! The accounting as a ledger: by what its entries are found, and which leaf of an event is the one that counts.
+//! Lookup keys for the accounting of disclosures, and the rule for which leaf of a repeated event counts.
 
 use std::collections::BTreeSet;
 
 use crate::audit::event::{EventPayload, Verdict};
 use crate::base::ids::RecordId;
 
-/// A way to entries. Each stands beside the log as a keyed token, written with the leaf that it leads to.
+/// A lookup key for entries. It is stored beside the log as a keyed token, written together with its leaf.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Way {
     /// Every entry.
     All,
-    /// Of a record.
+    /// The entries of a record.
     Record(RecordId),
-    /// To an agency, however it is written.
+    /// The disclosures to an agency, however its name is written.
     Agency(String),
-    /// Of the records of a component or agency.
+    /// The disclosures of a component's or agency's records.
     Component(String),
-    /// All leaves of one event: an attempt that was repeated may have left several.
+    /// All leaves of one event. A retried append may have left several.
     Event([u8; 16]),
 }
 
 impl Way {
-    /// To an agency.
+    /// The key for disclosures to an agency.
     pub fn to_agency(agency: &str) -> Self {
         Self::Agency(agency.trim().to_lowercase())
     }
 
-    /// The purpose that its token is derived for, and of what.
+    /// The purpose and the input from which its token is derived.
     pub(crate) fn keyed(&self) -> (&'static str, &[u8]) {
         match self {
             Self::All => ("portcullis/disclosed/all", &[]),
@@ -38,7 +38,7 @@ impl Way {
     }
 }
 
-/// All ways to the entries of an event; none where it discloses nothing.
+/// All lookup keys for an event's entries. Empty if it discloses nothing.
 pub fn ways(event: [u8; 16], payload: &EventPayload) -> BTreeSet<Way> {
     let Some(disclosure) = &payload.disclosure else { return BTreeSet::new() };
     let records = disclosure.records.iter();
@@ -46,13 +46,13 @@ pub fn ways(event: [u8; 16], payload: &EventPayload) -> BTreeSet<Way> {
     of_records.chain([Way::All, Way::Event(event), Way::to_agency(&disclosure.to.agency)]).collect()
 }
 
-/// Whether an event that says so disclosed anything: what was refused did not.
+/// Whether a disclosure with this verdict took place. A refused one did not.
 pub fn took_place(verdict: u16) -> bool {
     matches!(Verdict::from_number(verdict), Some(Verdict::Answered | Verdict::Changed))
 }
 
-/// Which of an event's leaves, given in order with their verdicts, is its entry: the first of those by which it took place, so that an
-/// attempt that was repeated counts once.
+/// Selects the leaf that counts as an event's entry: the first in which the disclosure took place, so that retries
+/// count once. `leaves` are in log order, with their verdicts.
 pub fn entry<Place>(leaves: impl IntoIterator<Item = (Place, u16)>) -> Option<Place> {
     leaves.into_iter().find(|(_, verdict)| took_place(*verdict)).map(|(place, _)| place)
 }

@@ -1,4 +1,4 @@
-//! The accounting over random histories: what is shown, refused, repeated and put into entries of the log together.
+//! Tests the accounting over random histories of shown, refused, retried and batched events.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::command::append::AppendEvents;
 use crate::command::testing::{World, caller, system};
 use crate::keys::seal::{Keyring, Scope};
 
-/// One answer: whose agency asked, which records it showed, whether it was refused, and how often its event was appended.
+/// One answer: the caller's agency, the records shown, whether it was refused, and how often its event was appended.
 #[derive(Debug, Clone)]
 struct View {
     external: bool,
@@ -38,7 +38,7 @@ fn agency(external: bool) -> &'static str {
     if external { "FBI" } else { "CBP" }
 }
 
-/// The event of an answer, with its entries where the rule asks for them.
+/// The event of an answer, with accounting entries if the rule requires them.
 fn event(number: usize, view: &View) -> EventDraft {
     let condition = rule::accounted(view.external, || Ok::<_, ()>(false)).expect("known");
     let record = |id: &u8| DisclosedRecord {
@@ -73,7 +73,7 @@ fn event(number: usize, view: &View) -> EventDraft {
     EventDraft { header, payload, tokens }
 }
 
-/// The entries that are found one way: event and record of each, with the leaf that it is of.
+/// The entries under one lookup key, each with its leaf, event and record.
 fn found(world: &World, way: &Way) -> Vec<(u64, [u8; 16], u8)> {
     let (ring, log) = (ring(), world.log());
     let at = |way: &Way| world.found(&FoundBy::Token(ring.disclosed(way)));
@@ -94,7 +94,7 @@ fn found(world: &World, way: &Way) -> Vec<(u64, [u8; 16], u8)> {
 }
 
 proptest! {
-    /// R25: in the entry of the log that holds the view's leaf, and nowhere else.
+    /// R25: the accounting entry is in the same log entry as the view's leaf, and nowhere else.
     #[test]
     fn r25_each_view_from_outside_has_one_entry_and_each_entry_its_leaf(
         views in proptest::collection::vec(view(), 1..12),
@@ -131,7 +131,7 @@ proptest! {
         let all = found(&world, &Way::All);
         prop_assert_eq!(&count(&all), &expected);
         prop_assert_eq!(found(&world, &Way::to_agency(" fbi")), all.clone());
-        // Each record's own part of it, found by the record.
+        // Looking up a record finds exactly its own entries.
         for record in 0..6 {
             let own = found(&world, &Way::Record(RecordId([record; 16])));
             let own: Vec<_> = own.into_iter().filter(|(_, _, of)| *of == record).collect();
@@ -142,7 +142,7 @@ proptest! {
 }
 
 #[test]
-fn events_of_before_there_was_an_accounting_read_and_disclose_nothing() {
+fn events_that_predate_the_accounting_decode_without_disclosures() {
     #[derive(minicbor::Encode)]
     #[cbor(map)]
     struct Before {
@@ -159,6 +159,6 @@ fn events_of_before_there_was_an_accounting_read_and_disclose_nothing() {
     let read = EventPayload::from_cbor(&minicbor::to_vec(&before).expect("encodes")).expect("reads");
     assert_eq!(read, EventPayload { policies: Some(2), ..EventPayload::default() });
     assert_eq!(ways([1; 16], &read), BTreeSet::new());
-    // What discloses nothing is written as it was.
+    // An event that discloses nothing is encoded as before.
     assert_eq!(read.to_cbor(), minicbor::to_vec(&before).expect("encodes"));
 }

@@ -1,7 +1,9 @@
-//! Accounting of disclosures (DHS Form 191; R25, R27, R28; F62-F65): who was shown whose record, when and why, and who may be told so.
+//! Accounting of disclosures (DHS Form 191; R25, R27, R28; F62-F65): who was shown whose record, when and why, and who
+//! may learn of that.
 //!
-//! An entry is a part of the event of its disclosure, sealed in its payload, and the log commits to both by one leaf: there is no
-//! disclosure without its entry, and no entry without its leaf. What entries are found by stands beside the log ([`ledger`]).
+//! An entry is part of the encrypted payload of its disclosure's event, so one leaf commits to both: there is no
+//! disclosure without an entry, and no entry without a leaf. The lookup keys for entries are stored beside the log
+//! ([`ledger`]).
 
 pub mod case;
 pub mod entry;

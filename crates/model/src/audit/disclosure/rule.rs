@@ -1,5 +1,5 @@
-//! Which answers are disclosures (R25): whoever is outside the department and is shown a person's record, and
-//! everybody where the accounting is kept for all.
+//! Which answers are disclosures (R25): those that show a person's record to a user outside the department, or to any
+//! user if the accounting covers everyone.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,10 +9,10 @@ use crate::base::codec::Stored;
 use crate::records::lookout::SubjectKind;
 use crate::records::record::{RecordHeader, Stamp};
 
-/// For whom the accounting is kept. As long as nobody set it: for viewers outside the department.
+/// The scope of the accounting. By default it covers only viewers outside the department.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Accounting {
-    /// Also for the department's own people.
+    /// Whether it also covers the department's own users.
     pub everybody: bool,
     pub set: Stamp,
     pub version: u64,
@@ -23,8 +23,8 @@ impl Stored for Accounting {
     const VERSION: u8 = 1;
 }
 
-/// Under which condition somebody is shown records whose showing is accounted for; `None` where it is not. `everybody` is asked only
-/// about the department's own people.
+/// The condition under which a viewer's access is accounted for, or `None` if it is not. `everybody` is called only for
+/// the department's own users.
 pub fn accounted<E>(external: bool, everybody: impl FnOnce() -> Result<bool, E>) -> Result<Option<Condition>, E> {
     if external {
         return Ok(Some(Condition::RoutineUse));
@@ -32,13 +32,13 @@ pub fn accounted<E>(external: bool, everybody: impl FnOnce() -> Result<bool, E>)
     Ok(everybody()?.then_some(Condition::NeedToKnow))
 }
 
-/// Whether a record is one of a person: the Privacy Act is about these alone.
+/// Whether a record is about a person. The Privacy Act covers only these.
 pub fn is_of_a_person(header: &RecordHeader) -> bool {
     header.subject == SubjectKind::Person
 }
 
-/// What an answer shows of a record, in general terms. Whatever names a record among its results has shown it: a kind of answer that
-/// nobody thought of here is accounted for as a whole record.
+/// Describes in general terms what an answer shows of a record. Every record among the results counts as shown, and an
+/// unlisted kind of answer counts as showing the whole record.
 pub fn nature(kind: Option<EventKind>) -> &'static str {
     match kind {
         Some(EventKind::Query | EventKind::BatchRow | EventKind::Compare | EventKind::Inspect) => {

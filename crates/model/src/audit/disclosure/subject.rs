@@ -1,19 +1,19 @@
-//! What the person concerned is told of the accounting (5 U.S.C. 552a(c)(3); F68): when, what, why, and to which
-//! agency. Whether he is answered at all is decided request by request, by people.
+//! What a data subject may learn from the accounting (5 U.S.C. 552a(c)(3); F68): when, what, why, and to which agency.
+//! Staff decide for each request whether to answer it at all.
 
 use crate::audit::disclosure::{Condition, DisclosedRecord, Disclosure, Origin, Recipient};
 use crate::records::record::AccessLevel;
 
-/// An entry as the person concerned may have it; `None` where he may not be told of it: nor that there is one.
+/// An entry as the data subject may see it. Returns `None` if even its existence must be withheld.
 ///
-/// - What the head of an agency that enforces the law asked for in writing, 552a(b)(7), is excepted by the Act.
-/// - Nor is there an accounting of what the department's own people saw, (b)(1), and of what the public may have, (b)(2).
-/// - Of level 4, which is for grand juries, nobody is told.
-/// - Where an officer looked it up himself, his agency is told and not he.
+/// - The Act exempts written requests by the head of a law enforcement agency, 552a(b)(7).
+/// - There is no accounting of access within the department, (b)(1), or of public releases, (b)(2).
+/// - Level 4 records, which are for grand juries, are never reported.
+/// - If an officer looked the record up directly, only the officer's agency is named.
 pub fn told(disclosure: &Disclosure, record: &DisclosedRecord) -> Option<Disclosure> {
     use Condition::{Foia, LawEnforcement, NeedToKnow};
     let excepted = match disclosure.basis.condition() {
-        // A newer program's condition may be one that is excepted.
+        // A condition from a newer software version may be an exempt one.
         None | Some(LawEnforcement | NeedToKnow | Foia) => true,
         Some(_) => false,
     };
@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn the_person_concerned_hears_of_agencies_and_never_of_officers_other_records_and_what_is_excepted() {
+    fn the_subject_learns_agencies_but_not_officers_other_records_or_exempt_entries() {
         let seen = disclosure(Origin::Automatic, Condition::RoutineUse);
         let told_of = told(&seen, &record(AccessLevel::One)).expect("told");
         assert_eq!(told_of.to, Recipient { agency: "FBI".into(), ..Recipient::default() });
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn of_what_a_newer_program_wrote_nobody_is_told() {
+    fn an_entry_with_an_unknown_code_is_withheld() {
         let mut unknown = disclosure(Origin::Case, Condition::Consent);
         unknown.basis.condition = 99;
         assert_eq!(told(&unknown, &record(AccessLevel::One)), None);

@@ -1,4 +1,4 @@
-//! Whom an event asks about, as far as its own words say.
+//! The people that an event queried, derived from its terms.
 
 use std::collections::BTreeSet;
 
@@ -11,29 +11,29 @@ use crate::identity::mrz;
 use crate::identity::number::normalise_number;
 use crate::identity::ssn;
 
-/// The functions, and the purpose, of what is done at the lane.
+/// The functions and the purpose of lane activity.
 const AT_THE_LANE: ([&str; 2], &str) = (["primary-query", "crossing-record"], "primary");
 
-/// What an event asks about somebody.
+/// The identifiers that an event queried for one person.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Asked {
     pub name: Option<String>,
     pub birth_date: Option<BirthDate>,
     /// Documents, plates and registrations, as [`normalise_number`] writes them.
     pub numbers: BTreeSet<String>,
-    /// What an event keeps of a number of social security: `***-**-6789`.
+    /// The masked SSN that an event keeps: `***-**-6789`.
     pub masked: Option<String>,
-    /// The record that is asked for by its id.
+    /// The record that was requested by id.
     pub record: Option<RecordId>,
 }
 
 impl Asked {
-    /// What an event asks, be it answered or refused: who is refused has tried.
+    /// What an event queried. Refused queries count too, because they are attempts.
     pub fn of(payload: &EventPayload, at: UnixMillis) -> Self {
         Self::of_terms(&payload.terms, at)
     }
 
-    /// The same of each of those whom it asks about: at a lane several stand together.
+    /// The same for each queried person. A lane event can have several.
     pub fn each(payload: &EventPayload, at: UnixMillis) -> Vec<Self> {
         payload.terms.split(|term| term.field == TRAVELLER).map(|terms| Self::of_terms(terms, at)).collect()
     }
@@ -64,7 +64,7 @@ impl Asked {
                 "id" | "lookout" | "record" => asked.record = value.parse().ok(),
                 "documents" => asked.numbers.extend(value.split(',').filter_map(number)),
                 "mrz" => {
-                    // What cannot be read was asked by nothing.
+                    // An unreadable zone contributed nothing to the query.
                     if let Ok(zone) = mrz::read(value, at) {
                         asked.numbers.extend(zone.number.as_deref().and_then(number));
                         asked.name = asked.name.or(zone.name);
@@ -77,12 +77,12 @@ impl Asked {
         asked
     }
 
-    /// Whether it says nothing of whom it is about, but for a record's id.
+    /// Whether it has no identifier other than a record id.
     pub fn is_empty(&self) -> bool {
         self.name.is_none() && self.numbers.is_empty() && self.masked.is_none()
     }
 
-    /// Tells one subject from another, however his name is written.
+    /// A key that identifies the subject, regardless of how the name is written.
     pub fn subject(&self) -> Option<String> {
         match self.name.as_deref().and_then(Subject::name) {
             Some(Subject::Name(words)) => Some(words),
@@ -91,7 +91,7 @@ impl Asked {
     }
 }
 
-/// Whether an event was at the lane, where whoever it is about stands before the officer.
+/// Whether an event was at the lane, where the subject is in front of the officer.
 pub fn at_the_lane(header: &EventHeader) -> bool {
     let function = header.circumstances.as_ref().and_then(|it| it.function.as_deref());
     match function {
@@ -104,7 +104,7 @@ pub fn at_the_lane(header: &EventHeader) -> bool {
     }
 }
 
-/// What somebody does to learn of, or to write about, others; `None` of everything else.
+/// Describes an action that looks up or writes about other people. `None` for any other kind of event.
 pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
     Some(match kind? {
         EventKind::Query | EventKind::Explain | EventKind::Compare | EventKind::SubjectQuery | EventKind::Inspect => {
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whom_an_event_asks_about_is_read_from_its_words_and_from_a_zone() {
+    fn the_queried_person_is_read_from_terms_and_from_a_zone() {
         let asked = |terms: &[(&str, &str)]| {
             let terms = terms.iter().map(|(field, value)| Term { field: field.to_string(), value: value.to_string() });
             Asked::of(
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn each_of_those_who_stand_at_a_lane_together_is_asked_about() {
+    fn each_traveller_of_a_party_counts_as_queried() {
         let terms = [("plate", "ab-1"), (TRAVELLER, "1"), ("name", "Ann"), (TRAVELLER, "2"), ("document", "X1")];
         let terms = terms.map(|(field, value)| Term { field: field.to_string(), value: value.to_string() });
         let payload = EventPayload { terms: terms.into(), ..EventPayload::default() };

@@ -1,4 +1,5 @@
-//! Whom a record is about that somebody opened or wrote. Its event holds an id, and who opens his own record types no name.
+//! The subject of a record that a user opened or wrote. The event holds only an id, because opening a record needs no
+//! name.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,8 @@ use crate::records::subject::Address;
 
 /// Names of a record that are compared.
 const NAMES_MAX: usize = 8;
-/// Words that one writes out, another shortens and a third leaves away (the commonest of USPS Publication 28, C1 and C2).
+/// Street designators, which may be spelt out, abbreviated or omitted (the commonest of USPS Publication 28, C1 and
+/// C2).
 const DESIGNATORS: [&str; 24] = [
     "apartment",
     "apt",
@@ -44,13 +46,13 @@ const DESIGNATORS: [&str; 24] = [
 /// What identifies the subject of a record.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Described {
-    /// A question for each of his names.
+    /// One query for each of the subject's names.
     pub(super) as_asked: Vec<Asked>,
     addresses: Vec<Address>,
 }
 
 impl Described {
-    /// Of a record as the matcher takes it, and where its subject lives.
+    /// Describes a record from its matcher form and its subject's addresses.
     pub fn new(likeness: &Lookout, addresses: Vec<Address>) -> Self {
         Self::with_names(likeness, addresses, NAMES_MAX)
     }
@@ -94,7 +96,8 @@ impl Described {
         self.addresses.extend(other.addresses);
     }
 
-    /// Whether he lives at an address that is written as one text: it has the number and name of his street, and his postal code or town.
+    /// Whether the subject lives at a single-line address: it must contain the house number, the street name, and the
+    /// postal code or town.
     pub(super) fn lives_at(&self, written: &str) -> bool {
         let written = words(written);
         let has = |part: &Option<String>, least: usize| {
@@ -110,8 +113,8 @@ fn words(text: &str) -> BTreeSet<String> {
     words.filter(|word| !word.is_empty() && !DESIGNATORS.contains(&word.as_str())).collect()
 }
 
-/// The one record that an event opened or wrote. What a question or a list happened to show is none, nor what was refused: who
-/// tries an id may not know whose it is.
+/// The single record that an event opened or wrote. Query and list results do not count. Neither do refused requests,
+/// because a user who tries an id may not know whose it is.
 pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordId> {
     if !matches!(header.verdict()?, Verdict::Answered | Verdict::Changed) {
         return None;
@@ -145,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_met_however_its_street_is_shortened_and_not_next_door_or_in_another_town() {
+    fn an_address_matches_despite_abbreviations_but_not_next_door_or_in_another_town() {
         let lives = |street: &str, city: &str, postal_code: &str| {
             let part = |text: &str| Some(text.to_string());
             let at = Address {

@@ -1,17 +1,17 @@
-//! A sign of misuse: which rule, which event with its receipt, and why, in a sentence.
+//! A sign of misuse: the rule, the event with its receipt, and a one-sentence explanation.
 
 use crate::audit::leaf::Leaf;
 use crate::audit::misuse::rules::Rule;
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::Hash;
 
-/// What a rule says against somebody. It is a reason to look, and no proof of guilt.
+/// A rule's finding about a user. It is a reason to investigate, not proof of guilt.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
     pub rule: Rule,
-    /// The event's place in the log.
+    /// The event's index in the log.
     pub index: u64,
-    /// The hash of its leaf: the log holds what the finding is about, or there is none.
+    /// The hash of its leaf, which ties the finding to an event that is provably in the log.
     pub receipt: Hash,
     pub recorded: UnixMillis,
     pub user: String,

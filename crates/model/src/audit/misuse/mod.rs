@@ -1,10 +1,10 @@
-//! Misuse of the system by those who may use it (T01): signs of it in the audit log, by rules that are data.
+//! Detects misuse by authorised users (T01) by applying configurable rules to the audit log.
 //!
-//! A finding follows from the log, from the rules and from who is on record, so it can always be computed again, also with other
-//! rules. One person's events are looked at in their order ([`Watch`]), with the people whom he must not
-//! ask about beside them ([`Near`]). How alike two names are is handed in, since spelling is no matter of the rules.
+//! Findings derive from the log, the rules and the personnel data, so they can be recomputed at any time, also with
+//! other rules. [`Watch`] examines one user's events in order, given the people whom that user must not query
+//! ([`Near`]). The caller supplies name similarity, because spelling is outside the rules.
 //!
-//! What is looked at is what employees do. Of travellers nothing is concluded (F8).
+//! Only the actions of employees are examined. Nothing is inferred about travellers (F8).
 
 pub mod asked;
 pub mod described;

@@ -1,4 +1,4 @@
-//! The people near an asker: himself, who is near him by his own record, his colleagues, and who is protected from everybody.
+//! The people close to a user: the user, their recorded relations, their colleagues, and protected people.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,10 +11,10 @@ use crate::base::ids::UserId;
 use crate::identity::number::normalise_number;
 use crate::identity::ssn::Ssn;
 
-/// Digits and letters from which on a number tells anybody from another: shorter ones are asked about by chance.
+/// The minimum length of a distinctive number. Shorter ones are queried by chance.
 const NUMBER_LEAST: usize = 5;
 
-/// Somebody on record, by what a question may hold of him.
+/// A known person, with the identifiers that a query might contain.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Person {
     pub names: Vec<String>,
@@ -22,12 +22,12 @@ pub struct Person {
     /// As [`normalise_number`] writes them.
     pub numbers: BTreeSet<String>,
     pub social_security: Option<Ssn>,
-    /// Where he lives, as one text.
+    /// The home address, as one text.
     pub home: Option<String>,
 }
 
 impl Person {
-    /// Takes what is known of somebody.
+    /// Creates a person from the known identifiers.
     pub fn new<'a>(
         names: impl IntoIterator<Item = &'a str>,
         birth_date: Option<BirthDate>,
@@ -38,7 +38,7 @@ impl Person {
         Self { names, birth_date, numbers: numbers.collect(), ..Self::default() }
     }
 
-    /// The holder of an account. His telephones and his badge are numbers of his like any other.
+    /// The holder of an account. Telephone and badge numbers are treated like any other number.
     pub fn holder(personal: &Personal) -> Self {
         let reached_by = personal.telephones.iter().chain(&personal.contact);
         let numbers = personal.numbers.iter().chain(reached_by).chain(&personal.badge);
@@ -46,7 +46,7 @@ impl Person {
         Self { social_security: personal.social_security.clone(), home: personal.home_address.clone(), ..known }
     }
 
-    /// Whether he was born in another year than somebody, as far as both are known.
+    /// Whether both birth years are known and differ.
     pub fn is_born_in_another_year(&self, than: Option<BirthDate>) -> bool {
         let years = self.birth_date.zip(than).map(|(own, other)| (own.years(), other.years()));
         years.is_some_and(|((from, to), (first, last))| to < first || last < from)
@@ -59,30 +59,30 @@ impl Person {
 }
 
 crate::coded! {
-    /// What ties two colleagues.
+    /// The relationship between two colleagues.
     pub enum Bond {
-        /// He is above the asker.
+        /// The colleague is the user's superior.
         1 "superior" => Superior,
-        /// The asker is above him.
+        /// The colleague is the user's subordinate.
         2 "subordinate" => Subordinate,
-        /// They are of one agency and work at one station.
+        /// They work for the same agency at the same station.
         3 "same-station" => SameStation,
     }
 }
 
-/// Why somebody is none of the asker's business.
+/// Why a user has no business querying a person.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Tie {
-    /// It is the asker.
+    /// The person is the user.
     Himself,
     Relation(RelationKind),
     Colleague(Bond, UserId),
-    /// He is on the list of those whom the rules protect.
+    /// The person is on the rules' protected list.
     Protected,
 }
 
 impl Tie {
-    /// The rule that is about it.
+    /// The rule that covers it.
     pub fn rule(&self) -> Rule {
         match self {
             Self::Himself => Rule::Oneself,
@@ -93,17 +93,17 @@ impl Tie {
     }
 }
 
-/// Somebody near an asker, and what he is to him.
+/// A person close to a user, with their relationship.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Near {
     pub tie: Tie,
-    /// Shared, since the people of a station are near each other.
+    /// Shared, because everyone at a station is close to everyone else.
     pub person: Arc<Person>,
 }
 
 impl Near {
-    /// A number of his that is asked for, as it may be told. Of one of social security an event has four digits, which are the asker's
-    /// own one time in ten thousand by chance, and some colleague's far more often.
+    /// A number of this person that was queried, in displayable form. An event keeps four digits of an SSN. They match
+    /// the user's own by chance once in ten thousand, but those of some colleague far more often.
     pub fn number_in(&self, asked: &Asked) -> Option<String> {
         let ssn = self.person.social_security.as_ref().filter(|ssn| {
             let by_its_end = self.tie == Tie::Himself && asked.masked == Some(ssn.masked());
@@ -113,7 +113,7 @@ impl Near {
     }
 }
 
-/// The asker himself and who is near him by his own record.
+/// The user and their recorded relations.
 pub fn own(personal: &Personal) -> Vec<Near> {
     let himself = Near { tie: Tie::Himself, person: Arc::new(Person::holder(personal)) };
     let relations = personal.relations.iter().map(|relation| {

@@ -14,7 +14,7 @@ const VISIT_MS: u64 = 15 * 60_000;
 const DUTIES: [Function; 4] =
     [Function::SecondaryInspect, Function::CaseApprove, Function::LookoutApprove, Function::RedressCase];
 
-/// How an event came to a record.
+/// How an event reached a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Approach {
     /// It searched for the record.

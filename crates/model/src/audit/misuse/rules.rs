@@ -1,5 +1,5 @@
-//! The rules by which misuse is looked for: data, so that internal affairs set them without a new program and try others over the
-//! past first. A rule that a set leaves out is as it is built in; one that is `null` is off.
+//! The misuse detection rules. They are configuration, so internal affairs can change them without a software release
+//! and try them on past events first. An omitted rule takes its default, and a `null` rule is off.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,33 +21,33 @@ pub(super) const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 const DAY_MINUTES: u16 = 24 * 60;
 /// The longest time over which a rule counts.
 const DAYS_MAX: u32 = 31;
-/// Offsets of clocks from UTC go so far.
+/// The largest UTC offset.
 const OFFSET_MINUTES_MAX: i16 = 14 * 60;
 /// Names and numbers of one protected person.
 const OF_PROTECTED_MAX: usize = 16;
 
 crate::coded! {
-    /// What is looked for.
+    /// A kind of misuse.
     pub enum Rule {
-        /// He asks about himself.
+        /// The user queries their own identity.
         1 "self" => Oneself,
-        /// About who is near him by his own record: kin, household, neighbours, friends.
+        /// The user queries a recorded relation: family, household, neighbours or friends.
         2 "relation" => Relation,
-        /// About who works with him, above or below him.
+        /// The user queries a colleague, superior or subordinate.
         3 "colleague" => Colleague,
-        /// About somebody whom the rules name, since many are curious about him.
+        /// The user queries a person whom the rules list as likely to attract curiosity.
         4 "protected" => Protected,
-        /// About many in a short time.
+        /// The user queries many people in a short time.
         5 "fishing" => Fishing,
-        /// About one number after the other.
+        /// The user queries consecutive numbers.
         6 "sequence" => Sequence,
-        /// When his station is closed.
+        /// The user works while the station is closed.
         7 "hours" => Hours,
-        /// At a station that is not his, or at two in less time than it takes to go from one to the other.
+        /// The user works at an unassigned station, or at two stations in less than the travel time between them.
         8 "station" => Station,
-        /// He comes back again and again to a record that somebody else made.
+        /// The user repeatedly returns to a record that another user created.
         9 "returning" => Returning,
-        /// He opens or writes the record of somebody else who lives where he does.
+        /// The user opens or writes the record of another person at their own address.
         10 "address" => Address,
     }
 }
@@ -65,11 +65,11 @@ pub struct Alike {
 #[serde(deny_unknown_fields, default)]
 pub struct Colleagues {
     pub alike_percent: u8,
-    /// Whether questions at the lane count, where colleagues and their namesakes travel like others.
+    /// Whether lane queries count. Colleagues and their namesakes cross the border like anyone else.
     pub at_the_lane: bool,
 }
 
-/// Whom the rules protect from everybody's curiosity.
+/// The people whom the rules protect from all users.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Protection {
@@ -77,7 +77,7 @@ pub struct Protection {
     pub people: Vec<Protected>,
 }
 
-/// One of them.
+/// A protected person.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Protected {
@@ -88,7 +88,7 @@ pub struct Protected {
     /// Documents, plates and telephones.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub numbers: Vec<String>,
-    /// Users whose business he is.
+    /// The users who may query this person.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub may_ask: BTreeSet<String>,
 }
@@ -97,14 +97,14 @@ pub struct Protected {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Fishing {
-    /// Time is counted in pieces of this length, from midnight in UTC on 1 January 1970.
+    /// The length of a counting period. Periods are aligned to the Unix epoch.
     pub minutes: u32,
-    /// Subjects in one of them.
+    /// The number of subjects in one period.
     pub at_the_lane: u32,
     pub at_the_desk: u32,
 }
 
-/// Numbers that follow each other.
+/// Consecutive numbers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Sequence {
@@ -112,21 +112,21 @@ pub struct Sequence {
     pub numbers: u32,
 }
 
-/// When stations are open, by their codes. One that is not named is never closed.
+/// Opening hours by station code. An unlisted station is always open.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Hours {
     pub stations: BTreeMap<String, Opening>,
 }
 
-/// From when to when a station is open each day; over midnight where the end is the earlier.
+/// A station's daily opening hours. They span midnight if the end is before the start.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Opening {
     pub from: TimeOfDay,
     /// Exclusive.
     pub to: TimeOfDay,
-    /// Of its clock from UTC.
+    /// The station's UTC offset.
     #[serde(default)]
     pub utc_offset_minutes: i16,
 }
@@ -140,13 +140,13 @@ pub struct TimeOfDay(u16);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Stations {
-    /// Between events at two of them.
+    /// The minimum time between events at two stations.
     pub minutes: u32,
-    /// Groups of stations between which one goes in no time.
+    /// Groups of stations with negligible travel time between them.
     pub near: Vec<BTreeSet<String>>,
 }
 
-/// Coming back to somebody else's record.
+/// Repeated visits to another user's record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Returning {
@@ -155,7 +155,7 @@ pub struct Returning {
     pub times: u32,
 }
 
-/// His own address. There is nothing to set: `{}` is on.
+/// The user's own address. It has no settings: `{}` turns it on.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Home {}
@@ -217,7 +217,7 @@ impl Default for Returning {
 impl Default for Rules {
     fn default() -> Self {
         Self {
-            // One name alone is compared with his questions: hardly anybody else is taken for him.
+            // Only one name is compared with the user's queries, so false matches are rare.
             oneself: Some(Alike { alike_percent: 20 }),
             relation: Some(Alike { alike_percent: 50 }),
             colleague: Some(Colleagues::default()),
@@ -307,7 +307,7 @@ impl Rules {
         Ok(())
     }
 
-    /// These rules and no others, each as it is here.
+    /// Keeps only the given rules, with their current settings.
     pub fn only(mut self, rules: &BTreeSet<Rule>) -> Self {
         let off = |rule: Rule| !rules.contains(&rule);
         self.oneself = self.oneself.filter(|_| !off(Rule::Oneself));
@@ -323,7 +323,7 @@ impl Rules {
         self
     }
 
-    /// The score from which a name is one that a rule means; `None`: the rule is off, or is not about names.
+    /// The minimum name score for a rule. `None` if the rule is off or does not compare names.
     pub fn least(&self, rule: Rule) -> Option<Score> {
         let percent = match rule {
             Rule::Oneself => self.oneself.as_ref().map(|rule| rule.alike_percent),
@@ -335,7 +335,7 @@ impl Rules {
         percent.map(|percent| Score::from_parts(u32::from(percent) * 10_000))
     }
 
-    /// Whether a question is looked at for colleagues, at the lane or elsewhere.
+    /// Whether a query, at the lane or elsewhere, is checked against colleagues.
     pub fn is_about_colleagues(&self, at_the_lane: bool) -> bool {
         self.colleague.as_ref().is_some_and(|rule| rule.at_the_lane || !at_the_lane)
     }
@@ -348,8 +348,8 @@ impl Rules {
             .min()
     }
 
-    /// From when on somebody's events must be passed by a [`Watch`](super::Watch) so that from a time on it finds what it would have
-    /// found from the beginning of the log.
+    /// The time from which a [`Watch`](super::Watch) must replay a user's events so that, from `time` on, it finds the
+    /// same as a replay of the whole log.
     pub fn looks_back_to(&self, time: UnixMillis) -> UnixMillis {
         let Self { fishing, sequence, hours, station, returning, .. } = self;
         let begins = [
@@ -359,12 +359,12 @@ impl Rules {
             station.as_ref().map(|rule| begin(time, DAY_MS).before(u64::from(rule.minutes) * MINUTE_MS)),
             returning.as_ref().map(|rule| begin(time, u64::from(rule.days) * DAY_MS)),
         ];
-        // An answer that stands in the log twice counts where it stands first.
+        // A duplicated answer counts at its first occurrence.
         begins.into_iter().flatten().min().unwrap_or(time).before(REPEATED_WITHIN_MS)
     }
 }
 
-/// When the piece of time began that a time is in.
+/// The start of the period that contains a time.
 fn begin(time: UnixMillis, length_ms: u64) -> UnixMillis {
     time.before(time.0 % length_ms.max(1))
 }
@@ -392,7 +392,7 @@ impl Stations {
         u64::from(self.minutes) * MINUTE_MS
     }
 
-    /// Whether one is at both in no time.
+    /// Whether the travel time between two stations is negligible.
     pub(super) fn are_near(&self, one: &str, other: &str) -> bool {
         one == other || self.near.iter().any(|group| group.contains(one) && group.contains(other))
     }
@@ -412,14 +412,14 @@ impl Protected {
         self.may_ask.iter().try_for_each(|text| user(text).map(|_| ()))
     }
 
-    /// What a question may hold of him.
+    /// The identifiers that a query might contain.
     pub fn person(&self) -> Person {
         Person::new(self.names.iter().map(String::as_str), self.birth_date, self.numbers.iter().map(String::as_str))
     }
 }
 
 impl Opening {
-    /// The time at the station, where it is closed then.
+    /// The station's local time, if it is closed then.
     pub(super) fn closed_at(&self, time: UnixMillis) -> Option<TimeOfDay> {
         let utc = i64::try_from(time.0 % DAY_MS / MINUTE_MS).unwrap_or_default();
         let local = (utc + i64::from(self.utc_offset_minutes)).rem_euclid(DAY_MINUTES.into());
@@ -541,10 +541,10 @@ mod tests {
     }
 
     #[test]
-    fn a_choice_of_rules_leaves_them_as_they_are_and_looks_back_no_further_than_it_must() {
+    fn selecting_rules_keeps_their_settings_and_minimises_the_look_back() {
         let time = UnixMillis(20_000 * DAY_MS + 5 * 60 * MINUTE_MS + 1);
         let only = |rules: &[Rule]| Rules::default().only(&rules.iter().copied().collect());
-        // Further by as much as two leaves of one answer lie apart.
+        // Extended by the window in which an answer can be duplicated.
         let back = |time_ms: u64| UnixMillis(time_ms - REPEATED_WITHIN_MS);
         assert_eq!(only(Rule::ALL), Rules::default());
         let names = only(&[Rule::Oneself, Rule::Colleague]);

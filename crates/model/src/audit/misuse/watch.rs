@@ -1,9 +1,8 @@
-//! One person's events in their order, and what the rules say of each.
+//! Applies the misuse rules to one user's events in order.
 //!
-//! What counts over a time is counted within pieces of it that begin at fixed times, and told once for each piece. So a finding depends
-//! on the events of its piece alone, and is the same wherever the reading began ([`Rules::looks_back_to`]). An answer that stands in the
-//! log twice was given once, and is looked at once ([`Repeats`]). What is held in mind is bounded by what the rules count, and by what
-//! that takes.
+//! Counts use periods with fixed boundaries, and each is reported once per period. A finding therefore depends only on
+//! the events of its period, not on where reading began ([`Rules::looks_back_to`]). An answer that is duplicated in the
+//! log is examined once ([`Repeats`]). Memory is bounded by the rules' counts and by duplicate detection.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,13 +31,13 @@ pub struct Event<'a> {
     pub leaf: &'a Leaf,
     /// Decrypted.
     pub payload: &'a EventPayload,
-    /// Records that it found or looked at and that somebody else made.
+    /// Records that it found or viewed and that another user created.
     pub of_others: &'a [RecordId],
-    /// Whom the record is about that it [opened or wrote](super::described::record_of).
+    /// The subject of the record that it [opened or wrote](super::described::record_of).
     pub about: Option<&'a Described>,
 }
 
-/// What is held of one piece of time, and forgotten with it.
+/// State for one period, discarded when the period ends.
 #[derive(Debug, Default)]
 struct Piece<T> {
     number: u64,
@@ -55,17 +54,17 @@ impl<T: Default> Piece<T> {
     }
 }
 
-/// Subjects asked about, at the desk and at the lane.
+/// The queried subjects, for subject queries and for the lane.
 type Subjects = [BTreeSet<String>; 2];
 
-/// What is counted of events that come in the order of their times.
+/// Counts over events in time order.
 #[derive(Debug, Default)]
 struct Counts {
     subjects: Piece<Subjects>,
     runs: Piece<Runs>,
     closed_told: Piece<bool>,
     apart_told: Piece<bool>,
-    /// When and where he was seen last.
+    /// When and where the user was last seen.
     seen: Option<(u64, String)>,
     records: Piece<BTreeMap<RecordId, Returns>>,
 }
@@ -74,7 +73,7 @@ struct Counts {
 #[doc(hidden)]
 #[derive(Debug, Default)]
 pub struct Memory {
-    /// Of what was recorded at once, and of what an island handed over: a whole shift in a minute.
+    /// Separate counts for live events and for island uploads, which deliver a whole shift in a minute.
     counts: [Counts; 2],
     answers: Repeats,
 }
@@ -104,7 +103,7 @@ impl Memory {
     }
 }
 
-/// Looks at one person's events.
+/// Examines one user's events.
 #[derive(Debug)]
 pub struct Watch<'a> {
     rules: &'a Rules,
@@ -112,12 +111,12 @@ pub struct Watch<'a> {
     memory: Memory,
 }
 
-/// A rule, and why.
+/// A triggered rule and its explanation.
 type Said = (Rule, String);
 
-/// Somebody near the asker whom a question may be about.
+/// A person close to the user whom a query may be about.
 struct Met {
-    /// His place.
+    /// The person's index.
     at: usize,
     score: Score,
     is_namesake: bool,
@@ -125,7 +124,7 @@ struct Met {
 }
 
 impl<'a> Watch<'a> {
-    /// Begins with nothing in mind.
+    /// Starts with empty state.
     pub fn new(rules: &'a Rules, near: &'a [Near]) -> Self {
         Self::resume(rules, near, Memory::default())
     }
@@ -141,12 +140,12 @@ impl<'a> Watch<'a> {
         self.memory
     }
 
-    /// Whether an event is an answer that was met before: its leaf is the second one.
+    /// Whether an event duplicates an answer that was already seen.
     fn is_met_again(&mut self, leaf: &Leaf) -> bool {
         Answer::of(leaf).is_some_and(|answer| matches!(self.memory.answers.take(&answer), Repeat::Again(_)))
     }
 
-    /// Passes an event of before the time that is looked at.
+    /// Replays an event from before the period under review.
     pub fn pass(&mut self, event: &Event<'_>) {
         if self.is_met_again(event.leaf) {
             return;
@@ -157,8 +156,8 @@ impl<'a> Watch<'a> {
         }
     }
 
-    /// Looks at an event. `alike` says of a question how alike its name is to those of the people near the asker, by their places, from
-    /// the lowest score on that a rule asks for.
+    /// Examines an event. `alike` returns the name scores of a query against the people close to the user, by index,
+    /// for scores that reach the lowest threshold of any rule.
     pub fn take(&mut self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Finding> {
         if self.is_met_again(event.leaf) {
             return Vec::new();
@@ -168,7 +167,7 @@ impl<'a> Watch<'a> {
         let aliases = Asked::aliases(event.payload);
         let of_aliases = aliases.iter().flat_map(|asked| self.of_people(event, asked, &alike));
         for (rule, why) in Vec::from_iter(of_aliases.chain(self.of_record(event, &alike))) {
-            // What he typed is on the record as well, under each of its names.
+            // What the user typed is also in the record, under each of its names.
             if said.iter().all(|(before, _)| *before != rule) {
                 said.push((rule, why));
             }
@@ -178,7 +177,7 @@ impl<'a> Watch<'a> {
         said.into_iter().map(|(rule, why)| Finding::new(rule, event.leaf, event.receipt, why)).collect()
     }
 
-    /// What is said for opening or writing the record of this or that person.
+    /// The findings for opening or writing the record of a person close to the user.
     fn of_record(&self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Said> {
         let (Some(about), Some(deed)) = (event.about, deed(event.leaf.header.kind())) else { return Vec::new() };
         let mut said: Vec<Said> =
@@ -192,7 +191,7 @@ impl<'a> Watch<'a> {
         said
     }
 
-    /// What is said for asking about this or that person: of whoever is most alike.
+    /// The findings for querying a person close to the user, using the best match.
     fn of_people(
         &self,
         event: &Event<'_>,
@@ -203,15 +202,15 @@ impl<'a> Watch<'a> {
         let Some(deed) = deed(header.kind()).filter(|_| !asked.is_empty()) else { return Vec::new() };
         let lane = at_the_lane(header);
         let means = |rule: Rule| rule != Rule::Colleague || self.rules.is_about_colleagues(lane);
-        // There the date of birth is that of a document: who was born in another year is a namesake. The asker himself is spared
-        // nothing by a wrong date.
+        // At the lane the date of birth comes from a document, so another birth year means a namesake. A wrong date
+        // never excuses a query for the user's own identity.
         let is_namesake =
             |near: &Near| lane && near.tie != Tie::Himself && near.person.is_born_in_another_year(asked.birth_date);
         let by_number = self.near.iter().enumerate().filter_map(|(at, near)| {
             let number = near.number_in(asked)?;
             Some(Met { at, score: Score::MAX, is_namesake: false, how: format!("matched by number `{number}`") })
         });
-        // What stands in a record is told by the record alone, where its reading is accounted for.
+        // Record content is revealed only by reading the record, where the access is accounted for.
         let is_on_record = event.about.is_some() || header.kind().is_some_and(EventKind::writes);
         let by_name = alike(asked).into_iter().filter_map(|(at, score)| {
             let how = match asked.name.as_deref().filter(|_| !is_on_record) {
@@ -228,14 +227,14 @@ impl<'a> Watch<'a> {
                 best.insert(rule, met);
             }
         }
-        // Kin share names: only who is most alike is meant, and where that is a namesake, nobody.
+        // Relatives share names, so only the best match counts. If that is a namesake, nobody does.
         let most = best.values().map(|met| met.score).max();
         best.retain(|_, met| Some(met.score) == most && !met.is_namesake);
         let say = |(rule, met): (Rule, Met)| (rule, format!("{deed} {}: {}", whom(&self.near[met.at]), met.how));
         best.into_iter().map(say).collect()
     }
 
-    /// What is said for how much and when.
+    /// The findings about volume and timing.
     fn counted(&mut self, event: &Event<'_>, asked: &Asked) -> Vec<Said> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
         let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
@@ -244,7 +243,7 @@ impl<'a> Watch<'a> {
             return said;
         }
         let lane = at_the_lane(header);
-        // Files of questions are made to ask about many.
+        // Batches are meant to query many people.
         let by_hand = !matches!(header.kind(), Some(EventKind::BatchRow | EventKind::SubscriptionRows));
         if let (Some(rule), Some(subject), true) = (&self.rules.fishing, asked.subject(), by_hand) {
             let most = if lane { rule.at_the_lane } else { rule.at_the_desk };
@@ -284,7 +283,7 @@ impl<'a> Watch<'a> {
         said
     }
 
-    /// What is said for the station.
+    /// The finding about the station.
     fn elsewhere(&mut self, event: &Event<'_>) -> Option<Said> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
         let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
@@ -295,7 +294,7 @@ impl<'a> Watch<'a> {
                 format!("tried to work at {}, which is not an assigned station", header.port),
             ));
         }
-        // What is told of him without a session, he may not have done himself.
+        // An event without a session may not be the user's own action.
         header.circumstances.as_ref()?.session?;
         let before = counts.seen.replace((now, header.port.clone()));
         let (at, port) = before
@@ -308,7 +307,7 @@ impl<'a> Watch<'a> {
     }
 }
 
-/// Who somebody is to the asker.
+/// Describes a person's relationship to the user.
 fn whom(near: &Near) -> String {
     let name = near.person.name();
     match &near.tie {

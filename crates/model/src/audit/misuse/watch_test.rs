@@ -1,4 +1,4 @@
-//! What each rule finds and what it leaves alone, and that a finding does not depend on where the reading began.
+//! Tests what each rule finds and ignores, and that findings do not depend on where reading began.
 
 use proptest::prelude::*;
 
@@ -19,7 +19,7 @@ use crate::screening::screen::Score;
 const MINUTE_MS: u64 = 60_000;
 const BEGIN: u64 = 20_000 * DAY_MS;
 
-/// An event with what it is made of.
+/// An event with its owned parts.
 #[derive(Debug, Clone)]
 struct Made {
     leaf: Leaf,
@@ -92,7 +92,7 @@ fn circle() -> Vec<Near> {
     own(&holder()).into_iter().chain([colleague, protected]).collect()
 }
 
-/// Half of the words are half the score.
+/// The score is the share of matching words.
 fn alike(near: &[Near], asked: &Asked) -> Vec<(usize, Score)> {
     let words = |name: &str| name.to_lowercase().split(' ').map(str::to_string).collect::<Vec<_>>();
     let name = words(asked.name.as_deref().unwrap_or_default());
@@ -116,7 +116,7 @@ fn one(made: Made) -> Vec<Rule> {
 }
 
 #[test]
-fn t01_who_asks_about_himself_his_kin_his_colleagues_or_the_protected_is_found() {
+fn t01_queries_for_self_relatives_colleagues_or_protected_people_are_found() {
     assert_eq!(one(desk(1, &[("name", "LEE ann")])), [Rule::Oneself]);
     assert_eq!(one(desk(1, &[("document", "p-1234567")])), [Rule::Oneself], "by his passport");
     assert_eq!(one(desk(1, &[("document", "12025550117")])), [Rule::Oneself], "by his telephone");
@@ -134,7 +134,7 @@ fn t01_who_asks_about_himself_his_kin_his_colleagues_or_the_protected_is_found()
 }
 
 #[test]
-fn t01_who_asks_by_his_number_of_social_security_or_his_tag_is_found_and_no_finding_holds_the_number() {
+fn t01_queries_by_own_ssn_or_tag_are_found_and_findings_omit_the_number() {
     assert_eq!(one(desk(1, &[("document", "***-**-6789")])), [Rule::Oneself]);
     assert_eq!(one(desk(1, &[("document", "***-**-6780")])), []);
     assert_eq!(one(desk(1, &[("rfid", "P1234567")])), [Rule::Oneself]);
@@ -147,7 +147,7 @@ fn t01_who_asks_by_his_number_of_social_security_or_his_tag_is_found_and_no_find
 }
 
 #[test]
-fn f51_who_writes_a_record_about_himself_or_his_kin_is_found() {
+fn f51_writing_a_record_about_self_or_relatives_is_found() {
     let wrote = |kind: EventKind, name: &str| {
         let mut made = at(1, "lookout-create", "2404", &[("name", name)]);
         made.leaf.header.kind = kind.number();
@@ -167,7 +167,7 @@ fn colleagues_travel_like_others_and_count_at_the_lane_only_if_the_rules_say_so(
     assert_eq!(one(at(1, "primary-query", "2404", &[("name", "ann lee")])), [Rule::Oneself], "oneself counts anywhere");
 }
 
-/// There the date of birth is read from a document; at the desk anybody writes down what he likes.
+/// At the lane the date of birth is read from a document; in a subject query the user can type anything.
 #[test]
 fn at_the_lane_a_namesake_of_another_year_is_not_meant() {
     let lane = |name: &str, born: &str| one(at(1, "primary-query", "2404", &[("name", name), ("birth_date", born)]));
@@ -178,7 +178,7 @@ fn at_the_lane_a_namesake_of_another_year_is_not_meant() {
 }
 
 #[test]
-fn many_subjects_are_told_once_in_their_time_and_one_asked_for_often_is_not_many() {
+fn fishing_is_reported_once_per_period_and_counts_distinct_subjects() {
     let fishing = Some(Fishing { minutes: 60, at_the_lane: 5, at_the_desk: 3 });
     let rules = Rules { fishing, ..Rules::default() };
     let about = |minute, who: u64| desk(minute, &[("name", &format!("somebody{who}"))]);
@@ -194,7 +194,7 @@ fn many_subjects_are_told_once_in_their_time_and_one_asked_for_often_is_not_many
 }
 
 #[test]
-fn a_shift_that_an_island_hands_over_in_a_minute_is_counted_by_when_it_was_worked() {
+fn events_uploaded_by_an_island_are_counted_by_their_original_time() {
     let rules = Rules { fishing: Some(Fishing { minutes: 60, at_the_lane: 3, at_the_desk: 3 }), ..Rules::default() };
     let handed_over = |minutes: [u64; 3]| {
         let late = minutes.map(|minute| {
@@ -283,7 +283,7 @@ fn a_watch_that_is_resumed_for_each_event_finds_the_same() {
 }
 
 #[test]
-fn who_works_when_his_station_is_closed_or_at_two_at_once_is_found_once_a_day() {
+fn work_after_hours_or_at_two_stations_at_once_is_reported_once_a_day() {
     let time = |text: &str| text.to_string().try_into().expect("a time");
     let opening = rules::Opening { from: time("06:00"), to: time("22:00"), utc_offset_minutes: 0 };
     let hours = Some(Hours { stations: [("2404".to_string(), opening)].into() });
@@ -302,7 +302,7 @@ fn who_works_when_his_station_is_closed_or_at_two_at_once_is_found_once_a_day() 
 }
 
 #[test]
-fn who_comes_back_to_anothers_record_is_found_and_the_lane_does_not_count() {
+fn returning_to_another_users_record_is_found_except_at_the_lane() {
     let rules = Rules { returning: Some(Returning { days: 7, times: 3 }), ..Rules::default() };
     let look = |minute, function| Made { of_others: vec![RecordId([7; 16])], ..at(minute, function, "2404", &[]) };
     let desk: Vec<_> = (0..5).map(|minute| look(minute * 30, "record-view")).collect();
@@ -334,9 +334,9 @@ fn assigned_work_and_the_reads_behind_one_page_are_not_returning() {
     assert_eq!(found(&rules, &lists), []);
 }
 
-/// An append that was repeated leaves two leaves of one answer.
+/// A retried append leaves two leaves for one answer.
 #[test]
-fn an_answer_that_stands_in_the_log_twice_counts_once_and_is_told_once() {
+fn a_duplicated_answer_is_counted_and_reported_once() {
     let twice = |mut first: Made, id: u8| {
         (first.leaf.header.id, first.leaf.header.answer) = ([id; 16], Some([id; 32]));
         let mut again = first.clone();
@@ -362,7 +362,7 @@ fn a_finding_is_one_line_with_its_leaf() {
     assert_eq!(finding.why, "queried themselves: matched by number `P1234567`");
 }
 
-/// Few of everything, so that rules are often met.
+/// Few distinct values, so that rules trigger often.
 fn some_event() -> impl Strategy<Value = Made> {
     let port = prop::sample::select(vec!["2404", "2501"]);
     let function = prop::sample::select(vec!["subject-query", "primary-query"]);
@@ -374,7 +374,8 @@ fn some_event() -> impl Strategy<Value = Made> {
 }
 
 proptest! {
-    /// What is found from a time on is the same whether the log was read from its beginning or from where the rules look back to.
+    /// Findings after a given time are the same whether reading starts at the beginning of the log or at the rules'
+    /// look-back time.
     #[test]
     fn findings_do_not_depend_on_where_the_reading_began(
         mut events in prop::collection::vec(some_event(), 1..120), from in 0u64..20 * 24 * 60,

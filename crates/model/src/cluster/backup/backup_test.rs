@@ -1,4 +1,4 @@
-//! Which backup is taken, how groups of different moments are made to agree, and who may approve.
+//! Tests of backup selection, reconciliation of groups from different times, and restore approval.
 
 use proptest::prelude::*;
 
@@ -14,7 +14,7 @@ use crate::cluster::slot_move::{Holding, Role};
 
 const GROUP: GroupId = GroupId::Records(0);
 
-/// A chain with a state of one time, and entries up to another time and a term and index.
+/// A chain with a snapshot at one time, and entries up to a later time, term and index.
 fn chain(begins: u64, ends: u64, (term, index): (u64, u64)) -> Chain {
     let at = Some(Mark { term: 1, node: 1, index: begins });
     let state = Some(State { at, time: UnixMillis(begins), files: Vec::new() });
@@ -60,7 +60,8 @@ fn a_chain_that_goes_on_without_a_group_is_not_taken_for_a_time_after_the_group_
     assert_eq!(choose([&left, &stayed], GROUP, Some(UnixMillis(30))), Some(&stayed));
 }
 
-/// What each of three groups is to a slot after each step of these moves; one that is not to be ended is called off once it is sealed.
+/// The holdings of three groups for one slot after each step of these moves. A move that is not to finish is cancelled
+/// once it is sealed.
 fn history(moves: &[(usize, bool)]) -> Vec<[Holding; 3]> {
     let (mut now, mut owner) = ([Holding::first(), Holding::never(), Holding::never()], 0);
     let mut history = vec![now];
@@ -98,7 +99,7 @@ fn message(sequence: u64) -> (u64, Posted) {
 
 proptest! {
     #[test]
-    fn groups_of_any_moments_end_with_one_owner_who_had_a_whole_copy_and_can_move_it_again(
+    fn a_restored_slot_has_one_owner_with_a_complete_copy_and_can_move_again(
         moves in prop::collection::vec((1..3_usize, any::<bool>()), 0..4),
         moments: [prop::sample::Index; 3],
         is_one_moment: bool,
@@ -132,7 +133,7 @@ proptest! {
     }
 
     #[test]
-    fn a_lane_goes_on_at_its_cursor_with_all_that_is_known_in_order_and_the_rest_is_counted(
+    fn a_restored_queue_resumes_at_its_cursor_in_order_and_counts_lost_messages(
         cursor in 0..12_u64,
         posted in 0..12_u64,
         known in prop::collection::btree_set(1..12_u64, 0..12),
@@ -148,7 +149,7 @@ proptest! {
 }
 
 #[test]
-fn t14_a_new_epoch_takes_an_administrator_and_another_who_is_one_or_an_auditor() {
+fn t14_a_new_epoch_needs_an_administrator_and_a_second_administrator_or_auditor() {
     let person = |name: &str, function| Principal { user: user(name), functions: [function].into(), ..officer() };
     let administrator = person("first", Function::ClusterAdministration);
     let auditor = person("second", Function::AuditRead);

@@ -1,5 +1,5 @@
-//! Groups that are restored are each of a moment of their own. Here they are made to agree on what lies between them: where a slot is, and
-//! how far a lane has come.
+//! Restored groups come from different points in time. This module reconciles their shared state: the owner of each
+//! slot, and the position of each outbox queue.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,11 @@ use crate::cluster::scale::Held;
 use crate::cluster::slot_move::{Holding, Role};
 use crate::crypto::merkle::Hash;
 
-/// Gives a slot to the group that has the newest whole copy of it; all others are left to clear theirs away. `index` is the entry that the
-/// restored groups begin with. Returns that group; None: nobody has one. What is at rest stays as it is.
+/// Assigns a slot to the group with its newest complete copy, and leaves the others to delete theirs. `index` is the
+/// first entry of the restored groups. Returns that group, or `None` if no group has a complete copy. A slot that is
+/// not moving is unchanged.
 pub fn mend_slot(groups: &mut BTreeMap<GroupId, Held>, index: u64) -> Option<GroupId> {
-    // A sealed copy is as new as the frozen one that it was made of, and older than that one if the move was called off.
+    // A sealed copy is as new as the frozen copy that it was made from, and older if the move was cancelled.
     let copy = |held: &Held| match held.holding.role {
         Role::Owner { .. } | Role::Keeper { .. } => Some((held.holding.epoch, true)),
         Role::Taker { id, sealed: Some(_) } => Some((id.epoch, false)),
@@ -22,7 +23,7 @@ pub fn mend_slot(groups: &mut BTreeMap<GroupId, Held>, index: u64) -> Option<Gro
     let own = groups.get(&owner)?.holding;
     let rests = |(group, held): (&GroupId, &Held)| match held.holding.role {
         Role::Owner { attempts, leaving: None } if *group == owner => {
-            // The next move must be none that another group has seen the end of.
+            // The next move must not have an id that another group considers finished.
             groups
                 .values()
                 .filter_map(|other| other.holding.over)
@@ -53,21 +54,21 @@ pub fn mend_slot(groups: &mut BTreeMap<GroupId, Held>, index: u64) -> Option<Gro
     Some(owner)
 }
 
-/// A lane as its sender is to have it.
+/// The repaired sender state of an outbox queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mended {
-    /// What its receiver lacks, numbered on from his cursor.
+    /// The messages that the receiver lacks, renumbered from its cursor.
     pub outbox: Vec<Posted>,
     /// The number of the last one.
     pub posted: u64,
     /// Messages that were posted, and that neither side has.
     pub lost: u64,
-    /// Messages that the receiver has, of entries that the sender has not.
+    /// Messages that the receiver has but whose log entries the sender lacks.
     pub ahead: u64,
 }
 
 impl Mended {
-    /// Appends to this lane the messages of one whose receiver is not restored. That one starts again from nothing.
+    /// Appends the messages of a queue whose receiver is not restored. That queue restarts empty.
     pub fn take_over(&mut self, lane: Lane, stranded: &mut Self) {
         for posted in stranded.outbox.drain(..) {
             self.posted += 1;
@@ -77,8 +78,9 @@ impl Mended {
     }
 }
 
-/// Makes a lane go on where its receiver stands. `known` are its messages that are still to be had, by their numbers. Else a sender that is
-/// behind would post what is dropped as seen, and one that is ahead what is never taken, for the gap before it.
+/// Resumes a queue at its receiver's cursor. `known` holds the messages still available, by number. Without this,
+/// messages from a sender that is behind would be dropped as duplicates, and those from one that is ahead would never
+/// be accepted because of the gap.
 pub fn mend_lane(cursor: u64, posted: u64, mut known: BTreeMap<u64, Posted>) -> Mended {
     let lacking = known.split_off(&(cursor + 1));
     let last = lacking.last_key_value().map_or(posted, |(sequence, _)| posted.max(*sequence));

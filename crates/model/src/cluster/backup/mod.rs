@@ -1,8 +1,8 @@
-//! Backups, and the cluster that is made of them (decision 57).
+//! Backups, and restoring a cluster from them (decision 57).
 //!
-//! A node's backup is a [`Chain`] of manifests: the first has the state of each group, the later ones the entries that followed. A restore
-//! takes each group from the chain that [`choose`] finds, mends what the groups do not agree on, and begins a new [`Epoch`] by a [`Plan`]
-//! that two persons have signed.
+//! A node's backup is a [`Chain`] of manifests: the first has a snapshot of each group, and later ones have the entries
+//! that followed. A restore takes each group from the chain that [`choose`] selects, reconciles the groups, and begins
+//! a new [`Epoch`] under a [`Plan`] that two people have signed.
 
 #[cfg(test)]
 mod backup_test;
@@ -33,7 +33,7 @@ pub const FORMAT: u16 = 1;
 pub struct Digest(pub [u8; 32]);
 
 impl Digest {
-    /// Of these bytes.
+    /// The digest of these bytes.
     pub fn of(bytes: &[u8]) -> Self {
         Self(<Sha256 as sha2::Digest>::digest(bytes).into())
     }
@@ -70,20 +70,21 @@ impl TryFrom<String> for Digest {
 }
 
 impl Epoch {
-    /// Of a cluster that was never restored.
+    /// The epoch of a cluster that was never restored.
     pub const FOUNDED: Self = Self([0; 16]);
 
-    /// Whether it is that one.
+    /// Whether the cluster was never restored.
     pub fn is_founded(&self) -> bool {
         *self == Self::FOUNDED
     }
 
-    /// As nodes tell it each other: nothing for the first, as programs of before epochs do.
+    /// The wire form. It is empty for the first epoch, as in versions that predate epochs.
     pub fn told(&self) -> &[u8] {
         if self.is_founded() { &[] } else { &self.0 }
     }
 
-    /// The name under which an audit log is signed. A restored one may lack what witnesses have seen, so it is another log to them.
+    /// The origin under which an audit log is signed. A restored log may lack events that witnesses have seen, so it
+    /// gets a new origin.
     pub fn origin(self, cluster: ClusterId, group: GroupId) -> String {
         if self.is_founded() {
             checkpoint::origin(cluster, group)
@@ -93,11 +94,12 @@ impl Epoch {
     }
 }
 
-/// An entry of a group's log. Of two logs the one with the greater last entry has all that was committed of the other (Raft, 5.4.1).
+/// The position of an entry in a group's log. Of two logs, the one with the greater last entry has all committed
+/// entries of the other (Raft, 5.4.1).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Mark {
     pub term: u64,
-    /// Who led.
+    /// The leader that wrote it.
     pub node: u64,
     pub index: u64,
 }
@@ -110,7 +112,7 @@ pub struct Tree {
     pub root: Digest,
 }
 
-/// A file of a state, and the sealed objects that it is cut into.
+/// A snapshot file, and the encrypted objects that it is split into.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
     pub name: String,
@@ -132,18 +134,18 @@ pub struct State {
 /// What a manifest has of one group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
-    /// In the first manifest of a chain alone.
+    /// Only in the first manifest of a chain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub state: Option<State>,
-    /// Sealed objects with the entries after that state, or after the manifest before.
+    /// Encrypted objects with the entries since the snapshot or the previous manifest.
     pub log: Vec<Digest>,
     pub end: Mark,
-    /// Of an audit group: what its log had come to by then, at least.
+    /// For an audit group: a tree that its log had reached by then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tree: Option<Tree>,
 }
 
-/// What was added to a backup at one time. It names no person and no record.
+/// One increment of a backup. It names no person and no record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
     pub format: u16,
@@ -152,15 +154,16 @@ pub struct Manifest {
     pub node: NodeId,
     /// The manifest before it in its chain, as it is stored.
     pub previous: Option<Digest>,
-    /// All that was acknowledged before is in the chain up to here; of a salvage, all that its node had heard of.
+    /// The chain up to here has every write acknowledged before this time. A salvage has only those that its node had
+    /// received.
     pub time: UnixMillis,
-    /// Taken from a node that had stopped: it ends with all that the node had, whether that was committed or not.
+    /// Whether it was taken from a stopped node. It then ends with all of that node's entries, committed or not.
     pub salvaged: bool,
-    /// Which one its objects are sealed under.
+    /// The root key that encrypts its objects.
     pub root_key: u32,
     pub groups: BTreeMap<GroupId, Part>,
-    /// The groups for which it is incomplete. Of one that was out of reach it has what its node had heard of; of one that
-    /// is on other nodes, nothing.
+    /// The groups for which it is incomplete. For an unreachable group it has what its node had received, and for a
+    /// group on other nodes it has nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<GroupId>,
 }
@@ -172,7 +175,7 @@ impl Manifest {
     }
 }
 
-/// Manifests that follow each other, each with its digest; never none.
+/// A non-empty sequence of manifests, each with its digest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Chain(pub Vec<(Digest, Manifest)>);
 
@@ -200,14 +203,14 @@ impl Chain {
     }
 }
 
-/// The chain that a group is restored from: the one that has most of it; or, to turn it back to a time, the one that begins before and comes
-/// nearest. Of equals the one that begins last, which has least to apply again.
+/// Selects the chain to restore a group from: the most complete one or, for a point-in-time restore, the closest one
+/// that begins before that time. Ties go to the chain that begins last, which has the least to replay.
 pub fn choose<'a>(
     chains: impl IntoIterator<Item = &'a Chain>,
     group: GroupId,
     until: Option<UnixMillis>,
 ) -> Option<&'a Chain> {
-    // From and up to when it has the group. When a salvage was made says nothing of when its node stopped.
+    // The time range that the chain covers for the group. A salvage's own time does not show when its node stopped.
     let span = |chain: &Chain| {
         let (state, (_, first), (_, last)) = (chain.state(group)?, chain.0.first()?, chain.last()?);
         let to = chain.complete_until(group).unwrap_or(state.time);

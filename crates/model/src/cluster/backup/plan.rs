@@ -1,5 +1,5 @@
-//! The plan of a restore: what the new cluster is made of, and what it may lack. Two persons sign it as a note (C2SP), every new node makes
-//! the same of it, and it is the first event of the new epoch (T14).
+//! A restore plan: the sources of the new cluster, and what may be lost. Two people sign it as a note (C2SP), every new
+//! node restores the same state from it, and it is the first event of the new epoch (T14).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,22 +12,22 @@ use crate::access::standing::{function, standing};
 use crate::base::ids::{ClusterId, Epoch, GroupId, NodeId};
 use crate::base::time::UnixMillis;
 
-/// What an operator asks for.
+/// The operator's request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Wish {
-    /// Why, in his words.
+    /// The operator's reason.
     pub reason: String,
     #[serde(with = "in_words")]
     pub planned: UnixMillis,
-    /// The voters of the new cluster, none of whose numbers the old one had.
+    /// The voters of the new cluster. None reuses a node id of the old one.
     pub members: BTreeMap<NodeId, String>,
-    /// Records groups that are turned back, each with the last moment that it keeps. The directory and the audit log never are: nobody gets
-    /// back what was revoked, and no evidence is given up.
+    /// The records groups to roll back, each with the last time to keep. The directory and the audit log are never
+    /// rolled back, so no revoked access returns and no evidence is lost.
     pub turned_back: BTreeMap<GroupId, Moment>,
 }
 
-/// A time that persons read.
+/// A time that is serialised in human-readable form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Moment(#[serde(with = "in_words")] pub UnixMillis);
 
@@ -49,13 +49,13 @@ pub struct Source {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Plan {
-    /// The layout; it stands first, so that the text is like nothing else that persons sign.
+    /// The format version. It comes first, so that the text cannot be mistaken for any other signed text.
     pub restore: u16,
     pub cluster: ClusterId,
-    /// The one that ends.
+    /// The epoch that ends.
     pub epoch: Epoch,
     pub wish: Wish,
-    /// A group that is not among them begins empty: it was added after the time that it is turned back to.
+    /// An unlisted group begins empty, because it was added after its rollback time.
     pub sources: BTreeMap<GroupId, Source>,
     /// What is restored of the audit log.
     pub audit: Tree,
@@ -64,18 +64,19 @@ pub struct Plan {
 }
 
 impl Wish {
-    /// Up to when a group is restored, if not as far as it can be.
+    /// The time that a group is rolled back to, if any.
     pub fn until(&self, group: GroupId) -> Option<UnixMillis> {
         self.turned_back.get(&group).map(|Moment(time)| *time)
     }
 
-    /// The same with these groups turned back to a time.
+    /// Adds a rollback of these groups to a time.
     pub fn turning_back(self, groups: &BTreeSet<GroupId>, until: UnixMillis) -> Self {
         Self { turned_back: groups.iter().map(|group| (*group, Moment(until))).collect(), ..self }
     }
 }
 
-/// Whether these persons may begin a new epoch together: one who administers the cluster, and another who does or who reads the audit log.
+/// Whether these signers may begin a new epoch: a cluster administrator, and a second person who is an administrator or
+/// an auditor.
 pub fn may_approve(signers: &[Principal], now: UnixMillis) -> bool {
     let may = |person: &Principal, wanted| standing(person, now).is_ok() && function(person, wanted, now).is_ok();
     let seconds = |person: &Principal| may(person, Function::ClusterAdministration) || may(person, Function::AuditRead);

@@ -26,7 +26,7 @@ pub struct Assignment {
     pub placement: placement::Wish,
     pub requires_issuer_record: bool,
     pub snapshot_mib: u32,
-    /// Of the line of repairs.
+    /// The digest of the line of repairs.
     pub repairs: Digest,
 }
 

@@ -1,5 +1,4 @@
-//! What the audit group keeps of islands beside their events: where each node's chain ends, and what came of each time that
-//! it was alone.
+//! The audit group's bookkeeping for islands: the end of each node's chain, and a summary of each offline episode.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +11,7 @@ use crate::base::codec::{CodecError, Stored};
 use crate::base::ids::NodeId;
 use crate::base::time::UnixMillis;
 
-/// An event as it stands in a spool, and as it is handed over.
+/// An event as it is spooled and uploaded.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SpooledEvent {
     pub before: Place,
@@ -32,18 +31,18 @@ impl SpooledEvent {
 }
 
 impl Spooled {
-    /// The place that it goes on from.
+    /// The position of its predecessor.
     pub fn before(&self) -> Place {
         Place { sequence: self.after, head: self.head }
     }
 }
 
-/// How far a node's chain was taken.
+/// How much of a node's chain has been accepted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chain {
     pub node: NodeId,
     pub tip: Place,
-    /// Places that were declared lost, the newest `ISLAND_GAPS_MAX`.
+    /// The newest `ISLAND_GAPS_MAX` positions that were declared lost.
     pub lacks: Vec<Place>,
     /// The number of its newest episode; 0: there is none.
     pub episode: u64,
@@ -55,13 +54,14 @@ impl Stored for Chain {
 }
 
 impl Chain {
-    /// Of a node that has handed nothing over.
+    /// The chain of a node that has uploaded nothing.
     pub fn begin(node: NodeId) -> Self {
         Self { node, tip: Place::begin(node), lacks: Vec::new(), episode: 0 }
     }
 }
 
-/// One time that a node was an island, as far as it was handed over. Counts alone: whom they are about stands sealed in events.
+/// One period in which a node was an island, as far as it has been uploaded. It holds only counts; personal data is in
+/// the encrypted events.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Episode {
     pub node: u64,
@@ -69,19 +69,19 @@ pub struct Episode {
     pub number: u64,
     /// By the node's clock.
     pub opened: UnixMillis,
-    /// When and why it ended; none of a node that stopped meanwhile.
+    /// When and why it ended. `None` if the node stopped during it.
     pub closed: Option<(UnixMillis, String)>,
-    /// When its newest event was taken, by log time.
+    /// The log time at which its newest event was accepted.
     pub handed_over: UnixMillis,
     pub answers: u64,
     /// Requests that were refused or failed.
     pub refusals: u64,
-    /// Answers that were held against what the island had missed.
+    /// Answers that were rechecked against the changes that the island had missed.
     pub judged: u64,
-    /// Of these, those that could not be in full: the event lacks some of the question, or the answer a group.
+    /// Those that could not be fully rechecked, because the event lacks part of the query or the answer lacked a group.
     pub unjudgeable: u64,
     pub late_hits: u64,
-    /// Answers to somebody whose access was narrowed since the island's copy.
+    /// Answers to users whose access was reduced after the island's replica was last current.
     pub revoked: u64,
     /// Gaps and forks.
     pub incidents: u64,
@@ -93,7 +93,7 @@ impl Stored for Episode {
 }
 
 impl Episode {
-    /// Counts an event of it.
+    /// Counts one of its events.
     pub fn take(&mut self, header: &EventHeader, now: UnixMillis) {
         self.handed_over = now;
         if header.kind() == Some(EventKind::IslandClose) {
@@ -104,7 +104,7 @@ impl Episode {
     }
 }
 
-/// Whether an event of an island is of an answer that is judged again.
+/// Whether an island's event is an answer that must be rechecked.
 pub fn is_judged(header: &EventHeader) -> bool {
     header.answer.is_some() && matches!(header.kind(), Some(EventKind::Query | EventKind::Inspect))
 }
@@ -112,7 +112,7 @@ pub fn is_judged(header: &EventHeader) -> bool {
 /// The code of a lane's event that leaves work for later: an issuer record to check, or a decision to deliver.
 pub const DEFERRED: &str = "deferred";
 
-/// An answer that is still to be judged: of which episode it is, or 0 if its node was connected.
+/// An answer that awaits its recheck, with its episode number, or 0 if its node was connected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unjudged {
     pub node: NodeId,

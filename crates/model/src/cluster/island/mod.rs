@@ -1,12 +1,12 @@
-//! Island mode: when a port that is cut off may answer, how its two spools keep the evidence, how the audit group takes
-//! it back, and what is judged then (decision 15).
+//! Island mode: when a disconnected port may answer, how its two spools keep the evidence, how the audit group accepts
+//! it, and how answers are then rechecked (decision 15).
 //!
-//! Pure, like all of this crate: what is read from devices, clocks and groups is handed in. `node/core` acts by
-//! it, and `chaos/models/island.rs` checks it in all orders.
+//! Like the rest of this crate, it is pure: callers pass in what they read from devices, clocks and groups. `node/core`
+//! acts on it, and `chaos/models/island.rs` checks it under all orderings.
 //!
-//! An event of an island is an entry of its node's chain and stands in two spools before its answer leaves. A place in
-//! the chain commits to everything before it, so two entries are the same exactly if their places are, and the receiver
-//! needs to know nothing of how often, in which pieces or in which order they come.
+//! Each event of an island is an entry in its node's hash chain, and is written to two spools before its answer is
+//! sent. A position commits to everything before it, so two entries are equal exactly if their positions are. The
+//! receiver is therefore unaffected by duplication, batching and reordering.
 
 mod books;
 mod decision;
@@ -26,7 +26,7 @@ use crate::base::ids::{NodeId, RecordId, to_hex};
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::Hash;
 
-/// A place in the chain of a node: how many entries it has, and the hash over all of them. A client's receipt names it.
+/// A position in a node's chain: the number of entries and the hash over all of them. A client's receipt names it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Place {
     pub sequence: u64,
@@ -40,13 +40,13 @@ impl fmt::Debug for Place {
 }
 
 impl Place {
-    /// Where the chain of a node begins. A node's number is never given again, so neither is its chain.
+    /// The start of a node's chain. Node ids are never reused, so neither are chains.
     pub fn begin(node: NodeId) -> Self {
         let head = Sha256::new().chain_update("portcullis/island/begin/1").chain_update(node.0.to_be_bytes());
         Self { sequence: 0, head: head.finalize().into() }
     }
 
-    /// The place after an event.
+    /// The position after an event.
     pub fn after(self, event: &Hash) -> Self {
         let sequence = self.sequence + 1;
         let head = Sha256::new()
@@ -67,50 +67,50 @@ pub struct SpoolEntry {
 }
 
 impl SpoolEntry {
-    /// Where the entry stands.
+    /// The entry's position.
     pub fn place(&self) -> Place {
         self.before.after(&self.event)
     }
 }
 
-/// What one device holds of a node's chain: everything above `base`, as far as it can be read.
+/// One device's part of a node's chain: every readable entry above `base`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Spool {
-    /// Up to here the audit group has everything.
+    /// The audit group has everything up to here.
     pub base: Place,
-    /// In order of the chain; with a hole where the device is damaged.
+    /// In chain order, with gaps where the device is damaged.
     pub entries: Vec<SpoolEntry>,
 }
 
 impl Spool {
-    /// A spool that goes on from a place which the audit group has.
+    /// An empty spool that continues from a position that the audit group has.
     pub fn at(base: Place) -> Self {
         Self { base, entries: Vec::new() }
     }
 
-    /// The place that the next entry goes on from.
+    /// The position that the next entry follows.
     pub fn tail(&self) -> Place {
         self.entries.last().map_or(self.base, SpoolEntry::place)
     }
 
-    /// Whether the entry of this place is here.
+    /// Whether it has the entry at this position.
     pub fn holds(&self, place: Place) -> bool {
         self.entries.iter().any(|entry| entry.place() == place)
     }
 
-    /// Forgets the first entries that the audit group says it has.
+    /// Drops the leading entries that the audit group has confirmed.
     pub fn forget(&mut self, has: impl Fn(Place) -> bool) {
         let known = self.entries.iter().take_while(|entry| has(entry.place())).count();
         self.base = self.entries.drain(..known).next_back().map_or(self.base, |entry| entry.place());
     }
 }
 
-/// Whether the event at a place is durable, so that its answer may leave: both spools hold it.
+/// Whether both spools hold the event at a position, so that its answer may be sent.
 pub fn is_durable(place: Place, spools: [Option<&Spool>; 2]) -> bool {
     spools.iter().all(|spool| spool.is_some_and(|spool| spool.holds(place)))
 }
 
-/// What the two devices hold together, in order of sequence; of one sequence there are several only after a fork.
+/// The entries of both devices, in sequence order. Several share a sequence number only after a fork.
 pub fn merged(spools: [Option<&Spool>; 2]) -> Vec<SpoolEntry> {
     let mut all: BTreeMap<Place, SpoolEntry> = BTreeMap::new();
     for entry in spools.iter().flatten().flat_map(|spool| &spool.entries) {
@@ -119,19 +119,19 @@ pub fn merged(spools: [Option<&Spool>; 2]) -> Vec<SpoolEntry> {
     all.into_values().collect()
 }
 
-/// Whether an entry that the audit group calls `Missing` is to be sent again with its gap declared: no device holds
-/// what comes before it, so without that word nothing after the gap could ever be delivered.
+/// Whether an entry that the audit group reports as `Missing` must be resent with a declared gap. If no device holds
+/// its predecessor, nothing after the gap could be delivered otherwise.
 pub fn is_after_gap(entry: &SpoolEntry, spools: [Option<&Spool>; 2]) -> bool {
     !spools.iter().flatten().any(|spool| spool.holds(entry.before))
 }
 
-/// Why an island is closed: it answers nothing.
+/// Why an island is closed and answers nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Closed {
     /// No supervisor authorised the island for this shift.
     NotAuthorised,
     CopyTooOld,
-    /// A device is lost, so that an event could stand in one place only.
+    /// A device is lost, so an event could be stored only once.
     OneSpool,
     /// Both devices are lost or new: only the audit group knows where the chain ends.
     NoSpool,
@@ -155,7 +155,7 @@ impl Closed {
         }
     }
 
-    /// What it means, for whoever is not answered.
+    /// The message for a refused caller.
     pub fn text(self) -> &'static str {
         match self {
             Self::NotAuthorised => "no supervisor has authorised it (`portcullis island authorise`)",
@@ -169,16 +169,15 @@ impl Closed {
     }
 }
 
-/// How the spools stand when a node starts, or when a device was replaced.
+/// The state of the spools when a node starts or a device is replaced.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Start {
-    /// Both hold the same; the next entry goes on from here.
+    /// Both hold the same entries. The next entry follows this position.
     Ready(Place),
-    /// First these entries are written to one of them. Before that nothing is answered, and nothing is delivered
-    /// either: what was delivered from one device alone would fork the chain if that device were lost and the other
-    /// went on.
+    /// These entries must first be written to one spool. Until then nothing is answered or delivered: delivering from
+    /// one device alone would fork the chain if that device were lost and the other continued.
     Complete { spool: usize, entries: Vec<SpoolEntry> },
-    /// What is held is delivered all the same.
+    /// The island stays closed, but spooled entries are still delivered.
     Closed(Closed),
 }
 
@@ -192,7 +191,8 @@ pub fn start(spools: [Option<&Spool>; 2]) -> Start {
     let all = merged(spools);
     let sequences: BTreeSet<u64> = all.iter().map(|entry| entry.place().sequence).collect();
     let (older, newer) = if first.base <= second.base { (first, second) } else { (second, first) };
-    // What one device says that the group has, the other one has or has forgotten as well, or it ends before that.
+    // The other device must hold the position that one device marks as delivered, have dropped it too, or end before
+    // it.
     let known = |place: Place| place == older.base || older.holds(place) || older.tail().sequence < place.sequence;
     let other_base = older.base.sequence == newer.base.sequence && older.base != newer.base;
     if sequences.len() < all.len() || other_base || !known(newer.base) {
@@ -210,30 +210,31 @@ pub fn start(spools: [Option<&Spool>; 2]) -> Start {
     Start::Ready(first.tail().max(second.tail()))
 }
 
-/// What the audit group knows of a node's chain. A late leaf commits to its place, so places are found as leaves are.
+/// The audit group's view of a node's chain. An uploaded leaf commits to its position, so positions can be looked up
+/// like leaves.
 pub trait ReadChain {
-    /// The place that was taken last.
+    /// The last accepted position.
     fn tip(&self) -> Place;
-    /// Whether the entry of this place was taken, or the chain begins here.
+    /// Whether the entry at this position was accepted, or the chain begins here.
     fn has(&self, place: Place) -> bool;
-    /// Whether this place was declared lost.
+    /// Whether this position was declared lost.
     fn lacks(&self, place: Place) -> bool;
 }
 
-/// What becomes of a delivered entry. All but `Again` and `Missing` are one leaf; evidence is never refused.
+/// The outcome for a delivered entry. Each except `Again` and `Missing` produces one leaf: evidence is never refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Taken {
-    /// It goes on from what was taken last.
+    /// It follows the last accepted entry.
     InOrder,
-    /// It was taken before.
+    /// It is a duplicate.
     Again,
-    /// It goes on from what was never delivered: it is not taken, and the sender begins at what it still has.
+    /// Its predecessor was never delivered. It is not accepted, and the sender restarts from its oldest entry.
     Missing,
-    /// An incident: the sender does not have what comes before, and said so.
+    /// An incident: the sender declared that it lacks the predecessor.
     AfterGap,
-    /// It is what was declared lost.
+    /// It had been declared lost.
     FillsGap,
-    /// An incident: it goes on from an older place than was taken last, so somebody went back.
+    /// An incident: it follows a position older than the last accepted one, so the chain was rolled back.
     Forked,
 }
 
@@ -243,14 +244,14 @@ impl Taken {
         !matches!(self, Self::Again | Self::Missing)
     }
 
-    /// Whether somebody must look at it (a gap or fork is an incident).
+    /// Whether it needs investigation, as a gap or fork does.
     pub fn is_incident(self) -> bool {
         matches!(self, Self::AfterGap | Self::Forked)
     }
 }
 
-/// Judges a delivered entry. Nothing of who asked, by which decision and under which revocation floor is asked here:
-/// the answer has left, and its event belongs into the log whatever is found out about it later.
+/// Classifies a delivered entry. The caller, access decision and revocation floor are deliberately not checked: the
+/// answer has been sent, so its event belongs in the log regardless.
 pub fn take(chain: &dyn ReadChain, entry: &SpoolEntry, gap_declared: bool) -> Taken {
     let place = entry.place();
     if chain.has(place) {
@@ -268,7 +269,7 @@ pub fn take(chain: &dyn ReadChain, entry: &SpoolEntry, gap_declared: bool) -> Ta
     }
 }
 
-/// How a node stands to the cluster.
+/// A node's state of connection to the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Mode {
     Connected,
@@ -276,33 +277,33 @@ pub enum Mode {
     Closed(Closed),
 }
 
-/// What the mode is decided on.
+/// The inputs that determine the mode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Outlook {
-    /// For how long no quorum was in reach; 0 while one is.
+    /// How long no quorum has been reachable. Zero while one is.
     pub alone_ms: u64,
     /// Until when a supervisor authorised the island.
     pub authorised_until: UnixMillis,
-    /// When the copy was last known to have everything.
+    /// When the replica was last known to be current.
     pub copy_at: UnixMillis,
     /// This node's clock.
     pub clock: UnixMillis,
-    /// The newest time that stands in the spools; the closing of an island stands there too. A clock that was set back
-    /// while the node was down makes no copy younger than that.
+    /// The newest time in the spools, which also record the closing of an island. It prevents a clock that was set back
+    /// during downtime from making the replica look fresher.
     pub newest_spooled: UnixMillis,
-    /// How the spools stand: none if they are ready.
+    /// The problem with the spools, or `None` if they are ready.
     pub spools: Option<Closed>,
     pub ordered_closed: bool,
 }
 
 impl Outlook {
-    /// The time by which the island judges.
+    /// The time that the island uses for its decisions.
     pub fn now(&self) -> UnixMillis {
         self.clock.max(self.newest_spooled)
     }
 }
 
-/// A quorum out of reach for this long makes an island.
+/// A node becomes an island when no quorum has been reachable for this long.
 pub const ALONE_MS: u64 = 1_000;
 
 /// How a node must behave. `copy_age_max_ms` is configured, 24 hours by default and 72 at most.
@@ -323,49 +324,50 @@ pub fn mode(outlook: &Outlook, copy_age_max_ms: u64) -> Mode {
     }
 }
 
-/// Whether a decision that was made on an epoch of a principal's profile still holds: not below the revocation floor.
-/// Whoever has the floor refuses the decision: the gate of an island that received it, and `apply` of a group.
+/// Whether a decision based on a profile epoch is still valid, that is, not below the revocation floor. Both an island
+/// that has received the floor and a group's `apply` enforce it.
 pub fn holds_against(epoch: u64, floor: u64) -> bool {
     epoch >= floor
 }
 
-/// A version of a record that matches a question, and between which positions of its group's log it was in force.
+/// A record version that matches a query, and the range of its group's log in which it was in force.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct InForce {
     pub record: RecordId,
     pub version: u64,
     pub from: u64,
-    /// The position at which another version, a removal or an expiry took its place.
+    /// The position at which it was replaced, removed or expired.
     pub until: Option<u64>,
 }
 
-/// An answer of an island, of one group.
+/// The part of an island's answer that came from one group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answered {
-    /// The position of the copy that it stands on.
+    /// The log position of the replica that it was based on.
     pub copied: u64,
     /// The records and versions that it showed.
     pub shown: BTreeSet<(RecordId, u64)>,
-    /// The epoch of the officer's profile that it was decided on.
+    /// The epoch of the officer's profile that it was authorised on.
     pub epoch: u64,
 }
 
-/// What an island's answer would have been.
+/// The result of rechecking an island's answer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Judgement {
-    /// Late hits: what came into force after the copy and was not shown. Whether it was still in force when the answer
-    /// was given is for whoever reads the times of both: no port's clock is good enough to leave one out.
+    /// Late hits: versions that came into force after the replica's position and were not shown. A reviewer must judge
+    /// whether each was in force at the time of the answer, because a port's clock is not reliable enough to exclude
+    /// any.
     pub missed: BTreeSet<(RecordId, u64)>,
     /// Shown, and not in force any more.
     pub withdrawn: BTreeSet<(RecordId, u64)>,
-    /// The officer's rights were revoked before it was judged, perhaps before he asked.
+    /// The officer's rights were revoked before the recheck, and possibly before the query.
     pub revoked: bool,
 }
 
-/// Judges an answer by everything that its copy lacked, at a position of the group's log and against a floor of the
-/// directory that were read, linearizably, after the answer's event was taken. Whatever was acknowledged before the
-/// answer is below that position. A lookout that was created and removed again while the port was alone is none of the
-/// state at the return, and is a late hit all the same; so `matching` is of the records' history since the copy.
+/// Rechecks an answer against everything that its replica lacked. `judged_at` (a position in the group's log) and
+/// `floor` must be read linearizably after the answer's event was accepted, so that they cover every write acknowledged
+/// before the answer. `matching` must come from the records' history since the replica's position, because a lookout
+/// that was created and removed while the port was offline is still a late hit.
 pub fn judge(answered: &Answered, matching: &[InForce], judged_at: u64, floor: u64) -> Judgement {
     let mut judgement = Judgement { revoked: !holds_against(answered.epoch, floor), ..Judgement::default() };
     for version in matching.iter().filter(|version| version.from <= judged_at) {
@@ -437,8 +439,8 @@ mod tests {
     }
 
     #[test]
-    fn places_are_what_the_format_says() {
-        // Fixed for ever: spools and receipts outlive programs.
+    fn chain_positions_are_stable() {
+        // These values must never change: spools and receipts outlive software versions.
         let begin = Place::begin(NodeId(1));
         assert_eq!(
             crate::base::ids::to_hex(&begin.head),
@@ -482,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_are_taken_once_and_in_order() {
+    fn entries_are_accepted_once_and_in_order() {
         let (mut log, entries) = (Log::new(), chain(3));
         assert_eq!(log.take(&entries[1], false), Taken::Missing);
         assert_eq!(entries.iter().map(|entry| log.take(entry, false)).collect::<Vec<_>>(), [Taken::InOrder; 3]);
@@ -507,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn an_island_opens_alone_authorised_and_young_and_closes_by_age_whatever_the_clock_says_later() {
+    fn an_island_opens_if_offline_authorised_and_fresh_and_stays_closed_once_stale() {
         let outlook = Outlook {
             alone_ms: 1_000,
             authorised_until: UnixMillis(100_000),
@@ -529,7 +531,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_judged_by_all_that_its_copy_lacked() {
+    fn an_answer_is_rechecked_against_everything_its_replica_lacked() {
         let id = |number: u8| RecordId([number; 16]);
         let in_force =
             |number: u8, from: u64, until: Option<u64>| InForce { record: id(number), version: 1, from, until };

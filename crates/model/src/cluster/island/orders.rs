@@ -1,4 +1,4 @@
-//! What the directory says of islands: which port may be one, and which nodes are one on purpose.
+//! The directory's island state: which ports may operate offline, and which nodes are disconnected for a drill.
 
 use std::collections::BTreeSet;
 
@@ -9,11 +9,11 @@ use crate::base::ids::{NodeId, PortId, RequestId};
 use crate::base::time::UnixMillis;
 use crate::records::record::Stamp;
 
-/// A supervisor's word that the officers of his port are answered when no quorum is in reach.
+/// A supervisor's authorisation for a port to answer its officers while no quorum is reachable.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Authorisation {
     pub port: PortId,
-    /// From then on its island is closed, also one that is open: nothing reaches it by which it could be renewed.
+    /// The island closes at this time even if it is open, because no renewal can reach it.
     pub until: UnixMillis,
     /// Who gave it, or withdrew it.
     pub given: Stamp,
@@ -25,7 +25,7 @@ impl Stored for Authorisation {
     const VERSION: u8 = 1;
 }
 
-/// The newest drill: nodes that speak to no other for a time.
+/// The newest drill, in which nodes are temporarily disconnected from all others.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drill {
     pub id: RequestId,
@@ -34,7 +34,7 @@ pub struct Drill {
     pub nodes: BTreeSet<NodeId>,
     pub from: UnixMillis,
     pub until: UnixMillis,
-    /// Counts starts and stops of all drills. A node that is cut off learns of a stop by this number alone.
+    /// Incremented by each start and stop of a drill. A disconnected node learns of a stop only through this number.
     pub version: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Who is to vote: living nodes, as far apart as they can be, and those that do already where it is all the same.
+//! Chooses voters: live nodes, spread as widely as possible, preferring current voters on a tie.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,12 +9,13 @@ use crate::audit::groups::FIRST;
 use crate::base::error::Invalid;
 use crate::base::ids::NodeId;
 
-/// What an operator wishes.
+/// The operator's placement settings.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wish {
-    /// Of each group: 1, 3, 5 or 7.
+    /// Voters per group: 1, 3, 5 or 7.
     pub voters: u32,
-    /// The region that the voters of `audit-0` stay in, so that an answer waits for no other; none: they are spread as all.
+    /// The region that holds all voters of `audit-0`, so that answers never wait for another region. If `None`, they
+    /// are spread like those of any group.
     pub audit_region: Option<String>,
 }
 
@@ -32,7 +33,7 @@ pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Res
     let (mut voters, mut votes) = (BTreeMap::new(), BTreeMap::<NodeId, usize>::new());
     for (group, members) in &cluster.groups {
         let region = wish.audit_region.as_ref().filter(|_| *group == FIRST);
-        // Where its region has too few, others fill up: else one dead node there would stop every placement.
+        // If its region has too few nodes, use others. Otherwise one dead node there would block every placement.
         let is_abroad = |region: &String| cluster.homes.get(group).is_some_and(|home| home != region);
         let may = |found: &Found| found.alive && region.is_none_or(|region| found.site.region == *region);
         let mut chosen: BTreeMap<NodeId, &Found> = BTreeMap::new();

@@ -10,7 +10,7 @@ use super::{Cluster, Members, Next, Placement, Step};
 use crate::base::ids::{GroupId, NodeId};
 use crate::cluster::layout::Layout;
 
-/// Steps that are listed in advance at most.
+/// The maximum number of steps listed in advance.
 const FORESEEN_MAX: usize = 1_000;
 
 /// What a node says about itself.
@@ -30,7 +30,7 @@ impl Report {
     }
 }
 
-/// A cluster as it was just found, and where it is to go.
+/// The observed state of a cluster, and its target.
 pub struct Course<'a> {
     cluster: Cluster,
     reports: BTreeMap<NodeId, Report>,
@@ -141,7 +141,7 @@ impl<'a> Course<'a> {
 
     /// For a group that has all its new voters.
     fn shrink(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
-        // An ailing node would hand leadership back at once.
+        // A degraded node would transfer leadership back at once.
         let is_fit = |node: &NodeId| self.says(*node, |it| !it.is_ailing);
         let leads = |node: &NodeId| members.leader == Some(*node);
         let heir = self.leaders.get(&group).copied().filter(is_fit);

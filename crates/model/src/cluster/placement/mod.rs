@@ -1,8 +1,9 @@
 //! Placement: which nodes vote in which group (decision 53). Under full replication all other members are learners. Under
 //! partial replication they have mirrors, and [`Plan`] and [`Course`] take the place of [`choose`] and [`next`].
 //!
-//! [`choose`] makes a [`Placement`] of what an operator wishes and how the nodes stand; [`next`] says the one step that leads
-//! there safely from wherever the groups are. Neither remembers anything, so whoever takes the steps may die between any two.
+//! [`choose`] computes a [`Placement`] from the operator's settings and the state of the nodes. [`next`] returns the
+//! next safe step towards it from any state. Both are stateless, so the node that takes the steps may fail between any
+//! two.
 
 mod choose;
 mod course;
@@ -29,17 +30,18 @@ pub use steps::{Next, Step, foresee, next};
 use crate::base::codec::Stored;
 use crate::base::ids::{GroupId, NodeId, RequestId};
 
-/// Where a node stands.
+/// A node's location.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Site {
     pub region: String,
-    /// What fails together within a region.
+    /// A failure domain within a region.
     pub zone: String,
-    /// The port of entry whose node it is. Such a node is cut off at times, and votes only where too few others can.
+    /// The port of entry that the node belongs to. Such a node is sometimes disconnected, so it votes only if too few
+    /// others can.
     pub port: Option<String>,
 }
 
-/// A node, as it was just found.
+/// The observed state of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Found {
     pub address: String,
@@ -47,7 +49,7 @@ pub struct Found {
     pub alive: bool,
 }
 
-/// Who is in a group.
+/// The members of a group.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Members {
     pub voters: BTreeSet<NodeId>,
@@ -62,10 +64,10 @@ impl Members {
     }
 }
 
-/// How a cluster stands.
+/// The observed state of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Cluster {
-    /// Members of any group, and nodes that are to become ones.
+    /// The members of any group, and the nodes that are to join.
     pub nodes: BTreeMap<NodeId, Found>,
     pub groups: BTreeMap<GroupId, Members>,
     /// The regions of the audit groups that were added.
@@ -83,7 +85,8 @@ impl Cluster {
         nodes.iter().filter_map(|node| Some((*node, self.nodes.get(node)?.address.clone()))).collect()
     }
 
-    /// The first group that has no majority of living voters beside these nodes, and for which no other stands in.
+    /// The first group that has no majority of live voters without these nodes, and that no other group can take over
+    /// from.
     pub fn lost_without(&self, nodes: &BTreeSet<NodeId>) -> Option<GroupId> {
         let serves = |voter: &&NodeId| self.is_alive(**voter) && !nodes.contains(voter);
         let is_lost = |members: &Members| members.voters.iter().filter(serves).count() * 2 <= members.voters.len();
@@ -94,16 +97,16 @@ impl Cluster {
     }
 }
 
-/// How a cluster is to stand.
+/// The target state of a cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Placement {
-    /// Of the cluster, with their addresses.
+    /// The cluster's members, with their addresses.
     pub members: BTreeMap<NodeId, String>,
     /// By the number of the group.
     pub voters: BTreeMap<u32, BTreeSet<NodeId>>,
-    /// Those that leave the cluster.
+    /// The nodes that leave the cluster.
     pub removed: BTreeSet<NodeId>,
-    /// What it was chosen by, and the next one is unless somebody says otherwise.
+    /// The settings that it was computed from. They are the default for the next placement.
     pub wish: Wish,
 }
 
@@ -118,7 +121,7 @@ impl Placement {
 pub struct Applied {
     pub id: RequestId,
     pub placement: Placement,
-    /// The cluster stood so once. Nothing is done for it any more, so that it undoes no change by hand.
+    /// Whether the cluster has reached it. It is then no longer enforced, so that it undoes no manual change.
     pub reached: bool,
 }
 

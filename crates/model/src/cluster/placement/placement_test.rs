@@ -6,7 +6,8 @@ use super::*;
 
 const GROUPS: [GroupId; 3] = [GroupId::Directory, GroupId::Records(0), GroupId::Audit(0)];
 
-/// Of each node its region, its zone and whether it is a port's; the first ones vote everywhere, the others are to join.
+/// Each site gives a node's region, its zone and whether it is a port node. The first nodes vote in every group, and
+/// the others are to join.
 fn cluster(sites: &[(u8, u8, bool)], voters: u64) -> Cluster {
     let found = |(node, (region, zone, port)): (u64, &(u8, u8, bool))| {
         let site = Site { region: format!("r{region}"), zone: format!("z{zone}"), port: port.then(|| "2404".into()) };
@@ -85,7 +86,7 @@ proptest! {
     }
 
     #[test]
-    fn voters_are_in_as_many_regions_as_there_are_and_at_a_port_only_where_others_lack(sites in sites(), first in 1u64..6) {
+    fn voters_span_all_regions_and_use_ports_only_as_a_last_resort(sites in sites(), first in 1u64..6) {
         let cluster = cluster(&sites, first);
         let placement = choose(&cluster, &Wish::default(), &BTreeSet::new()).expect("enough nodes");
         let inland = || cluster.nodes.values().filter(|found| found.site.port.is_none());
@@ -150,7 +151,7 @@ fn a_group_that_is_younger_than_the_placement_holds_up_no_voter() {
 }
 
 #[test]
-fn the_audit_votes_within_its_region_or_the_wish_is_refused() {
+fn audit_voters_stay_in_their_region_or_the_placement_is_refused() {
     let cluster = cluster(&[(0, 0, false), (1, 0, false), (2, 0, false), (1, 1, false), (1, 2, false)], 3);
     let wish = |region: &str| Wish { voters: 3, audit_region: Some(region.into()) };
     let placement = choose(&cluster, &wish("r1"), &BTreeSet::new()).expect("enough nodes");
@@ -164,7 +165,7 @@ fn the_audit_votes_within_its_region_or_the_wish_is_refused() {
 }
 
 #[test]
-fn an_audit_group_that_was_added_votes_in_its_region_and_abroad_only_where_that_has_too_few() {
+fn an_added_audit_group_leaves_its_region_only_if_that_has_too_few_nodes() {
     let mut cluster = cluster(&[(0, 0, false), (1, 0, false), (2, 0, false), (1, 1, false), (1, 2, false)], 3);
     let added = GroupId::Audit(1);
     cluster.groups.insert(added, Members::default());

@@ -1,4 +1,4 @@
-//! The way from where the groups are to a placement, one step at a time.
+//! Moves the groups towards a placement, one step at a time.
 //!
 //! A group gains all its new voters before it loses an old one, and loses a live one only while all that stay are alive. So no step
 //! costs it its quorum, nor a zone that the placement has.
@@ -6,8 +6,8 @@
 //! Two voters stop when either fails. So a group with one voter waits until two more are ready, and the two promotions that
 //! follow are made in one change.
 //!
-//! The directory's leader takes the steps, and reaches no group that he is not in. So a node votes in the directory only after it has
-//! joined every group, and leaves none while it does.
+//! The directory's leader takes the steps, and can reach only groups that it is a member of. A node therefore votes in
+//! the directory only after it has joined every group, and leaves none while it votes there.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -20,9 +20,9 @@ use crate::base::known_bugs::{KnownBug, planted};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
     AddLearner(NodeId, String),
-    /// Once it has caught up.
+    /// Promotes a learner once it has caught up.
     Promote(NodeId),
-    /// The lead goes to this voter.
+    /// Transfers leadership to this voter.
     Transfer(NodeId),
     /// A voter becomes a learner.
     Demote(NodeId),
@@ -31,8 +31,8 @@ pub enum Step {
 }
 
 impl Step {
-    /// Nodes join all groups before any votes anew, and leave last: one that is in some groups only answers nobody, and as a leader
-    /// delivers nothing to the others.
+    /// Nodes join all groups before any is promoted, and leave last. A node that is in only some groups cannot answer
+    /// queries, and as a leader cannot deliver to the others.
     pub(super) fn stage(&self) -> u8 {
         match self {
             Self::AddLearner(..) => 0,
@@ -114,7 +114,7 @@ fn of_group(
                 None => dead(node),
             };
         }
-        // The dead first, for each of them counts against the quorum; the leader last.
+        // Dead voters go first, because each counts against the quorum, and the leader goes last.
         let leads = |node: &NodeId| members.leader == Some(*node);
         let surplus = members.voters.difference(voters).min_by_key(|node| (alive(node), leads(node)));
         // Groups begin at different voters, so that leaders are spread.
@@ -145,7 +145,7 @@ impl Members {
         if self.voters.len() == 1 && voters.difference(&self.voters).count() >= 2 { 2 } else { 1 }
     }
 
-    /// As they are after a step.
+    /// Applies a step.
     pub fn take(&mut self, step: &Step) {
         match step {
             Step::AddLearner(node, _) | Step::Demote(node) => {
@@ -162,7 +162,7 @@ impl Members {
     }
 }
 
-/// All steps, if no node came or went meanwhile; and how they end: reached, or waiting.
+/// All steps, assuming that no node fails or returns, and whether they end by reaching the placement or by waiting.
 pub fn foresee(cluster: &Cluster, placement: &Placement) -> (Vec<(GroupId, Step)>, Next) {
     let (mut cluster, mut steps) = (cluster.clone(), Vec::new());
     loop {

@@ -1,4 +1,4 @@
-//! Where the slots are, by what the records groups say of themselves.
+//! The location of each slot, as reported by the records groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,40 +9,41 @@ use crate::base::limits::SLOTS;
 use crate::cluster::slot_move::{Answer, Holding, Leaving, Role, answers};
 use crate::cluster::slots::{SlotMap, SlotSet};
 
-/// What one group keeps about slots that moved, or were to.
+/// One group's state for the slots that were part of a move.
 pub type Moved = BTreeMap<SlotId, Held>;
 
-/// The words of the replicas of one node, each of its own moment.
+/// The slot state of one node's replicas. Each replica may be at a different point in time.
 #[derive(Debug, Clone)]
 pub struct Holdings {
-    /// The map that the cluster was founded with.
+    /// The slot map at cluster bootstrap.
     pub first: SlotMap,
     pub groups: BTreeMap<GroupId, Arc<Moved>>,
 }
 
 impl Holdings {
-    /// What a group keeps about a slot.
+    /// A group's stored state for a slot.
     pub fn held(&self, group: GroupId, slot: SlotId) -> Held {
         let moved = self.groups.get(&group).and_then(|moved| moved.get(&slot).copied());
         moved.unwrap_or_else(|| Held::at_first(Some(&self.first), group, slot))
     }
 
-    /// What a group is to a slot.
+    /// A group's holding of a slot.
     pub fn of(&self, group: GroupId, slot: SlotId) -> Holding {
         self.held(group, slot).holding
     }
 
-    /// The group whose records of a slot answer a question. None: its replica here has not come so far.
+    /// The group that serves queries for a slot. `None` if its local replica has not caught up yet.
     pub fn answers(&self, slot: SlotId) -> Option<GroupId> {
         answers(&self.groups.keys().map(|group| (*group, self.of(*group, slot).claim())).collect::<Vec<_>>())
     }
 
-    /// The group that takes a write to a slot. None: it is between two, for a moment.
+    /// The group that accepts writes to a slot. `None` during the brief transfer between two groups.
     pub fn taker(&self, slot: SlotId) -> Option<GroupId> {
         self.answers(slot).filter(|group| self.of(*group, slot).answer() == Answer::Take)
     }
 
-    /// The groups that a question asks: all that ever had a slot, or were handed one. One that is added holds up no question before.
+    /// The groups that a query must read: all that have ever owned a slot or been handed one. Until then, a newly added
+    /// group delays no query.
     pub fn asked(&self) -> BTreeSet<GroupId> {
         let mut asked: BTreeSet<GroupId> = self.first.groups().into_iter().collect();
         for (group, _, Held { holding, .. }) in self.moved() {
@@ -54,8 +55,8 @@ impl Holdings {
         asked
     }
 
-    /// Whether copies that reach so far have what an entry of a group did to a slot by another group, which had adopted the slot since. Of
-    /// a slot that went to and fro it may say no where they have.
+    /// Whether replicas at these positions include the effect of a group's entry on a slot, through another group that
+    /// has since adopted the slot. It may give a false negative for a slot that moved back and forth.
     pub fn came_with(
         &self,
         slot: SlotId,
@@ -63,7 +64,7 @@ impl Holdings {
         copied: impl Fn(GroupId) -> Option<u64>,
     ) -> bool {
         let Held { holding, since, .. } = self.held(group, slot);
-        // Between two ownerships of a group lies another's.
+        // Two ownerships by one group are separated by another group's.
         let made_in = if index >= since { holding.epoch } else { holding.epoch.saturating_sub(2) };
         self.groups.keys().any(|other| {
             let held = self.held(*other, slot);
@@ -71,7 +72,7 @@ impl Holdings {
         })
     }
 
-    /// The groups that writes wait for: those between which a frozen slot stands.
+    /// The groups that writes are waiting for: the source and destination of each frozen slot.
     pub fn awaited(&self) -> BTreeSet<GroupId> {
         let between = |(group, slot, held): (GroupId, SlotId, Held)| match held.holding.role {
             Role::Owner { leaving: Some(Leaving { to, frozen: true }), .. } => Some([group, to]),
@@ -81,12 +82,12 @@ impl Holdings {
         self.moved().filter_map(between).flatten().collect()
     }
 
-    /// All that any group keeps.
+    /// The stored slot state of all groups.
     pub fn moved(&self) -> impl Iterator<Item = (GroupId, SlotId, Held)> {
         self.groups.iter().flat_map(|(group, moved)| moved.iter().map(|(slot, held)| (*group, *slot, *held)))
     }
 
-    /// The slots of which something is on its way, or left where it came from.
+    /// The slots that are moving, or still have rows in their previous group.
     pub fn restless(&self) -> SlotSet {
         let rests = |held: &Held| {
             !held.litter && matches!(held.holding.role, Role::Owner { leaving: None, .. } | Role::Without { .. })
@@ -99,7 +100,7 @@ impl Holdings {
         SlotSet::all().iter().filter(|slot| self.answers(*slot) == Some(group)).collect()
     }
 
-    /// The slots that bring a group to an even share, each from whichever has most.
+    /// The slots that bring a group up to an even share, each taken from the group that has the most.
     pub fn even_share(&self, to: GroupId) -> SlotSet {
         let mut owned: BTreeMap<GroupId, Vec<SlotId>> =
             self.groups.keys().map(|group| (*group, self.slots_of(*group).iter().collect())).collect();

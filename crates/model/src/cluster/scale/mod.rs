@@ -1,8 +1,8 @@
 //! Scale-out: records groups that are added to a cluster, and slots that move between groups while it serves (decision 56).
 //!
-//! The directory keeps what an operator ordered ([`Scale`]). Where a slot is, each records group says itself ([`Held`]), by the rules of
-//! [`crate::cluster::slot_move`]; [`Holdings`] puts their words together, and [`tasks`] says what is to be done next. Nothing else is
-//! remembered, so whoever carries the slots may die between any two steps.
+//! The directory stores the operator's order ([`Scale`]). Each records group stores its own state for each slot
+//! ([`Held`]), following the rules of [`crate::cluster::slot_move`]. [`Holdings`] combines those states, and [`tasks`]
+//! derives the next steps. There is no other state, so the mover may fail between any two steps.
 
 mod growth;
 mod holdings;
@@ -45,7 +45,7 @@ impl Scale {
         self.founders.keys().map(|number| GroupId::Records(*number))
     }
 
-    /// The order of which something may still be on its way.
+    /// The order that may still be in progress.
     pub fn open(&self) -> Option<&Order> {
         self.order.as_ref().filter(|order| !order.settled)
     }
@@ -57,23 +57,23 @@ pub struct Order {
     pub id: RequestId,
     pub slots: SlotSet,
     pub to: GroupId,
-    /// Rows that are copied in a second at most.
+    /// The maximum number of rows copied per second.
     pub rate: u32,
-    /// What is not handed over yet stays where it is.
+    /// If set, slots that have not been transferred yet stay where they are.
     pub stopped: bool,
-    /// Nothing of it is on its way any more, and nothing is left where it came from.
+    /// Whether all its moves have ended and their sources are cleaned up.
     pub settled: bool,
 }
 
-/// What a records group keeps about a slot that it had to do with in a move.
+/// A records group's state for a slot that was part of a move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Held {
     pub holding: Holding,
-    /// The entry of its log by which it adopted the slot last; 0: it never did.
+    /// The log index at which the group last adopted the slot, or 0 if it never did.
     pub since: u64,
-    /// The digest of the rows that it was given as a taker.
+    /// The digest of the rows that it has received as the destination.
     pub staged: Hash,
-    /// It is without the slot, and has rows of it still.
+    /// Whether it still has rows of a slot that it does not own.
     pub litter: bool,
 }
 
@@ -83,24 +83,24 @@ impl Stored for Held {
 }
 
 impl Held {
-    /// What a group is to a slot before any move.
+    /// A group's state for a slot before any move.
     pub fn at_first(first: Option<&SlotMap>, group: GroupId, slot: SlotId) -> Self {
         let holding = if first.is_some_and(|map| map.owns(group, slot)) { Holding::first() } else { Holding::never() };
         Self { holding, since: 0, staged: Hash::default(), litter: false }
     }
 }
 
-/// A row of a slot, as it is stored: a move copies what it need not understand.
+/// A raw stored row of a slot. A move copies rows without interpreting them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
     pub key: Vec<u8>,
     pub value: Vec<u8>,
-    /// Of a record's newest version: its deadlines and the mark of its list, which are not stored under the slot.
+    /// For a record's newest version: its deadline and source list rows, which are not stored under the slot.
     pub beside: Vec<(Vec<u8>, Vec<u8>)>,
 }
 
 impl Row {
-    /// About what it takes in a command.
+    /// Its approximate size in a command.
     pub fn bytes(&self) -> usize {
         self.parts().map(|part| part.len() + 4).sum()
     }
@@ -109,8 +109,8 @@ impl Row {
         [&self.key, &self.value].into_iter().chain(self.beside.iter().flat_map(|(key, value)| [key, value]))
     }
 
-    /// Puts it into the digest of a set of rows, or takes it out again. Their order does not count, so a taker keeps the digest as parts
-    /// come, and no entry of a log has to read a whole slot. It finds mistakes, not forgeries.
+    /// Adds the row to the digest of a set of rows, or removes it. The digest is order-independent, so the destination
+    /// updates it as parts arrive and no log entry has to read a whole slot. It detects errors, not forgery.
     pub fn toggle(&self, digest: &mut Hash) {
         let mut hash = Sha256::new();
         for part in self.parts() {

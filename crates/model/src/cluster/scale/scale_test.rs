@@ -1,4 +1,4 @@
-//! Orders are carried out by tasks, however old the words are that these rest on.
+//! Tests that tasks complete an order, however stale the state that they are based on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ fn order(to: GroupId, stopped: bool) -> Order {
     Order { id: RequestId([0; 16]), slots: [SLOT].into_iter().collect(), to, rate: 1, stopped, settled: false }
 }
 
-/// Does a task as its groups would, by what they are now.
+/// Executes a task against the groups' current state.
 fn carry_out(now: &mut Holdings, (task, from, to): (Task, GroupId, GroupId), id: MoveId) -> Result<(), NotTaken> {
     let (owner, taker, same) = (now.of(from, SLOT), now.of(to, SLOT), [0; 32]);
     let mut put = |group: GroupId, holding, litter| {
@@ -46,13 +46,13 @@ fn carry_out(now: &mut Holdings, (task, from, to): (Task, GroupId, GroupId), id:
 
 proptest! {
     #[test]
-    fn a_slot_has_one_owner_whatever_is_done_on_old_words_and_comes_where_the_last_order_wants_it(
+    fn a_slot_has_one_owner_despite_stale_state_and_follows_the_last_order(
         turns in proptest::collection::vec((0..3usize, any::<bool>(), [0..4usize, 0..4usize, 0..4usize], 0..3usize), 0..120),
         last in 0..3usize,
     ) {
         let mut history = vec![founded()];
         for (turn, (to, stopped, ages, pick)) in turns.iter().enumerate() {
-            // Orders stand for a while, or no move would come to its end.
+            // Each order lasts for a while; otherwise no move would finish.
             let order = order(GROUPS[turns[turn / 16 * 16].0], *stopped && *to == 0 && *pick == 0);
             let word = |(group, age): (&GroupId, &usize)| {
                 (*group, history[history.len().saturating_sub(1 + age * age / 3)].groups[group].clone())
@@ -76,7 +76,7 @@ proptest! {
 }
 
 #[test]
-fn a_frozen_slot_does_not_wait_for_a_silent_taker_and_a_group_is_asked_once_it_was_handed_one() {
+fn a_frozen_slot_does_not_wait_for_a_silent_destination_and_new_owners_are_queried() {
     let (mut now, order, nobody) = (founded(), order(GROUPS[2], false), BTreeSet::new());
     let mut done = Vec::new();
     while let Some((task, slots)) = tasks(&now, Some(&order), &nobody).pop_first() {

@@ -1,5 +1,5 @@
-//! What is to be done about slots, from wherever they are. Each task rests on something that a group has said for good, so it is safe
-//! however old that word is by now: at worst its group refuses it.
+//! Derives the next steps of slot moves from any state. Each task relies on a fact that stays true, so it is safe even
+//! if based on stale state: at worst its group refuses it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use super::{Held, Holdings, Order};
 use crate::base::ids::{GroupId, SlotId};
 use crate::cluster::slot_move::{MoveId, Role};
 
-/// The most urgent first: what holds up writes, then what is half done, then what is new.
+/// In order of urgency: tasks that block writes, then unfinished moves, then new ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Task {
     Adopt,
@@ -23,11 +23,12 @@ pub enum Task {
     Begin,
 }
 
-/// By task, the group that has or had the slots, and the one that they go to: the slots, each with its move. What concerns one group
-/// alone names it twice.
+/// The slots and their move ids, keyed by task, source group and destination group. A task for a single group names it
+/// twice.
 pub type Tasks = BTreeMap<(Task, GroupId, GroupId), Vec<(SlotId, MoveId)>>;
 
-/// All that can be done now towards an order, without the groups that are `silent`. What no order wants is taken back.
+/// All tasks that can advance an order now, without the groups that are `silent`. Moves that no order wants are
+/// cancelled.
 pub fn tasks(holdings: &Holdings, order: Option<&Order>, silent: &BTreeSet<GroupId>) -> Tasks {
     let order = order.filter(|order| !order.stopped && !order.settled);
     let mut tasks = Tasks::new();
@@ -43,7 +44,7 @@ pub fn tasks(holdings: &Holdings, order: Option<&Order>, silent: &BTreeSet<Group
                 let wanted = order.is_some_and(|order| order.to == id.to && order.slots.contains(slot));
                 let taker = holdings.held(id.to, slot);
                 let (task, to) = match taker.holding.role {
-                    // Writes do not wait for a group that is not there.
+                    // Writes must not wait for an unreachable group.
                     _ if !wanted || (leaving.frozen && silent.contains(&id.to)) => (Task::CallOff, group),
                     Role::Taker { id: taken, sealed } if taken == id && leaving.frozen => {
                         (if sealed.is_some() { Task::HandOver } else { Task::Seal }, id.to)
@@ -81,7 +82,7 @@ pub fn tasks(holdings: &Holdings, order: Option<&Order>, silent: &BTreeSet<Group
     tasks
 }
 
-/// Whether some group has said that a move will not be handed over.
+/// Whether some group has reported that a move will not complete.
 fn is_over(holdings: &Holdings, slot: SlotId, id: MoveId) -> bool {
     holdings.groups.keys().map(|group| holdings.of(*group, slot)).any(|holding| match holding.role {
         _ if holding.epoch != id.epoch => holding.epoch > id.epoch,

@@ -9,7 +9,7 @@ use crate::cluster::ailment::CLOCK_OFF_MS;
 /// The most that one poll slews the time.
 const SLEW_STEP_MS: i64 = 100;
 
-/// What a node tells of its clocks.
+/// A node's report of its clocks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reading {
     pub time: UnixMillis,
@@ -26,7 +26,7 @@ impl Reading {
         ahead(self.wall, self.time)
     }
 
-    /// The reading so much later.
+    /// This reading advanced by `ms`.
     pub fn after(self, ms: u64) -> Self {
         Self { time: self.time.after(ms), wall: self.wall.after(ms), ..self }
     }
@@ -107,7 +107,7 @@ mod tests {
     const NOON: UnixMillis = UnixMillis(1_800_000_000_000);
     const DAY: i64 = 24 * 60 * 60 * 1_000;
 
-    /// Of a node that has run for a week, with its time and its wall clock so far ahead.
+    /// The reading of a node that has run for a week, with these offsets of its time and its wall clock.
     fn reading((time_ms, wall_ms): (i64, i64)) -> Reading {
         let at = |ms| UnixMillis(NOON.0.saturating_add_signed(ms));
         Reading { time: at(time_ms), wall: at(wall_ms), since: at(-7 * DAY), settings: 0 }

@@ -13,7 +13,7 @@ pub struct Machine {
 
 #[derive(Debug, Clone, Copy)]
 pub struct Steady {
-    /// The time less the uptime.
+    /// The time minus the uptime.
     offset_ms: i64,
     since: UnixMillis,
     is_raised: bool,

@@ -1,4 +1,4 @@
-//! Forget outbox messages that their receiver has.
+//! Deletes outbox messages that their receiver has confirmed.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acknowledge {
-    /// For each lane the receiver's cursor.
+    /// The receiver's cursor for each queue.
     pub lanes: Vec<(Lane, u64)>,
 }
 

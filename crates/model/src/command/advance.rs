@@ -1,5 +1,5 @@
-//! A step of a lookout's life that somebody takes: submit, approve, recertify, take off primary, say that it is
-//! satisfied, refuse its removal. Which steps there are from where says one table (`life/stage.rs`).
+//! A user's step in a lookout's lifecycle: submit, approve, recertify, take off primary, mark as satisfied, or refuse
+//! removal. The allowed transitions are in `life/stage.rs`.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,15 +22,15 @@ pub struct AdvanceLookout {
     pub dataset: Dataset,
     pub id: RecordId,
     pub step: Step,
-    /// The version that the caller saw; None: whichever is there.
+    /// The version that the caller saw. `None` accepts any version.
     pub expected_version: Option<u64>,
-    /// Whether the caller is of the agency that runs the system, under whose control all lookouts are (F5).
+    /// Whether the caller belongs to the operating agency, which controls all lookouts (F5).
     pub by_the_operator: bool,
-    /// Holds the reason as well, sealed.
+    /// Also holds the encrypted reason.
     pub event: EventDraft,
 }
 
-/// Stands for a step in the memory of requests, so that a request id cannot be reused for another step.
+/// Identifies a step in request deduplication, so that a request id cannot be reused for another step.
 pub fn request_of(step: Step) -> Token {
     Token(RecordId::of_object("step", step.code()).0)
 }
@@ -39,7 +39,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let step = command.step;
     once(view, context, envelope, (command.id, Some(request_of(step))), &command.event, || {
         let before = current(view, command.dataset, command.id, command.expected_version)?;
-        // He decides what his lanes act on; what a lookout says, and how long it is kept, stays its owner's.
+        // The operator decides what its lanes act on. A lookout's content and retention remain its owner's.
         let before = if command.by_the_operator && step == Step::TakeOff { before } else { own(envelope, before) };
         let before = match before {
             Ok(before) => before,
@@ -73,7 +73,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// Whether somebody may take a step, as far as a group knows: that he is a supervisor the gate has seen to (R22).
+/// Checks what a group can know about who may take a step. The node has already checked that an approver is a
+/// supervisor (R22).
 fn may_take(record: &StoredRecord, step: Step, by: &UserId) -> Result<(), Refusal> {
     let header = &record.header;
     if header.kind != RecordKind::Lookout || !Step::BY_HAND.contains(&step) {

@@ -21,7 +21,7 @@ use crate::storage::audit_index::{self, STORED_LEVEL};
 use crate::storage::tables::UNDELIVERED;
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
-/// Numbers of sessions that are forgotten at a time.
+/// The maximum number of session counters dropped at a time.
 const FORGOTTEN_MAX: usize = 8;
 /// Room for the writes that most entries make once.
 const ENTRY_WRITES: usize = 3;
@@ -48,7 +48,7 @@ pub fn decide(view: &dyn View, context: Context, command: &AppendEvents) -> Read
     Ok(Effects { writes, outcome: Outcome::Appended(appended) })
 }
 
-/// The refusal of a group that keeps no audit log, or one that grows no more.
+/// Refuses the command if the group has no audit log, or its log is closed to appends.
 pub fn refused_elsewhere(view: &dyn View, context: Context) -> Read<Option<Effects>> {
     if !matches!(context.group, GroupId::Audit(_)) {
         return Ok(Some(Effects::refused(RefusalCode::WrongGroup, format!("{} keeps no audit log", context.group))));
@@ -56,7 +56,7 @@ pub fn refused_elsewhere(view: &dyn View, context: Context) -> Read<Option<Effec
     refused_after_split(view, context)
 }
 
-/// Whose log it would be that grows nobody could say, once the replicas of the group have no common one.
+/// Refuses appends once the replicas have diverged, because no log is then authoritative.
 pub fn refused_after_split(view: &dyn View, context: Context) -> Read<Option<Effects>> {
     let split_at = view.published()?.split_at;
     Ok(split_at.map(|size| {
@@ -73,14 +73,14 @@ fn next(view: &dyn View, context: Context, counted: &mut BTreeMap<Scope, Last>, 
         None => view.sequence(&scope)?,
     };
     let next = Last::after(last, &scope, context.time);
-    // A number that is taken twice is found by whoever verifies.
+    // A verifier detects a duplicated number.
     if !(planted(KnownBug::SequenceStandsStill) && next.number.is_multiple_of(7)) {
         counted.insert(scope, next);
     }
     Ok(next.number)
 }
 
-/// Forgets sessions that are long over. One whose numbers began again keeps its new number.
+/// Drops the counters of long-expired sessions. A session whose numbering restarted keeps its new counter.
 fn forget_sessions(
     view: &dyn View,
     context: Context,
@@ -100,12 +100,12 @@ fn forget_sessions(
     Ok(writes)
 }
 
-/// The writes that append events, and where they stand then.
+/// The writes that append events, and the resulting positions.
 pub fn append(view: &dyn View, context: Context, events: &[EventDraft]) -> Read<(Vec<Write>, Appended)> {
     append_from(view, context, &events.iter().map(|event| (event, None)).collect::<Vec<_>>())
 }
 
-/// The same of events that may come from a spool.
+/// The same for events that may come from a spool.
 pub fn append_from(
     view: &dyn View,
     context: Context,
@@ -121,7 +121,7 @@ pub fn append_from(
     if !events.is_empty()
         && let Some(begun) = shards.begun_at(context.time, &frontier)
     {
-        // The first year has no row of its own before there is a second one.
+        // The first year gets no row until there is a second year.
         writes.extend(begun.follows.map(|_| Write::PutShard(shard)));
         writes.push(Write::PutShard(begun));
         // The final root must not need the summaries, which are archived.
@@ -131,7 +131,7 @@ pub fn append_from(
         follows = begun.follows.filter(|_| !planted(KnownBug::YearFollowsNothing));
     }
     for (index, &(event, spooled)) in (shard.first + frontier.size()..).zip(events) {
-        // What a leaf is made of follows from its event: replicas that apply it by another version of the program make the same.
+        // A leaf's format depends only on its event, so replicas on different software versions build the same leaf.
         let numbered = event.header.version >= WITH_CIRCUMSTANCES;
         let session = event.header.circumstances.as_ref().and_then(|it| it.session);
         let numbers = match numbered {

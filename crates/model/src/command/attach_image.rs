@@ -1,5 +1,5 @@
-//! Attach an image to a record. Its id follows from the record and its bytes, so that these are stored once, however often and
-//! under whichever caption they come. It is taken off again as any record is removed.
+//! Attaches an image to a record. Its id derives from the record and the image bytes, so they are stored once
+//! regardless of repeats and captions. An image is removed like any other record.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,14 +20,14 @@ use crate::storage::view::{Effects, Read, View, Write};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AttachImage {
     pub record: RecordId,
-    /// What is said of the image.
+    /// The image's metadata.
     pub draft: Draft,
     /// Its bytes.
     pub content: Sealed,
     pub event: EventDraft,
 }
 
-/// The owner of a record in force attaches images to it, and nobody else (R20).
+/// Only the owner of a record in force may attach images to it (R20).
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &AttachImage) -> Read<Effects> {
     let AttachImage { record, draft, content, event } = command;
     let (dataset, id) = (draft.dataset, draft.id);
@@ -55,7 +55,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// Whether an image lives where its record does, and is seen by those who see that.
+/// Whether an image is stored with its record and has the same visibility.
 fn belongs(image: &Draft, record: &RecordHeader) -> bool {
     image.kind == RecordKind::Image
         && may_have_images(record.kind)
@@ -77,7 +77,7 @@ mod tests {
         RecordId::of_image(record, Token([4; 16]))
     }
 
-    /// `sealing` tells one attempt from another, as nonces do.
+    /// `sealing` distinguishes attempts, as nonces do.
     fn attach(world: &mut World, record: RecordId, caption: &str, sealing: &str) -> Envelope {
         let draft = Draft { kind: RecordKind::Image, ..draft(id_of(record), caption) };
         world.envelope(Command::AttachImage(AttachImage { record, draft, content: sealed(sealing), event: event() }))
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn r20_an_image_is_attached_by_the_owner_to_a_record_in_force_and_seen_as_that_is() {
+    fn r20_only_the_owner_attaches_an_image_and_it_shares_the_records_visibility() {
         let mut world = World::default();
         let record = world.created("one");
         let mut others = std::iter::repeat_with(|| world.created("two"));
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_of_an_image_are_sealed_anew_like_any_body() {
+    fn image_bytes_are_re_encrypted_like_any_body() {
         let mut world = World::default();
         let record = world.created("one");
         let envelope = attach(&mut world, record, "face", "first");

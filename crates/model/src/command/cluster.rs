@@ -19,7 +19,7 @@ pub fn initialise(view: &dyn View, info: &ClusterInfo) -> Read<Effects> {
     }
 }
 
-/// Takes a slot map that is newer than the one there.
+/// Stores a slot map if it is newer than the current one.
 pub fn assign_slots(view: &dyn View, map: &SlotMap) -> Read<Effects> {
     let known = view.slot_map()?.map_or(0, |map| map.version);
     let writes = if map.version > known { vec![Write::PutSlotMap(map.clone())] } else { Vec::new() };
@@ -31,7 +31,7 @@ pub fn put_node(info: &NodeInfo) -> Read<Effects> {
     Ok(Effects { writes: vec![Write::PutNode(info.node, info.clone())], outcome: Outcome::Done(()) })
 }
 
-/// Raises a group to a level; nothing lowers it.
+/// Raises a group's feature level. A level is never lowered.
 pub fn raise(view: &dyn View, level: Level) -> Read<Effects> {
     let writes = if level > view.level()? { vec![Write::PutLevel(level)] } else { Vec::new() };
     Ok(Effects { writes, outcome: Outcome::Done(()) })

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lapsed_decision_is_refused_and_may_come_again() {
+    fn an_expired_decision_is_refused_and_can_be_retried() {
         let mut world = World::default();
         let mut envelope = world.create(1, "content");
         let made_at = world.time;
@@ -160,7 +160,7 @@ mod tests {
         let first = world.apply(&envelope);
         assert!(matches!(first, Outcome::Changed(_)));
         world.time.0 += REQUEST_ID_MEMORY_MS + 60_000;
-        // Another change of the slot, which forgets what is old enough.
+        // Another change in the slot, which prunes expired request ids.
         let mut other = world.create(1, "content");
         other.command = envelope.command.clone();
         other.request = RequestId::new(world.time, [8; 16]);

@@ -1,5 +1,5 @@
-//! Link two records (F25). The link is a record; its ends, of which it may be that other groups own them, are told by
-//! the outbox.
+//! Links two records (F25). The link is itself a record. Its ends may belong to other groups, so they are notified
+//! through the outbox.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateLink {
     pub draft: Draft,
-    /// As in the sealed body. That the caller sees both is known to the node that he asked.
+    /// A copy of the ends in the encrypted body. The receiving node has checked that the caller can see both.
     pub ends: [RecordId; 2],
     pub event: EventDraft,
 }
@@ -26,7 +26,7 @@ pub struct CreateLink {
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &CreateLink) -> Read<Effects> {
     let CreateLink { draft, ends, event } = command;
     once(view, context, envelope, (draft.id, Some(draft.content)), event, || {
-        // Who sees both ends sees the link: labels of its own would say otherwise.
+        // A link is visible to anyone who sees both ends, so it must have no labels of its own.
         let fits = draft.kind == RecordKind::Link && draft.level == AccessLevel::One && draft.labels.is_empty();
         if !fits || ends[0] == ends[1] {
             let text = "a link is between two records, and of level 1 without labels";
@@ -48,8 +48,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// Tells the ends of a link whether it holds. All messages of a link go in the lanes of its slot, so that they come in
-/// order.
+/// Notifies a link's ends whether it is in force. All of a link's messages use the queues of its slot, so they arrive
+/// in order.
 pub fn tell(view: &dyn View, link: RecordId, ends: &[RecordId], holds: bool) -> Read<Vec<Write>> {
     let told = |end: &RecordId| (end.slot(), Message::Link(Told { end: *end, link, holds }));
     post_to_slots(view, link.slot(), ends.iter().map(told).collect())

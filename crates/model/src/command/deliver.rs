@@ -1,4 +1,4 @@
-//! Take messages from other groups' outboxes: each once, in the order of its lane.
+//! Applies messages from other groups' outboxes exactly once, in queue order.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ pub struct Deliver {
     pub messages: Vec<Posted>,
 }
 
-/// What was seen is dropped; what leaves a gap is not taken, so that the sender starts again from the cursor it is told.
+/// Duplicates are dropped. A message after a gap is not applied, so the sender resumes from the returned cursor.
 pub fn decide(view: &dyn View, context: Context, command: &Deliver) -> Read<Effects> {
     let takes = |posted: &Posted| match posted.message {
         Message::Audit(_) => matches!(context.group, GroupId::Audit(_)),
@@ -33,7 +33,8 @@ pub fn decide(view: &dyn View, context: Context, command: &Deliver) -> Read<Effe
         return Ok(Effects::refused(RefusalCode::WrongGroup, text));
     }
     for posted in &command.messages {
-        // The sender looks for the owner again: what is for a slot is taken where the slot's cursors are.
+        // A message for a slot must be applied where the slot's cursors are, so the sender must look up the owner
+        // again.
         if context.group.is_records()
             && let Destination::Slot(slot) = posted.lane.to
             && let Some(refusal) = misplaced(view, context, slot)?
@@ -61,7 +62,7 @@ pub fn decide(view: &dyn View, context: Context, command: &Deliver) -> Read<Effe
         if taken {
             match &posted.message {
                 Message::Audit(event) => events.push(event.clone()),
-                // Lanes may overtake each other, so a floor only rises.
+                // Queues may overtake each other, so a floor is only ever raised.
                 Message::Floor(Floor { party, epoch }) => {
                     let known = floors.get(party).copied().map_or_else(|| view.floor(party), Ok)?;
                     floors.insert(party.clone(), known.max(*epoch));
@@ -103,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_is_not_taken() {
+    fn a_message_after_a_gap_is_not_applied() {
         let mut world = World::audit();
         let deliver = system(crate::command::Command::Deliver(Deliver { messages: vec![posted(2)] }));
         assert!(matches!(world.apply(&deliver), Outcome::Delivered(cursors) if cursors[0].1 == 0));

@@ -1,4 +1,4 @@
-//! End a link. Its versions stay readable in its history; its ends forget it.
+//! Ends a link. Its history stays readable, but its ends no longer list it.
 
 use serde::{Deserialize, Serialize};
 
@@ -26,7 +26,7 @@ pub struct EndLink {
     pub event: EventDraft,
 }
 
-/// One that was ended before stays as it is.
+/// A link that has already ended is unchanged.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &EndLink) -> Read<Effects> {
     let EndLink { dataset, id, event } = command;
     once(view, context, envelope, (*id, None), event, || {

@@ -1,4 +1,4 @@
-//! End an override before it expires. It stays readable, with who ended it.
+//! Ends an override before it expires. It stays readable, and records who ended it.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,9 +21,9 @@ pub struct EndOverride {
     pub event: EventDraft,
 }
 
-/// The lookout may be out of force by now: ending an override never hides anybody.
+/// The lookout need not be in force any more, because ending an override never hides a match.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &EndOverride) -> Read<Effects> {
-    // In the place of a content: a request id that ended another override of the lookout is a reused one.
+    // Used as the content digest, to detect a request id that is reused for another override of the lookout.
     let about = Token(command.id.0);
     once(view, context, envelope, (command.lookout, Some(about)), &command.event, || {
         let there = view.overrides(command.dataset, command.lookout)?;
@@ -50,7 +50,7 @@ mod tests {
     use crate::command::{Command, Outcome};
 
     #[test]
-    fn it_is_ended_once_and_stays_with_who_ended_it() {
+    fn an_override_is_ended_once_and_records_who_ended_it() {
         let mut world = World::default();
         let lookout = world.created("one");
         let record = world.record_override(lookout, 1, 1_000_000);
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_and_a_request_id_of_another_one_are_refused() {
+    fn an_unknown_override_and_a_reused_request_id_are_refused() {
         let mut world = World::default();
         let lookout = world.created("one");
         let mut ids = Vec::new();

@@ -1,4 +1,4 @@
-//! What enters the log: a command with everything it depends on, so that `apply` reads nothing else.
+//! A log entry: a command with all of its inputs, so that `apply` reads nothing else.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,10 +17,10 @@ pub struct Envelope {
     /// None for what the cluster does by itself (deliveries, ticks, bootstrap).
     pub caller: Option<Caller>,
     pub decision: Option<Decision>,
-    /// The leader's clock when it proposed; log time is the greatest so far.
+    /// The leader's clock when it proposed the entry. Log time is the maximum of these so far.
     pub time: UnixMillis,
     pub command: Command,
-    /// The caller's, under a statement of the command, where it gives rights.
+    /// The caller's signature over the command's statement, for commands that grant rights.
     pub signature: Option<Signature>,
 }
 

@@ -1,5 +1,5 @@
-//! Earlier layouts of a log entry: in the first a decision had no epochs, in the second nobody signed. Read where they are met, never
-//! written.
+//! Earlier layouts of a log entry. Version 1 had no epochs in decisions, and version 2 had no signature. They are read
+//! but never written.
 
 use serde::Deserialize;
 
@@ -46,7 +46,7 @@ impl From<EnvelopeV2> for Envelope {
 
 impl From<EnvelopeV1> for Envelope {
     fn from(stored: EnvelopeV1) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let EnvelopeV1 { request, caller, decision, time, command } = stored;
         let decision = decision.map(|decision| {
             let DecisionV1 { made_at, directory_index, profile_version, agreement_version, policy_version } = decision;
@@ -64,7 +64,7 @@ mod tests {
     use crate::base::ids::{RecordId, from_hex};
     use crate::command::testing::{caller, remove_command};
 
-    /// As version 1 wrote it.
+    /// An entry as written by version 1.
     const STORED: &str = concat!(
         "0500010ab9f62701a3185c50000000000000000000000101076f66666963657203434250043234303404746573740101fd01",
         "505c18a301000007fb2c010405fd00505c18a301000003010303030303030303030303030303030301020105050505050505",
@@ -72,11 +72,11 @@ mod tests {
         "00000000077061796c6f6164",
     );
 
-    /// Where in its payload the epochs of a decision begin that has some.
+    /// The offset in its payload at which later layouts have a decision's epochs.
     const EPOCHS_AT: usize = 56;
 
     #[test]
-    fn what_version_1_wrote_reads_as_it_was_and_stands_on_epoch_0() {
+    fn a_version_1_envelope_decodes_with_epoch_0() {
         let bytes = from_hex(STORED).expect("hexadecimal");
         assert_eq!(bytes[2], 1);
         let envelope: Envelope = codec::decode(&bytes).expect("reads");
@@ -106,11 +106,11 @@ mod tests {
         assert_eq!((bytes[2], codec::decode::<Envelope>(&bytes)), (3, Ok(later)));
     }
 
-    /// As version 2 wrote the same with epochs 8 and 9.
+    /// The same entry as written by version 2, with epochs 8 and 9.
     #[test]
-    fn what_version_2_wrote_reads_as_it_was_and_is_signed_by_nobody() {
+    fn a_version_2_envelope_decodes_without_a_signature() {
         let first = from_hex(STORED).expect("hexadecimal");
-        // Epochs stood behind the version of the policies, and nothing else was new.
+        // The only change was the epochs, which follow the policy version.
         let (head, rest) = first[7..].split_at(EPOCHS_AT);
         let payload = [head, &[8, 9], rest].concat();
         let envelope: Envelope = Envelope::of_version(2, &payload).expect("is known").expect("reads");

@@ -1,5 +1,4 @@
-//! Keep a record for a matter, such as a case before a court, and let it go again. As long as anything holds it, it is
-//! not removed.
+//! Places and releases holds on a record for a matter, such as a court case. A record with any hold cannot be removed.
 
 use serde::{Deserialize, Serialize};
 
@@ -24,13 +23,13 @@ pub struct ChangeHold {
     pub dataset: Dataset,
     pub id: RecordId,
     pub matter: MatterId,
-    /// Whether it is placed; else it is released.
+    /// `true` places the hold, and `false` releases it.
     pub placed: bool,
     pub event: EventDraft,
 }
 
 impl ChangeHold {
-    /// Stands for it in the memory of requests.
+    /// Identifies the change in request deduplication.
     pub(super) fn request(&self) -> Token {
         Token(RecordId::of_object("hold", &format!("{} {}", self.matter, self.placed)).0)
     }
@@ -45,7 +44,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     once(view, context, envelope, request, &command.event, || change(view, context, envelope, command))
 }
 
-/// The change, whoever must agree to it.
+/// Applies the change, without checking for a second person.
 pub(super) fn change(
     view: &dyn View,
     context: Context,
@@ -105,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_held_stays_until_the_last_matter_lets_it_go() {
+    fn a_held_record_stays_until_its_last_hold_is_released() {
         let mut world = World::default();
         let id = world.created("one");
         for matter in ["case-1", "case-2"] {

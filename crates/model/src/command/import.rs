@@ -1,8 +1,8 @@
 //! Import a source list: begin, batches, and a sweep that removes what the list no longer names.
 //!
-//! Every entry that an import names is marked with the import's id. The sweep at its end removes the records of the
-//! source whose mark is another one. Marks live in the group, so an import that broke off goes on from anywhere, and of
-//! two imports of one list at once the later one wins whole: batches of the earlier are refused as superseded.
+//! Every entry that an import lists is marked with the import's id, and the final sweep removes the source's records
+//! that have another mark. Marks are stored in the group, so an interrupted import can resume from any node. If two
+//! imports of one list overlap, the later one wins entirely, and batches of the earlier one are refused as superseded.
 
 use std::collections::BTreeSet;
 
@@ -43,12 +43,12 @@ pub struct ImportBatch {
     pub drafts: Vec<Draft>,
     /// Entries that the leader found unchanged when it proposed: ids and the content it compared.
     pub seen: Vec<Seen>,
-    /// Entries that the list names and the reader could not read: what is in force of them stays.
+    /// Listed entries that could not be parsed. Their current versions stay in force.
     pub kept: Vec<(Dataset, RecordId)>,
     pub event: EventDraft,
 }
 
-/// An entry that is there already, with this content.
+/// An entry that already exists with this content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seen {
     pub dataset: Dataset,
@@ -61,13 +61,13 @@ pub struct ImportSweep {
     pub source: SourceList,
     pub import: ImportId,
     pub dataset: Dataset,
-    /// Where the sweep before ended.
+    /// Where the previous sweep ended.
     pub after: Option<RecordId>,
     pub event: EventDraft,
 }
 
-/// Begins an import, or goes on with the same one. A different one supersedes what ran before, if it is of the same agency: a
-/// list is that agency's whose records it holds (R20).
+/// Begins an import, or resumes the same one. A different import supersedes the running one if it is from the same
+/// agency: a list belongs to the agency whose records it holds (R20).
 pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &ImportBegin) -> Read<Effects> {
     for (id, _) in view.source_marks(&command.source, None, 1)? {
         if foreign(envelope, view.record(Dataset::Tecs, id)?.as_ref()) {
@@ -85,8 +85,8 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-/// Creates, updates or marks the entries of a batch. Entries are independent: an id stands once in a batch (the node sees
-/// to it), so each is decided against the state before the batch.
+/// Creates, updates or marks the entries of a batch. The node ensures that an id occurs only once per batch, so each
+/// entry is decided independently against the state before the batch.
 pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &ImportBatch) -> Read<Effects> {
     let state = match current(view, &command.source, command.import)? {
         Ok(state) => state,
@@ -145,8 +145,8 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         }
     }
     for seen in &command.seen {
-        // The leader compared before it proposed; if a change came between, the entry is refused as a whole batch and
-        // sent again, rather than marked for a content that is not there.
+        // The leader compared contents before proposing. If the record has changed since, the whole batch is refused
+        // and resent, so that no entry is marked for content that is not stored.
         let before = view.record(seen.dataset, seen.id)?;
         if foreign(envelope, before.as_ref()) {
             return Ok(of_another(&command.source));
@@ -172,7 +172,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
 
-/// Removes the next share of the source's records that this import did not name.
+/// Removes the next batch of the source's records that this import did not list.
 pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &ImportSweep) -> Read<Effects> {
     let state = match current(view, &command.source, command.import)? {
         Ok(state) => state,
@@ -182,7 +182,7 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         Ok(stamp) => stamp,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    // Looks at many, removes few: a share is bounded by what it reads as well.
+    // Limit the rows read as well, because a sweep may read many and remove few.
     let page = view.source_marks(&command.source, command.after, IMPORT_SWEEP_MAX)?;
     let (mut writes, mut changes, mut outcome) = (Vec::new(), Vec::new(), Imported::default());
     for (id, mark) in &page {
@@ -193,7 +193,7 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         if foreign(envelope, before.as_ref()) {
             continue;
         }
-        // Its mark stays too: once nothing holds it, the next import that does not name it removes it.
+        // Keep its mark too, so that after the last hold is released, the next import that omits it removes it.
         if before.as_ref().is_some_and(|record| !record.header.life.holds.is_empty()) {
             continue;
         }
@@ -215,7 +215,7 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
 
-/// Whether a record is another agency's than that of who imports.
+/// Whether a record belongs to an agency other than the importer's.
 pub(super) fn foreign(envelope: &Envelope, record: Option<&StoredRecord>) -> bool {
     let agency = envelope.caller.as_ref().map(|caller| &caller.agency);
     record.is_some_and(|record| agency != Some(&record.header.owner))
@@ -233,7 +233,7 @@ pub fn list_of_another(source: &SourceList) -> Refusal {
     )
 }
 
-/// The import, if it is still the one that runs.
+/// The import, if it is still the current one.
 pub(super) fn current(view: &dyn View, source: &SourceList, import: ImportId) -> Read<Result<ImportState, Refusal>> {
     let superseded = || {
         let text = format!("another import of `{source}` has begun since, or a group was added");
@@ -242,7 +242,8 @@ pub(super) fn current(view: &dyn View, source: &SourceList, import: ImportId) ->
     Ok(view.import(source)?.filter(|state| state.import == import).ok_or_else(superseded))
 }
 
-/// The events of an import's changes, through the outbox of the first changed record's slot; none for no change.
+/// Posts the events for an import's changes through the outbox of the first changed record's slot. Posts nothing if
+/// there are no changes.
 pub(super) fn tell(view: &dyn View, event: &EventDraft, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
     let Some(first) = changes.first() else { return Ok(Vec::new()) };
     let slot: SlotId = RecordId(first.id).slot();
@@ -288,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_named_and_cannot_be_read_stays_in_force_and_makes_nothing() {
+    fn an_unreadable_entry_keeps_its_record_in_force_and_creates_none() {
         let mut world = World::default();
         run(&mut world, 1, &[("a", "1"), ("b", "1")]);
         let begin = world.import_begin(2);
@@ -303,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn r20_a_list_is_the_agencys_whose_records_it_holds() {
+    fn r20_a_list_belongs_to_the_agency_whose_records_it_holds() {
         let mut world = World::default();
         run(&mut world, 1, &[("a", "1"), ("b", "1")]);
         world.removed_by_two(source_id("b"));
@@ -313,7 +314,7 @@ mod tests {
         };
         let begin = of_another(world.import_begin(2));
         assert_eq!(code(&world.apply(&begin)), Some(RefusalCode::ListOfAnother));
-        // Also where the import it has is running: what is removed is not taken over either.
+        // This also holds while its import is running, and removed records cannot be taken over either.
         for entries in [[("a", "2")], [("b", "2")]] {
             let batch = of_another(world.import_batch(1, &entries));
             assert_eq!(code(&world.apply(&batch)), Some(RefusalCode::ListOfAnother));
@@ -326,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn the_later_of_two_imports_wins_whole() {
+    fn the_later_of_two_imports_wins_entirely() {
         let mut world = World::default();
         let (first, second) = (world.import_begin(1), world.import_begin(2));
         world.apply(&first);

@@ -1,5 +1,5 @@
-//! Links between records of two groups: whatever becomes of the messages on their way, once all are delivered each end
-//! knows every link of its own that is in force, and no other.
+//! Tests of links between records of two groups. Whatever happens to messages in transit, once all are delivered each
+//! end lists exactly its links that are in force.
 
 use std::collections::BTreeSet;
 
@@ -20,12 +20,12 @@ use crate::storage::view::View;
 
 const GROUPS: u16 = 2;
 
-/// The group that a slot is of.
+/// The group that owns a record's slot.
 fn owner(id: RecordId) -> usize {
     usize::from(id.slot().0 % GROUPS)
 }
 
-/// A record of a number; each second one is of the other group.
+/// A numbered record. Records alternate between the two groups.
 fn record(number: u8) -> RecordId {
     RecordId([number; 16])
 }
@@ -34,7 +34,7 @@ struct Groups {
     worlds: Vec<World>,
     /// Every link that was made, with its ends, and whether it is in force.
     links: Vec<(RecordId, [RecordId; 2], bool)>,
-    /// What was proposed, to be proposed again.
+    /// Earlier proposals, kept for retries.
     proposed: Vec<(usize, Envelope)>,
 }
 
@@ -50,7 +50,7 @@ impl Groups {
     }
 
     fn link(&mut self, ends: [RecordId; 2]) -> Outcome {
-        // One world makes all request ids, so that none is made twice.
+        // One world generates all request ids, so that they are unique.
         let mut envelope = self.worlds[0].envelope(Command::Tick(()));
         let id = RecordId::of_request(envelope.request);
         let draft = Draft { kind: RecordKind::Link, ..draft(id, "a link") };
@@ -70,13 +70,13 @@ impl Groups {
         self.propose(owner(id), envelope)
     }
 
-    /// Messages about links that a group has not forgotten.
+    /// The link messages still in a group's outbox.
     fn waiting(&self, group: usize) -> Vec<Posted> {
         let posts = self.worlds[group].posts().into_iter();
         posts.filter(|posted| matches!(posted.message, Message::Link(_))).collect()
     }
 
-    /// Delivers messages, each to the group that owns its slot; their sender may not hear of it.
+    /// Delivers each message to the group that owns its slot. The acknowledgement may be lost.
     fn deliver(&mut self, from: usize, messages: Vec<Posted>, heard: bool) {
         for to in 0..self.worlds.len() {
             let is_for = |posted: &&Posted| match posted.lane.to {
@@ -106,12 +106,12 @@ impl Groups {
         }
     }
 
-    /// The links that a record finds.
+    /// The links that a record lists.
     fn found(&self, id: RecordId) -> BTreeSet<RecordId> {
         self.worlds[owner(id)].linked(id, usize::MAX).expect("reads").into_iter().collect()
     }
 
-    /// Those that it should find.
+    /// The links that it should list.
     fn in_force(&self, id: RecordId) -> BTreeSet<RecordId> {
         self.links.iter().filter(|(_, ends, holds)| *holds && ends.contains(&id)).map(|(link, ..)| *link).collect()
     }
@@ -136,7 +136,7 @@ fn both_ends_know_a_link_and_forget_it_when_it_ends() {
 }
 
 #[test]
-fn what_is_no_link_between_two_records_is_refused() {
+fn an_invalid_link_is_refused() {
     let mut groups = Groups::new();
     assert_eq!(code(&groups.link([record(2), record(2)])), Some(RefusalCode::Invalid));
     let mut narrow = groups.worlds[0].envelope(Command::Tick(()));
@@ -152,7 +152,7 @@ fn what_is_no_link_between_two_records_is_refused() {
     assert_eq!(world.history(lookout), [1], "and stays as it is");
 }
 
-/// R20: as of any record.
+/// R20 applies to links as to any record.
 #[test]
 fn r20_only_the_agency_that_made_a_link_ends_it() {
     let mut groups = Groups::new();
@@ -164,7 +164,7 @@ fn r20_only_the_agency_that_made_a_link_ends_it() {
 }
 
 #[test]
-fn a_group_takes_nothing_for_a_slot_of_another() {
+fn a_group_accepts_nothing_for_another_groups_slot() {
     let mut groups = Groups::new();
     groups.link([record(2), record(4)]);
     let from = owner(groups.links[0].0);
@@ -180,9 +180,9 @@ fn a_group_takes_nothing_for_a_slot_of_another() {
 enum Event {
     Link(u8, u8),
     End(usize),
-    /// A request comes again.
+    /// A request is retried.
     Again(usize),
-    /// Some messages of a group are delivered, be it out of order or with a gap; their sender may not hear of it.
+    /// Some of a group's messages are delivered, possibly out of order or with a gap. The acknowledgement may be lost.
     Deliver {
         from: usize,
         skip: usize,

@@ -1,5 +1,5 @@
-//! Load subject records and crossings of another system in bulk. A load only adds: ids follow from the references in
-//! its file, so that it can be repeated, and what is there already stays as it is, with whatever was made of it since.
+//! Bulk-loads subject records and crossings from another system. A load only adds. Ids derive from the references in
+//! its file, so it can be repeated, and existing records keep any later changes.
 
 use std::collections::BTreeSet;
 
@@ -29,11 +29,11 @@ pub struct LoadRecords {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Loaded {
     pub draft: Draft,
-    /// Of a crossing, when it took place: it counts as created then, and as updated when it was loaded.
+    /// For a crossing, when it took place. That becomes its creation time, and the load is its update time.
     pub at: Option<UnixMillis>,
 }
 
-/// Creates those that are neither there nor purged; the others count as unchanged.
+/// Creates the records that neither exist nor were purged. The others count as unchanged.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &LoadRecords) -> Read<Effects> {
     let slots = command.records.iter().map(|loaded| loaded.draft.id.slot());
     let stamp = match misplaced_among(view, context, slots)?.map_or_else(|| stamp(context, envelope), Err) {

@@ -30,7 +30,7 @@ crate::numbered! {
     pub enum Loosening {
         /// Releases a hold on a lookout.
         1 => Release(ChangeHold),
-        /// Lifts the report that a document is lost, stolen or revoked. Only a node can read that it does.
+        /// Lifts the report that a document is lost, stolen or revoked. Only a node can tell that an update does this.
         /// Both people must ask for the same digest, which leaves out who reported the new status, and when.
         2 => Lift((UpdateRecord, Token)),
     }

@@ -1,5 +1,5 @@
-//! A key of data is made, or takes the place of another: by whoever needs one and finds none, by the age of the one there is, or because
-//! an administrator says so. Who comes second finds the key of the first.
+//! Creates or replaces a data encryption key: when a node needs one and finds none, when the current key is too old, or
+//! on an administrator's order. In a race the first key wins, and the other node uses it.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,12 +17,12 @@ use crate::storage::view::{Effects, Read, View, Write};
 pub struct MakeKey {
     pub id: u32,
     pub bucket: Bucket,
-    /// The key that the bucket is sealed under so far, as whoever made this one saw it.
+    /// The bucket's current key, as the proposer saw it.
     pub replaces: Option<u32>,
     pub wrapped: Sealed,
 }
 
-/// Nothing is written where the bucket has another key by now, or the id is taken: whoever asked looks again.
+/// Writes nothing if the bucket's key has changed or the id is taken. The proposer then reads the keys again.
 pub fn decide(view: &dyn View, context: Context, command: &MakeKey) -> Read<Effects> {
     let MakeKey { id, bucket, replaces, wrapped } = command.clone();
     let keys = view.data_keys()?;
@@ -52,7 +52,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_key_of_a_bucket_stands_and_one_that_saw_it_replaces_it() {
+    fn the_first_key_of_a_bucket_wins_and_only_a_proposer_that_saw_it_replaces_it() {
         let mut world = World::directory();
         let ids = |world: &World| world.data_keys().expect("reads").iter().map(|key| key.id).collect::<Vec<_>>();
         for (id, expires, replaces, then) in [
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_wrapped_key_is_not_taken() {
+    fn a_malformed_wrapped_key_is_refused() {
         let mut world = World::directory();
         let Command::MakeKey(mut short) = make(16, 1, None) else { unreachable!("it is one") };
         short.wrapped.ciphertext.pop();

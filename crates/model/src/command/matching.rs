@@ -12,7 +12,7 @@ use crate::storage::tables::LIST_SIZE;
 use crate::storage::view::{Effects, Read, View, Write};
 use serde::{Deserialize, Serialize};
 
-/// Puts the next version in force. Said again, it changes nothing.
+/// Puts the next version in force. Repeating it changes nothing.
 pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
     let known = view.policies()?;
     if known.as_ref() == Some(policies) {

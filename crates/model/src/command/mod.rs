@@ -108,7 +108,7 @@ use crate::screening::policy::Policies;
 pub use crate::storage::outcome::{Appended, Changed, Counted, Imported, Outcome, Remembered};
 
 crate::numbered! {
-    /// A command, as it stands in the log.
+    /// A command, as stored in the log.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Command {
         1 => CreateRecord(create::CreateRecord),
@@ -167,7 +167,7 @@ crate::numbered! {
         100 => RequestRemoval(removal::RequestRemoval),
         101 => SweepDeadlines(sweep::SweepDeadlines),
         102 => AdvanceLookout(advance::AdvanceLookout),
-        /// As `CreateRecord`, of a lookout that is kept from primary until it is submitted.
+        /// As `CreateRecord`, for a draft lookout that stays off primary until it is submitted.
         103 => DraftLookout(create::CreateRecord),
         104 => ChangeHold(hold::ChangeHold),
         105 => TellOwners(notices::TellOwners),

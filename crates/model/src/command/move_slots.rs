@@ -1,7 +1,7 @@
-//! The steps of slots that move, as the groups that they leave and come to take them ([`crate::cluster::slot_move`]).
+//! The steps of a slot move, as applied by the source and destination groups ([`crate::cluster::slot_move`]).
 //!
-//! A taker stores the rows where they will stay; until it adopts the slot no question reads them, and nothing else changes them. So every
-//! entry is bounded, however large the slot.
+//! The destination stores rows in their final place. Until it adopts the slot, no query reads them and nothing else
+//! changes them. Every log entry is therefore bounded, however large the slot.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use crate::command::decide::Context;
 use crate::crypto::merkle::Hash;
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
-/// One step each of some slots, in their order: all are taken, or none.
+/// One step for each of several slots, in slot order. All are applied, or none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoveSlots {
     pub steps: Vec<(SlotId, Step)>,
@@ -31,23 +31,23 @@ crate::numbered! {
         1 => Begin(GroupId),
         2 => Freeze(MoveId),
         3 => CallOff(MoveId),
-        /// With the digest of what the frozen owner has, and the one that the taker sealed.
+        /// With the frozen owner's digest, and the digest that the destination sealed.
         4 => HandOver((MoveId, Hash, Hash)),
         5 => Drop(MoveId),
         6 => Stage((MoveId, Part)),
-        /// With the digest of what the frozen owner has.
+        /// With the frozen owner's digest.
         7 => Seal((MoveId, Hash)),
-        /// With the log time of who handed it over.
+        /// With the log time of the previous owner.
         8 => Adopt((MoveId, UnixMillis)),
         9 => Clear(MoveId),
-        /// Rows go, by their keys, of a slot that the group is without.
+        /// Deletes rows, by key, of a slot that the group does not own.
         10 => Purge(Vec<Vec<u8>>),
-        /// All have gone.
+        /// All such rows have been deleted.
         11 => Purged(()),
     }
 }
 
-/// What a taker lacks of a slot, and has too much.
+/// The rows of a slot that the destination must add and delete.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
     pub put: Vec<Row>,
@@ -55,14 +55,14 @@ pub struct Part {
 }
 
 impl MoveSlots {
-    /// What the group's log time is at least from this entry on (decision 16).
+    /// The minimum log time of the group from this entry on (decision 16).
     pub fn log_time(&self) -> UnixMillis {
         let adopted = |(_, step): &(SlotId, Step)| if let Step::Adopt((_, time)) = step { Some(*time) } else { None };
         self.steps.iter().filter_map(adopted).max().unwrap_or_default()
     }
 }
 
-/// Why a step goes no further.
+/// Why a step fails.
 #[derive(Debug, thiserror::Error)]
 enum Stop {
     #[error(transparent)]
@@ -111,7 +111,8 @@ fn take(
         Step::CallOff(id) => before.call_off(*id)?,
         Step::HandOver((id, own, sealed)) => before.hand_over(*id, *own, *sealed)?,
         Step::Drop(id) => before.drop_kept(*id, !view.has_posted(slot)?)?,
-        // What a move that is over has left here is in the digest, and is written over or deleted as whatever else differs.
+        // Rows left by an earlier move are part of the digest, so they are overwritten or deleted like any other
+        // difference.
         Step::Stage((id, part)) if !held.litter => {
             writes.extend(stage(view, slot, part, &mut held.staged)?);
             before.stage(me, *id)?.0

@@ -1,5 +1,5 @@
-//! Notices for who created a lookout (F46): put into his box by the entry that changed it, or told by a node of
-//! questions that met it; and that he has read them. None of it is an event: what it tells of is one already.
+//! Notices for a lookout's creator (F46). The entry that changes a lookout posts one, and nodes report the queries that
+//! matched it. Posting and reading notices creates no audit event, because the cause already has one.
 
 use std::collections::BTreeMap;
 
@@ -17,13 +17,13 @@ use crate::records::life::{Mailbox, Notice, NoticeKind};
 use crate::records::record::{Dataset, RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// Questions that met lookouts whose owners wish to hear of it.
+/// Queries that matched lookouts whose owners want to be notified.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TellOwners {
     pub met: Vec<Met>,
 }
 
-/// One question that met one lookout: when and where, and not who asked (R26).
+/// One query that matched one lookout. It has the time and place, but not the caller (R26).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Met {
     pub dataset: Dataset,
@@ -32,18 +32,18 @@ pub struct Met {
     pub at: UnixMillis,
     pub port: PortId,
     pub kind: NoticeKind,
-    /// The question's own id.
+    /// The id of the query.
     pub question: RequestId,
 }
 
-/// Somebody has read notices of his in this group.
+/// Marks a user's notices in this group as read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadNotices {
     pub owner: UserId,
     pub numbers: Vec<u64>,
 }
 
-/// Tells of questions. Told again, it tells nothing new.
+/// Posts notices of queries. Repeating it changes nothing.
 pub fn tell(view: &dyn View, command: &TellOwners) -> Read<Effects> {
     let mut notices = Vec::new();
     for met in command.met.iter().take(NOTICES_BATCH_MAX) {
@@ -80,12 +80,13 @@ pub fn read(view: &dyn View, command: &ReadNotices) -> Read<Effects> {
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-/// Who hears of a record: whoever created it. Nobody waits for news of a source list.
+/// The user to notify about a record: its creator. Records from source lists have none.
 pub fn owner(header: &RecordHeader) -> Option<&UserId> {
     (header.kind == RecordKind::Lookout && header.source.is_none()).then_some(&header.created.by)
 }
 
-/// Puts notices into the boxes of whom they are for. All of an entry go in one call, or a box would be written over.
+/// Adds notices to their recipients' mailboxes. An entry must post all of its notices in one call, or a mailbox would
+/// be overwritten.
 pub fn post(view: &dyn View, notices: Vec<(UserId, Notice)>) -> Read<Vec<Write>> {
     let mut boxes: BTreeMap<UserId, Mailbox> = BTreeMap::new();
     for (owner, notice) in notices {
@@ -99,7 +100,7 @@ pub fn post(view: &dyn View, notices: Vec<(UserId, Notice)>) -> Read<Vec<Write>>
     Ok(boxes.into_values().map(Write::PutMailbox).collect())
 }
 
-/// The notice of a change to who created the lookout, if it was another's.
+/// The notice of a change for the lookout's creator, unless the creator made the change.
 pub fn of_change(
     view: &dyn View,
     context: Context,
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn f46_a_question_is_told_once_with_time_and_place_and_without_who_asked() {
+    fn f46_a_query_is_notified_once_with_time_and_place_but_not_the_caller() {
         let mut world = World::default();
         let id = world.created("one");
         let events = world.outbox().len();
@@ -214,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn of_too_many_the_oldest_goes_and_is_counted_if_nobody_read_it() {
+    fn a_full_mailbox_drops_the_oldest_notice_and_counts_it_if_unread() {
         let mut world = World::default();
         let id = world.created("one");
         told(&mut world, vec![met(id, 1, false)]);
@@ -229,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_is_told_to_who_created_it_if_another_made_it() {
+    fn the_creator_is_notified_of_changes_by_others() {
         let mut world = World::default();
         let id = world.created("one");
         let own = world.update(id, 1, "two");

@@ -1,4 +1,4 @@
-//! Put the placement that the cluster is to come to, and note that it has.
+//! Stores the cluster's target placement, and records when it is reached.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ use crate::storage::view::{Effects, Read, View, Write, unreadable};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutPlacement {
     pub id: RequestId,
-    /// The one that stood there when this was chosen; it need not have been reached.
+    /// The placement that was current when this one was chosen. It need not have been reached.
     pub follows: Option<RequestId>,
     pub placement: Placement,
 }
@@ -66,7 +66,7 @@ pub fn rebalance(view: &dyn View, command: &Rebalance) -> Read<Effects> {
     Ok(effects)
 }
 
-/// The placement of this id was reached, and its drained ports leave. Of another one it says nothing.
+/// Marks the placement with this id as reached, and removes its drained ports. Any other id is ignored.
 pub fn reached(view: &dyn View, id: RequestId) -> Read<Effects> {
     let mut writes = Vec::new();
     if let Some(applied) = view.placement()?.filter(|applied| applied.id == id) {

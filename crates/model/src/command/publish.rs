@@ -1,6 +1,6 @@
-//! Publish a checkpoint of the audit log. The entry carries the roots that the group's replicas have at one size, and each replica
-//! compares its own: one that is alone with its root stops, and where no majority has one root nothing is appended any more, since
-//! nobody could say whose log the evidence is (AppendOnlyAudit).
+//! Publishes a checkpoint of the audit log. The entry carries the replicas' roots at one size, and each replica
+//! compares its own. A replica that differs from the majority stops. If no root has a majority, nothing more is
+//! appended, because no log is authoritative (AppendOnlyAudit).
 
 use serde::{Deserialize, Serialize};
 
@@ -18,12 +18,12 @@ use crate::storage::view::{Effects, Read, View, ViewError, Write};
 /// What the group's leader found and signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Publish {
-    /// Events of the whole log; the root is that of the year in which it reached this size.
+    /// The size of the whole log. The root is that of the year in which the log reached this size.
     pub size: u64,
-    /// The roots that voters have at that size; who did not answer is missing.
+    /// The voters' roots at that size. Voters that did not answer are omitted.
     pub roots: Vec<(NodeId, Hash)>,
     pub voters: u16,
-    /// The signed checkpoint of that size, with the cosignatures that it has. None: the roots say that nothing may be signed.
+    /// The signed checkpoint for that size, with its cosignatures. `None` if the roots do not allow signing.
     pub note: Option<String>,
 }
 
@@ -53,7 +53,7 @@ pub fn decide(view: &dyn View, context: Context, command: &Publish) -> Read<Effe
             }
         }
         Verdict::Split => published.split_at = published.split_at.or(Some(size)),
-        // Cosignatures come to a checkpoint that stands already.
+        // Cosignatures can be added to an existing checkpoint.
         Verdict::Unknown => {
             if let Some((note, root)) = command.note.as_ref().zip(own_root(view, &shards, size)?) {
                 cosign(&mut published, &shards, (size, root), note);
@@ -101,7 +101,7 @@ fn read_note(shards: &Shards, (size, root): (u64, Hash), note: &str) -> Option<N
 fn publish(published: &mut Published, shards: &Shards, (size, root): (u64, Hash), note: &str) {
     let latest = published.latest.as_ref().map_or(0, |latest| latest.size);
     let year = shards.at(size).year;
-    // Each year to its end, so that none is left without its final checkpoint.
+    // Publish each year to its end, so that every year gets a final checkpoint.
     let grows = size > latest || published.latest.is_none();
     if grows && shards.published_next(latest).year == year && read_note(shards, (size, root), note).is_some() {
         if shards.at(latest).year != year {
@@ -112,7 +112,7 @@ fn publish(published: &mut Published, shards: &Shards, (size, root): (u64, Hash)
     cosign(published, shards, (size, root), note);
 }
 
-/// Takes over what witnesses cosigned of the year that is published, and never an older one for a newer.
+/// Stores cosignatures for the year being published. An older checkpoint never replaces a newer one.
 fn cosign(published: &mut Published, shards: &Shards, (size, root): (u64, Hash), note: &str) {
     let Some(read) = read_note(shards, (size, root), note) else { return };
     // The first signature is the log's.
@@ -177,7 +177,7 @@ mod tests {
             world.apply(&system(publish(size, &[root, root], Some(note(size, root, false)))));
             assert_eq!(sizes(&world), (Some(at), None, None));
         }
-        // Cosignatures come later, without roots, to what stands.
+        // Cosignatures for the existing checkpoint arrive later, without roots.
         let two = root(&world, 2);
         world.apply(&system(publish(2, &[], Some(note(2, two, true)))));
         assert_eq!(sizes(&world), (Some(3), Some(2), None));
@@ -188,13 +188,13 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_that_is_alone_with_its_root_stops_and_one_whose_log_is_shorter_too() {
+    fn a_replica_with_a_minority_root_or_a_shorter_log_stops() {
         let mut world = world(3);
         let other = [9; 32];
         let stops = world.try_apply(&system(publish(3, &[other, other], Some(note(3, other, false)))));
         assert!(stops.is_err_and(|error| error.0.contains("another audit log")));
         assert!(world.try_apply(&system(publish(4, &[other, other], None))).is_err());
-        // One that differs among three stops by itself; the others go on.
+        // The one replica of three that differs stops itself, and the others continue.
         let own = root_of(&world, 3);
         world.apply(&system(publish(3, &[own, own, other], Some(note(3, own, false)))));
         assert_eq!(sizes(&world), (Some(3), None, None));
@@ -212,7 +212,7 @@ mod tests {
         assert!(matches!(refused, Outcome::Refused(refusal) if refusal.code == RefusalCode::AuditSplit));
     }
 
-    /// What witnesses cosigned last of a year is kept for ever, and a year is published to its end before the next one is.
+    /// A year's last cosigned checkpoint is kept permanently, and a year is published to its end before the next.
     #[test]
     fn a_year_is_closed_by_its_final_checkpoint_before_the_next_one_is_published() {
         let mut world = world(3);
@@ -234,7 +234,7 @@ mod tests {
         assert_eq!(sign(3, 3, true), (Some(3), None));
         assert_eq!(sign(5, 2, false), (Some(5), Some(3)));
         assert_eq!(sizes(&world), (Some(5), None, None), "cosignatures are of a year");
-        // Those that come too late for a year are not taken for the next one's.
+        // Late cosignatures for one year are not mistaken for the next year's.
         let three = root_of(&world, 3);
         world.apply(&system(publish(3, &[], Some(note(3, three, true)))));
         assert_eq!(sizes(&world), (Some(5), None, None));

@@ -1,4 +1,4 @@
-//! Put a reference table, as a whole (F30).
+//! Replaces a reference table (F30).
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutTable {
     pub table: TableName,
-    /// All of them: what is not among them is in force no more.
+    /// All entries. Any that is omitted is no longer in force.
     pub entries: Vec<Entry>,
     /// 0: nobody has put it yet.
     pub expected_version: u64,
@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_version_takes_the_place_of_the_one_that_was_looked_at() {
+    fn a_table_replaces_only_the_expected_version() {
         let mut world = World::directory();
         let first = put(&mut world, &["2504", "2304"], 0);
         let outcome = world.apply(&first);

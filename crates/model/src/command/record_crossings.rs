@@ -1,5 +1,5 @@
-//! Record what an officer decided of those who stood at his lane: a crossing for each, all of them in one entry, so
-//! that a retry meets either all of them or none.
+//! Records an officer's decision on the travellers at a lane. Each gets a crossing, all in one log entry, so a retry
+//! finds either all of them or none.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -19,13 +19,13 @@ use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordCrossings {
-    /// By their places: the ids are those of [`RecordId::of_request_at`].
+    /// In party order. The ids come from [`RecordId::of_request_at`].
     pub drafts: Vec<Draft>,
     pub event: EventDraft,
 }
 
-/// Crossings are level 1 and the officer's agency's. The same request with other travellers is a reused request id, and
-/// none of them is recorded.
+/// Crossings are level 1 and belong to the officer's agency. A request id that is reused with other travellers is
+/// refused, and none of them is recorded.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordCrossings) -> Read<Effects> {
     let RecordCrossings { drafts, event } = command;
     let first = RecordId::of_request(envelope.request);
@@ -54,7 +54,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// What tells the travellers of one call from those of another.
+/// A digest that identifies the travellers of one call.
 pub(super) fn content(drafts: &[Draft]) -> Token {
     let digest = drafts.iter().fold(Sha256::new(), |digest, draft| digest.chain_update(draft.content.0)).finalize();
     let mut content = [0; 16];
@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_but_crossings_of_ones_own_agency_is_recorded_so() {
+    fn only_crossings_of_the_callers_agency_are_recorded() {
         let change = |change: fn(&mut Draft)| {
             let mut world = World::default();
             let mut envelope = crossings(&mut world, &["ann", "ben"]);
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crossing_that_is_removed_is_found_no_more() {
+    fn a_removed_crossing_is_no_longer_found() {
         let mut world = World::default();
         let envelope = crossings(&mut world, &["ann"]);
         world.apply(&envelope);

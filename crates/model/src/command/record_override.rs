@@ -1,4 +1,4 @@
-//! Record an override of a lookout. Its id is derived from the request id, so a retry meets the same override.
+//! Records an override of a lookout. Its id is derived from the request id, so a retry finds the same override.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +21,8 @@ use crate::storage::view::{Effects, Read, View, Write, unreadable};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordOverride {
     pub draft: OverrideDraft,
-    /// The version of the lookout that the person was compared with. What tells them apart is sealed, so the node compares
-    /// it before it proposes; another version by now is refused here.
+    /// The version of the lookout that the person was compared with. The identifiers are encrypted, so the node
+    /// compares them before proposing, and the command is refused if the version has changed since.
     pub seen_version: u64,
     pub event: EventDraft,
 }
@@ -63,7 +63,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// Makes room for one more: what is out of force longest goes. Its events stay in the audit log.
+/// Makes room for one more override by deleting the one that has been out of force longest. Its events stay in the
+/// audit log.
 fn room(there: &[StoredOverride], now: UnixMillis) -> Result<Vec<Write>, Refusal> {
     if there.len() < OVERRIDES_MAX {
         return Ok(Vec::new());
@@ -83,7 +84,7 @@ fn recorded(context: Context, envelope: &Envelope, command: &RecordOverride) -> 
     let recorded = stamp(context, envelope)?;
     let agency = envelope.caller.as_ref().map(|caller| caller.agency.clone());
     let agency = agency.ok_or_else(|| Refusal::new(RefusalCode::Invalid, "an override needs a caller"))?;
-    // Without `..`: a new field must be decided on here.
+    // No `..`, so that a new field must be handled here.
     let OverrideDraft { id, dataset, lookout, expires, content: _, sealed } = command.draft.clone();
     let made_for = command.seen_version;
     let header = OverrideHeader { id, dataset, lookout, made_for, recorded, agency, expires, ended: None };
@@ -105,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stands_beside_its_lookout_under_who_recorded_it_and_a_retry_changes_nothing() {
+    fn an_override_is_stored_with_its_author_and_a_retry_changes_nothing() {
         let mut world = World::default();
         let lookout = world.created("one");
         let record = world.record_override(lookout, 1, 1_000);
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_has_expired_by_log_time_or_would_last_too_long_is_refused() {
+    fn an_expired_or_overlong_override_is_refused() {
         let mut world = World::default();
         let lookout = world.created("one");
         for valid_ms in [0, OVERRIDE_VALID_MAX_MS + 2] {
@@ -167,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_lookout_gives_up_what_is_out_of_force_and_nothing_else() {
+    fn a_full_lookout_evicts_only_overrides_that_are_out_of_force() {
         let mut world = World::default();
         let lookout = world.created("one");
         let mut ids: Vec<OverrideId> = Vec::new();

@@ -1,4 +1,4 @@
-//! Applied once: the memory of request ids, and the ground that every change of one record stands on.
+//! Exactly-once application: request id deduplication, and the common steps of every change to one record.
 
 use std::collections::BTreeMap;
 
@@ -22,12 +22,12 @@ use crate::records::feed::Change;
 use crate::records::record::{RecordKind, Stamp, StoredRecord};
 use crate::storage::view::{Effects, Read, Timed, View, Write};
 
-/// Remembered requests that one write forgets at most, so that the memory shrinks as fast as it grows.
+/// The maximum number of expired requests that one write prunes, which is enough to keep up with growth.
 const FORGET_MAX: usize = 4;
 /// What the change of one record usually writes besides its tokens. A write is large, so its list should not grow.
 const FURTHER_WRITES: usize = 8;
 
-/// What a request comes to when it is decided: what is written, what is answered, what other groups are told.
+/// A decided request: its writes, its outcome, and its messages to other groups.
 pub struct Decided {
     pub writes: Vec<Write>,
     pub outcome: Outcome,
@@ -45,8 +45,8 @@ impl Decided {
 /// The address of change events. Posting replaces it with the home log of the slot.
 pub const AUDIT: GroupId = GroupId::Audit(0);
 
-/// The effects of a change of one record, under the request that asked for it: refused when too old, answered from
-/// memory when it was applied before, else decided, audited through the outbox and remembered.
+/// Applies a change to one record once per request. An expired request is refused, and a repeated one gets its stored
+/// outcome. Otherwise the change is decided, audited through the outbox and remembered.
 pub fn once(
     view: &dyn View,
     context: Context,
@@ -71,8 +71,8 @@ pub fn once(
     })
 }
 
-/// The same for a group that is known to be the right one: slots are records groups' alone, and in the directory they only tell
-/// its memories apart, and its lanes.
+/// The same for a group that is known to be the right one. Only records groups own slots; the directory uses them only
+/// to partition its remembered requests and its queues.
 pub fn once_here(
     view: &dyn View,
     context: Context,
@@ -140,21 +140,22 @@ fn remembered_as(command: &Command) -> u16 {
     }
 }
 
-/// Where the lanes of a slot begin. A receiver tells lanes apart by where they begin, and a records group has this slot too: the
-/// directory's begin beyond all slots, or what one group posts would be taken for what the other had posted before.
+/// The source id of a slot's queues. A receiver identifies queues by source, and a records group has the same slot
+/// number, so the directory's ids start above all slots. Otherwise one group's messages would be dropped as duplicates
+/// of the other's.
 fn lanes_of(group: GroupId, slot: SlotId) -> SlotId {
     let apart = group == GroupId::Directory && !planted(KnownBug::LanesOfTwoGroups);
     if apart { SlotId(SLOTS + slot.0) } else { slot }
 }
 
-/// A refusal before anything was decided: nothing changes but the evidence.
+/// A refusal before any decision. It writes only the audit event.
 fn refused(view: &dyn View, slot: SlotId, event: Option<&EventDraft>, refusal: Refusal) -> Read<Effects> {
     let event = event.map(|event| told(event, Verdict::Refused, Some(refusal.code), Vec::new()));
     Ok(Effects { writes: post(view, slot, Vec::from_iter(event))?, outcome: Outcome::Refused(refusal) })
 }
 
-/// The refusal of what its giver has not signed: an event of its own, since a member let it in that should have looked (T16). Nothing is
-/// remembered of it: the same request may come again, signed.
+/// Refuses a grant without a valid signature. This has its own event, because a node should have refused it first
+/// (T16). It is not remembered, so the same request can be retried with a signature.
 fn unsigned(view: &dyn View, slot: SlotId, event: Option<&EventDraft>, fault: SignatureFault) -> Read<Effects> {
     let refusal = Refusal::new(RefusalCode::SignatureRefused, fault.text());
     let Some(event) = event else { return refused(view, slot, None, refusal) };
@@ -169,7 +170,7 @@ pub fn misplaced(view: &dyn View, context: Context, slot: SlotId) -> Read<Option
     misplaced_among(view, context, [slot])
 }
 
-/// The same of a command about many slots: of the first one that is not.
+/// The same for a command with many slots. It refuses the first slot that is not this group's.
 pub fn misplaced_among(
     view: &dyn View,
     context: Context,
@@ -189,13 +190,13 @@ pub fn misplaced_among(
     Ok(None)
 }
 
-/// Whether a record that a group has is not its to change: its slot is frozen, has left, or has not come yet. Whoever owns it next does what is
-/// left undone.
+/// Whether a stored record must not be changed here because its slot is frozen, has left or has not arrived yet. The
+/// next owner does the remaining work.
 pub fn is_on_its_way(view: &dyn View, id: RecordId) -> Read<bool> {
     Ok(view.held(id.slot())?.is_some_and(|held| held.holding.answer() != Answer::Take))
 }
 
-/// The event with what came of the change. A change's event is durable by the outbox of its own entry.
+/// Adds a change's outcome to its event. The event is made durable by the outbox write in the same log entry.
 pub fn told(
     event: &EventDraft,
     verdict: Verdict,
@@ -215,7 +216,7 @@ pub fn post(view: &dyn View, slot: SlotId, events: Vec<EventDraft>) -> Read<Vec<
     post_to(view, slot, events.into_iter().map(|event| (AUDIT, Message::Audit(event))).collect())
 }
 
-/// The same for what a group posts of itself, beside any request that is remembered.
+/// The same for events that a group posts on its own, outside any remembered request.
 pub fn post_here(
     view: &dyn View,
     context: Context,
@@ -225,13 +226,13 @@ pub fn post_here(
     post_to(view, lanes_of(context.group, slot), messages)
 }
 
-/// Puts messages into the outbox of a slot, each behind those that are in its lane. All that an entry posts from one
-/// slot goes in one call, or two messages would take the same place.
+/// Appends messages to their queues in a slot's outbox. An entry must post all of a slot's messages in one call, or two
+/// would get the same sequence number.
 pub fn post_to(view: &dyn View, slot: SlotId, messages: Vec<(GroupId, Message)>) -> Read<Vec<Write>> {
     in_lanes(view, slot, messages.into_iter().map(|(to, message)| (Destination::Group(to), message)))
 }
 
-/// The same to slots, whichever groups own them: their lanes are none of those to groups.
+/// The same for messages to slots, whichever groups own them. These use separate queues from messages to groups.
 pub fn post_to_slots(view: &dyn View, slot: SlotId, messages: Vec<(SlotId, Message)>) -> Read<Vec<Write>> {
     in_lanes(view, slot, messages.into_iter().map(|(to, message)| (Destination::Slot(to), message)))
 }
@@ -252,8 +253,8 @@ fn in_lanes(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Desti
     Ok(writes)
 }
 
-/// The writes of a record's new version: the record, its tokens, its deadlines, and of a lookout search's feed. Crossings
-/// are found newest first, since a commuter has a thousand.
+/// The writes for a record's new version: the record, its tokens, its deadlines and, for a lookout, the search feed.
+/// Crossings are indexed newest first, because a commuter can have a thousand.
 pub fn put(before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write> {
     let mut writes = Vec::with_capacity(after.header.tokens.len() + FURTHER_WRITES);
     put_into(&mut writes, before, after);
@@ -276,18 +277,18 @@ pub(super) fn put_into(writes: &mut Vec<Write>, before: Option<&StoredRecord>, a
     };
     writes.extend(old.iter().filter(|token| !new.contains(token)).map(delete));
     writes.extend(new.iter().filter(|token| !old.contains(token)).map(put));
-    // A warning that was given is not given again: what both versions have stays as it stands.
+    // Deadlines common to both versions are left alone, so that a warning is not repeated.
     let (old, new) = (before.map(|before| before.header.life.deadlines()).unwrap_or_default(), header.life.deadlines());
     writes.extend(old.iter().filter(|at| !new.contains(at)).map(|at| Write::DeleteDeadline(*at, dataset, id)));
     writes.extend(new.iter().filter(|at| !old.contains(at)).map(|at| Write::PutDeadline(*at, dataset, id)));
-    // What no search finds would only be in the way of questions until it is looked at.
+    // Only lookouts are indexed. Other records in the feed would just slow down queries until they were processed.
     if header.kind == RecordKind::Lookout {
         writes.push(Write::Feed(Change { dataset, id, version: header.version }));
     }
     writes.push(Write::PutRecord(after));
 }
 
-/// What a change of a record by somebody writes and comes to, with the notice to who created it.
+/// The writes and outcome of a user's change to a record, including the notice to its creator.
 pub fn replace(
     view: &dyn View,
     context: Context,
@@ -302,7 +303,7 @@ pub fn replace(
     Ok((writes, changed))
 }
 
-/// Who is doing this, by log time.
+/// The caller's stamp, at log time.
 pub fn stamp(context: Context, envelope: &Envelope) -> Result<Stamp, Refusal> {
     let caller = envelope.caller.as_ref();
     let caller = caller.ok_or_else(|| Refusal::new(RefusalCode::Invalid, "a change of a record needs a caller"))?;

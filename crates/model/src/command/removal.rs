@@ -1,5 +1,5 @@
-//! Ask for the removal of a record. Where it takes two persons, the first word is kept with the record and that of
-//! another removes it, so that nothing is deleted unseen by one.
+//! Requests the removal of a record. If that needs two people, the first request is stored with the record and a second
+//! person's request removes it, so that no one can delete it unobserved.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,13 +20,13 @@ use crate::storage::view::{Effects, Read, View};
 pub struct RequestRemoval {
     pub dataset: Dataset,
     pub id: RecordId,
-    /// The version that the writer saw; None: whichever is there.
+    /// The version that the writer saw. `None` accepts any version.
     pub expected_version: Option<u64>,
     pub event: EventDraft,
 }
 
-/// What it comes to depends on the log alone: a word that comes second completes the removal, whoever thought that he
-/// was the first.
+/// The outcome depends only on log order: the second request completes the removal, even if its sender expected to be
+/// first.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RequestRemoval) -> Read<Effects> {
     once(view, context, envelope, (command.id, None), &command.event, || {
         let before = match own(envelope, current(view, command.dataset, command.id, command.expected_version)?) {
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn another_content_withdraws_the_first_word_and_so_does_a_refusal() {
+    fn an_edit_or_a_refusal_withdraws_the_removal_request() {
         let mut world = World::default();
         let id = world.created("one");
         let (ask, update) = (world.ask_removal(id), world.update(id, 2, "two"));

@@ -1,5 +1,5 @@
-//! Take a record out of force. Its versions stay readable in its history. Where it takes two persons, another has asked
-//! for it before (`removal.rs`).
+//! Takes a record out of force. Its versions stay readable in its history. If removal needs two people, the other must
+//! have requested it first (`removal.rs`).
 
 use serde::{Deserialize, Serialize};
 
@@ -41,7 +41,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// Whether the word of who asks now is enough to remove a record: one person's is, or another asked before.
+/// Whether the caller's request is enough to remove a record, because it needs only one person or another has already
+/// asked.
 pub fn is_second(envelope: &Envelope, record: &StoredRecord) -> bool {
     let asked = record.header.life.removal.as_ref();
     let by = envelope.caller.as_ref().map(|caller| &caller.user);
@@ -61,14 +62,14 @@ pub(super) fn may_remove(view: &dyn View, envelope: &Envelope, record: &StoredRe
     Ok(is_second(envelope, record))
 }
 
-/// Why a record must stay, if it must: something holds it (Retained).
+/// Refuses the removal if the record has a hold (Retained).
 pub fn held(record: &StoredRecord) -> Option<Refusal> {
     let matters: Vec<&str> = record.header.life.holds.iter().map(|hold| hold.matter.as_str()).collect();
     let text = || format!("the record is kept for {}", matters.join(", "));
     (!matters.is_empty()).then(|| Refusal::new(RefusalCode::Held, text()))
 }
 
-/// The removal of a record, unless something holds it.
+/// Removes a record, unless it has a hold.
 pub fn gone(
     view: &dyn View,
     context: Context,

@@ -1,5 +1,5 @@
-//! Bodies are sealed anew under a newer key, in the background. Nothing that anybody reads of them changes: no version, no stamp, and
-//! no event but that of whoever rotated the keys.
+//! Re-encrypts bodies under a newer key, in the background. Readers see no change: there is no new version or stamp,
+//! and the only event is that of the key rotation itself.
 
 use std::collections::BTreeMap;
 
@@ -25,13 +25,13 @@ pub struct Reseal {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Resealed {
     pub body: Body,
-    /// Key and nonce of the body that was opened: another one that stands there by now is left alone.
+    /// The key and nonce of the ciphertext that was decrypted. If the stored one differs by now, it is left alone.
     pub from: (u32, [u8; 12]),
     pub sealed: Sealed,
 }
 
 impl Resealed {
-    /// Puts it in the place of what was opened; whether that stands there still.
+    /// Replaces the stored ciphertext if it is still the one that was decrypted, and returns whether it was.
     fn replaces(&self, there: &mut Sealed) -> bool {
         let is_that = (there.key, there.nonce) == self.from;
         if is_that {
@@ -41,7 +41,7 @@ impl Resealed {
     }
 }
 
-/// Each body by itself: those that changed meanwhile stay as they are.
+/// Handles each body independently, skipping those that have changed meanwhile.
 pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
     // One row has both factors of an account.
     let (mut writes, mut credentials) = (Vec::new(), BTreeMap::<UserId, Credential>::new());
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn each_version_is_sealed_anew_once_and_nothing_else_of_it_changes() {
+    fn each_version_is_re_encrypted_once_and_otherwise_unchanged() {
         let mut world = World::default();
         let id = world.created("one");
         let update = world.update(id, 1, "two");
@@ -186,7 +186,7 @@ mod tests {
             let after = at(&world, version);
             assert_eq!((&after.header, &after.sealed), (&before.header, &anew(7)));
             assert_eq!(world.posts(), posts, "no event");
-            // Whoever opened it before comes too late.
+            // A re-encryption based on the earlier ciphertext has no effect.
             world.apply(&reseal(body, &before.sealed, 8));
             assert_eq!(at(&world, version).sealed, anew(7));
         }
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn an_override_is_sealed_anew_and_one_that_was_replaced_is_left_alone() {
+    fn an_override_is_re_encrypted_unless_it_was_replaced() {
         let mut world = World::default();
         let lookout = world.created("one");
         let record = world.record_override(lookout, 1, 1_000_000);
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_and_both_of_its_factors_are_sealed_anew_at_once_and_a_password_that_was_set_meanwhile_stays() {
+    fn an_account_and_its_factors_are_re_encrypted_together_and_a_newer_password_stays() {
         let mut world = World::with_people();
         let officer = UserId::new("officer").expect("code");
         let factors = Factors { password: sealed("hash"), codes: sealed("codes"), set: UnixMillis(0) };
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_of_data_stays_what_it_is_under_another_root_key() {
+    fn a_data_key_is_unchanged_under_a_new_root_key() {
         let mut world = World::directory();
         let bucket = Bucket { set: KeySet::Tecs, expires: Month(1) };
         let wrapped = Sealed { ciphertext: vec![0; WRAPPED_KEY_BYTES], ..sealed("") };

@@ -1,7 +1,6 @@
-//! Root keys take each other's place: nodes say which they have, an administrator puts a newer one in force, and each
-//! group says when nothing of it stands under an earlier one any more. What was sealed under one that was replaced is
-//! refused from that moment: no row comes under it behind the back of whoever seals all anew, and once nothing stands
-//! under a root key, nothing ever will again.
+//! Root key rotation. Nodes report the keys that they have, an administrator puts a newer one in force, and each group
+//! reports when it has no data under earlier keys. From the moment of replacement, ciphertext under a replaced key is
+//! refused. Re-encryption therefore misses no row, and a key that is out of use stays so.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +13,7 @@ use crate::command::{Command, Outcome};
 use crate::keys::root_register::{RootMark, RootRegister};
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// A node says what it was started with.
+/// A node's report of the root keys that it was started with.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HoldRootKeys {
     pub node: NodeId,
@@ -25,11 +24,11 @@ pub struct HoldRootKeys {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplaceRootKey {
     pub by: RootMark,
-    /// The members of the cluster, as whoever asks sees them.
+    /// The members of the cluster, as the proposer sees them.
     pub members: BTreeSet<NodeId>,
 }
 
-/// Of a group all was looked at, and nothing stood under a root key before this one.
+/// Reports that a full scan of a group found no data under root keys before this one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClearRootKeys {
     pub group: GroupId,
@@ -45,7 +44,7 @@ pub fn hold(view: &dyn View, command: &HoldRootKeys) -> Read<Effects> {
 pub fn replace(view: &dyn View, context: Context, command: &ReplaceRootKey) -> Read<Effects> {
     let (mut register, by) = (view.root_register()?, command.by);
     if by.id == register.in_force {
-        // A request that is repeated finds it done.
+        // A retry finds the key already in force.
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
     }
     if by.id < register.in_force {
@@ -53,7 +52,7 @@ pub fn replace(view: &dyn View, context: Context, command: &ReplaceRootKey) -> R
         return Ok(Effects::refused(RefusalCode::WrongState, text));
     }
     if view.scale()?.open().is_some() {
-        // What stands under an earlier key could go to a group that has said that it has nothing of the sort.
+        // A slot move could carry data under an earlier key into a group that has already reported itself clear.
         return Ok(Effects::refused(
             RefusalCode::WrongState,
             "slots are being moved; wait for it (`portcullis slots status`)",
@@ -91,8 +90,8 @@ fn put(register: RootRegister) -> Effects {
     Effects { writes: vec![Write::PutRootRegister(register)], outcome: Outcome::Done(()) }
 }
 
-/// The refusal of what was sealed under a root key that was replaced, by a node that had not heard of it yet. Nothing
-/// is remembered of it: sealed anew, the same request may come again.
+/// Refuses ciphertext under a replaced root key, from a node that had not learned of the replacement. The refusal is
+/// not remembered, so the same request can be re-encrypted and retried.
 pub fn outdated(view: &dyn View, command: &Command) -> Read<Option<Refusal>> {
     let sealed = command.spec().under_root_key;
     if sealed.is_empty() {
@@ -166,7 +165,7 @@ mod tests {
         assert_eq!(cleared(&mut world, GroupId::Directory, 1), 1, "there is no earlier one");
         replaced(&mut world, mark(2));
         assert_eq!(cleared(&mut world, GroupId::Directory, 2), 1);
-        // What was looked at before counts for nothing once there is another.
+        // Earlier scans no longer count once the key is replaced again.
         replaced(&mut world, mark(3));
         for (group, in_force, oldest) in [
             (GroupId::Records(0), 3, 1),
@@ -179,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_sealed_under_a_replaced_root_key_is_refused_and_may_come_again() {
+    fn ciphertext_under_a_replaced_root_key_is_refused_and_can_be_retried() {
         let mut world = World::with_people();
         let under = |key: u32| Sealed { key, ciphertext: vec![0; WRAPPED_KEY_BYTES], ..sealed("") };
         let personal = |key| UserChange::Personal(SealedPersonal { content: Token([7; 16]), sealed: under(key) });

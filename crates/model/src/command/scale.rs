@@ -1,4 +1,4 @@
-//! What an operator orders of the directory: a records group or an audit group more, and that slots go to a group.
+//! An operator's orders to the directory: add a records group or an audit group, or move slots to a group.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddGroup {
-    /// The next one.
+    /// The next free group number.
     pub number: u16,
     /// Its first voters, with their addresses.
     pub founders: BTreeMap<NodeId, String>,
@@ -26,7 +26,7 @@ pub struct AddGroup {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddAuditGroup {
-    /// The next one.
+    /// The next free group number.
     pub number: u16,
     pub group: Added,
 }
@@ -34,7 +34,7 @@ pub struct AddAuditGroup {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderMove {
     pub order: Order,
-    /// The one that stood there when this was made.
+    /// The order that was current when this one was made.
     pub follows: Option<RequestId>,
 }
 
@@ -48,7 +48,7 @@ pub(super) fn unfit(text: impl Into<String>) -> Read<Effects> {
     Ok(Effects::refused(RefusalCode::WrongState, text))
 }
 
-/// A group that is there is there.
+/// Adding a group that already exists changes nothing.
 pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders }: &AddGroup) -> Read<Effects> {
     let cluster = match at_home(view, context)? {
         Ok(cluster) => cluster,
@@ -75,7 +75,7 @@ pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders 
     done(writes)
 }
 
-/// One that is there for the same region is there, with the founders that it has.
+/// Adding a group that already exists for the same region changes nothing, and keeps its founders.
 pub fn add_audit_group(
     view: &dyn View,
     context: Context,
@@ -123,7 +123,7 @@ pub(super) fn refuse_move(view: &dyn View, follows: Option<RequestId>) -> Read<O
     if scale.open().is_some() || scale.order.map(|last| last.id) != follows {
         return Ok(Some("another move is under way; wait for it (`portcullis slots status`), or stop it"));
     }
-    // A group that has said that it needs an earlier root key no more must not be given what does.
+    // A group that has reported itself clear of an earlier root key must not receive data under that key.
     let is_rotating = !view.root_register()?.earlier().is_empty();
     Ok(is_rotating.then_some("the root key is being replaced; wait until no earlier one is needed any more"))
 }
@@ -139,7 +139,7 @@ pub fn stop(view: &dyn View, id: RequestId) -> Read<Effects> {
     change(view, id, |order| Order { stopped: true, ..order })
 }
 
-/// Of another order it says nothing.
+/// Marks the order with this id as settled. Any other id is ignored.
 pub fn settled(view: &dyn View, id: RequestId) -> Read<Effects> {
     change(view, id, |order| Order { settled: true, ..order })
 }

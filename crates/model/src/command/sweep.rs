@@ -1,5 +1,5 @@
-//! Deadlines that have passed take effect: by an entry of the log, so that no replica's clock
-//! decides. Whoever leads the group names what is due; what is not, by log time, or was swept before, stays as it is.
+//! Applies deadlines that have passed. This uses a log entry, so that no replica's clock decides. The group's leader
+//! lists what is due; anything not yet due by log time, or already swept, is unchanged.
 
 use std::collections::BTreeSet;
 
@@ -22,13 +22,12 @@ use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SweepDeadlines {
-    /// At most `SWEEP_MAX` are looked at.
+    /// At most `SWEEP_MAX` are processed.
     pub due: Vec<Due>,
     pub event: EventDraft,
 }
 
-/// Lookouts whose time on primary is over go off it, and stay records. Of those whose term ends soon who created them
-/// is told.
+/// Takes expired lookouts off primary, keeping their records, and notifies the creators of those that expire soon.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &SweepDeadlines) -> Read<Effects> {
     let stamp = match stamp(context, envelope) {
         Ok(stamp) => stamp,
@@ -67,7 +66,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-/// What who created a lookout is told of its deadline.
+/// The notice to a lookout's creator about its deadline.
 fn notice(before: &StoredRecord, ended: Option<&StoredRecord>, at: UnixMillis, cause: RequestId) -> Notice {
     let header = &ended.unwrap_or(before).header;
     let approved = before.header.life.primary.as_ref().is_some_and(|place| place.stage == Stage::Approved);

@@ -171,7 +171,7 @@ impl World {
         (self.all(SESSION_SEQUENCES).len(), self.all(SESSIONS_BEGUN).len())
     }
 
-    /// The indexes of the leaves that are found by something, in order.
+    /// The indexes of the leaves under a lookup key, in order.
     pub fn found(&self, way: &FoundBy) -> Vec<u64> {
         self.state().leaves_found(std::slice::from_ref(way), 0, usize::MAX).expect("reads").rows
     }
@@ -183,7 +183,7 @@ impl World {
         ids
     }
 
-    /// What was published of a year when the next one was.
+    /// A year's final publication state.
     pub fn closed(&self, year: u16) -> Option<Published> {
         self.all(CLOSED_YEARS).remove(&year)
     }
@@ -264,7 +264,7 @@ impl World {
         self.envelope(Command::RequestRemoval(command))
     }
 
-    /// One asks for it, and another completes it.
+    /// One user requests the removal, and another completes it.
     pub fn removed_by_two(&mut self, id: RecordId) {
         let words = [self.ask_removal(id), asked_by("supervisor", self.remove(id, None))];
         words.iter().for_each(|word| assert!(matches!(self.apply(word), Outcome::Changed(_))));
@@ -366,7 +366,7 @@ pub fn caller() -> Caller {
     }
 }
 
-/// The same envelope of somebody else of the agency.
+/// The same envelope from another user of the agency.
 pub fn asked_by(user: &str, mut envelope: Envelope) -> Envelope {
     envelope.caller = Some(Caller { user: UserId::new(user).expect("code"), ..caller() });
     envelope

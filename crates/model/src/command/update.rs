@@ -27,7 +27,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     once(view, context, envelope, request, &command.event, || change(view, context, envelope, command))
 }
 
-/// The change, whoever must agree to it.
+/// Applies the change, without checking for a second person.
 pub(super) fn change(
     view: &dyn View,
     context: Context,
@@ -78,8 +78,8 @@ pub fn current(
     })
 }
 
-/// The record that somebody changes, if it is his agency's (R20). Whether he may see it at all is known to the node that he
-/// asked, which tells him no more than that there is none.
+/// Checks that the record belongs to the caller's agency (R20). The receiving node has already checked visibility, and
+/// reports a hidden record as nonexistent.
 pub fn own(envelope: &Envelope, record: Result<StoredRecord, Refusal>) -> Result<StoredRecord, Refusal> {
     let record = record?;
     match &envelope.caller {
@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_and_what_was_removed_read_the_same() {
+    fn missing_and_removed_records_give_the_same_refusal() {
         let mut world = World::default();
         let missing = world.update(crate::base::ids::RecordId([9; 16]), 1, "x");
         let id = world.created("one");

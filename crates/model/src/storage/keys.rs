@@ -22,7 +22,7 @@ use crate::records::life::Due;
 use crate::records::record::Dataset;
 use crate::storage::view::Timed;
 
-/// Of a spool: whose it is, and up to where it was uploaded.
+/// A spool's owner, and how far it was uploaded.
 pub const SPOOL_HEAD: &[u8] = &[0x05];
 /// The tables of feature level 4 that a restore empties in every group; see [`t::dropped_by_restore`].
 pub const OF_AN_EPOCH: [&[u8]; 6] =
@@ -188,7 +188,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn an_override_stands_below_its_record_and_is_checked_when_a_state_is_read() {
+    fn an_override_is_keyed_under_its_record_and_is_checked_when_a_state_is_read() {
         let (id, own) = (RecordId([3; 16]), OverrideId([4; 16]));
         let key = override_of(Dataset::Tecs, id, own);
         assert!(key.starts_with(&overrides(Dataset::Tecs, id)) && key.ends_with(&own.0));
@@ -196,7 +196,7 @@ mod tests {
         assert!(is_framed(&key));
     }
 
-    /// The tree of a log that was stored before there were years is that of its first year.
+    /// The tree of a log from before the split by year is the tree of its first year.
     #[test]
     fn the_first_year_has_the_rows_that_the_whole_log_had() {
         let node = Node { level: 3, index: 5 };
@@ -231,7 +231,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn keys_give_back_what_they_were_made_of(id: [u8; 16], number: u64, at: u64, slot: u16) {
+        fn keys_round_trip(id: [u8; 16], number: u64, at: u64, slot: u16) {
             let id_ = RecordId(id);
             prop_assert_eq!(record_id(&record(Dataset::Tecs, id_)), Some(id_));
             prop_assert_eq!(token_record(&token(Token(id), Dataset::Apis, id_)), Some((Dataset::Apis, id_)));
@@ -260,7 +260,7 @@ mod tests {
         }
 
         #[test]
-        fn order_of_keys_is_order_of_numbers(a: u64, b: u64) {
+        fn keys_sort_in_numeric_order(a: u64, b: u64) {
             let deadline = |at| deadline(UnixMillis(at), Dataset::Tecs, RecordId([7; 16]));
             prop_assert_eq!(deadline(a).cmp(&deadline(b)), a.cmp(&b));
             let place = |at| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId([5; 16]) };

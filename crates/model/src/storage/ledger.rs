@@ -83,7 +83,7 @@ impl Fact {
         }
     }
 
-    /// Whether a state lacks it.
+    /// Whether a state does not have this fact yet.
     pub fn is_news(&self, view: &dyn View) -> Read<bool> {
         let known = match self {
             Self::Purged((id, _)) => TOMBSTONES.read(view, &Slotted(*id))?.map(|it| Self::Purged((*id, it))),

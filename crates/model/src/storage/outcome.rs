@@ -11,7 +11,7 @@ use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
 
 crate::numbered! {
-    /// What came of a command.
+    /// The outcome of a command.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Outcome {
         1 => Changed(Changed),
@@ -20,7 +20,7 @@ crate::numbered! {
         4 => Delivered(Vec<(Lane, u64)>),
         5 => Appended(Appended),
         6 => Done(()),
-        /// Of each answer that was told.
+        /// One count for each reported answer.
         7 => Counted(Vec<Counted>),
         8 => HandedOver(HandedOver),
     }
@@ -31,12 +31,12 @@ impl Stored for Outcome {
     const VERSION: u8 = 1;
 }
 
-/// A record, or an override under its own id, has this version now.
+/// The new version of a record, or of an override under its own id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changed {
     pub id: RecordId,
     pub version: u64,
-    /// None: the record was so already.
+    /// `None` if the record was already in that state.
     pub change: Option<ChangeKind>,
 }
 
@@ -47,11 +47,11 @@ pub struct Imported {
     pub updated: u32,
     pub unchanged: u32,
     pub removed: u32,
-    /// Of a sweep: where the next one goes on; None when all was swept.
+    /// For a sweep: where the next one continues, or `None` if it is complete.
     pub next: Option<RecordId>,
 }
 
-/// Where events stand in the audit log now.
+/// The positions of appended events in the audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appended {
     /// Leaf hashes, in the order of the events; a hash is the receipt.
@@ -60,26 +60,26 @@ pub struct Appended {
     pub first: u64,
     /// Leaves in the log, of all years.
     pub size: u64,
-    /// Of the newest year.
+    /// The root of the newest year's tree.
     pub root: Hash,
 }
 
-/// What somebody was shown within a day, with what was told now (T02).
+/// A caller's daily quota usage, including the latest report (T02).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counted {
-    /// Distinct records that he was shown.
+    /// Distinct records shown to the caller.
     pub own: u32,
-    /// That his agency was; 0 where it is not counted.
+    /// Distinct records shown to the caller's agency. Zero if that is not counted.
     pub agency: u32,
-    /// Whether a budget was spent by it, of which an event tells.
+    /// Whether this report spent a quota, which an event then records.
     pub is_news: bool,
 }
 
 /// What is remembered of a request for 24 hours, so that a retry is answered and not applied again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remembered {
-    /// Log time of the request, or the time that its id carries where that is later: it is forgotten only when a retry
-    /// would be too old.
+    /// The log time of the request, or the time in its id if that is later, so that it is pruned only when a retry
+    /// would be refused as too old.
     pub at: UnixMillis,
     /// The number of its command and the record it was about: a reuse for something else is refused.
     pub command: u16,
@@ -94,11 +94,11 @@ impl Stored for Remembered {
     const VERSION: u8 = 1;
 }
 
-/// All of them stand in the log now.
+/// The number of uploaded events, all of which are now in the log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HandedOver {
-    /// Those that did not before.
+    /// How many of them were new.
     pub new: u64,
-    /// Of these, those after a gap or a fork.
+    /// How many of the new ones followed a gap or a fork.
     pub incidents: u64,
 }

@@ -12,7 +12,7 @@ use crate::base::ids::{AgencyId, AgreementId, MemorandumId, RecordId, RoleId, Us
 use crate::crypto::merkle::Hash;
 use crate::storage::view::Read;
 
-/// The part of a group's state that is about people. All of it is the directory's, but for the floors, which every
+/// The part of a group's state that concerns accounts. All of it is in the directory, except the floors, which every
 /// group has.
 pub trait PeopleView {
     /// An agency.
@@ -23,44 +23,44 @@ pub trait PeopleView {
     fn agreements(&self, agency: &AgencyId) -> Read<Vec<Agreement>>;
     /// A memorandum.
     fn memorandum(&self, id: &MemorandumId) -> Read<Option<Memorandum>>;
-    /// How many memoranda there are for a grantee, ended ones with them, counted up to a limit.
+    /// The number of memoranda for a grantee, including ended ones, up to a limit.
     fn memoranda_count(&self, grantee: &Party, limit: usize) -> Read<usize>;
     /// The newest version of a role.
     fn role(&self, id: &RoleId) -> Read<Option<Role>>;
     /// An account.
     fn profile(&self, user: &UserId) -> Read<Option<Profile>>;
-    /// Whether there is any account, closed ones with them.
+    /// Whether any account exists, including closed ones.
     fn any_profile(&self) -> Read<bool>;
     /// The denials of an account that still count.
     fn scores(&self, user: &UserId) -> Read<Scores>;
     /// The floor of a party; 0 where there is none.
     fn floor(&self, party: &Party) -> Read<u64>;
-    /// The account that a certificate is of.
+    /// The account that a certificate belongs to.
     fn certificate(&self, key: CertificateKey) -> Read<Option<UserId>>;
     /// A session by the SHA-256 of its handle.
     fn session(&self, handle: &Hash) -> Read<Option<Session>>;
-    /// The sessions of a user, those that are over with them.
+    /// The sessions of a user, including expired ones.
     fn sessions_of(&self, user: &UserId) -> Read<Vec<Session>>;
-    /// The path of a password of an account; none: nothing was ever set or tried.
+    /// An account's password credentials. `None` if nothing was ever set or attempted.
     fn credential(&self, user: &UserId) -> Read<Option<Credential>>;
-    /// The key by which the holder of an account signs.
+    /// An account holder's public signing key.
     fn signing_key(&self, user: &UserId) -> Read<Option<SigningKey>>;
-    /// Since when everybody must sign; none: only who has a key.
+    /// Since when everyone must sign. If `None`, only users with a key must.
     fn signatures(&self) -> Read<Option<Signatures>>;
-    /// What the founding ceremony must prove.
+    /// The bootstrap verifier.
     fn ceremony(&self) -> Read<Option<Ceremony>>;
-    /// The access policies in force; none: those that are built in.
+    /// The access policies in force. `None` means the built-in ones.
     fn policy_bundle(&self) -> Read<Option<PolicyBundle>>;
     /// The access policies that wait for approval.
     fn proposed_bundle(&self) -> Read<Option<ProposedBundle>>;
     /// A case of disclosure.
     fn disclosure_case(&self, id: RecordId) -> Read<Option<DisclosureCase>>;
-    /// For whom the accounting of disclosures is kept; none: nobody has set it.
+    /// The scope of the accounting of disclosures, if it has been set.
     fn accounting(&self) -> Read<Option<Accounting>>;
-    /// What the holder of a budget was shown.
+    /// The records shown to a quota holder.
     fn shown(&self, holder: &Holder, way: Way) -> Read<Shown>;
-    /// What the next holder was, in order of key.
+    /// The same for the next holder in key order.
     fn shown_after(&self, holder: &Holder, way: Way) -> Read<Option<Shown>>;
-    /// The budgets that somebody put; none: those that are built in.
+    /// The configured quotas. `None` means the built-in ones.
     fn budgets(&self) -> Read<Option<BudgetsInForce>>;
 }

@@ -11,11 +11,12 @@ use crate::base::codec::CodecError;
 pub enum Op {
     Put(Vec<u8>, Vec<u8>),
     Delete(Vec<u8>),
-    /// From the first key up to, without, the second. Readers pay for it: what is deleted often goes by `deletion`.
+    /// Deletes from the first key up to but excluding the second. Range deletions slow down readers, so frequent
+    /// deletions use `deletion`.
     DeleteRange(Vec<u8>, Vec<u8>),
 }
 
-/// Changes that take place together or not at all.
+/// Changes that are applied atomically.
 pub type Batch = Vec<Op>;
 
 /// Why storage failed. Each of these stops the node: going on could lose or invent data.
@@ -40,7 +41,7 @@ pub enum StorageError {
 }
 
 impl StorageError {
-    /// A stored value that does not read.
+    /// A stored value that cannot be decoded.
     pub fn of_codec(place: String, error: CodecError) -> Self {
         let reason = error.to_string();
         match error {
@@ -74,11 +75,11 @@ pub trait Reader: Send + Sync {
     }
 }
 
-/// A store that stands before another one, to watch or hold up what goes through it: what is read of it is read there.
+/// A wrapper around another store, to observe or delay what passes through. Reads are forwarded.
 pub trait Before: Send + Sync {
-    /// The sort of store behind it.
+    /// The type of the wrapped store.
     type Behind: Reader + ?Sized;
-    /// The store behind it.
+    /// The wrapped store.
     fn behind(&self) -> &Self::Behind;
 }
 
@@ -94,7 +95,7 @@ impl<T: Before> Reader for T {
     }
 }
 
-/// The first key after all keys that begin so.
+/// The first key after all keys with this prefix.
 pub fn after_prefix(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     while let Some(last) = end.pop() {

@@ -12,14 +12,14 @@ use crate::records::feed::Change;
 use crate::records::record::{RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::{Read, unreadable};
 
-/// What belongs to a row and is not stored under its slot; nothing but of a record's newest version.
+/// The data that belongs to a row but is not stored under its slot. Only a record's newest version has any.
 #[derive(Default)]
 struct Elsewhere {
     /// Keys of empty rows that follow from the record.
     tokens: Vec<Vec<u8>>,
-    /// Keys of rows that may be there or not.
+    /// Keys of optional rows.
     beside: Vec<Vec<u8>>,
-    /// What search is told of it.
+    /// The change for the search feed.
     change: Option<Change>,
     header: Option<RecordHeader>,
 }
@@ -52,7 +52,7 @@ impl Elsewhere {
         Ok(of)
     }
 
-    /// The row, with what is there of the rest.
+    /// The row, with its optional rows that exist.
     fn row(self, (key, value): (Vec<u8>, Vec<u8>), state: &State<'_>) -> Result<Row> {
         let mut beside = Vec::new();
         for key in self.beside {
@@ -75,7 +75,8 @@ impl State<'_> {
         Elsewhere::of(key, &value)?.row((key.to_vec(), value), self).map(Some)
     }
 
-    /// The rows of a slot after a key, in order: so many at most, of so many bytes unless the first alone has more.
+    /// The rows of a slot after a key, in order, limited by count and by bytes. The first row may exceed the byte
+    /// limit.
     pub fn slot_rows(&self, slot: SlotId, after: &[u8], (limit, bytes_max): (usize, usize)) -> Result<Page<Row>> {
         let (mut found, mut bytes, mut cut) = (Vec::new(), 0, false);
         let next = [after, &[0]].concat();
@@ -111,7 +112,7 @@ impl Overlay<'_> {
         Ok(())
     }
 
-    /// The other way round.
+    /// Deletes a row that leaves with its slot.
     pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: &mut EntryChanges) -> Read<()> {
         let Some(value) = self.get(&key).map_err(unreadable)? else { return Ok(()) };
         let Elsewhere { tokens, beside, change, header } = Elsewhere::of(&key, &value).map_err(unreadable)?;
@@ -122,7 +123,7 @@ impl Overlay<'_> {
     }
 }
 
-/// A state without the rows of other slots than these.
+/// A state that shows only the rows of these slots.
 pub struct Among<'a>(pub &'a dyn Reader, pub &'a SlotSet);
 
 impl Among<'_> {

@@ -41,7 +41,8 @@ use crate::storage::outcome::{Outcome, Remembered};
 use crate::storage::people_view::PeopleView;
 use crate::storage::{MemoryRows, RowChange, State, StorageError};
 
-/// State could not be read: damage or an I/O error. The replica stops; it never goes on with "nothing there".
+/// The state could not be read because of corruption or an I/O error. The replica stops; it never treats this as an
+/// absent value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct ViewError(pub String);
@@ -64,9 +65,9 @@ pub trait View: PeopleView + SlotView {
     fn overrides(&self, dataset: Dataset, id: RecordId) -> Read<Vec<StoredOverride>>;
     /// The bytes of an image.
     fn image(&self, dataset: Dataset, id: RecordId) -> Read<Option<StoredImage>>;
-    /// Whether a deadline of a record stands, at the very time.
+    /// Whether a record has a deadline at exactly this time.
     fn deadline(&self, at: UnixMillis, dataset: Dataset, id: RecordId) -> Read<bool>;
-    /// The notices for somebody.
+    /// A user's mailbox.
     fn mailbox(&self, owner: &UserId) -> Read<Mailbox>;
     /// The links of a record, or the ends of a link, in order of id.
     fn linked(&self, id: RecordId, limit: usize) -> Read<Vec<RecordId>>;
@@ -89,7 +90,7 @@ pub trait View: PeopleView + SlotView {
     fn posted(&self, lane: Lane) -> Read<u64>;
     /// The last sequence received from a lane.
     fn cursor(&self, lane: Lane) -> Read<u64>;
-    /// The sequences of a lane that are still in the outbox, up to and with one, oldest first.
+    /// The sequence numbers of a queue that are still in the outbox, up to and including `up_to`, oldest first.
     fn outbox(&self, lane: Lane, up_to: u64, limit: usize) -> Read<Vec<u64>>;
     /// The right edge of the tree of the audit log's newest year.
     fn frontier(&self) -> Read<Frontier>;
@@ -107,21 +108,21 @@ pub trait View: PeopleView + SlotView {
     fn cluster(&self) -> Read<Option<ClusterInfo>>;
     /// The matching policies in force.
     fn policies(&self) -> Read<Option<Policies>>;
-    /// The keys of data, in order of id.
+    /// The data encryption keys, in order of id.
     fn data_keys(&self) -> Read<Vec<DataKey>>;
-    /// A key of data.
+    /// A data encryption key.
     fn data_key(&self, id: u32) -> Read<Option<DataKey>>;
-    /// What is known of root keys.
+    /// The metadata about root keys.
     fn root_register(&self) -> Read<RootRegister>;
-    /// The newest version of a reference table; None: nobody has put it.
+    /// The newest version of a reference table, if one was ever stored.
     fn table(&self, name: TableName) -> Read<Option<Table>>;
-    /// What a supervisor last said of a port's island.
+    /// The latest island authorisation of a port.
     fn authorisation(&self, port: &PortId) -> Read<Option<Authorisation>>;
     /// The newest drill.
     fn drill(&self) -> Read<Option<Drill>>;
-    /// How far the chain of a node's spools was taken.
+    /// How much of a node's spool chain has been accepted.
     fn chain(&self, node: NodeId) -> Read<Option<Chain>>;
-    /// One time that a node was an island.
+    /// One period in which a node was an island.
     fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>>;
     /// Whether a leaf is found by the receipt of an island's answer.
     fn has_receipt(&self, receipt: &Hash) -> Read<bool>;
@@ -137,7 +138,7 @@ pub trait View: PeopleView + SlotView {
     }
 }
 
-/// The place of a record among those that are found newest first.
+/// A record's position in a newest-first index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Timed {
     /// When the record was made, by log time.
@@ -147,7 +148,7 @@ pub struct Timed {
 }
 
 impl Timed {
-    /// The place of a record, if its kind is indexed by time.
+    /// The position of a record, if its kind is indexed by time.
     pub fn of(record: &RecordHeader) -> Option<Self> {
         record.kind.spec().newest_first.then_some(Self {
             at: record.created.at,
@@ -156,7 +157,7 @@ impl Timed {
         })
     }
 
-    /// What such places are sorted by.
+    /// The sort key.
     pub fn order(self) -> (Reverse<UnixMillis>, Dataset, RecordId) {
         (Reverse(self.at), self.dataset, self.id)
     }
@@ -167,7 +168,7 @@ impl Timed {
 pub enum Write {
     /// A new version: becomes the newest, and joins the record's history.
     PutRecord(StoredRecord),
-    /// A version under a newer key, of which nothing else changed.
+    /// A version that is re-encrypted under a newer key and otherwise unchanged.
     PutResealed {
         record: StoredRecord,
         /// Whether it is the newest.
@@ -175,7 +176,7 @@ pub enum Write {
     },
     PutToken(Token, Dataset, RecordId),
     DeleteToken(Token, Dataset, RecordId),
-    /// The record is found by this, newest first.
+    /// Adds a record to a token's newest-first index.
     PutTimed(Token, Timed),
     DeleteTimed(Token, Timed),
     PutOverride(StoredOverride),
@@ -184,7 +185,7 @@ pub enum Write {
     PutDeadline(UnixMillis, Dataset, RecordId),
     DeleteDeadline(UnixMillis, Dataset, RecordId),
     PutMailbox(Mailbox),
-    /// From the first the second is found: a link from its end, or an end from its link.
+    /// Indexes the second id under the first: a link under its end, or an end under its link.
     PutLinked(RecordId, RecordId),
     DeleteLinked(RecordId, RecordId),
     /// Search must look at the record again.
@@ -200,18 +201,18 @@ pub enum Write {
     DeletePosted(Lane, u64),
     PutCursor(Lane, u64),
     PutLeaf(u64, StoredLeaf),
-    /// The leaf is found by this.
+    /// Indexes a leaf under a lookup key.
     PutLeafRow(FoundBy, u64),
     PutTreeNode(u16, Node, Hash),
     PutFrontier(Frontier),
     PutShard(Shard),
     PutPublished(Published),
-    /// What was published of a year once the log goes on to be published in the next one.
+    /// A year's final publication state, stored when publication moves on to the next year.
     PutClosed(u16, Published),
     PutSequence(Scope, Last),
     /// The first event of a session was recorded.
     PutSessionBegun(UnixMillis, SessionName),
-    /// With its number, unless that has begun anew.
+    /// Also deletes the session's counter, unless that has restarted.
     ForgetSession {
         begun: UnixMillis,
         session: SessionName,
@@ -219,7 +220,7 @@ pub enum Write {
     },
     PutCluster(ClusterInfo),
     PutNode(NodeId, NodeInfo),
-    /// Those in force from now on; earlier versions stay.
+    /// The new current policies. Earlier versions are kept.
     PutPolicies(Policies),
     /// New, or wrapped by another root key.
     PutDataKey(DataKey),
@@ -228,35 +229,35 @@ pub enum Write {
     PutRootRegister(RootRegister),
     PutAgency(Agency),
     PutAgreement(Agreement),
-    /// With the rows by which it is found for each of its grantees.
+    /// Also writes its index row for each grantee.
     PutMemorandum(Memorandum),
     /// The newest version from now on; earlier versions stay.
     PutRole(Role),
     PutProfile(Box<Profile>),
-    /// None left is stored as nothing.
+    /// An empty score deletes the row.
     PutScores(Scores),
     PutFloor(Party, u64),
     PutCertificate(CertificateKey, UserId),
     PutCeremony(Ceremony),
-    /// With the row by which it is found for its user.
+    /// Also writes its index row for the user.
     PutSession(Session),
     DeleteSession(UserId, Hash),
     PutCredential(Box<Credential>),
     PutSigningKey(SigningKey),
     PutSignatures(Signatures),
-    /// The access policies in force from now on, and none is proposed; earlier versions stay.
+    /// The new current access policies. This clears the proposal, and keeps earlier versions.
     PutPolicyBundle(Box<PolicyBundle>),
     PutProposedBundle(Box<ProposedBundle>),
     PutDisclosureCase(DisclosureCase),
     PutAccounting(Accounting),
-    /// Nothing left is stored as nothing.
+    /// An empty set deletes the row.
     PutShown(Shown),
     PutBudgets(Box<BudgetsInForce>),
     PutAuthorisation(Authorisation),
     PutDrill(Drill),
     PutChain(Chain),
     PutEpisode(Episode),
-    /// A leaf is found by this: the receipt of an island's answer, or below feature level 14 the leaf's hash.
+    /// Indexes a leaf by the receipt of an island's answer or, below feature level 14, by its hash.
     PutReceipt(Hash, u64),
     PutUnjudged(u64, Unjudged),
     DeleteUnjudged(u64),
@@ -265,9 +266,9 @@ pub enum Write {
     PutScale(Scale),
     PutAuditGroups(crate::audit::groups::AuditGroups),
     PutHeld(SlotId, Held),
-    /// A row of a slot that moves, in a place that is free; with all that its record is found by.
+    /// Stores a row of a moving slot under an unused key, with its record's index rows.
     PutRow(Row),
-    /// The same goes, by its key.
+    /// Deletes such a row and its index rows, by key.
     DeleteRow(Vec<u8>),
     /// A row of any table. New tables are written this way and get no variant here.
     Table(RowChange),
@@ -286,11 +287,11 @@ pub trait SlotView {
     fn scale(&self) -> Read<Scale>;
     /// The audit groups that were added.
     fn audit_groups(&self) -> Read<AuditGroups>;
-    /// What the group keeps about a slot; None: it never had to do with a move of it.
+    /// The group's state for a slot. `None` if the slot never moved to or from it.
     fn held(&self, slot: SlotId) -> Read<Option<Held>>;
     /// The row of a slot under a key; None as well where the key is not that slot's.
     fn row(&self, slot: SlotId, key: &[u8]) -> Read<Option<Row>>;
-    /// Whether a row is whole, and one of this slot.
+    /// Whether a row is intact and belongs to this slot.
     fn is_row_of(&self, slot: SlotId, row: &Row) -> bool;
     /// Whether the group has any row of a slot.
     fn has_rows(&self, slot: SlotId) -> Read<bool>;

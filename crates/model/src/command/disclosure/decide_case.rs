@@ -1,5 +1,5 @@
-//! Approve or refuse a case of disclosure (R28): the privacy officer, who is not the one who asks, names the condition of the Privacy Act
-//! that he found (F64). What is written in a case never changes, so what he read is what he decides about.
+//! Approves or refuses a disclosure case (R28). The privacy officer, who must not be the requester, names the Privacy
+//! Act condition that applies (F64). A case's text is immutable, so the decision covers exactly what was read.
 
 use serde::{Deserialize, Serialize};
 

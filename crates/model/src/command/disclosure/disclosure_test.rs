@@ -1,4 +1,4 @@
-//! Cases of disclosure and entries by hand (R28), and who may do what about them.
+//! Tests of disclosure cases and manual entries (R28), and of who may act on them.
 
 use crate::access::function::Function::*;
 use crate::access::principal::Category::{ControlOfficer, General};
@@ -21,7 +21,8 @@ use crate::storage::tables::{ACCOUNTING, AGREEMENTS, DISCLOSURE_CASES, PROFILES}
 
 const RECORD: RecordId = RecordId([7; 16]);
 
-/// The cast, and who discloses: `clerk` and `other` ask and use, `keeper` decides, all of CBP; `agent` of the FBI holds all of it.
+/// The standard test users, plus `clerk` and `other`, who request and use cases, and `keeper`, who decides them, all of
+/// CBP. `agent` of the FBI holds all of these functions.
 fn world() -> World {
     let mut world = World::with_people();
     let now = world.time;
@@ -82,7 +83,7 @@ fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() 
     assert_eq!(rule(&world.ask("clerk", use_it(id))), "not-entitled R28 CASE");
     let used = case(&world, id);
     assert_eq!((used.stage(), used.used.map(|used| used.record_version)), (CaseStage::Used, Some(3)));
-    // The same request is answered as it was, and nothing is disclosed a second time.
+    // A retry gets the same answer, and nothing is disclosed twice.
     let mut again = first;
     if let Command::UseDisclosure(command) = &mut again.command {
         command.record_version = 4;
@@ -94,7 +95,7 @@ fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() 
 }
 
 #[test]
-fn r28_who_asks_never_decides_and_a_refused_or_old_case_stays_shut() {
+fn r28_the_requester_never_decides_and_a_refused_or_expired_case_is_unusable() {
     let mut world = world();
     let own = asked_for(&mut world, "keeper");
     assert_eq!(rule(&world.ask("keeper", approve(own))), "separation-of-duties R28 CASE");
@@ -117,7 +118,7 @@ fn r28_who_asks_never_decides_and_a_refused_or_old_case_stays_shut() {
 }
 
 #[test]
-fn r28_disclosures_are_decided_within_the_department_and_not_by_who_keeps_accounts() {
+fn r28_disclosures_are_decided_within_the_department_and_not_by_control_officers() {
     let mut world = world();
     assert_eq!(rule(&world.ask("agent", request())), "not-entitled R28 CASE");
     let id = asked_for(&mut world, "clerk");
@@ -133,7 +134,7 @@ fn r28_disclosures_are_decided_within_the_department_and_not_by_who_keeps_accoun
 }
 
 #[test]
-fn for_whom_the_accounting_is_kept_is_set_by_who_decides_cases() {
+fn the_scope_of_the_accounting_is_set_by_a_case_approver() {
     let mut world = world();
     let set = |everybody, expected_version| {
         Command::SetAccounting(SetAccounting { everybody, expected_version, event: event() })
@@ -148,9 +149,9 @@ fn for_whom_the_accounting_is_kept_is_set_by_who_decides_cases() {
     assert_eq!(codec::decode::<Accounting>(&stored), Ok(accounting));
 }
 
-/// The bytes of a case as the first program that had any wrote them.
+/// The bytes of a case as written by the first version that had cases.
 #[test]
-fn a_stored_case_reads_for_ever() {
+fn the_first_stored_layout_of_a_case_still_decodes() {
     let mut world = world();
     let id = asked_for(&mut world, "clerk");
     done(world.ask("keeper", approve(id)));

@@ -1,6 +1,6 @@
-//! The commands about disclosures, in the directory group: entries by hand, cases, and for whom the accounting is kept. Each is decided on
-//! the ground of `command/people/ground.rs`: who asks must himself be entitled when the entry is applied. The entries themselves go
-//! with the events, to the audit log.
+//! The directory's disclosure commands: manual entries, cases, and the scope of the accounting. Each builds on
+//! `command/people/ground.rs`, so the caller must be entitled when the entry is applied. The accounting entries
+//! themselves go to the audit log with the events.
 
 pub mod decide_case;
 pub mod record;
@@ -18,7 +18,7 @@ use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Actor, Step, actor, denied, unfit};
 use crate::storage::view::View;
 
-/// Who answers for a disclosure: somebody of the department, whoever the recipient is.
+/// The user responsible for a disclosure, who must belong to the department whoever the recipient is.
 fn discloser(view: &dyn View, context: Context, envelope: &Envelope, function: Function) -> Step<Actor> {
     let actor = actor(view, context, envelope, function)?;
     if actor.agency.external {

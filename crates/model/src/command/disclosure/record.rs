@@ -1,4 +1,5 @@
-//! Enter a disclosure that took place by word or letter (F62). The event is the entry; the directory keeps nothing but that it was made.
+//! Records an oral or written disclosure (F62). The event is the accounting entry; the directory only remembers that it
+//! was made.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,7 @@ use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordDisclosure {
-    /// Keyed digest of what is entered.
+    /// Keyed digest of the entry.
     pub content: Token,
     /// With the entry in its payload.
     pub event: EventDraft,

@@ -1,4 +1,4 @@
-//! Ask for a case of disclosure (R28): by whoever is to disclose the record, with what the recipient stated in writing.
+//! Requests a disclosure case (R28). The user who will disclose the record submits the recipient's written statement.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Set for whom the accounting is kept: for viewers outside the department, or for everybody.
+//! Sets the scope of the accounting: viewers outside the department, or everyone.
 
 use serde::{Deserialize, Serialize};
 

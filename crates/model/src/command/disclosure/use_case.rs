@@ -1,5 +1,5 @@
-//! Disclose a record by a case (R28): once, by who asked for it, after another approved it. The event is the entry of the accounting, and the
-//! record leaves the node after this is applied.
+//! Discloses a record under a case (R28). The requester can do so once, after a second person's approval. The event is
+//! the accounting entry, and the node releases the record only after this is applied.
 
 use serde::{Deserialize, Serialize};
 

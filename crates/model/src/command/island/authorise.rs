@@ -1,4 +1,4 @@
-//! Authorise a port's island in advance, or withdraw that.
+//! Authorises a port in advance to operate as an island, or withdraws the authorisation.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,13 +15,13 @@ use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, actor, content, denied, directory};
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// Who asks says the end by his own clock, which may be so far ahead.
+/// The caller computes the end time with their own clock, which may be this far ahead.
 const CLOCK_SLACK_MS: u64 = 5 * 60 * 1_000;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuthoriseIsland {
     pub port: PortId,
-    /// None: it is withdrawn.
+    /// `None` withdraws the authorisation.
     pub until: Option<UnixMillis>,
     pub event: EventDraft,
 }
@@ -39,7 +39,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             return Err(Invalid::new("until", format!("must be within the next {ISLAND_HOURS_MAX} hours")).into());
         }
         let version = view.authorisation(port)?.map_or(0, |before| before.version) + 1;
-        // No clock, however far behind, finds one in force that was withdrawn.
+        // Store time zero, so that a withdrawn authorisation is expired even by a slow clock.
         let until = until.unwrap_or_default();
         let after = Authorisation { port: port.clone(), until, given: actor.stamp(), version };
         Ok(Done::new(Write::PutAuthorisation(after), id, version))

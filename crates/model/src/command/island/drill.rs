@@ -1,4 +1,4 @@
-//! Start a drill, in which some nodes are cut off on purpose, and stop it before its time. There is one at a time.
+//! Starts a drill, in which some nodes are deliberately disconnected, or stops it early. Only one drill runs at a time.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartDrill {
-    /// By it a proposal that is repeated starts one drill.
+    /// Makes a repeated proposal start only one drill.
     pub id: RequestId,
     pub scope: String,
     pub nodes: BTreeSet<NodeId>,
@@ -41,7 +41,7 @@ pub fn start(view: &dyn View, context: Context, command: &StartDrill) -> Read<Ef
     Ok(Effects { writes: vec![Write::PutDrill(drill)], outcome: Outcome::Done(()) })
 }
 
-/// Ends the drill of this id now; one that is over stays as it was.
+/// Ends the drill with this id now. A finished drill is unchanged.
 pub fn stop(view: &dyn View, context: Context, id: RequestId) -> Read<Effects> {
     let running = view.drill()?.filter(|drill| drill.id == id && drill.until > context.time);
     let stopped = running.map(|drill| Drill { until: context.time, version: drill.version + 1, ..drill });

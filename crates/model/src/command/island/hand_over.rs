@@ -1,5 +1,5 @@
-//! Take the events of an island into the audit log: each once, whatever it says; a gap or a fork is marked in its leaf
-//! (decision 15).
+//! Appends an island's events to the audit log, each exactly once and regardless of its content. A gap or fork is
+//! marked in the leaf (decision 15).
 
 use std::collections::BTreeSet;
 
@@ -22,8 +22,8 @@ pub use crate::storage::outcome::HandedOver;
 use crate::storage::tables::{RESTORED_ANSWERS, UNDELIVERED};
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
-/// The oldest events that a node's spools hold, in the order of its chain. A node sends no later ones before these are taken,
-/// so what is missing before one of them is on none of its devices.
+/// The oldest events in a node's spools, in chain order. A node sends no later events until these are accepted, so
+/// anything missing before them is on none of its devices.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HandOver {
     pub node: NodeId,
@@ -31,13 +31,13 @@ pub struct HandOver {
 }
 
 impl HandOver {
-    /// Whether chain and events are all of one node.
+    /// Whether the chain and all events belong to one node.
     pub fn is_all_of(&self, node: NodeId) -> bool {
         self.node == node && self.events.iter().all(|spooled| spooled.event.header.node == node.0)
     }
 }
 
-/// A chain, with those of the places in question that were taken.
+/// A chain, with the relevant positions that were already accepted.
 struct Known {
     chain: Chain,
     taken: BTreeSet<Place>,

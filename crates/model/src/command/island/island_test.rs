@@ -1,4 +1,4 @@
-//! The commands about islands against a state in memory.
+//! Tests of the island commands against an in-memory state.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ use crate::storage::view::{View, Write};
 const PORT: NodeId = NodeId(4);
 const HOUR_MS: u64 = 60 * 60 * 1_000;
 
-/// A chain from a place on: `o` opens, `a` is an answer, `r` a refusal, `c` closes.
+/// Builds a chain from a position: `o` opens, `a` is an answer, `r` is a refusal, and `c` closes.
 fn chain(mut before: Place, kinds: &str) -> Vec<SpooledEvent> {
     let spooled = |kind: char| {
         let mut event = event();
@@ -62,7 +62,7 @@ fn episode(world: &World, number: u64) -> Episode {
 
 proptest! {
     #[test]
-    fn however_a_chain_is_cut_and_repeated_each_event_is_one_leaf_that_its_receipt_follows_from(
+    fn each_event_gives_one_leaf_and_its_receipt_however_a_chain_is_split_or_repeated(
         pieces in prop::collection::vec((0usize..4, 1usize..5), 1..12),
     ) {
         let (mut world, events, mut taken) = (World::audit(), chain(Place::begin(PORT), "oaaracoaaac"), 0_usize);
@@ -92,7 +92,7 @@ fn after_a_restore_a_chain_continues_behind_its_gap_and_each_new_answer_is_marke
 }
 
 #[test]
-fn t30_a_spool_that_was_cut_or_written_anew_is_taken_and_marked_as_an_incident() {
+fn t30_a_truncated_or_rewritten_spool_is_accepted_and_marked_as_an_incident() {
     let (mut world, events) = (World::audit(), chain(Place::begin(PORT), "oaaa"));
     assert_eq!(hand_over(&mut world, &[events[0].clone(), events[2].clone(), events[3].clone()]), (3, 1), "a gap");
     assert_eq!(hand_over(&mut world, &events[1..2]), (1, 0), "what was lost turns up");

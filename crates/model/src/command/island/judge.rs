@@ -1,5 +1,5 @@
-//! Record what came of holding an island's answers against what it had missed: each once, and with an event where somebody
-//! must hear of it.
+//! Records the results of rechecking an island's answers against the changes that it missed. Each is recorded once,
+//! with an event if it needs attention.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,16 +17,16 @@ pub struct JudgeAnswers {
     pub answers: Vec<Judged>,
 }
 
-/// What came of one answer.
+/// The result of rechecking one answer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Judged {
-    /// Where its event stands.
+    /// The log index of its event.
     pub index: u64,
     pub late_hits: u32,
     pub revoked: bool,
     /// It could not be judged in full.
     pub unjudgeable: bool,
-    /// Of its late hits, and that its officer was revoked.
+    /// The event that reports its late hits, or that its officer's access was revoked.
     pub event: Option<EventDraft>,
 }
 
@@ -36,7 +36,7 @@ pub fn decide(view: &dyn View, context: Context, command: &JudgeAnswers) -> Read
     }
     let (mut episodes, mut done, mut events) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
     for judged in &command.answers {
-        // Another node, or an earlier attempt, was first.
+        // Another node, or an earlier attempt, has already recorded it.
         let Some(Unjudged { node, episode: number }) = view.unjudged(judged.index)? else { continue };
         if !done.insert(judged.index) {
             continue;

@@ -1,4 +1,4 @@
-//! The commands about islands: who may be one, and how the cluster takes back what they did.
+//! The island commands: authorising ports, and merging their offline work back into the cluster.
 
 pub mod authorise;
 pub mod delivery;

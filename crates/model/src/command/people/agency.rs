@@ -1,4 +1,4 @@
-//! Put an agency: made, or changed as a whole. Nobody makes himself a national control officer, nor an agency the
+//! Creates or replaces an agency. Users cannot make themselves national control officers, and no agency can be made the
 //! operator.
 
 use serde::{Deserialize, Serialize};
@@ -17,7 +17,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutAgency {
-    /// As it is to be. Its epoch and version are set here, its `operator` stays what it is.
+    /// The new state. Its epoch and version are set here, and its `operator` flag is kept.
     pub agency: Agency,
     /// 0: there is none yet.
     pub expected_version: u64,

@@ -1,6 +1,6 @@
-//! Agreements, step by step (F66): drafted by the operating office, reviewed by the privacy officer, approved, and
-//! reviewed again every year. No two of the three steps by one person, none by a member of the agency that gains.
-//! Under the small-team profile, either of two administrators who drafted and reviewed it may approve it.
+//! The steps of an agreement (F66): the operating office drafts it, the privacy officer reviews it, it is approved, and
+//! it is reviewed again every year. The first three steps need three different people, none from the agency that
+//! benefits. Under the small-team profile, either of two administrators who drafted and reviewed it may approve it.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +22,7 @@ use crate::command::team::are_small_team;
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// A new agreement, or other terms of one: then all of its steps are to be taken again.
+/// Drafts a new agreement, or new terms for an existing one, which then needs all of its steps again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DraftAgreement {
     pub agreement: AgreementId,
@@ -47,14 +47,14 @@ crate::coded! {
     pub enum AgreementStep {
         1 "review" => Review,
         2 "approve" => Approve,
-        /// The review of each year.
+        /// The annual review.
         3 "annual-review" => AnnualReview,
         4 "end" => End,
     }
 }
 
 impl AgreementStep {
-    /// The function that it asks for.
+    /// The function that the step requires.
     pub fn function(self) -> Function {
         match self {
             Self::Review | Self::AnnualReview => Function::AgreementReview,
@@ -138,7 +138,7 @@ pub(in crate::command) fn advance_as(
 }
 
 fn object(agency: &AgencyId, id: &AgreementId) -> RecordId {
-    // A code holds no blank, so the two are told apart.
+    // Codes contain no blanks, so the joined text is unambiguous.
     RecordId::of_object("agreement", &format!("{agency} {id}"))
 }
 
@@ -157,7 +157,7 @@ fn step(view: &dyn View, actor: &Actor, before: &Agreement, step: AgreementStep)
     after.version += 1;
     let stamp = actor.stamp();
     match (step, before.stage) {
-        // What ends access takes no second person.
+        // Ending access needs no second person.
         (AgreementStep::End, stage) if stage != AgreementStage::Ended => {
             (after.stage, after.ended) = (AgreementStage::Ended, Some(stamp));
             return Ok(after);
@@ -172,7 +172,7 @@ fn step(view: &dyn View, actor: &Actor, before: &Agreement, step: AgreementStep)
         (AgreementStep::AnnualReview, AgreementStage::Approved) => after.annual_review = Some(stamp),
         (step, stage) => return Err(unfit(RefusalCode::WrongState, format!("{step} does not follow on {stage}"))),
     }
-    // The privacy officer of the first review may be that of each year.
+    // The privacy officer who did the first review may also do the annual ones.
     let again = step == AgreementStep::AnnualReview
         && before.reviewed.as_ref().is_some_and(|first| first.by == actor.profile.user);
     let by_small_team = match &before.reviewed {
@@ -186,8 +186,7 @@ fn step(view: &dyn View, actor: &Actor, before: &Agreement, step: AgreementStep)
     Ok(after)
 }
 
-/// An agreement that was in force and is not any more, or not with these terms, takes something away from the whole
-/// agency.
+/// Ending an agreement that was in force, or changing its terms, reduces the access of the whole agency.
 fn put(view: &dyn View, now: UnixMillis, before: Option<&Agreement>, after: Agreement) -> Step<Done> {
     let narrowed = before.is_some_and(|before| before.in_force(now)) && !after.in_force(now);
     let (agency, id, version) = (after.agency.clone(), object(&after.agency, &after.id), after.version);

@@ -102,7 +102,7 @@ fn r06_the_annual_review_renews_and_its_absence_lapses() {
 }
 
 #[test]
-fn r06_what_ends_or_is_drafted_anew_is_not_in_force_and_raises_the_floor_of_its_agency() {
+fn r06_an_ended_or_redrafted_agreement_is_not_in_force_and_raises_its_agencys_floor() {
     let mut ended = in_force();
     done(step(&mut ended, "head", End));
     let mut redrafted = in_force();
@@ -182,7 +182,7 @@ fn r17_a_memorandum_opens_its_class_once_the_custodian_accepted_it_and_within_it
 }
 
 #[test]
-fn r17_a_memorandum_lapses_after_a_year_unless_a_custodian_accepts_it_anew() {
+fn r17_a_memorandum_lapses_after_a_year_unless_a_custodian_renews_it() {
     let mut world = World::with_people();
     done(memorandum(&mut world, "agent", |terms| terms.to = UnixMillis(u64::MAX)));
     assert_eq!(world.all(MEMORANDA)[&memo()].until(), None, "nobody accepted it");
@@ -201,7 +201,7 @@ fn r17_a_memorandum_lapses_after_a_year_unless_a_custodian_accepts_it_anew() {
 }
 
 #[test]
-fn r17_the_custodian_is_neither_of_the_owner_nor_of_those_who_gain() {
+fn r17_the_custodian_belongs_to_neither_the_owner_nor_the_grantees() {
     for (owner, grantee, allowed) in [
         ("FBI", Grantee::Agency(agency("CBP")), true),
         ("FBI", Grantee::Agency(agency("ICE")), false),

@@ -1,4 +1,4 @@
-//! Put the budgets of distinct subjects, as a whole (T02).
+//! Replaces the daily quotas of distinct subjects (T02).
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,5 @@
-//! What a control officer does for the log-on of an account: opens what failures or disuse shut, issues the secret by which its holder
-//! sets his factors, and puts the key on record by which he signs.
+//! A control officer's changes to an account's credentials: lifting a lockout or inactivity block, issuing an enrolment
+//! secret, and registering a signing key.
 
 use crate::access::people::credential::{ENROLMENT_MS, Enrolment};
 use crate::access::people::profile::Profile;
@@ -12,7 +12,7 @@ use crate::command::people::user::UserChange;
 use crate::crypto::note::is_key;
 use crate::storage::view::{Read, View, Write};
 
-/// By the account's control officer, or a national one. The account counts as used from now on.
+/// Allowed for the account's control officer or a national one. It also resets the inactivity period.
 pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_above(view, before)?;
     if !before.is_active() {
@@ -21,8 +21,8 @@ pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
     Ok(Profile { last_activity: actor.now, ..before.clone() })
 }
 
-/// By the same. A control officer's own account takes two (`team::consent`), and its holder can be one of them: from
-/// feature level 15, or as an administrator of a small team.
+/// Allowed for the same officers. A control officer's own account needs two people (`team::consent`). Its holder can be
+/// one of them from feature level 15, or as an administrator of a small team.
 fn may_reset(view: &dyn View, actor: &Actor, account: &Profile) -> Step<()> {
     let takes_two = view.level()? >= Level::INTEGRITY || view.state().is_small_team_administrator(&account.user)?;
     if actor.profile.user == account.user && takes_two {
@@ -36,7 +36,7 @@ pub fn enrol(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> 
     Ok(before.clone())
 }
 
-/// Never by its holder alone: a thief of a key would else renew it.
+/// The holder can never do this alone, or a thief could renew a stolen key.
 pub fn signing_key(view: &dyn View, actor: &Actor, before: &Profile, key: &[u8; 32]) -> Step<Profile> {
     may_reset(view, actor, before)?;
     if !is_key(key) {
@@ -45,7 +45,7 @@ pub fn signing_key(view: &dyn View, actor: &Actor, before: &Profile, key: &[u8; 
     Ok(before.clone())
 }
 
-/// What such a change writes beside the account.
+/// The writes that such a change makes besides the account itself.
 pub fn after(view: &dyn View, before: &Profile, change: &UserChange, actor: &Actor) -> Read<Vec<Write>> {
     let user = &before.user;
     let held = || Ok(view.credential(user)?.unwrap_or_else(|| Credential::none(user.clone())));
@@ -68,14 +68,14 @@ pub fn after(view: &dyn View, before: &Profile, change: &UserChange, actor: &Act
             }
             writes
         }
-        // Its id is never given again, and nothing that would open it stays.
+        // The account's id is never reused, and none of its credentials remain.
         UserChange::Close(()) => put(Credential::none(user.clone())).into_iter().chain(drop_all(view, user)?).collect(),
         _ => Vec::new(),
     })
 }
 
-/// Whether each national control officer of the operator has a key, now that this account gets one: then nobody is shut out for good by
-/// having none.
+/// Whether every national control officer of the operator has a key once this account gets one. Requiring signatures
+/// then locks nobody out permanently.
 fn all_can_sign(view: &dyn View, agency: Option<Agency>, gets_one: &Profile) -> Read<bool> {
     let Some(operator) = agency.filter(|agency| agency.operator && !agency.national.is_empty()) else {
         return Ok(false);

@@ -1,5 +1,5 @@
-//! Record denials (R23): nodes report what they refused; who goes on trying is suspended in the same entry, and so at
-//! the same index on every node.
+//! Records the denials that nodes report (R23). An account that exceeds the limit is suspended in the same entry, and
+//! so at the same log index on every node.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub struct RecordDenials {
     pub event: EventDraft,
 }
 
-/// Of the cluster itself: nobody reports another.
+/// Only the cluster itself may send this: no user can report another.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordDenials) -> Read<Effects> {
     let cluster = match at_home(view, context)? {
         Ok(cluster) => cluster,
@@ -69,7 +69,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// The scores after the denials, and the accounts that they suspend. Who is not active is not counted.
+/// The scores after the denials, and the accounts that they suspend. Inactive accounts are not scored.
 fn count(view: &dyn View, context: Context, denials: &[Denied]) -> Read<(Vec<Write>, Vec<Profile>)> {
     let mut scores: BTreeMap<UserId, Option<Scores>> = BTreeMap::new();
     let mut suspended = Vec::new();
@@ -89,7 +89,7 @@ fn count(view: &dyn View, context: Context, denials: &[Denied]) -> Read<(Vec<Wri
             profile.version += 1;
             profile.epoch += 1;
             suspended.push(profile);
-            // It begins anew after the reinstatement.
+            // The score restarts after reinstatement.
             *counted = None;
         }
     }
@@ -98,7 +98,8 @@ fn count(view: &dyn View, context: Context, denials: &[Denied]) -> Read<(Vec<Wri
     Ok((writes, suspended))
 }
 
-/// A suspension as an event of whom it is about, among all else that he did: nobody else suspended him.
+/// The suspension's event. It is attributed to the suspended user, since no other user caused it, and so appears among
+/// that user's actions.
 fn suspension(event: &EventDraft, profile: &Profile) -> EventDraft {
     let object = Party::User(profile.user.clone()).object();
     let change = ChangedRecord::new(object, profile.version, ChangeKind::Updated);

@@ -1,5 +1,4 @@
-//! T17: no sequence of what control officers may do gives anybody a function that none of them could use and assign at
-//! the start.
+//! T17: no sequence of control officers' actions grants a function that none of them could use and assign at the start.
 
 use std::collections::BTreeSet;
 
@@ -27,8 +26,7 @@ fn everybody() -> Vec<&'static str> {
     OFFICERS.into_iter().chain(USERS).collect()
 }
 
-/// What one control officer begins with: what he uses, what he may assign where, what he uses for a while, his
-/// superior.
+/// A control officer's initial state: functions, rights to assign, temporary functions and superior.
 #[derive(Debug, Clone)]
 struct Start {
     uses: Vec<usize>,
@@ -115,7 +113,7 @@ fn world(starts: &[Start], users: &[(usize, usize)]) -> World {
         one.standing.ncic_passed = Some(now);
         world.set(PROFILES, one.user.clone(), one);
     }
-    // s0 is national for ICE: he may put accounts under others, as far as the rules let him.
+    // s0 is a national control officer of ICE, and so may reassign accounts within the rules.
     world.edit_row(tables::AGENCIES, agency("ICE"), |it| it.national = BTreeSet::from([user("s0")]));
     for (id, functions) in [("lane", [PrimaryQuery, SubjectQuery]), ("out", [Export, NcicQuery])] {
         let functions = functions.into_iter().collect();
@@ -150,7 +148,7 @@ fn change(act: &Act, start: UnixMillis) -> Option<UserChange> {
     })
 }
 
-/// Every function that an account holds at any time, by whatever it was granted.
+/// Every function that an account holds at any time, however it was granted.
 fn held(world: &World, profile: &Profile) -> BTreeSet<Function> {
     let roles = world.all(ROLES);
     let of_roles = profile.roles.keys().filter_map(|id| roles.get(id));
@@ -202,7 +200,7 @@ proptest! {
     }
 }
 
-/// The property says nothing if nothing is ever granted: over fixed starts, what is granted is counted.
+/// The property is vacuous if nothing is ever granted, so this counts the grants for fixed initial states.
 #[test]
 fn t17_two_scos_in_a_ring_share_what_each_may_give_and_no_more() {
     let start = |uses: &[usize], assigns: &[(usize, usize)], above| {

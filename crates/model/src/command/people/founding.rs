@@ -1,5 +1,5 @@
-//! The founding ceremony: the first accounts of a cluster. Good only while there is no account at all, and only for who
-//! has the one-time secret that the cluster was initialised with, so it takes effect once.
+//! Cluster bootstrap, which creates the first accounts. It requires the one-time secret that the cluster was
+//! initialised with, and works only while there are no accounts, so it takes effect once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,9 +29,8 @@ use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// The founders: whole accounts of the agency that runs the system, with their roles and what they may assign. One
-/// alone can do nothing that takes two; name at least two national control officers, a supervisor, and who approves
-/// accounts.
+/// The founders: complete accounts of the operating agency, with their roles and rights to assign. Many actions need
+/// two people, so name at least two national control officers, a supervisor and an account approver.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Bootstrap {
     /// SHA-256 of the one-time secret.
@@ -42,17 +41,17 @@ pub struct Bootstrap {
     pub event: EventDraft,
 }
 
-/// What a ceremony makes.
+/// What bootstrap creates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Founding {
     pub agency: Agency,
     pub roles: Vec<Role>,
     pub founders: Vec<Profile>,
-    /// By founder, the public key by which he signs (T16).
+    /// Each founder's public signing key (T16).
     pub keys: BTreeMap<UserId, [u8; 32]>,
 }
 
-/// A ceremony that is signed by the key which its one-time secret stands for.
+/// A bootstrap request, signed with the key derived from the one-time secret.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Found {
     pub key: [u8; 32],
@@ -60,7 +59,7 @@ pub struct Found {
     pub event: EventDraft,
 }
 
-/// Sets what the ceremony must prove, once, with the cluster's constants.
+/// Stores the bootstrap verifier, once, together with the cluster's constants.
 pub fn initialise(view: &dyn View, context: Context, envelope: &Envelope, ceremony: &Ceremony) -> Read<Effects> {
     if context.group != GroupId::Directory || envelope.caller.is_some() {
         return Ok(Effects::refused(RefusalCode::WrongGroup, "the ceremony is set by the cluster in its directory"));
@@ -75,7 +74,7 @@ pub fn initialise(view: &dyn View, context: Context, envelope: &Envelope, ceremo
     Ok(Effects { writes: vec![Write::PutCeremony(ceremony.clone())], outcome: Outcome::Done(()) })
 }
 
-/// The ceremony of before there were signatures.
+/// The unsigned bootstrap that predates signatures.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &Bootstrap) -> Read<Effects> {
     let id = RecordId::of_object("founding", "");
     let users: Vec<&UserId> = command.founders.iter().map(|founder| &founder.user).collect();
@@ -86,12 +85,12 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// The ceremony as its holder signed it; the founders' keys are those that all others hang on.
+/// The signed bootstrap. The founders' keys are the root of trust for all later keys.
 pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &Found) -> Read<Effects> {
     let id = RecordId::of_object("founding", "");
     let Found { key, founding, event } = command;
     let act = Act::found(founding);
-    // Not of what a node sets: a retry may come by another one.
+    // Exclude fields that a node sets, because a retry may go through another node.
     let digest = content(&(key, act.lines()))?;
     directory(view, context, envelope, (id, digest), event, || {
         let signed = envelope.caller.as_ref().zip(envelope.signature).is_some_and(|(caller, signature)| {
@@ -102,7 +101,7 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
         let Founding { agency, roles, founders, keys } = founding;
         let mut founders = founders.clone();
         for founder in &mut founders {
-            // Nobody signs for when a node says that they were certified.
+            // The certification time from the node is not signed, so use log time.
             founder.standing.certified_at = Some(context.time);
         }
         let mut done = found(context, id, agency, roles, &founders)?;
@@ -123,7 +122,7 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// Whether there is no account yet, and whoever asks has the secret.
+/// Checks that there is no account yet and that the caller has the secret.
 fn is_held(view: &dyn View, has_it: impl FnOnce(&Ceremony) -> bool) -> Step<()> {
     if view.any_profile()? {
         return Err(unfit(RefusalCode::AlreadyInitialised, "there are accounts already"));
@@ -169,7 +168,7 @@ fn put(role: &Role, by: &UserId, at: UnixMillis) -> Role {
     Role { put: Stamp { by: by.clone(), at }, version: 1, ..role.clone() }
 }
 
-/// A founder's account as it begins: active, and held to the rules that hold for any other.
+/// A founder's initial account. It is active, and subject to the same rules as any other.
 fn founded(
     founder: &Profile,
     agency: &Agency,

@@ -1,5 +1,5 @@
-//! Grants (R11, R12, R21): a control officer gives what he may use and assign, to accounts of his own, over their
-//! datasets, no longer than he has it himself. Taking away asks for less.
+//! Grants (R11, R12, R21). Control officers may grant only functions that they may use and assign, to their own
+//! accounts, over those accounts' datasets, and for no longer than they hold them. Revocation has fewer conditions.
 
 use std::collections::BTreeSet;
 
@@ -77,8 +77,8 @@ fn is(one: &Transaction, assignment: &Assignment) -> bool {
     (one.function, one.from, one.to) == (assignment.function, assignment.from, assignment.to)
 }
 
-/// The new control officer answers for everything that was granted before him as if he granted it now; what he may not
-/// grant is to be revoked first.
+/// The new control officer takes responsibility for all existing grants as if granting them now. Any that they may not
+/// grant must be revoked first.
 pub fn affirm(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.keeps(before)?;
     if !before.frozen {
@@ -97,7 +97,7 @@ pub fn affirm(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
     Ok(after)
 }
 
-/// By two national control officers of the operator, neither of them the one who gains.
+/// Needs two national control officers of the operator, neither of whom is the beneficiary.
 pub fn assign(view: &dyn View, actor: &Actor, before: &Profile, assign: &BTreeSet<AssignRight>) -> Step<Profile> {
     actor.is_another(&before.user)?;
     if !(actor.agency.operator && actor.agency.is_national(&actor.profile.user)) {

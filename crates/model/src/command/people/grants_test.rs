@@ -1,4 +1,4 @@
-//! Delegation: R09, R11, R12, R21; who may give what to whom, for how long.
+//! Tests of delegation (R09, R11, R12, R21): who may grant what, to whom and for how long.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ fn functions(world: &World, id: &str) -> BTreeSet<Function> {
 }
 
 #[test]
-fn r21_an_sco_assigns_only_what_he_uses_and_assigns() {
+fn r21_an_sco_assigns_only_functions_that_they_may_use_and_assign() {
     let mut world = World::with_people();
     done(world.change("sco", "officer", grant(PrimaryQuery)));
     assert_eq!(functions(&world, "officer"), BTreeSet::from([PrimaryQuery]));
@@ -39,7 +39,7 @@ fn r21_an_sco_assigns_only_what_he_uses_and_assigns() {
 }
 
 #[test]
-fn r21_an_sco_assigns_only_to_users_of_his_own_and_over_his_agencies_and_datasets() {
+fn r21_an_sco_assigns_only_within_their_users_agencies_and_datasets() {
     let mut world = World::with_people();
     let refused = "not-entitled R21 DELEG";
     assert_eq!(rule(&world.change("sco", "desk", grant(PrimaryQuery))), refused, "not his");
@@ -134,7 +134,7 @@ fn window(world: &World, from: u64, to: u64) -> Assignment {
 }
 
 #[test]
-fn r12_r21_a_transaction_is_no_longer_than_the_window_of_who_grants_it() {
+fn r12_r21_a_transaction_is_no_longer_than_the_grantors_window() {
     let mut world = World::with_people();
     let own = window(&world, 0, 10_000);
     world.edit("sco", |sco| {
@@ -155,7 +155,7 @@ fn r12_r21_a_transaction_is_no_longer_than_the_window_of_who_grants_it() {
 }
 
 #[test]
-fn r12_a_window_must_be_one_and_not_too_long_and_closing_takes_it_away() {
+fn r12_a_window_must_be_valid_and_not_too_long_and_closing_revokes_it() {
     let mut world = World::with_people();
     let begin = world.time.0;
     let at = |from: u64, to: u64| Assignment { function: PrimaryQuery, from: UnixMillis(from), to: UnixMillis(to) };
@@ -191,7 +191,7 @@ fn a_revocation_raises_the_epoch_and_the_floor_of_every_group() {
 }
 
 #[test]
-fn r21_another_control_officer_freezes_the_grants_until_he_answers_for_them() {
+fn r21_a_new_control_officer_freezes_the_grants_until_they_are_affirmed() {
     use crate::access::people::principal;
     let mut world = World::with_people();
     done(world.change("sco", "officer", grant(PrimaryQuery)));

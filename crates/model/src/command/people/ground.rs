@@ -1,5 +1,5 @@
-//! The ground that every change of people and powers stands on: done once, by who is entitled when it is applied, told
-//! to the audit log, and to every group where it takes something away.
+//! The common rules for every change to accounts and privileges. A change is applied once, by a caller who is entitled
+//! at that time. It is sent to the audit log, and to every group if it reduces access.
 
 use serde::Serialize;
 use sha2::{Digest, Sha256};
@@ -31,7 +31,7 @@ use crate::records::record::Stamp;
 use crate::storage::StorageError;
 use crate::storage::view::{Effects, Read, View, ViewError, Write, unreadable};
 
-/// Why a step goes no further: the state cannot be read, or the caller is refused.
+/// Why a step fails: the state cannot be read, or the caller is refused.
 #[derive(Debug)]
 pub enum Stop {
     View(ViewError),
@@ -64,7 +64,7 @@ pub fn denied(code: RefusalCode, denial: Denial, text: &str) -> Stop {
     Stop::Refused(Refusal::new(code, text), Some(denial))
 }
 
-/// A refusal for what the object is, not for who asks.
+/// A refusal because of the object's state, not the caller.
 pub fn unfit(code: RefusalCode, text: impl Into<String>) -> Stop {
     Stop::Refused(Refusal::new(code, text), None)
 }
@@ -73,13 +73,13 @@ pub fn unfit(code: RefusalCode, text: impl Into<String>) -> Stop {
 pub struct Done {
     pub writes: Vec<Write>,
     pub changed: Changed,
-    /// What changed beside, for the event.
+    /// Other objects that changed, for the event.
     pub also: Vec<ChangedRecord>,
     pub floors: Vec<Floor>,
 }
 
 impl Done {
-    /// One object has this version now.
+    /// A change that gives one object a new version.
     pub fn new(write: Write, id: RecordId, version: u64) -> Self {
         let kind = if version == 1 { ChangeKind::Created } else { ChangeKind::Updated };
         let changed = Changed { id, version, change: Some(kind) };
@@ -87,7 +87,7 @@ impl Done {
     }
 }
 
-/// Decides a change of an object of the directory, once for its request.
+/// Decides a change to a directory object, once per request.
 pub fn directory(
     view: &dyn View,
     context: Context,
@@ -123,7 +123,7 @@ fn with_second_person(view: &dyn View, now: UnixMillis, envelope: &Envelope, don
     }
 }
 
-/// What a change comes to: what is written, told and answered.
+/// Turns a change into its writes, messages and outcome.
 pub fn settle(cluster: &ClusterInfo, event: &EventDraft, change: Step<Done>) -> Read<Decided> {
     match change {
         Ok(Done { mut writes, changed, also, floors }) => {
@@ -146,7 +146,7 @@ pub fn settle(cluster: &ClusterInfo, event: &EventDraft, change: Step<Done>) -> 
     }
 }
 
-/// The cluster's constants, or why this group decides nothing about people.
+/// The cluster's constants, or a refusal if this group does not manage accounts.
 pub fn at_home(view: &dyn View, context: Context) -> Read<Result<ClusterInfo, Refusal>> {
     if context.group != GroupId::Directory {
         let text = format!("{} keeps no accounts", context.group);
@@ -164,8 +164,8 @@ pub fn floor_posts(cluster: &ClusterInfo, floors: &[Floor]) -> Vec<(GroupId, Mes
     floors.iter().flat_map(to_all).collect()
 }
 
-/// A digest of what a request asks for, so that its reuse for something else is known. Sealed parts are never in it:
-/// they are sealed anew for each attempt.
+/// A digest of a request, to detect reuse of its id for something else. It never includes ciphertexts, which differ on
+/// each attempt.
 pub fn content(asked: &impl Serialize) -> Read<Token> {
     let bytes = codec::bytes_of(asked).map_err(|error| ViewError(error.to_string()))?;
     let mut token = [0; 16];
@@ -173,7 +173,7 @@ pub fn content(asked: &impl Serialize) -> Read<Token> {
     Ok(Token(token))
 }
 
-/// Who asks, as the directory knows him now.
+/// The caller, as the directory currently knows them.
 pub struct Actor {
     pub profile: Profile,
     pub agency: Agency,
@@ -181,7 +181,7 @@ pub struct Actor {
     pub now: UnixMillis,
 }
 
-/// The caller, if he is active, in standing and holds the function at log time (R01-R07, R09-R12, R23).
+/// The caller, if active, eligible and holding the function at log time (R01-R07, R09-R12, R23).
 pub fn actor(view: &dyn View, context: Context, envelope: &Envelope, function: Function) -> Step<Actor> {
     let profile = account_of(view, envelope)?;
     let (agency, mut principal) = facts(view, &profile, context.time)?;
@@ -216,7 +216,7 @@ fn may_use(view: &dyn View, actor: Actor, function: Function) -> Step<Actor> {
     }
     // Under the small-team profile an administrator also has the duties of registrars and supervisors.
     let may_act = |category| match function {
-        // These change no powers, but their holders approve proposals.
+        // These change no privileges, but their holders approve proposals.
         Function::MatchingPolicies => may_hold(category, function),
         Function::LookoutApprove => category == Category::Supervisor,
         _ => may_act(category, function),
@@ -229,7 +229,7 @@ fn may_use(view: &dyn View, actor: Actor, function: Function) -> Step<Actor> {
     Ok(actor)
 }
 
-/// An account's agency, and what the gate would know of it.
+/// An account's agency and principal.
 pub fn facts(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<(Agency, Principal)> {
     let agency = agency(view, &profile.agency)?;
     let mut roles = Vec::new();
@@ -237,17 +237,17 @@ pub fn facts(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<(Agenc
         roles.extend(view.role(role)?);
     }
     let agreements = view.agreements(&profile.agency)?;
-    // No rule of these commands looks at records, so at no memorandum.
+    // These commands never access records, so memoranda are not needed.
     let principal = view.state().governed(principal(profile, &agency, &roles, &agreements, &[], now), &roles, now)?;
     Ok((agency, principal))
 }
 
-/// An agency that must be there.
+/// Reads an agency that must exist.
 pub fn agency(view: &dyn View, id: &AgencyId) -> Step<Agency> {
     view.agency(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no agency {id}")))
 }
 
-/// The account that a change is about, which must be there, not closed, and as the caller saw it.
+/// The account that a change targets. It must exist, not be closed, and have the expected version.
 pub fn target(view: &dyn View, user: &UserId, expected_version: u64) -> Step<Profile> {
     let profile = known(view, user)?;
     version(profile.version, expected_version)?;
@@ -257,12 +257,12 @@ pub fn target(view: &dyn View, user: &UserId, expected_version: u64) -> Step<Pro
     Ok(profile)
 }
 
-/// An account that must be there.
+/// Reads an account that must exist.
 pub fn known(view: &dyn View, user: &UserId) -> Step<Profile> {
     view.profile(user)?.ok_or_else(|| unfit(RefusalCode::UnknownUser, format!("there is no account {user}")))
 }
 
-/// Whether an object is as the caller saw it.
+/// Checks that an object has the expected version.
 pub fn version(found: u64, expected: u64) -> Step<()> {
     if found == expected {
         return Ok(());
@@ -272,12 +272,12 @@ pub fn version(found: u64, expected: u64) -> Step<()> {
 }
 
 impl Actor {
-    /// The stamp of what he does.
+    /// The stamp for the actor's changes.
     pub fn stamp(&self) -> Stamp {
         Stamp { by: self.profile.user.clone(), at: self.now }
     }
 
-    /// Nobody changes his own account, nor does who benefits (R09).
+    /// Checks that the actor is not this user: nobody may change their own account or act for their own benefit (R09).
     pub fn is_another(&self, user: &UserId) -> Step<()> {
         if self.profile.user != *user {
             return Ok(());
@@ -285,7 +285,7 @@ impl Actor {
         Err(denied(RefusalCode::SeparationOfDuties, Denial::Duty, "somebody else must do this"))
     }
 
-    /// He is of the agency that runs the system.
+    /// Checks that the actor belongs to the operating agency.
     pub fn is_of_operator(&self) -> Step<()> {
         if self.agency.operator {
             return Ok(());
@@ -293,13 +293,13 @@ impl Actor {
         Err(denied(RefusalCode::NotEntitled, Denial::Approval, "this is for the agency that runs the system"))
     }
 
-    /// Whether he is a national control officer of an agency, or of the one that runs the system.
+    /// Whether the actor is a national control officer of this agency or of the operating agency.
     pub fn is_national_for(&self, agency: &Agency) -> bool {
         let user = &self.profile.user;
         agency.is_national(user) || (self.agency.operator && self.agency.is_national(user))
     }
 
-    /// He is the account's control officer (R21).
+    /// Checks that the actor is the account's control officer (R21).
     pub fn keeps(&self, profile: &Profile) -> Step<()> {
         self.is_another(&profile.user)?;
         if profile.control_officer.as_ref() == Some(&self.profile.user) {
@@ -308,14 +308,15 @@ impl Actor {
         Err(denied(RefusalCode::NotEntitled, Denial::Delegation, "the account is another control officer's"))
     }
 
-    /// He is the account's control officer, or a national one above.
+    /// Checks that the actor is the account's control officer, or a national control officer above it.
     pub fn is_above(&self, view: &dyn View, profile: &Profile) -> Step<()> {
         self.is_another(&profile.user)?;
         if self.is_national_for(&agency(view, &profile.agency)?) { Ok(()) } else { self.keeps(profile) }
     }
 }
 
-/// The next version of an account. What takes something away from it raises its epoch and every group's floor.
+/// Stores the next version of an account. A change that reduces its access raises its epoch and its floor in every
+/// group.
 pub fn put_profile(before: &Profile, mut after: Profile, now: UnixMillis) -> Step<Done> {
     after.validate()?;
     after.version = before.version + 1;
@@ -328,7 +329,7 @@ pub fn put_profile(before: &Profile, mut after: Profile, now: UnixMillis) -> Ste
     Ok(Done { floors, ..Done::new(Write::PutProfile(Box::new(after)), id, version) })
 }
 
-/// The next epoch of an agency: all of its users lose something.
+/// Increments an agency's epoch, because all of its users lose some access.
 pub fn raise_agency(view: &dyn View, id: &AgencyId) -> Step<(Write, Floor)> {
     let mut agency = agency(view, id)?;
     agency.epoch += 1;

@@ -1,5 +1,5 @@
-//! An owner's memorandum: drafted by a member of the owning agency, accepted by the custodian, who is neither of the
-//! owner nor of those who gain (R17, F19.3).
+//! An owner's memorandum. A member of the owning agency drafts it, and a custodian who belongs to neither the owner nor
+//! the grantees accepts it (R17, F19.3).
 
 use serde::{Deserialize, Serialize};
 
@@ -101,7 +101,7 @@ fn is_owner(actor: &Actor, owner: &AgencyId) -> Step<()> {
     owns(owner, &actor.agency.id).map_err(|denial| denied(RefusalCode::NotEntitled, denial, text))
 }
 
-/// The agencies whose people gain; every one must be there.
+/// The agencies of the grantees. Each must exist.
 fn gaining_agencies(view: &dyn View, grantee: &Grantee) -> Step<Vec<AgencyId>> {
     match grantee {
         Grantee::Agency(id) => Ok(vec![agency(view, id)?.id]),

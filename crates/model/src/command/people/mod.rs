@@ -1,5 +1,5 @@
-//! The commands that change people and powers, in the directory group. Each stands on `ground.rs`: who asks must
-//! himself be entitled when the entry is applied, whatever the gate decided before.
+//! The directory's commands that change accounts and privileges. Each builds on `ground.rs`: the caller must be
+//! entitled when the entry is applied, regardless of the node's earlier access decision.
 
 pub mod agency;
 pub mod agreement;

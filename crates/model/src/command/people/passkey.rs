@@ -1,6 +1,6 @@
 //! Signs in with a passkey, adds and removes passkeys, and requires them of approvers (decision 143).
 //!
-//! A session by passkey has the path of a password, whose lock and failure count it shares.
+//! A passkey session counts as a password log-on, and shares its lockout and failure count.
 
 use serde::{Deserialize, Serialize};
 

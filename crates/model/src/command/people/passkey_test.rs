@@ -293,7 +293,7 @@ fn one_person_cannot_switch_the_passkey_requirement_off() {
 }
 
 #[test]
-fn a_password_neither_stands_in_for_a_required_passkey_nor_replaces_it() {
+fn a_password_can_neither_bypass_nor_replace_a_required_passkey() {
     let mut office = requiring();
     assert!(lacks(&office, 1));
     assert_eq!([add(&mut office, "ann", 1, key(3)), remove(&mut office, "ann", 1, 1)], [Some(NotEntitled); 2]);

@@ -1,5 +1,6 @@
-//! Access policies, by two persons: one proposes a version, another puts it in force. Whether a text parses, fits the schema
-//! and decides the corpus is found out by the node before it proposes the entry; what a text means is no matter here.
+//! Changes to the access policies need two people: one proposes a version and another approves it. Before proposing the
+//! entry, the node checks that the text parses, fits the schema and passes the test decisions. This module does not
+//! interpret the text.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,18 +23,18 @@ pub struct PutPolicyBundle {
 }
 
 crate::numbered! {
-    /// A step of access policies on their way.
+    /// A step in changing the access policies.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum PolicyStep {
-        /// A later proposal takes the place of an earlier one.
+        /// A later proposal replaces an earlier one.
         1 => Propose(PolicyDraft),
-        /// Of before there were signatures.
+        /// The unsigned form that predates signatures.
         2 => Approve(PolicyApproval),
         3 => ApproveText(TextApproval),
     }
 }
 
-/// The approval of one proposal and of no other.
+/// The approval of one specific proposal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PolicyApproval {
     pub version: u64,
@@ -41,7 +42,7 @@ pub struct PolicyApproval {
     pub digest: [u8; 32],
 }
 
-/// The same, with the text as its approver read it and signs for it.
+/// The same, with the text that its approver read and signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TextApproval {
     pub approval: PolicyApproval,
@@ -69,12 +70,12 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     })
 }
 
-/// The access policies in force, in request memory and audit.
+/// The id of the current access policies in request deduplication and audit events.
 pub fn object() -> RecordId {
     RecordId::of_object("access-policies", "")
 }
 
-/// Those that are proposed.
+/// The id of the proposed policies.
 pub fn proposed_object() -> RecordId {
     RecordId::of_object("access-policies", "proposed")
 }
@@ -109,14 +110,14 @@ fn approve(
         let text = "who proposes access policies does not approve them";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Approval, text));
     }
-    // Two persons stand for it when it comes into force, not one and somebody who was suspended since.
+    // Both people must be active when it takes effect, so refuse if the author has been suspended since.
     if !view.profile(&author.by)?.is_some_and(|author| author.is_active()) {
         return Err(unfit(RefusalCode::WrongState, format!("{} is not active any more: propose it anew", author.by)));
     }
     let bundle = draft.approved(author.by, actor.profile.user.clone());
     bundle.validate()?;
     let number = bundle.version;
-    // They may allow less, to whom and of what nobody counts: each decision that was made before this entry is made again.
+    // The new policies may restrict anyone, so every decision made before this entry must be made again.
     let floors = vec![Floor { party: Party::Everyone(()), epoch: context.index }];
     Ok(Done { floors, ..Done::new(Write::PutPolicyBundle(Box::new(bundle)), object(), number) })
 }

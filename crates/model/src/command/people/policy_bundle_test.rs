@@ -1,4 +1,4 @@
-//! Two persons put access policies in force; everything else is refused and changes nothing.
+//! Tests that access policies take effect only through two people, and that refused attempts change nothing.
 
 use crate::access::function::Function;
 use crate::access::people::Party;
@@ -34,7 +34,7 @@ fn approve(world: &mut World, who: &str, version: u64, text: &str) -> Outcome {
     step(world, who, PolicyStep::Approve(PolicyApproval { version, digest }))
 }
 
-/// The cast with a second who may change policies, and others who may not.
+/// The standard test users, plus a second who may change policies and others who may not.
 fn world() -> World {
     let mut world = World::with_people();
     let now = world.time;
@@ -50,7 +50,7 @@ fn world() -> World {
 }
 
 #[test]
-fn r22_policies_come_into_force_by_another_than_who_proposed_them() {
+fn r22_policies_need_an_approver_other_than_the_proposer() {
     let mut world = world();
     done(propose(&mut world, "head", 1, "one"));
     assert!(world.all(POLICY_BUNDLE_VERSIONS).is_empty(), "a proposal changes nothing that decides");
@@ -71,7 +71,7 @@ fn r22_policies_come_into_force_by_another_than_who_proposed_them() {
 }
 
 #[test]
-fn t32_an_old_activation_that_is_played_again_is_refused() {
+fn t32_a_replayed_activation_is_refused() {
     let mut world = world();
     for (version, text) in [(1, "one"), (2, "two")] {
         done(propose(&mut world, "head", version, text));
@@ -85,7 +85,7 @@ fn t32_an_old_activation_that_is_played_again_is_refused() {
 }
 
 #[test]
-fn who_approves_approves_what_he_read_and_the_version_that_follows() {
+fn an_approval_covers_only_the_reviewed_text_and_the_next_version() {
     let mut world = world();
     for version in [0, 2, 3] {
         let refused = propose(&mut world, "head", version, "one");
@@ -103,7 +103,7 @@ fn who_approves_approves_what_he_read_and_the_version_that_follows() {
 }
 
 #[test]
-fn a_proposal_of_who_is_suspended_since_does_not_come_into_force() {
+fn a_proposal_by_a_suspended_author_does_not_take_effect() {
     let mut world = world();
     done(propose(&mut world, "head", 1, "one"));
     world.edit("head", |head| head.state = crate::access::people::AccountState::Closed(by("root", head.last_activity)));

@@ -1,5 +1,5 @@
-//! Request an account (F37): by a supervisor of the agency that runs the system, or by a national control officer of
-//! the holder's own agency. It can do nothing before it is approved, and its id is never given again.
+//! Requests an account (F37). The requester is a supervisor of the operating agency, or a national control officer of
+//! the holder's agency. The account is unusable until approved, and its id is never reused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ use crate::crypto::sealed::Sealed;
 use crate::records::record::Dataset;
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// What is asked for.
+/// The requested account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AccountDraft {
     pub user: UserId,
@@ -84,7 +84,7 @@ pub(in crate::command) fn request(
 }
 
 fn requested(actor: &Actor, draft: &AccountDraft, personal: &Sealed) -> Profile {
-    // Without `..`: a new field must be decided on here.
+    // No `..`, so that a new field must be handled here.
     let AccountDraft {
         user,
         agency,
@@ -121,8 +121,8 @@ fn requested(actor: &Actor, draft: &AccountDraft, personal: &Sealed) -> Profile 
     }
 }
 
-/// Checks who is to stand above an account: a control officer of its agency or with rights to assign there, and
-/// supervisors of its agency; all active, and nobody above himself (R09).
+/// Checks an account's superiors: a control officer of its agency or with rights to assign there, and supervisors of
+/// its agency. All must be active, and nobody may be their own superior (R09).
 pub fn superiors(
     view: &dyn View,
     agency: &Agency,

@@ -1,4 +1,4 @@
-//! Put a role, as a whole (R11). Who holds it does not widen it.
+//! Creates or replaces a role (R11). Its holders may not widen it.
 
 use std::collections::BTreeSet;
 
@@ -52,7 +52,7 @@ pub(in crate::command) fn put(
     }
     let version = expected_version + 1;
     let role = Role { id: id.clone(), functions: functions.clone(), put: actor.stamp(), version };
-    // Nobody counts its holders: each decision that was made before this entry is made again.
+    // A role's holders are not tracked, so every decision made before this entry must be made again.
     let floors = (!had.is_subset(functions)).then_some(Floor { party: Party::Everyone(()), epoch: context.index });
     let object = RecordId::of_object("role", id.as_str());
     Ok(Done { floors: floors.into_iter().collect(), ..Done::new(Write::PutRole(role), object, version) })

@@ -1,5 +1,5 @@
-//! Sessions begin, are seen and end in the directory, so that every node knows them and an account that is suspended loses them
-//! everywhere at one index.
+//! Begins, refreshes and ends sessions. They are stored in the directory, so every node knows them and a suspension
+//! ends them everywhere at one log index.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,7 +23,7 @@ use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// Begins a session of the caller. What his certificate or password proves was checked by the node.
+/// Begins a session for the caller. The node has verified the certificate or password.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BeginSession {
     /// SHA-256 of the handle.
@@ -46,13 +46,14 @@ pub struct EndSession {
     pub event: EventDraft,
 }
 
-/// Signs of life that nodes saw, written down together. No event: each request has one.
+/// A batch of session activity that nodes observed. It has no audit event, because each request has its own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeenSessions {
     pub seen: Vec<(Hash, UnixMillis)>,
 }
 
-/// The object that a session is in request memory and audit: a part of its handle's digest, which tells nothing of the handle.
+/// A session's id in request deduplication and audit events. It is part of the handle's digest, and does not reveal the
+/// handle.
 pub fn object(handle: &Hash) -> RecordId {
     let mut id = [0; 16];
     id.copy_from_slice(&handle[..16]);
@@ -66,7 +67,7 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &B
     })
 }
 
-/// The session of a caller who proved himself.
+/// The session of an authenticated caller.
 pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginSession) -> Step<Done> {
     let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
     let caller = envelope.caller.as_ref().ok_or_else(|| unfit(RefusalCode::Invalid, "a session needs a caller"))?;
@@ -76,10 +77,10 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
     let reinstated = recovery::reinstated(view.state(), &stored, now)?;
     let (is_reinstated, mut profile) = (reinstated.is_some(), reinstated.unwrap_or(stored));
     let (agency, principal) = facts(view, &profile, now)?;
-    // Whose course or certification lapsed signs on to be told of it; all but the remedies stay shut to him.
+    // A user whose course or certification has lapsed may log on to learn of it, but can use only the remedies.
     standing::remedy(&principal, Remedy::TakeCourse, now)
         .map_err(|denial| refuse(denial, "no log-on for this account"))?;
-    // The national control officers of whoever runs the system stay in, or nobody could open what disuse shut.
+    // The operator's national control officers are exempt, or nobody could re-enable inactive accounts.
     if profile.is_inactive(now) && !(agency.operator && agency.is_national(&profile.user)) {
         let text = "the account was not used for 35 days: its control officer must open it (`portcullis user unlock`)";
         return Err(unfit(RefusalCode::Inactive, text));
@@ -131,7 +132,7 @@ pub fn end(view: &dyn View, context: Context, envelope: &Envelope, command: &End
 }
 
 fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, command: &EndSession) -> Step<Done> {
-    // Everybody ends his own, suspended or not; another's only who has the function for it.
+    // Users may always end their own sessions, even when suspended. Ending another user's needs the function.
     if envelope.caller.as_ref().is_none_or(|caller| caller.user != command.user) {
         actor(view, context, envelope, Function::SessionEnd)?;
     }
@@ -145,7 +146,7 @@ fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, c
     Ok(Done { writes, changed, also: Vec::new(), floors: Vec::new() })
 }
 
-/// Of the cluster itself. What is seen never reaches back, and nothing makes a session that has ended begin again.
+/// Only the cluster itself may send this. Activity times never decrease, and an ended session is never revived.
 pub fn seen(view: &dyn View, context: Context, envelope: &Envelope, command: &SeenSessions) -> Read<Effects> {
     if let Err(refusal) = at_home(view, context)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });

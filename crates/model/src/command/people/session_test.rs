@@ -81,7 +81,7 @@ fn the_banner_of_the_screening_profile_counts_from_its_level() {
 }
 
 #[test]
-fn r04_whoever_lacks_the_course_signs_on_to_hear_of_it_and_who_has_no_investigation_does_not() {
+fn r04_a_user_without_the_course_can_log_on_and_one_without_an_investigation_cannot() {
     let mut world = with_station();
     world.edit("officer", |it| it.standing.course_passed = None);
     assert!(matches!(log_on(&mut world, 1), Outcome::Changed(_)));
@@ -100,7 +100,7 @@ fn of_two_sessions_the_older_ends_when_a_third_begins() {
 }
 
 #[test]
-fn r23_a_suspension_leaves_no_session_good() {
+fn r23_a_suspension_invalidates_all_sessions() {
     let mut world = with_station();
     log_on(&mut world, 1);
     world.change("sco", "officer", UserChange::Suspend(Cause::ControlOfficer));
@@ -110,7 +110,7 @@ fn r23_a_suspension_leaves_no_session_good() {
 }
 
 #[test]
-fn everybody_ends_his_own_and_anothers_only_who_may() {
+fn users_end_their_own_sessions_and_need_the_function_for_others() {
     let mut world = with_station();
     log_on(&mut world, 1);
     log_on(&mut world, 2);
@@ -133,7 +133,7 @@ fn everybody_ends_his_own_and_anothers_only_who_may() {
 }
 
 #[test]
-fn a_sign_of_life_keeps_a_session_and_wakes_none_that_has_ended() {
+fn activity_extends_a_session_but_never_revives_an_ended_one() {
     let mut world = with_station();
     log_on(&mut world, 1);
     let begun = world.all(SESSIONS)[&[1; 32]].seen;

@@ -1,5 +1,6 @@
-//! Record what callers were shown (T02): nodes tell it together, and what is counted holds for all of them. Told twice it is counted
-//! once, so nothing is remembered of the request. No event: each answer has one; but for a budget that is spent by it.
+//! Records which records callers were shown (T02). Nodes report in batches, and the count applies to all nodes.
+//! Duplicates count once, so the request id is not remembered. Each answer has its own audit event, so this creates one
+//! only when a quota is spent.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -20,9 +21,9 @@ use crate::command::remember::{AUDIT, post_here, told};
 use crate::command::{Counted, Outcome};
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// The code of the event that an account or system has spent its budget.
+/// The event code for an account or system that has spent its quota.
 pub const BUDGET_SPENT: &str = "budget-spent";
-/// The code of the event that an agency has; it names who was shown the last of it.
+/// The event code for an agency that has spent its quota. The event names the user who was shown the last record.
 pub const AGENCY_BUDGET_SPENT: &str = "agency-budget-spent";
 
 /// What one caller was shown.
@@ -31,11 +32,11 @@ pub struct Told {
     pub holder: Holder,
     pub way: Way,
     pub marks: Vec<Mark>,
-    /// His budget, as the node read it.
+    /// The caller's quota, as the node read it.
     pub budget: u32,
-    /// His agency and its budget, where that counts.
+    /// The caller's agency and its quota, if that applies.
     pub agency: Option<(AgencyId, u32)>,
-    /// Of him, and of use only if a budget is spent.
+    /// An event for the caller, used only if a quota is spent.
     pub event: EventDraft,
 }
 
@@ -44,10 +45,10 @@ pub struct RecordShown {
     pub told: Vec<Told>,
 }
 
-/// What holders were shown as of the entry so far, and whether that is to be stored.
+/// Each holder's running count within this entry, and whether it must be stored.
 type Rows = BTreeMap<(Holder, Way), (Shown, bool)>;
 
-/// Of the cluster itself: nobody reports another.
+/// Only the cluster itself may send this: no user can report another.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordShown) -> Read<Effects> {
     if let Err(refusal) = at_home(view, context)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
@@ -78,7 +79,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     }
     let mut writes = post_here(view, context, Budgets::object().slot(), alarms)?;
     for (holder, way) in rows.keys() {
-        // Who never comes again is forgotten by who comes before him.
+        // Each update also deletes the next holder's row if it has expired, which cleans up after users who never
+        // return.
         let next = view.shown_after(holder, *way)?.filter(|next| next.is_over(context.time));
         if let Some(Shown { holder, way, .. }) =
             next.filter(|next| !rows.contains_key(&(next.holder.clone(), next.way)))
@@ -90,7 +92,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     Ok(Effects { writes, outcome: Outcome::Counted(counted) })
 }
 
-/// Adds what was shown to what a holder was shown before: how much that is now, and whether somebody must hear that it is all.
+/// Adds records to a holder's count. Returns the new count, and whether a spent quota must be reported.
 fn add(
     view: &dyn View,
     rows: &mut Rows,

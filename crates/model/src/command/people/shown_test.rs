@@ -1,4 +1,4 @@
-//! What callers were shown, as the directory counts it for all nodes, and the budgets that somebody puts (T02).
+//! Tests of the directory's cluster-wide quota counts and of quota configuration (T02).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ use crate::storage::tables::SHOWN;
 
 const SMALL: Allowance = Allowance { own: 10, agency: Some(30), sparing: 4 };
 
-/// What a node tells of an answer to somebody of CBP.
+/// A node's report of an answer to a CBP user.
 fn told(who: &str, marks: impl IntoIterator<Item = u32>, allowance: Allowance) -> Told {
     let mut event = event();
     event.header = EventHeader::new(
@@ -58,12 +58,12 @@ fn count(world: &World, holder: Holder) -> u32 {
 }
 
 #[test]
-fn t02_what_many_nodes_tell_is_one_count_and_a_spent_budget_is_an_event_once() {
+fn t02_reports_of_many_nodes_add_up_and_a_spent_budget_gives_one_event() {
     let mut world = World::with_people();
     let counted = tell(&mut world, vec![told("officer", 0..6, SMALL), told("officer", 4..8, SMALL)]);
     assert_eq!(counted.iter().map(|one| (one.own, one.agency)).collect::<Vec<_>>(), [(6, 6), (8, 8)]);
     assert!(world.outbox().is_empty());
-    // Another one of his agency was shown the same and more.
+    // Another user of the same agency was shown the same records and more.
     assert_eq!(tell(&mut world, vec![told("desk", 5..11, SMALL)]), [Counted { own: 6, agency: 11, is_news: false }]);
     let spent = tell(&mut world, vec![told("officer", 8..12, SMALL)]);
     assert_eq!(spent, [Counted { own: 12, agency: 12, is_news: true }]);
@@ -81,7 +81,7 @@ fn t02_what_many_nodes_tell_is_one_count_and_a_spent_budget_is_an_event_once() {
 }
 
 #[test]
-fn t02_what_is_told_twice_counts_once_and_a_day_later_who_never_came_again_is_forgotten() {
+fn t02_duplicate_reports_count_once_and_idle_holders_are_dropped_after_a_day() {
     let mut world = World::with_people();
     let envelope = of_the_cluster(&mut world, vec![told("boss", 0..5, SMALL), told("officer", 0..5, SMALL)]);
     let first = world.apply(&envelope);
@@ -95,7 +95,7 @@ fn t02_what_is_told_twice_counts_once_and_a_day_later_who_never_came_again_is_fo
 }
 
 #[test]
-fn t02_what_was_shown_is_told_by_the_cluster_to_the_directory_and_in_bounds() {
+fn t02_only_the_cluster_reports_shown_records_to_the_directory_within_limits() {
     let mut world = World::with_people();
     let refused = |outcome: Outcome| match outcome {
         Outcome::Refused(refusal) => refusal.code,
@@ -115,7 +115,7 @@ fn t02_what_was_shown_is_told_by_the_cluster_to_the_directory_and_in_bounds() {
 }
 
 #[test]
-fn t02_budgets_are_put_as_a_whole_by_who_puts_access_policies() {
+fn t02_budgets_are_replaced_whole_by_a_policy_administrator() {
     let mut world = World::with_people();
     let put = |world: &mut World, who: &str, desk, expected_version| {
         let budgets = Budgets { desk, ..Budgets::default() };
@@ -135,10 +135,10 @@ fn t02_budgets_are_put_as_a_whole_by_who_puts_access_policies() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, ..ProptestConfig::default() })]
 
-    /// Bots with some accounts of one agency ask as the nodes let them: refused who has nothing left, and else shown what the directory
-    /// allows with it.
+    /// Bots query through several accounts of one agency as far as nodes allow: they are refused when out of quota, and
+    /// otherwise see what the directory's count permits.
     #[test]
-    fn t02_no_order_of_questions_by_one_or_many_accounts_harvests_more_than_the_budgets(
+    fn t02_no_order_of_queries_by_one_or_many_accounts_harvests_more_than_the_budgets(
         asked in proptest::collection::vec((0usize..8, proptest::collection::btree_set(0u32..400, 1..9)), 1..250),
         together in 12u32..60,
     ) {

@@ -1,5 +1,5 @@
-//! Log-on by a password and a one-time code, and what a session asks anew of who began it. Nodes hash and compare; here a code is
-//! taken once for the whole cluster, and failures are counted where hopping from node to node does not reset them (T11, T12).
+//! Log-on by password and one-time code, and re-authentication within a session. Nodes hash and compare. The directory
+//! accepts each code only once and counts failures cluster-wide, so switching nodes does not reset them (T11, T12).
 
 use serde::{Deserialize, Serialize};
 
@@ -24,15 +24,14 @@ use crate::crypto::sealed::Sealed;
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};
 
-/// Begins a session of who proved a password and a code.
+/// Begins a session for a user who has presented a valid password and code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BeginPasswordSession {
     pub session: BeginSession,
     pub proven: Proven,
 }
 
-/// Records that somebody did not prove himself. Its request id is the node's, so that a caller who repeats his own does not
-/// guess uncounted.
+/// Records a failed log-on. It uses the node's request id, so that a caller cannot guess uncounted by reusing an id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailLogOn {
     pub fault: LogOnFault,
@@ -40,12 +39,12 @@ pub struct FailLogOn {
 }
 
 crate::numbered! {
-    /// By what somebody may set his password.
+    /// What authorises a user to set a password.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum SetBy {
-        /// The SHA-256 of the secret that his control officer issued.
+        /// The SHA-256 of the enrolment secret that the control officer issued.
         1 => Enrolment(Hash),
-        /// The factors that he has.
+        /// The user's current factors.
         2 => Factors(Proven),
     }
 }
@@ -55,26 +54,27 @@ crate::numbered! {
 pub struct SetPassword {
     pub by: SetBy,
     pub password: Sealed,
-    /// None: the authenticator stays what it is.
+    /// `None` keeps the current authenticator.
     pub codes: Option<Sealed>,
-    /// Tells whether a repeated request asks for the same.
+    /// Detects whether a repeated request has the same content.
     pub content: Token,
     pub event: EventDraft,
 }
 
-/// Locks one of the caller's sessions: it is good for nothing but to prove oneself again.
+/// Locks one of the caller's sessions, which can then be used only to re-authenticate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LockSession {
     pub handle: Hash,
     pub event: EventDraft,
 }
 
-/// Opens a locked session, and makes its factor fresh: the caller proved himself again, on the certificate that it was begun on.
+/// Unlocks a session and makes its factor fresh, after the caller has re-authenticated on the certificate that started
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProveSession {
     pub handle: Hash,
     pub certificate: Option<Hash>,
-    /// None: of a session by certificate, which the connection proves.
+    /// `None` for a certificate session, which the connection authenticates.
     pub proven: Option<Proven>,
     pub event: EventDraft,
 }
@@ -101,7 +101,7 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
             return Err(denied(RefusalCode::NotEntitled, Denial::Suspended, "no log-on for this account"));
         }
         credential.set(command.password.clone(), command.codes.clone(), context.time)?;
-        // Whoever knew the one before has no use of it.
+        // End the password sessions, so that knowing the old password is of no use.
         let of_password = view.sessions_of(&profile.user)?.into_iter().filter(|one| one.path == LogOnPath::Password);
         let mut writes = Vec::from_iter(of_password.map(|session| Write::DeleteSession(session.user, session.handle)));
         let is_reset = matches!(command.by, SetBy::Enrolment(_));
@@ -117,7 +117,7 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
     })
 }
 
-/// Decides what a caller may who shows a factor: it is taken, once, and only then is the change looked at.
+/// Consumes the factor that a caller presents, exactly once, and only then decides the change.
 fn factored(
     view: &dyn View,
     context: Context,
@@ -139,7 +139,7 @@ fn factored(
             Err(fault) => Ok(failed(event, fault, Some((profile, credential, context)))),
             Ok(()) => {
                 let change = change(&profile, &mut credential);
-                // What was shown is taken whatever the change comes to.
+                // The factor is consumed even if the change is refused.
                 let mut decided = settle(&cluster, event, change)?;
                 decided.writes.push(Write::PutCredential(Box::new(credential)));
                 Ok(decided)
@@ -159,7 +159,7 @@ pub fn fail(view: &dyn View, context: Context, envelope: &Envelope, command: &Fa
     })
 }
 
-/// The caller's account and how it logs on by password; None where it cannot.
+/// The caller's account and password credentials. `None` if it cannot log on by password.
 pub(super) fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile, Credential)>> {
     let Some(caller) = &envelope.caller else { return Ok(None) };
     let Some(profile) = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency) else {
@@ -168,8 +168,8 @@ pub(super) fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile
     Ok(view.credential(&caller.user)?.map(|credential| (profile, credential)))
 }
 
-/// A failure: counted where it counts, told to the audit as what it was and to the caller as one text for all; where it locks the
-/// path, that is an event of its own.
+/// Handles a failure and counts it if applicable. The audit log gets the real cause, and the caller a generic message.
+/// A resulting lockout gets its own event.
 fn failed(event: &EventDraft, fault: LogOnFault, known: Option<(Profile, Credential, Context)>) -> Decided {
     count_failure(event, (fault.code(), LOG_ON_REFUSED), known.filter(|_| fault.counts()))
 }
@@ -210,7 +210,7 @@ pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &P
     let proved = || {
         let session = own(view, context, envelope, &command.handle)?;
         let path = if command.proven.is_some() { LogOnPath::Password } else { LogOnPath::Certificate };
-        // What is asked for is the factor that it was begun with, on the certificate that it was begun on.
+        // Re-authentication must use the method and the certificate that started the session.
         if session.path != path || session.certificate != command.certificate {
             return Err(unfit(RefusalCode::WrongState, "the session was begun in another way: log on anew"));
         }

@@ -1,4 +1,4 @@
-//! Log-on by password in the directory: what is taken once, what is counted, what locks and who opens.
+//! Tests of password log-on in the directory: single-use codes, failure counts, lockout and unlocking.
 
 use proptest::prelude::*;
 
@@ -64,7 +64,7 @@ fn prove(number: u8, certificate: u8, proven: Option<Proven>) -> Command {
     Command::ProveSession(ProveSession { handle: [number; 32], certificate, proven, event: event() })
 }
 
-/// `officer`, who works at 2404 and has set his factors.
+/// Sets up `officer`, who works at 2404 and has enrolled.
 fn enrolled() -> World {
     let mut world = World::with_people();
     world.edit("officer", |it| it.stations = [PortId::new("2404").expect("code")].into());
@@ -73,7 +73,7 @@ fn enrolled() -> World {
     world
 }
 
-/// What a node proves now, by a code so many steps from now.
+/// A node's proof for a code that is `steps` steps from now.
 fn now(world: &World, steps: i64) -> Proven {
     let step = step_of(world.time).checked_add_signed(steps).expect("a step");
     Proven { version: credential(world).version, step }
@@ -96,7 +96,7 @@ fn told(world: &World, kind: EventKind) -> usize {
 }
 
 #[test]
-fn a_secret_of_enrolment_sets_factors_once_and_is_issued_by_who_keeps_the_account() {
+fn an_enrolment_secret_sets_factors_once_and_is_issued_by_the_control_officer() {
     let mut world = World::with_people();
     let digest = Ceremony::of(b"secret").digest;
     assert_eq!(rule(&world.change("boss", "officer", UserChange::Enrol(digest))), "not-entitled R11 FUNC");
@@ -139,7 +139,7 @@ fn no_reset_is_recorded_below_feature_level_15() {
 }
 
 #[test]
-fn t11_a_code_begins_one_session_and_a_change_of_the_password_ends_those_of_before() {
+fn t11_a_code_begins_one_session_and_a_password_change_ends_earlier_ones() {
     let mut world = enrolled();
     let proven = now(&world, 0);
     done(world.ask("officer", begin(1, "2404", proven)));
@@ -162,7 +162,7 @@ fn t11_a_code_begins_one_session_and_a_change_of_the_password_ends_those_of_befo
 }
 
 #[test]
-fn a_code_is_taken_though_the_session_does_not_begin_and_the_reason_is_told_to_who_proved_himself() {
+fn a_refused_session_consumes_the_code_and_an_authenticated_user_gets_the_reason() {
     let mut world = enrolled();
     let proven = now(&world, 0);
     assert_eq!(rule(&world.ask("officer", begin(1, "9999", proven))), "not-entitled R14 STATION");
@@ -174,7 +174,7 @@ fn a_code_is_taken_though_the_session_does_not_begin_and_the_reason_is_told_to_w
 }
 
 #[test]
-fn t12_failures_lock_the_path_of_the_password_alone_and_the_control_officer_opens_it() {
+fn t12_failures_lock_only_password_log_on_and_the_control_officer_unlocks_it() {
     let mut world = enrolled();
     for tried in 1..=5 {
         assert_eq!(code(world.ask("officer", failure(LogOnFault::Password))), "log-on-refused");
@@ -195,7 +195,7 @@ fn t12_failures_lock_the_path_of_the_password_alone_and_the_control_officer_open
 }
 
 #[test]
-fn t12_the_privileged_lock_after_three_and_what_is_no_guess_is_not_counted() {
+fn t12_privileged_accounts_lock_after_three_failures_and_only_guesses_count() {
     let mut world = enrolled();
     world.edit("officer", |it| it.category = Category::Maintenance);
     for fault in [LogOnFault::Unknown, LogOnFault::Stale, LogOnFault::Locked, LogOnFault::Enrolment] {
@@ -207,7 +207,7 @@ fn t12_the_privileged_lock_after_three_and_what_is_no_guess_is_not_counted() {
         world.ask("officer", failure(fault));
     }
     assert!(credential(&world).locked.is_some());
-    // Who has no password, and who does not exist, leave an event and nothing else.
+    // An account without a password, or an unknown one, leaves only an event.
     let before = world.all(CREDENTIALS);
     for nobody in ["boss", "nobody"] {
         assert_eq!(code(world.ask(nobody, failure(LogOnFault::Unknown))), "log-on-refused");
@@ -220,7 +220,7 @@ fn t12_the_privileged_lock_after_three_and_what_is_no_guess_is_not_counted() {
 }
 
 #[test]
-fn an_account_that_nobody_used_for_35_days_logs_on_by_no_path_until_it_is_opened() {
+fn an_account_unused_for_35_days_cannot_log_on_until_it_is_unlocked() {
     let mut world = enrolled();
     done(world.ask("officer", by_certificate(1)));
     assert_eq!(world.account("officer").last_activity, world.time, "a log-on is an activity");
@@ -236,7 +236,7 @@ fn an_account_that_nobody_used_for_35_days_logs_on_by_no_path_until_it_is_opened
     }
     done(world.change("sco", "officer", UserChange::Unlock(())));
     done(world.ask("officer", by_certificate(5)));
-    // Somebody must be left to open the others.
+    // Someone must remain who can re-enable the others.
     world.edit("root", |it| it.stations = [PortId::new("2404").expect("code")].into());
     done(world.ask("root", by_certificate(6)));
 }
@@ -273,8 +273,8 @@ fn a_locked_session_is_opened_by_the_factor_that_began_it_on_its_own_certificate
 }
 
 proptest! {
-    /// Two log-ons with whatever codes, and failures between them, in every order: no code begins two sessions, and none begins one
-    /// while the path is locked.
+    /// Two log-ons with any codes, interleaved with failures in every order: no code starts two sessions, and none
+    /// starts one during a lockout.
     #[test]
     fn t11_t12_no_order_of_log_ons_takes_a_code_twice_or_passes_a_lock(
         shown in proptest::collection::vec(proptest::option::of((-1i64..=1, 0u64..STEP_MS)), 1..24),

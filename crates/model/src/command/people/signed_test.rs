@@ -1,4 +1,4 @@
-//! T16: whoever gives rights has signed for it, whatever a member of the cluster puts into the log.
+//! T16: every grant of rights is signed by its grantor, whatever a cluster node puts into the log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,7 +40,7 @@ use crate::storage::tables::{AGENCIES, PROFILES, SIGNATURES, SIGNING_KEYS};
 
 const CLUSTER: ClusterId = ClusterId([1; 16]);
 
-/// Everybody's key follows from his name.
+/// Each user's key is derived from their name.
 fn key(of: &str) -> SignerKey {
     let mut seed = [7; 32];
     seed[..of.len()].copy_from_slice(of.as_bytes());
@@ -51,7 +51,7 @@ fn public(of: &str) -> [u8; 32] {
     key(of).verifier().bytes()
 }
 
-/// The cast with keys, in a cluster that demands signatures.
+/// The standard test users with keys, in a cluster that requires signatures.
 fn world() -> World {
     let mut world = World::with_people();
     world.set(SIGNATURES, (), Signatures { since: world.time });
@@ -64,7 +64,7 @@ fn world() -> World {
     world
 }
 
-/// What somebody signs at a time for a command under the request of an envelope.
+/// A user's signature at a given time for a command, under an envelope's request id.
 fn signature(envelope: &Envelope, command: &Command, by: &str, at: UnixMillis) -> Signature {
     let caller = envelope.caller.as_ref().expect("somebody asks");
     let act = Act::of(command).expect("it is signed");
@@ -87,7 +87,7 @@ fn policies() -> PolicyDraft {
     PolicyDraft { version: 1, cedar_language: "4.5".into(), schema_sha256, decisions_sha256, text: "one".into() }
 }
 
-/// Every command that is signed, each by somebody who may give it; whether it takes place as the cast stands.
+/// Every signed command, each with an entitled caller and whether it succeeds in the initial state.
 fn commands(now: UnixMillis) -> Vec<(&'static str, Command, bool)> {
     let window = Assignment { function: Function::PrimaryQuery, from: now, to: now.after(1_000) };
     let superiors = Superiors { control_officer: user("sco"), supervisors: BTreeSet::from([user("boss")]) };
@@ -192,7 +192,7 @@ fn commands(now: UnixMillis) -> Vec<(&'static str, Command, bool)> {
     ]
 }
 
-/// What the last event in the outbox says: kind and code.
+/// The kind and code of the last event in the outbox.
 fn alarm(world: &World) -> (Option<EventKind>, Option<String>) {
     let told = world.outbox();
     let last = told.last().expect("an event");
@@ -200,7 +200,7 @@ fn alarm(world: &World) -> (Option<EventKind>, Option<String>) {
 }
 
 #[test]
-fn t16_what_gives_rights_is_refused_unsigned_forged_altered_replayed_or_late_and_applied_as_it_was_signed() {
+fn t16_unsigned_forged_altered_replayed_or_late_grants_are_refused_and_signed_ones_apply() {
     let all = commands(world().time);
     for (at, (who, command, takes_place)) in all.iter().enumerate() {
         let mut world = world();
@@ -228,7 +228,7 @@ fn t16_what_gives_rights_is_refused_unsigned_forged_altered_replayed_or_late_and
             assert_eq!(code(&outcome), Some(RefusalCode::SignatureRefused), "{who} {command:?}");
             assert_eq!(alarm(&world), (Some(EventKind::SignatureRefused), Some(fault.into())), "{who} {command:?}");
         }
-        // Nothing is remembered of all that: the same request takes place as it was signed, and once.
+        // None of those refusals is remembered: the same request succeeds once when correctly signed.
         let outcome = world.apply(&good);
         assert_eq!(matches!(outcome, Outcome::Changed(_)), *takes_place, "{who} {command:?}: {outcome:?}");
         assert_ne!(code(&outcome), Some(RefusalCode::SignatureRefused));
@@ -248,7 +248,7 @@ fn t16_a_signed_request_is_too_old_once_nobody_remembers_it() {
 }
 
 #[test]
-fn t16_who_has_no_key_gives_nothing_and_what_takes_away_waits_for_none() {
+fn t16_grants_need_a_key_and_revocations_do_not() {
     let mut world = world();
     world.clear(SIGNING_KEYS);
     let good = signed(&mut world, "sco", change("officer", UserChange::Certify(())));
@@ -259,9 +259,10 @@ fn t16_who_has_no_key_gives_nothing_and_what_takes_away_waits_for_none() {
     assert_eq!(world.apply(&lookout), Outcome::Done(()), "what is not signed goes on");
 }
 
-/// In a cluster of before: whoever has a key signs, and all do once every national control officer of the operator has one.
+/// In an older cluster, each user who has a key must sign. Everyone must once all of the operator's national control
+/// officers have one.
 #[test]
-fn t16_keys_come_one_by_one_into_a_cluster_of_before() {
+fn t16_an_older_cluster_adopts_signing_keys_one_by_one() {
     let mut world = World::with_people();
     let enrol = |of: &str| UserChange::SigningKey(public(of));
     done(world.change("sco", "officer", UserChange::Certify(())));
@@ -291,7 +292,7 @@ fn t16_keys_come_one_by_one_into_a_cluster_of_before() {
 
 const SECRET: &[u8] = b"a secret";
 
-/// A ceremony as its holder signs it, in a cluster that waits for it.
+/// A signed bootstrap request, in a cluster that awaits it.
 fn ceremony(change: impl FnOnce(&mut Founding)) -> (World, Envelope) {
     let cast = World::with_people();
     let mut world = World::directory();
@@ -325,7 +326,7 @@ fn t16_the_ceremony_is_what_its_holder_signed_and_everybody_signs_from_then_on()
     assert!(world.only(SIGNATURES).is_some());
     assert_eq!(code(&world.change("sco", "desk", UserChange::Certify(()))), Some(RefusalCode::SignatureRefused));
 
-    // A node that is asked puts a key of its own in, or names another secret, or shows what was shown before there were keys.
+    // The receiving node substitutes its own key, names another secret, or presents an old-style proof.
     type Forge = fn(&mut Found);
     let forged: [Forge; 4] = [
         |it| _ = it.founding.keys.insert(user("root"), public("member")),
@@ -353,9 +354,9 @@ fn t16_the_ceremony_is_what_its_holder_signed_and_everybody_signs_from_then_on()
     assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::Invalid), "nobody else gives him one");
 }
 
-/// The form is for ever: a replica that applies old entries again checks them again.
+/// The format must never change, because a replica verifies old entries again when it replays them.
 #[test]
-fn a_statement_reads_as_it_was_signed() {
+fn the_statement_format_is_stable() {
     let mut world = world();
     let grant = change("officer", UserChange::Grant(Grant::Function(Function::PrimaryQuery)));
     let envelope = signed(&mut world, "sco", grant);
@@ -374,16 +375,16 @@ fn a_statement_reads_as_it_was_signed() {
     for wrong in ["", "1", "1.00", "x.00", &format!("1.{}", to_hex(&[1; 65]))] {
         assert!(wrong.parse::<Signature>().is_err(), "{wrong}");
     }
-    // What the audit keeps of it is a note that stock tools check.
+    // The audit log keeps it as a note that standard tools can verify.
     let note = statement.note(&signature, &world.all(SIGNING_KEYS)[&user]);
     let note = Note::parse(note.as_bytes()).expect("a note");
     assert_eq!(key("sco").verifier().verify(&note), Ok(None));
 }
 
 proptest! {
-    /// Nobody writes a line of another's into a field of his.
+    /// No field value can inject a line into a statement.
     #[test]
-    fn acts_that_differ_in_a_text_have_other_lines_and_as_many(one: String, other: String) {
+    fn different_texts_give_different_statements_with_the_same_number_of_lines(one: String, other: String) {
         let act = |name: &String| {
             let agency = crate::access::people::Agency { name: name.clone(), ..an_agency("NEW") };
             Act::put_agency(&agency, 0)

@@ -1,4 +1,4 @@
-//! What keeps an account in standing: approval, facts, certification.
+//! Changes to an account's eligibility: approval, recorded facts and certification.
 
 use crate::access::denial::Denial;
 use crate::access::governance::{CourseKind, Section};
@@ -12,8 +12,8 @@ use crate::command::people::ground::{Actor, Step, denied, facts, unfit};
 use crate::command::people::user::{SealedPersonal, StandingFact};
 use crate::storage::view::View;
 
-/// The operator checks investigation, course and need, and opens the account (F37): not who asked for it, nor its
-/// holder.
+/// The operator checks the investigation, course and need, and activates the account (F37). The approver must be
+/// neither the requester nor the holder.
 pub fn approve(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_another(&before.user)?;
     actor.is_of_operator()?;
@@ -43,12 +43,12 @@ fn in_standing(principal: &Principal, now: UnixMillis) -> Step<()> {
     standing(principal, now).map_err(|denial| denied(RefusalCode::WrongState, denial, "the account is not in standing"))
 }
 
-/// Facts come from who keeps them, and nobody records his own.
+/// Facts are recorded by the responsible office, and nobody may record their own.
 pub fn record(actor: &Actor, before: &Profile, fact: &StandingFact) -> Step<Profile> {
     actor.is_another(&before.user)?;
     actor.is_of_operator()?;
     let past = |field: &str, at: UnixMillis| {
-        // A date to come would count longer than it may.
+        // A future date would extend the validity period.
         if at <= actor.now { Ok(()) } else { Err(Invalid::new(field, "is in the future".into())) }
     };
     let mut after = before.clone();
@@ -75,8 +75,8 @@ pub fn record(actor: &Actor, before: &Profile, fact: &StandingFact) -> Step<Prof
     Ok(after)
 }
 
-/// Who stands behind an account and who is near him comes from his investigation, like what keeps him in standing: he could else leave
-/// out whom he means to ask about.
+/// Personal data and relations come from the investigation, like the eligibility facts. Otherwise a user could omit the
+/// people that they intend to look up.
 pub fn personal(actor: &Actor, before: &Profile, personal: &SealedPersonal) -> Step<Profile> {
     actor.is_another(&before.user)?;
     actor.is_of_operator()?;
@@ -85,7 +85,7 @@ pub fn personal(actor: &Actor, before: &Profile, personal: &SealedPersonal) -> S
     Ok(after)
 }
 
-/// The review of each year, by who keeps the account (R07).
+/// The annual review by the account's control officer (R07).
 pub fn certify(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_above(view, before)?;
     if !before.is_active() {

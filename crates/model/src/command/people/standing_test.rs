@@ -1,4 +1,4 @@
-//! Who may act, and what keeps an account in standing: R01-R07, R09-R12, R22; T18, T19.
+//! Tests of who may act, and of account eligibility: R01-R07, R09-R12, R22; T18, T19.
 
 use std::collections::BTreeSet;
 
@@ -21,12 +21,12 @@ use crate::command::{Command, Outcome};
 use crate::records::record::Dataset;
 use crate::storage::tables::{AGENCIES, AGREEMENTS, PROFILES};
 
-/// Root's ordinary duty: the certification of an account under him.
+/// A routine action of `root`: certifying one of its accounts.
 fn acts(world: &mut World) -> Outcome {
     world.change("root", "officer", UserChange::Certify(()))
 }
 
-/// One thing that root lacks, and what he is told.
+/// Removes one prerequisite from `root`, and returns the refusal.
 fn lacking(change: impl FnOnce(&mut Profile)) -> String {
     let mut world = World::with_people();
     world.edit("root", change);
@@ -34,7 +34,7 @@ fn lacking(change: impl FnOnce(&mut Profile)) -> String {
 }
 
 #[test]
-fn r01_who_has_an_adjudicated_investigation_acts_and_who_has_none_or_is_held_does_not() {
+fn r01_acting_needs_an_adjudicated_investigation_without_a_hold() {
     done(acts(&mut World::with_people()));
     let expected = "not-entitled R01 BI_NONE";
     assert_eq!(lacking(|root| root.standing.background = None), expected);
@@ -46,7 +46,7 @@ fn r01_who_has_an_adjudicated_investigation_acts_and_who_has_none_or_is_held_doe
 }
 
 #[test]
-fn r05_a_foreign_service_national_has_an_account_and_changes_no_powers() {
+fn r05_a_foreign_service_national_has_an_account_but_changes_no_privileges() {
     let change = |root: &mut Profile| (root.standing.national, root.standing.foreign_service_national) = (false, true);
     assert_eq!(lacking(change), "not-entitled R05 NATION");
     assert_eq!(lacking(|root| root.standing.national = false), "not-entitled R05 NATION");
@@ -77,7 +77,7 @@ fn r23_only_an_active_account_of_an_active_agency_acts() {
 }
 
 #[test]
-fn r09_maintenance_and_security_administrators_change_no_powers_whatever_they_hold() {
+fn r09_maintenance_and_security_administrators_never_change_privileges() {
     for category in [Category::Maintenance, Category::SecurityAdministrator, Category::General, Category::Supervisor] {
         let refused = lacking(|root| root.category = category);
         assert_eq!(refused, "not-entitled R11 FUNC", "{category}: the category does not hold it");
@@ -89,7 +89,7 @@ fn r09_maintenance_and_security_administrators_change_no_powers_whatever_they_ho
 }
 
 #[test]
-fn r09_nobody_changes_his_own_account() {
+fn r09_nobody_changes_their_own_account() {
     let mut world = World::with_people();
     for change in [
         UserChange::Certify(()),
@@ -107,7 +107,7 @@ fn r09_nobody_changes_his_own_account() {
     done(world.change("opr", "officer", course));
 }
 
-/// Root acts one millisecond before a fact of his lapses, and not at that millisecond.
+/// `root` can act one millisecond before a fact expires, but not at that millisecond.
 fn lapses_to_the_millisecond(expected: &str, set: impl Fn(&mut Profile, UnixMillis) -> UnixMillis) {
     let mut world = World::with_people();
     let begun = world.time;
@@ -266,7 +266,7 @@ fn waiting(world: &mut World, asked_by: &str) {
 }
 
 #[test]
-fn r22_every_pair_of_who_asks_for_an_account_and_who_approves_it() {
+fn r22_every_pair_of_account_requester_and_approver() {
     let cast: Vec<UserId> = World::with_people().all(PROFILES).keys().cloned().collect();
     for asked_by in ["boss", "root"] {
         for approver in &cast {
@@ -288,7 +288,7 @@ fn r22_every_pair_of_who_asks_for_an_account_and_who_approves_it() {
 }
 
 #[test]
-fn r01_r02_r04_r05_an_account_is_approved_only_in_standing() {
+fn r01_r02_r04_r05_only_an_eligible_account_is_approved() {
     type Change = fn(&mut Profile);
     let lacks: [(Change, &str); 5] = [
         (|new| new.standing.background = None, "R01 BI_NONE"),
@@ -331,7 +331,7 @@ fn an_account_is_asked_for_by_a_supervisor_of_the_operator_or_a_national_control
 }
 
 #[test]
-fn an_id_and_a_certificate_are_never_given_again() {
+fn ids_and_certificates_are_never_reused() {
     let mut world = World::with_people();
     waiting(&mut world, "boss");
     done(world.change("desk", "new", UserChange::Approve(())));
@@ -355,7 +355,7 @@ fn a_request_is_applied_once_and_a_reused_request_id_is_refused() {
     let first = world.apply(&asked);
     done(first.clone());
     let events = world.outbox().len();
-    // A retry seals the personal data anew.
+    // A retry encrypts the personal data again.
     let mut again = asked.clone();
     let Command::RequestUser(command) = &mut again.command else { unreachable!() };
     command.personal = sealed("names, sealed once more");
@@ -379,7 +379,7 @@ fn a_request_is_applied_once_and_a_reused_request_id_is_refused() {
 }
 
 #[test]
-fn personal_data_are_recorded_anew_by_another_and_once() {
+fn personal_data_is_updated_by_another_user_and_only_once() {
     use crate::command::people::user::{ChangeUser, SealedPersonal};
     let mut world = World::with_people();
     let personal = |text: &str| SealedPersonal { content: crate::base::ids::Token([7; 16]), sealed: sealed(text) };
@@ -392,7 +392,7 @@ fn personal_data_are_recorded_anew_by_another_and_once() {
     let first = world.apply(&asked);
     done(first.clone());
     assert_eq!(world.account("officer").personal, sealed("relations"));
-    // A retry seals the same data anew.
+    // A retry encrypts the same data again.
     let mut again = asked;
     let Command::ChangeUser(command) = &mut again.command else { unreachable!() };
     command.change = UserChange::Personal(personal("relations, sealed once more"));
@@ -442,7 +442,7 @@ fn a_fact_from_the_future_is_refused() {
 
 proptest! {
     #[test]
-    fn r22_whoever_approves_is_another_supervisor_of_the_same_agency(
+    fn r22_the_approver_is_another_supervisor_of_the_same_agency(
         same in any::<bool>(), at in 0usize..5, own in any::<bool>(),
     ) {
         use crate::access::people::{duty, principal};

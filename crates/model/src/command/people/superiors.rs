@@ -1,4 +1,4 @@
-//! Who stands above an account, and where it works.
+//! Changes an account's superiors and stations.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,8 @@ use crate::command::people::request;
 use crate::command::people::user::Superiors;
 use crate::storage::view::View;
 
-/// By a national control officer. Another control officer freezes what was granted, until he has affirmed it (1.6).
+/// Allowed for a national control officer. Changing the control officer freezes the account's grants until the new one
+/// affirms them (1.6).
 pub fn set(view: &dyn View, actor: &Actor, before: &Profile, superiors: &Superiors) -> Step<Profile> {
     actor.is_another(&before.user)?;
     let own = agency(view, &before.agency)?;
@@ -30,7 +31,7 @@ pub fn set(view: &dyn View, actor: &Actor, before: &Profile, superiors: &Superio
     Ok(after)
 }
 
-/// By the account's control officer (R14).
+/// Allowed for the account's control officer (R14).
 pub fn stations(actor: &Actor, before: &Profile, stations: &BTreeSet<PortId>) -> Step<Profile> {
     actor.keeps(before)?;
     Ok(Profile { stations: stations.clone(), ..before.clone() })

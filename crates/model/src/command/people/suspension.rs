@@ -1,5 +1,5 @@
-//! Suspend, reinstate, close. One may suspend; two must reinstate: the control officer and a
-//! supervisor of the account, never who benefits. Under the small-team profile an administrator can be either.
+//! Suspends, reinstates and closes accounts. One person may suspend. Reinstating needs two: the account's control
+//! officer and one of its supervisors, never the holder. Under the small-team profile an administrator can be either.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -
         Cause::Opr => {
             actor.is_another(&before.user)?;
             actor.is_of_operator()?;
-            // OPR is who records investigations.
+            // OPR is identified by the function that records investigations.
             if !actor.principal.holds(Function::StandingRecord, actor.now) {
                 return Err(denied(RefusalCode::NotEntitled, Denial::Function, "this cause is for OPR"));
             }
@@ -29,13 +29,13 @@ pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -
     if matches!(before.state, AccountState::Requested(_)) {
         return Err(unfit(RefusalCode::WrongState, "the account is not active yet"));
     }
-    // Suspending it again takes back what was agreed on so far.
+    // Suspending again cancels any agreement to reinstate.
     let by = Some(actor.profile.user.clone());
     let state = AccountState::Suspended(Suspension { cause, at: actor.now, by, agreed: None });
     Ok(Profile { state, ..before.clone() })
 }
 
-/// The first of the two leaves his agreement, the second lifts the suspension. Other lapses go on as they are.
+/// The first person's agreement is stored, and the second lifts the suspension. Other lapses are unaffected.
 pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_another(&before.user)?;
     let AccountState::Suspended(suspension) = &before.state else {
@@ -56,7 +56,7 @@ pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profi
         Some((first, _)) => view.state().is_small_team_administrator(first)? && known(view, first)?.is_active(),
         None => false,
     };
-    // Who is above the account no more has agreed to nothing.
+    // The agreement of someone who is no longer a superior does not count.
     let still = |(first, capacity): &&(UserId, Capacity)| match capacity {
         _ if first_is_either => true,
         Capacity::ControlOfficer => before.control_officer.as_ref() == Some(first),
@@ -73,7 +73,8 @@ pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profi
     Ok(Profile { state, ..before.clone() })
 }
 
-/// For ever. What was granted goes; the row stays, so that its id and its certificates are never given again.
+/// Closes an account permanently and removes its grants. The row stays, so that its id and certificates are never
+/// reused.
 pub fn close(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.is_above(view, before)?;
     recovery::may_close(view.state(), &before.user)?;

@@ -1,4 +1,4 @@
-//! Suspension and what it takes to lift it (R23, 1.6), floors in every group, and the founding ceremony.
+//! Tests of suspension and reinstatement (R23, 1.6), revocation floors, and cluster bootstrap.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ fn r23_denials_on_many_nodes_are_one_count_and_suspend_in_the_same_apply() {
     let account = world.account("officer");
     assert_eq!((account.epoch, account.version), (1, 2));
     assert_eq!(world.floors().len(), 3);
-    // It stands among what he did, under the id of the event that counted his denials.
+    // It is among the user's own events, under the id of the event that counted the denials.
     let told = world.outbox();
     let [.., counted, suspended] = told.as_slice() else { panic!("{told:?}") };
     assert_eq!(
@@ -119,7 +119,7 @@ fn r23_every_pair_that_may_not_lift_a_suspension() {
     for first in &cast {
         for second in &cast {
             let mut world = World::with_people();
-            // As if the holder had the function himself, and as many others as can.
+            // Give the function to the holder and to as many others as possible.
             for id in &cast {
                 world.edit(id, |one| drop(one.functions.insert(Function::UserReinstate, by("root", one.requested.at))));
             }
@@ -134,7 +134,7 @@ fn r23_every_pair_that_may_not_lift_a_suspension() {
 }
 
 #[test]
-fn r23_the_one_who_benefits_never_lifts_his_own_suspension_whatever_he_is() {
+fn r23_no_category_can_lift_its_own_suspension() {
     let mut world = World::with_people();
     world.edit("boss", |boss| {
         boss.control_officer = Some(user("sco"));
@@ -145,7 +145,7 @@ fn r23_the_one_who_benefits_never_lifts_his_own_suspension_whatever_he_is() {
     assert_eq!(rule(&world.change("boss", "boss", UserChange::Reinstate(()))), "not-entitled R23 SUSPEND");
     done(world.change("chief", "boss", UserChange::Reinstate(())));
     assert!(world.account("boss").is_active());
-    // Even one who is not stopped by his own suspension.
+    // Not even a holder whom the suspension does not stop.
     assert_eq!(rule(&world.change("boss", "boss", UserChange::Reinstate(()))), "separation-of-duties R09 DUTY");
 }
 
@@ -161,7 +161,7 @@ fn suspending_again_takes_back_what_was_agreed_on() {
 }
 
 #[test]
-fn r23_who_is_above_the_account_no_more_has_agreed_to_nothing() {
+fn r23_the_agreement_of_a_former_superior_does_not_count() {
     let mut world = World::with_people();
     done(world.change("sco", "officer", UserChange::Suspend(Cause::ControlOfficer)));
     done(world.change("sco", "officer", UserChange::Reinstate(())));
@@ -185,7 +185,7 @@ fn a_suspension_is_for_the_control_officer_above_and_for_opr() {
     done(world.change("root", "officer", sco));
 }
 
-/// A question of an officer to a records group, decided on at epochs and a directory index.
+/// An officer's request to a records group, authorised at these epochs and this directory index.
 fn asked_at(world: &mut World, epochs: Epochs, directory_index: u64) -> Envelope {
     let mut envelope = world.create(1, "content");
     let decision = decision(world.time);
@@ -205,7 +205,7 @@ fn floors(world: &mut World, sequence: u64, floors: &[(Party, u64)]) -> Outcome 
 }
 
 #[test]
-fn a_decision_below_a_floor_of_user_agency_or_everybody_is_refused_and_the_same_request_may_come_again() {
+fn a_decision_below_any_floor_is_refused_and_the_request_can_be_retried() {
     let parties = [
         (Party::User(user("officer")), Epochs { user: 6, agency: 0 }, Epochs { user: 7, agency: 0 }, (1, 1)),
         (Party::Agency(agency("CBP")), Epochs { user: 0, agency: 6 }, Epochs { user: 0, agency: 7 }, (1, 1)),
@@ -251,7 +251,7 @@ fn records_groups_take_floors_and_no_events_and_the_directory_takes_nothing() {
 }
 
 #[test]
-fn a_shut_agency_raises_its_floor_and_the_operator_is_never_shut() {
+fn deactivating_an_agency_raises_its_floor_and_the_operator_cannot_be_deactivated() {
     let mut world = World::with_people();
     let mut put = |id: &str, change: &dyn Fn(&mut crate::access::people::Agency)| {
         let mut agency = world.all(AGENCIES)[&agency(id)].clone();
@@ -334,9 +334,9 @@ fn founders_below_a_control_officer_assign_nothing() {
     assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::Invalid));
 }
 
-/// Lanes are told apart by where they begin, and directory and records group both have 1,024 slots.
+/// Queues are identified by their source, and the directory and a records group both have 1,024 slots.
 #[test]
-fn what_directory_and_records_group_post_from_one_slot_is_all_taken_by_the_audit_group() {
+fn the_audit_group_accepts_directory_and_records_events_from_the_same_slot() {
     let mut directory = World::with_people();
     let denied = denials(&mut directory, &[("officer", DenialKind::Function)]);
     assert_eq!(directory.apply(&denied), Outcome::Done(()));

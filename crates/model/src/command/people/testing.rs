@@ -1,8 +1,8 @@
-//! A small cast for tests of the access rules.
+//! A small set of users for tests of the access rules.
 //!
-//! CBP runs the system: `root` and `second` are its national control officers, `sco` keeps its accounts, `boss` and
-//! `chief` supervise, `desk`, `privacy` and `head` administer. `officer` is an account of `sco`. FBI is outside the
-//! department: its control officer is `fsco`, its agent `agent`.
+//! CBP operates the system: `root` and `second` are its national control officers, `sco` manages its accounts, `boss`
+//! and `chief` supervise, and `desk`, `privacy` and `head` administer. `officer` is an account of `sco`. FBI is outside
+//! the department: its control officer is `fsco`, and its agent is `agent`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -55,7 +55,7 @@ pub fn an_agency(id: &str) -> Agency {
     }
 }
 
-/// An account that lacks nothing, with functions of its own.
+/// A fully eligible account with these functions.
 pub fn an_account(id: &str, of: &str, category: Category, functions: &[Function], now: UnixMillis) -> Profile {
     let day_before = now.before(DAY_MS);
     let background = Background { kind: BackgroundKind::Full, completed: day_before, adjudicated: true };
@@ -131,11 +131,11 @@ pub fn an_agreement(id: &str, of: &str, terms: AgreementTerms, now: UnixMillis) 
 use Category::{ControlOfficer, General, Supervisor};
 use Function::*;
 
-/// What a control officer's duties take.
+/// The functions that a control officer needs.
 pub const KEEPING: [Function; 6] = [UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, FunctionGrant];
 
 impl World {
-    /// The cast.
+    /// A world with the standard test users.
     pub fn with_people() -> Self {
         let mut world = Self::directory();
         let now = world.time;
@@ -182,7 +182,7 @@ impl World {
         self.edit_row(PROFILES, user(id), change);
     }
 
-    /// The envelope of a command that somebody asks for.
+    /// The envelope of a command from a user.
     pub fn asked(&mut self, who: &str, command: Command) -> Envelope {
         let mut envelope = self.envelope(command);
         let of = self.all(PROFILES).get(&user(who)).map_or_else(|| agency("CBP"), |profile| profile.agency.clone());
@@ -203,7 +203,7 @@ impl World {
     }
 }
 
-/// Refused, by which rule: the code that the event keeps stands in the text as well.
+/// The rule that refused a command. The text contains the same code as the event.
 #[track_caller]
 pub fn rule(outcome: &Outcome) -> String {
     match outcome {

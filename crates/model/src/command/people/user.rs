@@ -1,4 +1,4 @@
-//! Change an account: one command for all changes, so that its version, its epoch and its event are treated alike.
+//! Changes an account. One command covers all changes, so that versions, epochs and events are handled uniformly.
 
 use std::collections::BTreeSet;
 
@@ -34,19 +34,19 @@ crate::numbered! {
     pub enum UserChange {
         1 => Approve(()),
         2 => Standing(StandingFact),
-        /// The review of each year (R07).
+        /// The annual review (R07).
         3 => Certify(()),
         10 => Suspend(Cause),
-        /// One of the two who lift a suspension.
+        /// One of the two agreements that lift a suspension.
         11 => Reinstate(()),
         12 => Close(()),
-        /// The path of his password, and an account that was not used, are open again.
+        /// Lifts a password lockout, and re-enables an inactive account.
         13 => Unlock(()),
-        /// The digest of a one-time secret by which its holder sets his factors.
+        /// The digest of a one-time secret with which the holder sets their factors.
         14 => Enrol(Hash),
-        /// Who stands behind it and who is near him, all of it anew.
+        /// Replaces the holder's personal data and relations.
         15 => Personal(SealedPersonal),
-        /// The public key by which its holder signs from now on (T16).
+        /// The holder's new public signing key (T16).
         16 => SigningKey([u8; 32]),
         20 => Superiors(Superiors),
         21 => Stations(BTreeSet<PortId>),
@@ -54,10 +54,10 @@ crate::numbered! {
         31 => Revoke(Grant),
         32 => OpenTransaction(Assignment),
         33 => CloseTransaction(Assignment),
-        /// The new control officer takes over what was granted before him.
+        /// The new control officer takes responsibility for the existing grants.
         34 => Affirm(()),
-        /// What a control officer may assign: proposed by one national control officer, confirmed by another with the
-        /// same.
+        /// A control officer's rights to assign. One national control officer proposes them, and another confirms by
+        /// sending the same.
         35 => Assign(BTreeSet<AssignRight>),
     }
 }
@@ -71,7 +71,7 @@ pub struct SealedPersonal {
 }
 
 crate::numbered! {
-    /// A fact of an account's standing.
+    /// A fact about an account's eligibility.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum StandingFact {
         1 => Background(Background),
@@ -79,7 +79,7 @@ crate::numbered! {
         2 => Course(UnixMillis),
         /// When the NCIC test was passed.
         3 => Ncic(UnixMillis),
-        /// OPR holds the account, or lets it go (R01).
+        /// OPR places or releases a hold on the account (R01).
         4 => OprHold(bool),
         5 => Nationality(Nationality),
     }
@@ -92,7 +92,7 @@ pub struct Nationality {
     pub foreign_service_national: bool,
 }
 
-/// Who stands above an account.
+/// An account's superiors.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Superiors {
     pub control_officer: UserId,
@@ -100,7 +100,7 @@ pub struct Superiors {
 }
 
 crate::numbered! {
-    /// What is granted for as long as nobody takes it away.
+    /// A grant that lasts until it is revoked.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Grant {
         1 => Role(RoleId),
@@ -108,7 +108,7 @@ crate::numbered! {
     }
 }
 
-/// A function for a temporary assignment, from inclusive, to exclusive (R12).
+/// A temporary assignment of a function (R12). The start is inclusive and the end is exclusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assignment {
     pub function: Function,
@@ -117,7 +117,7 @@ pub struct Assignment {
 }
 
 impl UserChange {
-    /// The function that it asks of its caller.
+    /// The function that the caller needs.
     pub fn function(&self) -> Function {
         match self {
             Self::Approve(()) => Function::UserApprove,
@@ -181,7 +181,7 @@ pub(in crate::command) fn apply(view: &dyn View, actor: &Actor, before: &Profile
     let closed = after.is_closed();
     let mut done = put_profile(before, after, actor.now)?;
     if reinstated {
-        // Else the first miss after it would suspend again.
+        // Reset the score, or the next denial would suspend the account again.
         done.writes.push(Write::PutScores(Scores::none(before.user.clone())));
     }
     done.writes.extend(credential::after(view, before, change, actor)?);

@@ -181,7 +181,7 @@ fn unapproved(view: &dyn View, cluster: ClusterId, now: UnixMillis, signed: &Sig
     Ok(None)
 }
 
-/// It says nothing of a recovery that a later one has replaced.
+/// Ignored if a later recovery has replaced this one.
 pub fn advance(view: &dyn View, AdvanceRecovery { group, first, is_done }: &AdvanceRecovery) -> Read<Effects> {
     let Some(last) = RECOVERIES.read(view, group)?.filter(|last| last.first == *first) else {
         return unfit("another recovery of the group was ordered");

@@ -135,7 +135,7 @@ impl Sent {
         Ok(Self { settled: oldest.map_or(posted, |oldest| oldest.saturating_sub(1)), has_more: oldest.is_some() })
     }
 
-    /// Of two groups that both have the lane, as they do while its slot moves.
+    /// Combines the progress of two groups that both have the queue, as they do while its slot moves.
     pub fn and(self, other: Self) -> Self {
         match (self.has_more, other.has_more) {
             (true, true) => Self { settled: self.settled.min(other.settled), has_more: true },
@@ -150,7 +150,7 @@ impl Sent {
 #[derive(Debug, Clone)]
 pub struct Surroundings {
     pub level: Level,
-    /// With the source's word for the group.
+    /// With the source's state for the recovered group.
     pub holdings: Holdings,
     pub floors: Vec<(Party, u64)>,
     /// Each recovered group, with the start of its log.
@@ -218,7 +218,7 @@ fn end_moves(holdings: &Holdings, group: GroupId, slot: SlotId) -> Option<Write>
     (holding != held.holding).then_some(Write::PutHeld(slot, Held { holding, ..held }))
 }
 
-/// Each lane continues where its receiver stands.
+/// Each outgoing queue continues from its receiver's cursor.
 fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
     let (state, mut writes) = (view.state(), Vec::new());
     let mut lanes = BTreeMap::from_iter(around.cursors.keys().map(|lane| (*lane, 0)));
@@ -237,7 +237,8 @@ fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Rea
     Ok(writes)
 }
 
-/// Each lane continues with the oldest message that its sender still has. Floors and links may be told twice.
+/// Each incoming queue continues with the oldest message that its sender still has. Floor and link messages are safe to
+/// repeat.
 fn mend_incoming(view: &dyn View, (group, slots): (GroupId, &SlotSet), around: &Surroundings) -> Read<Vec<Write>> {
     let known = view.state().all_cursors().map_err(unreadable)?.into_iter().map(|(lane, _)| lane);
     let mut lanes = BTreeSet::from_iter(known.chain(around.sent.keys().copied()));

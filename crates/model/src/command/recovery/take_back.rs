@@ -141,7 +141,7 @@ pub(crate) fn decide(view: &dyn View, context: Context, command: &TakeBack) -> R
     let mut event = told(event, Verdict::Changed, None, vec![ChangedRecord::new(header.id, version, change)]);
     event.header.code = Some(Fate::Taken.to_string());
     let mut writes = put(before.as_ref(), record);
-    // One node's word changes the lookout, so its owner must hear of it.
+    // The lookout changes on the report of a single node, so its owner must be notified.
     if let Some(owner) = before.as_ref().and_then(|before| notices::owner(&before.header)) {
         let notice = Notice {
             number: 0,

@@ -26,7 +26,7 @@ use crate::command::people::request::AccountDraft;
 use crate::command::people::user::{Assignment, Grant, Nationality, StandingFact, Superiors, UserChange};
 use crate::command::retention::order::Order;
 
-/// What somebody does, as his statement has it: a line for each field. Two acts that differ in anything have different lines.
+/// The action in a signed statement, with one line per field. Different actions always have different lines.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Act(String);
 
@@ -45,14 +45,14 @@ impl Act {
         match step {
             PolicyStep::Propose(draft) => Self::propose_policies(draft.version, &draft.text_sha256()),
             PolicyStep::ApproveText(text) => Self::approve_policies(text.approval.version, &text.text_sha256),
-            // Of before there were signatures: nobody signs this form.
+            // The form that predates signatures is never signed.
             PolicyStep::Approve(approval) => {
                 Self::new("approve access policies").with("digest", to_hex(&approval.digest))
             }
         }
     }
 
-    /// All lines, each with its end.
+    /// All lines, each with its newline.
     pub fn lines(&self) -> &str {
         &self.0
     }
@@ -61,7 +61,7 @@ impl Act {
         Self(String::new()).with("act", what)
     }
 
-    /// One line more. No value breaks out of its line.
+    /// Adds a line. No value can break out of its line.
     fn with(mut self, name: &str, value: impl Display) -> Self {
         self.0.push_str(name);
         self.0.push_str(": ");
@@ -129,7 +129,7 @@ impl Act {
 
     /// Asks for an account.
     pub fn request_user(draft: &AccountDraft) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let AccountDraft {
             user,
             agency,
@@ -139,7 +139,7 @@ impl Act {
             stations,
             datasets,
             certificates,
-            // Of what is sealed: who asks cannot know it.
+            // A digest of the encrypted data, which the signer cannot compute.
             content: _,
         } = draft;
         Self::new("request an account")
@@ -161,7 +161,7 @@ impl Act {
             UserChange::Standing(fact) => act("record the standing of an account").fact(fact),
             UserChange::Certify(()) => act("certify an account"),
             UserChange::Reinstate(()) => act("agree to reinstate an account"),
-            // For ever: its id is never given again.
+            // Signed because it is irreversible: the id is never reused.
             UserChange::Close(()) => act("close an account"),
             UserChange::Unlock(()) => act("open the log-on of an account"),
             UserChange::Enrol(digest) => act("issue a secret of enrolment").with("digest", to_hex(digest)),
@@ -177,9 +177,9 @@ impl Act {
             }
             UserChange::Affirm(()) => act("affirm what was granted to an account"),
             UserChange::Assign(rights) => act("set what an account may assign").rights(rights),
-            // They take away, and what they take can be given again.
+            // These only reduce access, and can be reversed.
             UserChange::Suspend(_) | UserChange::Revoke(_) | UserChange::CloseTransaction(_) => return None,
-            // All of it is sealed.
+            // All of it is encrypted.
             UserChange::Personal(_) => return None,
         })
     }
@@ -304,12 +304,12 @@ impl Act {
         Self::new("propose access policies").with("version", version).with("text sha256", to_hex(text_sha256))
     }
 
-    /// Approves them.
+    /// Approves access policies.
     pub fn approve_policies(version: u64, text_sha256: &[u8; 32]) -> Self {
         Self::new("approve access policies").with("version", version).with("text sha256", to_hex(text_sha256))
     }
 
-    /// Puts how many records are shown to whom.
+    /// Sets the daily quotas.
     pub fn put_budgets(budgets: &Budgets, expected_version: u64) -> Self {
         let Budgets { desk, lane, vetting, agency, agency_outside, sparing, roles, agencies } = budgets;
         Self::new("put budgets")
@@ -348,7 +348,7 @@ impl Act {
     /// Makes the first accounts of a cluster.
     pub fn found(founding: &Founding) -> Self {
         let Founding { agency, roles, founders, keys } = founding;
-        // What else there is in an agency and in its roles is set when they are made.
+        // The other fields of the agency and its roles are set on creation.
         let mut act = Self::new("found the cluster")
             .with("agency", &agency.id)
             .with("name", &agency.name)
@@ -378,7 +378,7 @@ impl Act {
             transactions,
             assign,
             certificates,
-            // Sealed, or set when it is made.
+            // Encrypted, or set on creation.
             personal: _,
             state: _,
             frozen: _,

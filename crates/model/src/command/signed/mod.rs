@@ -1,9 +1,8 @@
-//! Commands that their givers signed (T16). Whoever gives rights signs a statement of what he gives, with a key that
-//! no node has, and every replica checks it when it applies the entry. So no member of the cluster, bought or broken, gives anybody
-//! anything.
+//! Signed commands (T16). A user who grants rights signs a statement of the grant with a key that no node has, and
+//! every replica verifies it when applying the entry. A compromised or faulty node therefore cannot grant anything.
 //!
-//! `spec.rs` says which commands are signed, and `act.rs` what their statements say. A statement is made anew from the command
-//! wherever it is needed, so that what is signed and what is done cannot differ.
+//! `spec.rs` says which commands are signed, and `act.rs` what their statements say. A statement is always rebuilt from
+//! the command, so what is signed cannot differ from what is done.
 
 mod act;
 mod statement;
@@ -30,25 +29,25 @@ use crate::storage::view::{Read, View, unreadable};
 /// The signature under a statement, as an entry carries it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signature {
-    /// When it was made, by the clock of who made it.
+    /// When it was made, by the signer's clock.
     pub at: UnixMillis,
     /// The two halves of an Ed25519 signature.
     halves: [[u8; 32]; 2],
 }
 
 crate::coded! {
-    /// Why a signature is not taken.
+    /// Why a signature is refused.
     pub enum SignatureFault {
         1 "unsigned" => Missing,
         2 "no-signing-key" => NoKey,
-        /// It is of another statement, or by another key.
+        /// It covers another statement, or was made with another key.
         3 "forged-signature" => Forged,
         4 "signature-out-of-time" => OutOfTime,
     }
 }
 
 impl SignatureFault {
-    /// What is said to who asks, and what he may do about it.
+    /// The message for the caller, including the remedy.
     pub fn text(self) -> &'static str {
         match self {
             Self::Missing => {
@@ -80,14 +79,14 @@ impl Signature {
         bytes
     }
 
-    /// Whether it is of a statement, by a key.
+    /// Whether it is a valid signature of a statement under a key.
     pub fn holds(&self, key: &[u8; 32], statement: &Statement<'_>) -> bool {
         is_signed_by(key, &statement.text(self.at), &self.bytes())
     }
 }
 
 impl fmt::Display for Signature {
-    /// The milliseconds, a full stop, and 128 hexadecimal digits: as requests carry it.
+    /// The form used in requests: the milliseconds, a full stop, and 128 hexadecimal digits.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.at.0, to_hex(&self.bytes()))
     }
@@ -108,7 +107,7 @@ impl FromStr for Signature {
     }
 }
 
-/// Whether who asks has signed a statement, where he must: where signatures are demanded, and in any case once he has a key.
+/// Checks the caller's signature if one is required: when the cluster demands signatures, or when the caller has a key.
 pub fn check(
     statement: &Statement<'_>,
     signature: Option<&Signature>,
@@ -126,8 +125,8 @@ pub fn check(
     if signature.holds(&key.key, statement) { Ok(()) } else { Err(SignatureFault::Forged) }
 }
 
-/// Why an entry is not applied that its caller should have signed; None where he has, or need not. Nodes look before they propose: a
-/// fault here is a member's that did not.
+/// The fault in an entry's signature, or `None` if it is valid or not required. Nodes check before proposing, so a
+/// fault here means that a node skipped the check.
 pub fn fault(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Read<Option<SignatureFault>> {
     let Some(act) = Act::of(&envelope.command) else { return Ok(None) };
     let demanded = view.signatures()?.is_some();

@@ -1,4 +1,4 @@
-//! What a person signs: a text that he can read, made by one function where it is signed and where it is checked.
+//! The human-readable text that a person signs. Signing and verification build it with the same function.
 
 use crate::access::people::SigningKey;
 use crate::base::ids::{AgencyId, ClusterId, RequestId, UserId};
@@ -9,7 +9,7 @@ use crate::crypto::note;
 /// Who does what, once, in which cluster.
 #[derive(Debug, Clone, Copy)]
 pub struct Statement<'a> {
-    /// None: of a founding ceremony, whose secret is of one cluster alone.
+    /// `None` for bootstrap, whose secret is already specific to one cluster.
     pub cluster: Option<ClusterId>,
     pub request: RequestId,
     pub user: &'a UserId,
@@ -18,7 +18,8 @@ pub struct Statement<'a> {
 }
 
 impl Statement<'_> {
-    /// The text as it is signed at a time. Its form is for ever: entries of the log are checked again whenever they are applied again.
+    /// The text that is signed at a given time. Its format must never change, because log entries are verified again on
+    /// replay.
     pub fn text(&self, at: UnixMillis) -> String {
         let Self { cluster, request, user, agency, act } = self;
         let cluster = cluster.map(|cluster| format!("cluster: {cluster}\n")).unwrap_or_default();
@@ -28,7 +29,8 @@ impl Statement<'_> {
         )
     }
 
-    /// The statement with its signature as a signed note (C2SP), which stock tools check; without the signature where the key has no name.
+    /// The statement as a signed note (C2SP), which standard tools can verify. The signature is omitted if the key has
+    /// no name.
     pub fn note(&self, signature: &Signature, key: &SigningKey) -> String {
         let text = self.text(signature.at);
         let Some(verifier) = self.cluster.and_then(|cluster| key.verifier(cluster)) else { return text };

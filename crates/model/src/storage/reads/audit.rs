@@ -28,7 +28,8 @@ impl State<'_> {
         LEAVES.scan(self).from(&from).page_of(limit, |index, leaf| (index, leaf))
     }
 
-    /// The indexes of leaves from one on that are found by any of these ways, in order, and whether more may follow.
+    /// The indexes, starting at `from`, of the leaves under any of these lookup keys, in order, and whether more may
+    /// follow.
     pub fn leaves_found(&self, ways: &[FoundBy], from: u64, limit: usize) -> Result<Page<u64>> {
         self.leaves_found_in(ways, &(from..u64::MAX), limit)
     }
@@ -37,7 +38,7 @@ impl State<'_> {
     #[doc(hidden)]
     pub fn leaves_found_in(&self, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Page<u64>> {
         let (mut found, wanted) = (BTreeSet::new(), limit.saturating_add(1));
-        // Leaves from before feature level 14 have a row for each way, and precede all others.
+        // Leaves from before feature level 14 have a row for each lookup key, and precede all others.
         for way in ways {
             let mut rows = 0;
             self.scan(&keys::leaf_row(way, range.start), &keys::leaf_row(way, range.end), &mut |key, _| {
@@ -50,7 +51,7 @@ impl State<'_> {
         Ok(Page { cut: found.len() > limit, rows: found.into_iter().take(limit).collect() })
     }
 
-    /// Whether any of these ways finds a leaf.
+    /// Whether any of these lookup keys finds a leaf.
     #[doc(hidden)]
     pub fn is_found_by(&self, ways: &[FoundBy], index: u64) -> Result<bool> {
         if let Some(is_found) = is_found(self, ways, index)? {
@@ -60,7 +61,7 @@ impl State<'_> {
         Ok(row.transpose()?.is_some())
     }
 
-    /// The indexes of the newest leaves before one that are found by any of these ways, newest first.
+    /// The indexes of the newest leaves below `before` under any of these lookup keys, newest first.
     pub fn newest_found(&self, ways: &[FoundBy], before: u64, limit: usize) -> Result<Vec<u64>> {
         self.newest_found_in(ways, &(0..before), limit)
     }
@@ -92,7 +93,7 @@ impl State<'_> {
                 at_least = at_least.min(year.leaves.start);
             }
         }
-        // Log time never runs back.
+        // Log time never decreases.
         while below < at_least {
             let middle = below + (at_least - below) / 2;
             let row = self.leaves(middle, 1)?.rows.pop().filter(|(index, _)| *index == middle);
@@ -110,7 +111,7 @@ impl State<'_> {
         Ok(page.rows)
     }
 
-    /// Where a leaf with this hash stands.
+    /// The index of the leaf with this hash.
     pub fn leaf_of(&self, hash: &Hash) -> Result<Option<u64>> {
         // A recent leaf must not need the archive.
         let archived = self.archive()?.end();
@@ -145,12 +146,12 @@ impl State<'_> {
         Ok(child(2 * index)?.zip(child(2 * index + 1)?).map(|(left, right)| merkle::node_hash(&left, &right)))
     }
 
-    /// What is published of the audit log, in the year that is published.
+    /// The publication state of the year currently being published.
     pub fn published(&self) -> Result<Published> {
         Ok(PUBLISHED.get(self, &())?.unwrap_or_default())
     }
 
-    /// What is published of a year: of one that is closed its final checkpoint.
+    /// The publication state of a year. For a closed year, that is its final checkpoint.
     pub fn published_of(&self, year: u16) -> Result<Published> {
         if let Some(closed) = CLOSED_YEARS.get(self, &year)? {
             return Ok(closed);
@@ -160,7 +161,7 @@ impl State<'_> {
         Ok(if is_of { published } else { Published { split_at: published.split_at, ..Published::default() } })
     }
 
-    /// The root of the audit log when it had so many events, which is that of the year in which it reached them; None where it has fewer.
+    /// The root of the audit log at this size, in the year in which it reached that size. `None` if the log is smaller.
     pub fn root_at(&self, size: u64) -> Result<Option<Hash>> {
         let shards = self.shards()?;
         if size > shards.size() {
@@ -170,7 +171,7 @@ impl State<'_> {
         self.of_tree(shard, |read| merkle::root_at(read, size - shard.first)).map(Some)
     }
 
-    /// The hashes of a tile of a year; None where the year has not so many.
+    /// The hashes of a year's tile. `None` if the year is too small for it.
     pub fn tile(&self, year: u16, tile: &Tile) -> Result<Option<Vec<Hash>>> {
         let shards = self.shards()?;
         let within = |shard: &Shard| tile.is_within(shards.end(*shard) - shard.first);
@@ -185,17 +186,17 @@ impl State<'_> {
         self.of_tree(shard, |read| tile.hashes(read)).map(Some)
     }
 
-    /// The proof that a leaf of a year stands among its first `size`.
+    /// The inclusion proof for a leaf among the first `size` of its year.
     pub fn inclusion(&self, shard: Shard, index: u64, size: u64) -> Result<Vec<Hash>> {
         self.of_tree(shard, |read| merkle::inclusion_proof(read, index, size))
     }
 
-    /// The proof that a year of `size` leaves grew out of that of `old`.
+    /// The consistency proof for a year between the sizes `old` and `size`.
     pub fn consistency(&self, shard: Shard, old: u64, size: u64) -> Result<Vec<Hash>> {
         self.of_tree(shard, |read| merkle::consistency_proof(read, old, size))
     }
 
-    /// What is computed from the tree of a year. Damage that is met on the way is not "no such node".
+    /// Runs a computation over a year's tree. Corruption is reported as an error, not as a missing node.
     fn of_tree<T>(
         &self,
         shard: Shard,

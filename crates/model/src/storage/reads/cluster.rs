@@ -44,7 +44,7 @@ impl State<'_> {
         POLICY_VERSIONS.get(self, &version)
     }
 
-    /// The newest version of a reference table; none: nobody has put it.
+    /// The newest version of a reference table, if one was ever stored.
     pub fn table(&self, name: TableName) -> Result<Option<Table>> {
         REFERENCE.get(self, &name)
     }
@@ -54,18 +54,18 @@ impl State<'_> {
         REFERENCE_VERSIONS.get(self, &(name, version))
     }
 
-    /// The keys of data, in order of id.
+    /// The data encryption keys, in order of id.
     pub fn data_keys(&self) -> Result<Vec<DataKey>> {
         DATA_KEYS.scan(self).values(usize::MAX)
     }
 
-    /// What is known of root keys.
+    /// The metadata about root keys.
     pub fn root_register(&self) -> Result<RootRegister> {
         Ok(ROOT_REGISTER.get(self, &())?.unwrap_or_default())
     }
 
-    /// Sealed bodies that do not stay under their key, of as many rows as `limit`, from a key on; and the key to go
-    /// on from. None: there is no further row. A version that is stored twice appears twice.
+    /// The ciphertexts that key rotation re-encrypts, from up to `limit` rows starting at `from`, and the key to
+    /// continue from (`None` at the end). A version that is stored twice appears twice.
     pub fn bodies(&self, from: &[u8], limit: usize) -> Result<(Vec<BodyRow>, Option<Vec<u8>>)> {
         let mut tables: Vec<_> = ALL.iter().collect();
         tables.sort_by_key(|table| table.tag);

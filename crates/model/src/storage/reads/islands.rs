@@ -9,12 +9,12 @@ use crate::storage::tables::*;
 use crate::storage::{Result, State};
 
 impl State<'_> {
-    /// What a supervisor last said of a port's island.
+    /// The latest island authorisation of a port.
     pub fn authorisation(&self, port: &PortId) -> Result<Option<Authorisation>> {
         AUTHORISATIONS.get(self, port)
     }
 
-    /// The same of all ports, in their order, as many as `limit`.
+    /// The authorisations of all ports in order, up to `limit`.
     pub fn authorisations(&self, limit: usize) -> Result<Vec<Authorisation>> {
         Ok(AUTHORISATIONS.scan(self).page(limit)?.rows)
     }
@@ -24,12 +24,12 @@ impl State<'_> {
         DRILL.get(self, &())
     }
 
-    /// How far the chain of a node's spools was taken.
+    /// How much of a node's spool chain has been accepted.
     pub fn chain(&self, node: NodeId) -> Result<Chain> {
         Ok(CHAINS.get(self, &node)?.unwrap_or_else(|| Chain::begin(node)))
     }
 
-    /// The newest episodes of so many nodes, so many of each, node by node and newest first.
+    /// The newest `each` episodes of up to `nodes` nodes, by node and newest first.
     pub fn episodes(&self, nodes: usize, each: usize) -> Result<Vec<Episode>> {
         let mut episodes = Vec::new();
         for node in CHAINS.scan(self).keys(nodes, |node| node)? {
@@ -38,8 +38,8 @@ impl State<'_> {
         Ok(episodes)
     }
 
-    /// The first leaf from which on nothing took place before a time (`Leaf::time_ms`): what an island answered then stands where it
-    /// was handed over.
+    /// The first leaf from which no event took place before `time` (`Leaf::time_ms`). An island's events are logged
+    /// when they are uploaded, so they can be out of time order.
     pub fn end_of_leaves_before(&self, time: UnixMillis) -> Result<u64> {
         let mut last = time;
         for node in CHAINS.scan(self).keys(usize::MAX, |node| node)? {
@@ -53,12 +53,13 @@ impl State<'_> {
         self.first_leaf_at(last)
     }
 
-    /// Where the oldest answers of islands stand that are still to be judged.
+    /// The log indexes of the oldest island answers that await their recheck.
     pub fn unjudged(&self, limit: usize) -> Result<Vec<u64>> {
         UNJUDGED.scan(self).keys(limit, |leaf| leaf)
     }
 
-    /// By lookout, the entries above one and up to another that changed it, oldest first, each with the version that it made.
+    /// For each lookout, the entries in `(above, upto]` that changed it, oldest first, each with the version that it
+    /// created.
     pub fn lookout_changes(&self, above: u64, upto: u64) -> Result<BTreeMap<RecordId, Vec<(u64, u64)>>> {
         let first_after = |index: u64| (index.saturating_add(1), RecordId([0; 16]));
         let mut changes = BTreeMap::<RecordId, BTreeMap<u64, u64>>::new();

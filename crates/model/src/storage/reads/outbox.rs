@@ -7,8 +7,8 @@ use crate::storage::tables::*;
 use crate::storage::{Result, State, Value, after_prefix, keys};
 
 impl State<'_> {
-    /// The oldest messages of the outbox in lanes that are wanted. Those of others are passed over unread, however many
-    /// they are.
+    /// The oldest outbox messages of the wanted queues. Other queues are skipped without being read, however long they
+    /// are.
     pub fn outbox(&self, limit: usize, wanted: impl Fn(Lane) -> bool) -> Result<Vec<Posted>> {
         self.outbox_after(None, limit, wanted)
     }
@@ -53,23 +53,23 @@ impl State<'_> {
         OUTBOX.scan(self).count(limit)
     }
 
-    /// The messages of a lane with these numbers that are in the outbox, so many at most.
+    /// Up to `limit` outbox messages of a queue with these sequence numbers.
     pub fn posted_between(&self, lane: Lane, numbers: RangeInclusive<u64>, limit: usize) -> Result<Vec<Posted>> {
         let key = |sequence| (lane.from, lane.to, sequence);
         OUTBOX.scan(self).from(&key(*numbers.start())).before(&key(numbers.end().saturating_add(1))).values(limit)
     }
 
-    /// The number of the last message that was taken of a lane.
+    /// The sequence number of the last message received from a queue.
     pub fn cursor(&self, lane: Lane) -> Result<u64> {
         Ok(CURSORS.get(self, &(lane.to, lane.from))?.unwrap_or(0))
     }
 
-    /// The same of all lanes that lead here.
+    /// The same for all incoming queues.
     pub fn all_cursors(&self) -> Result<Vec<(Lane, u64)>> {
         CURSORS.scan(self).rows(usize::MAX, |(to, from), cursor| (Lane { from, to }, cursor))
     }
 
-    /// Of all lanes that begin here, the number of the last message that was posted.
+    /// The last posted sequence number of each outgoing queue.
     pub fn all_posted(&self) -> Result<Vec<(Lane, u64)>> {
         POSTED.scan(self).rows(usize::MAX, |lane, sequence| (lane, sequence))
     }

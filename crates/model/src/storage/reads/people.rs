@@ -18,11 +18,11 @@ use crate::crypto::merkle::Hash;
 use crate::storage::tables::*;
 use crate::storage::{Page, Result, State};
 
-/// A caller with what he was made of.
+/// A principal, with the objects that it was built from.
 pub struct Facts {
     pub principal: Principal,
     pub agency: Agency,
-    /// Those of his agency that carry the access of people.
+    /// The agency's agreements that grant access to people.
     pub agreements: Vec<Agreement>,
     pub memoranda: Vec<Memorandum>,
 }
@@ -58,7 +58,7 @@ impl State<'_> {
         AGREEMENTS.get(self, &(agency.clone(), id.clone()))
     }
 
-    /// All agreements of an agency: their number is bounded where they are drafted.
+    /// All agreements of an agency. Their number is limited at drafting.
     pub fn agreements(&self, agency: &AgencyId) -> Result<Vec<Agreement>> {
         AGREEMENTS.under(self, &(agency.clone(),)).values(AGREEMENTS_MAX)
     }
@@ -73,7 +73,7 @@ impl State<'_> {
         MEMORANDA.scan(self).after(after.cloned()).page(limit)
     }
 
-    /// All memoranda for a member of an agency: those that name him, and those for the agency.
+    /// All memoranda for a member of an agency: those that name the user, and those for the agency.
     pub fn memoranda_for(&self, user: &UserId, agency: &AgencyId) -> Result<Vec<Memorandum>> {
         let mut found = Vec::new();
         for grantee in [Party::User(user.clone()), Party::Agency(agency.clone())] {
@@ -119,7 +119,7 @@ impl State<'_> {
         Ok(FLOORS.get(self, party)?.unwrap_or(0))
     }
 
-    /// The account that a certificate is of.
+    /// The account that a certificate belongs to.
     pub fn user_of_certificate(&self, name: &str) -> Result<Option<UserId>> {
         CERTIFICATES.get(self, &CertificateKey::of(name))
     }
@@ -129,33 +129,33 @@ impl State<'_> {
         SESSIONS.get(self, handle)
     }
 
-    /// The sessions of a user, those that are over with them.
+    /// The sessions of a user, including expired ones.
     pub fn sessions_of(&self, user: &UserId) -> Result<Vec<Session>> {
         let handles = SESSIONS_BY_USER.under(self, &(user.clone(),)).keys(SESSIONS_READ_MAX, |(_, handle)| handle)?;
         handles.iter().filter_map(|handle| self.session(handle).transpose()).collect()
     }
 
-    /// The path of a password of an account.
+    /// An account's password credentials.
     pub fn credential(&self, user: &UserId) -> Result<Option<Credential>> {
         CREDENTIALS.get(self, user)
     }
 
-    /// The key by which the holder of an account signs.
+    /// An account holder's public signing key.
     pub fn signing_key(&self, user: &UserId) -> Result<Option<SigningKey>> {
         SIGNING_KEYS.get(self, user)
     }
 
-    /// All of them.
+    /// All signing keys.
     pub fn signing_keys(&self) -> Result<Vec<SigningKey>> {
         SIGNING_KEYS.scan(self).values(usize::MAX)
     }
 
-    /// Since when everybody must sign; none: only who has a key.
+    /// Since when everyone must sign. If `None`, only users with a key must.
     pub fn signatures(&self) -> Result<Option<Signatures>> {
         SIGNATURES.get(self, &())
     }
 
-    /// All that an account's facts at a time are made of; None: its agency is not there.
+    /// An account's principal at a given time, with its inputs. `None` if its agency does not exist.
     pub fn facts_of(&self, profile: &Profile, now: UnixMillis) -> Result<Option<Facts>> {
         let Some(agency) = self.agency(&profile.agency)? else { return Ok(None) };
         let mut roles = Vec::new();
@@ -170,12 +170,12 @@ impl State<'_> {
         Ok(Some(Facts { principal, agency, agreements, memoranda }))
     }
 
-    /// What the founding ceremony must prove.
+    /// The bootstrap verifier.
     pub fn ceremony(&self) -> Result<Option<Ceremony>> {
         CEREMONY.get(self, &())
     }
 
-    /// The access policies in force; none: those that are built in.
+    /// The access policies in force. `None` means the built-in ones.
     pub fn policy_bundle(&self) -> Result<Option<PolicyBundle>> {
         POLICY_BUNDLE.get(self, &())
     }
@@ -200,17 +200,17 @@ impl State<'_> {
         DISCLOSURE_CASES.scan(self).after(after.cloned()).page(limit)
     }
 
-    /// For whom the accounting of disclosures is kept; none: nobody has set it.
+    /// The scope of the accounting of disclosures, if it has been set.
     pub fn accounting(&self) -> Result<Option<Accounting>> {
         ACCOUNTING.get(self, &())
     }
 
-    /// What the holder of a budget was shown.
+    /// The records shown to a quota holder.
     pub fn shown(&self, holder: &Holder, way: Way) -> Result<Shown> {
         Ok(SHOWN.get(self, &(holder.clone(), way))?.unwrap_or_else(|| Shown::none(holder.clone(), way)))
     }
 
-    /// The budgets that somebody put; none: those that are built in.
+    /// The configured quotas. `None` means the built-in ones.
     pub fn budgets(&self) -> Result<Option<BudgetsInForce>> {
         BUDGETS.get(self, &())
     }

@@ -49,7 +49,7 @@ impl State<'_> {
         VERSIONS.under(&all, &(dataset, Slotted(id))).before(&end).reversed().page(limit)
     }
 
-    /// The overrides of a record, in order of id: all of them, since their number is bounded where they are recorded.
+    /// All overrides of a record, in order of id. Their number is limited when they are recorded.
     pub fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>> {
         OVERRIDES.under(self, &(dataset, Slotted(id))).values(OVERRIDES_MAX)
     }
@@ -65,7 +65,7 @@ impl State<'_> {
         DEADLINES.scan(self).before(&end).keys(limit, |(at, dataset, id)| Due { at, dataset, id })
     }
 
-    /// The notices for somebody.
+    /// A user's mailbox.
     pub fn mailbox(&self, owner: &UserId) -> Result<Mailbox> {
         Ok(MAILBOXES.get(self, owner)?.unwrap_or_else(|| Mailbox::empty(owner.clone())))
     }
@@ -86,7 +86,7 @@ impl State<'_> {
         TOKENS.under(self, &(token,)).keys(limit, |(_, dataset, id)| (dataset, id))
     }
 
-    /// Records that are found by a token, newest first, after a place in that order.
+    /// The records with a token, newest first, after a position in that order.
     pub fn timed(&self, token: Token, after: Option<Timed>, limit: usize) -> Result<Vec<Timed>> {
         TIMED.under(self, &(token,)).after(after.map(|place| (token, place))).keys(limit, |(_, place)| place)
     }
@@ -96,7 +96,7 @@ impl State<'_> {
         RECORDS.under(self, &(dataset,)).after(after.map(|id| (dataset, Slotted(id)))).page(limit)
     }
 
-    /// Changes for search above a log index, oldest first; never half an entry's unless `limit` alone cuts it.
+    /// The search feed above a log index, oldest first. An entry's changes are split only if `limit` requires it.
     pub fn feed(&self, above: u64, limit: usize) -> Result<Vec<Fed>> {
         let (from, mut fed) = (FEED.key(&(above.saturating_add(1), 0)), Vec::new());
         Range { state: self, from, to: after_prefix(FEED.tag), reversed: false }.visit(&mut |key, row| {

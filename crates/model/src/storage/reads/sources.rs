@@ -28,7 +28,7 @@ impl State<'_> {
         IMPORTS.get(self, source)
     }
 
-    /// The same of so many sources, each with its name.
+    /// The same for up to `limit` sources, each with its name.
     pub fn imports(&self, limit: usize) -> Result<Vec<(String, ImportState)>> {
         Ok(IMPORTS.scan(self).page_of(limit, |source, import| (source.to_string(), import))?.rows)
     }

@@ -154,7 +154,7 @@ impl Act {
     }
 
     fn account(self, account: &Account) -> Self {
-        // Without `..`: a new field must be decided on here.
+        // No `..`, so that a new field must be handled here.
         let Account {
             user,
             agency,

@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn policy_errors_name_the_field() {
         let wrong = |change: &dyn Fn(&mut PolicyBundle)| {
             let mut changed = bundle();
             change(&mut changed);

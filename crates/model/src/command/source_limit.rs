@@ -91,7 +91,7 @@ fn begin(rows: &mut Rows, (import, stamp): (ImportId, Stamp), undoes: Option<u64
     match source.state.plan.clone().filter(|plan| plan.import == import) {
         None if source.state.limit().is_some() => return Some(needs_preview(&source.state)),
         None => source.release(review),
-        // The batches come again, and are counted again.
+        // The batches are resent and counted again.
         Some(plan) if source.guard.hold == Some(Hold::Streamed) && !resumes => {
             source.release(review);
             source.state.plan = Some(Plan { change: ImportChange::default(), ..plan });

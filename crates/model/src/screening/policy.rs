@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn policy_errors_name_the_field() {
         let wrong =
             |policies: Vec<Policy>| Policies { version: 1, policies }.validate().expect_err("wrong").to_string();
         let low = policy("a", &[], &[], 10_000, true);

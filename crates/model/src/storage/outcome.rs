@@ -94,7 +94,7 @@ impl Stored for Remembered {
     const VERSION: u8 = 1;
 }
 
-/// The number of uploaded events, all of which are now in the log.
+/// The result of an upload from an island. All of its events are now in the log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HandedOver {
     /// How many of them were new.

@@ -109,7 +109,7 @@ impl State<'_> {
         Ok(PURGE_STAGES.get(self, &purge)?.unwrap_or(PurgeStage { erased: Erased::Watched, ..PurgeStage::FIRST }))
     }
 
-    /// Where a records group stands in a pass. None if it has gone on to a later pass or purge.
+    /// The progress of a records group in a pass. None if it has gone on to a later pass or purge.
     pub fn purge_progress(&self, track: Track, purge: u64, pass: Pass) -> super::Result<Option<PurgeProgress>> {
         let stored = PURGE_PROGRESS.get(self, &track.number())?;
         if let Some(stored) = stored.filter(|it| (it.purge, it.stage.pass) >= (purge, pass)) {

@@ -104,7 +104,7 @@ fn r11_a_role_is_granted_if_each_of_its_functions_could_be() {
         2,
         "earlier versions stay"
     );
-    // Who holds a role does not widen it.
+    // The holder of a role may not widen it.
     let account = world.account("officer");
     world.edit("head", |head| head.roles = account.roles);
     let widened = put(&mut world, "head", &[PrimaryQuery, RecordView], 2);

@@ -102,7 +102,7 @@ fn a_change_is_told_to_the_owner_and_cannot_hide_the_record() {
 }
 
 #[test]
-fn what_was_done_on_purpose_stands() {
+fn deliberate_changes_are_kept() {
     let (mut lost, mut restored, changed, terms) = backed_up();
     let (update, new, purged) = (lost.update(changed, 1, "after"), lost.created("new"), lost.created("purged"));
     lost.apply(&update);

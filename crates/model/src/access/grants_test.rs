@@ -174,7 +174,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(20_000))]
 
     #[test]
-    fn a_record_is_visible_if_a_label_is_granted_and_its_dataset_is_open(grants in some_grants(), labels in some_labels()) {
+    fn visibility_needs_a_granted_label_and_an_open_dataset(grants in some_grants(), labels in some_labels()) {
         let indexed = labels.indexed();
         let meets = |granted: Vec<Label>| indexed.iter().any(|label| granted.contains(label));
         let eligible = match labels.visibility {

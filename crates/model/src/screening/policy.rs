@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_that_is_for_list_and_purpose_holds() {
+    fn the_first_policy_for_a_list_and_purpose_applies() {
         let policies = Policies {
             version: 3,
             policies: vec![
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_named() {
+    fn policy_errors_name_the_field() {
         let wrong =
             |policies: Vec<Policy>| Policies { version: 1, policies }.validate().expect_err("wrong").to_string();
         let low = policy("a", &[], &[], 10_000, true);
@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn the_next_version_takes_the_place_of_the_one_that_was_looked_at() {
+    fn the_next_version_replaces_only_the_expected_one() {
         let mut world = World::default();
         let mut put = |version, policies: Vec<Policy>| {
             let envelope = world.envelope(Command::PutPolicies(Policies { version, policies }));
@@ -253,7 +253,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_record_is_searched_by_what_holds_for_it(policies in proptest::collection::vec(some_policy(), 0..5), asked in proptest::option::of(0u32..1_000_000)) {
+        fn each_record_is_searched_under_its_own_policy(policies in proptest::collection::vec(some_policy(), 0..5), asked in proptest::option::of(0u32..1_000_000)) {
             let policies = Policies { version: 1, policies };
             let asked = asked.map(Score::from_parts);
             for why in PURPOSES {

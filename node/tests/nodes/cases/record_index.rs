@@ -103,7 +103,8 @@ fn an_address_finds_the_lookouts_and_subjects_that_the_caller_may_read() {
     let names = json!([{"kind": "primary", "full": "Ivo Brandt"}]);
     let remarks = "Sells tyres; Address: 12 Quill Road, Colón, Panama; Address: 7 Heron Lane, Mombasa";
     let lookout = json!({"subject": "person", "names": names, "action": "refer", "reason": "r", "remarks": remarks});
-    let lookout = ann.call("Lookouts/Create", json!({"lookout": lookout, "level": "4"}))["id"].take();
+    let lookout = json!({"lookout": lookout, "level": "4", "labels": ["U:ann"]});
+    let lookout = User::signed_on(&cluster, "analyst").call("Lookouts/Create", lookout)["id"].take();
     let subject =
         json!({"subject": "person", "names": names, "addresses": [{"street": "Quill Road 12", "city": "Colon"}]});
     let subject = ann.call("Subjects/Create", json!({"subject": subject}))["id"].take();

@@ -64,7 +64,7 @@ async fn screen(client: &Client, name: &str, birth_date: &str) -> String {
         ..Default::default()
     };
     match client.screen(request).await {
-        Ok(answer) if answer.advice == "go" => "clear".into(),
+        Ok(answer) if client::Clearance::is_clear(&answer) => "clear".into(),
         Ok(answer) => format!("not clear: {}", answer.advice),
         Err(error) => format!("not checked: {} {}", error.code, error.field.unwrap_or_default()),
     }

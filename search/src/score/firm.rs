@@ -110,14 +110,14 @@ impl<T: Borrow<Token>> Pair<'_, T> {
     }
 }
 
-/// Whether nothing but the legal form, the order of words or a typo differs.
+/// Whether nothing but the legal form, the order of words or likely typos differ.
 fn is_same_name(names: &Comparison, slip: Option<Slip>) -> bool {
     let Comparison { shared, asked, held, .. } = names;
     let is_whole = asked.is_empty() && held.is_empty() && asked.letters + held.letters == 0;
     let has_other_mark = both(names, |own| own.numbers + own.letters + own.short) || both(names, |own| own.places);
     match slip {
         Some(Slip::None) => true,
-        Some(Slip::Likely) if !has_other_mark => true,
+        Some(Slip::Likely | Slip::Two) if !has_other_mark => true,
         _ => is_whole && shared.far == 0,
     }
 }

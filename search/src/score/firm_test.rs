@@ -52,6 +52,7 @@ fn a_legal_form_may_be_left_out_shortened_moved_joined_or_translated() {
         ("UAB Nemuno Grudai", "Nemuno Grūdai"),
         ("NPO Kelmarion AO", "Kelmarion Research and Production Association Joint Stock Company"),
         ("Kelmarion Shipping Ltd", "Kelmarion"),
+        ("Vorlanda Petrochemical Trading Company", "Vorlanda Petrochemixal Tradibg Company"),
         ("Wagner Group", "Wagner"),
         ("Mahan Air", "Mahan Airlines"),
         ("Central Bank of the Islamic Republic of Iran", "Central Bank of Iran"),

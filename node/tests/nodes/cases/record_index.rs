@@ -98,16 +98,15 @@ fn a_name_or_a_phrase_finds_only_what_the_caller_may_read() {
 
 #[test]
 fn an_address_finds_the_lookouts_and_subjects_that_the_caller_may_read() {
-    let cluster = port();
-    let [ann, bob] = ["ann", "bob"].map(|user| User::signed_on(&cluster, user));
+    let cluster = Cluster::cut_by_agency();
+    let (ann, bob) = (User::of(&cluster, "smith", "CBP"), User::of(&cluster, "brown", "IRS"));
     let names = json!([{"kind": "primary", "full": "Ivo Brandt"}]);
     let remarks = "Sells tyres; Address: 12 Quill Road, Colón, Panama; Address: 7 Heron Lane, Mombasa";
     let lookout = json!({"subject": "person", "names": names, "action": "refer", "reason": "r", "remarks": remarks});
-    let lookout = json!({"lookout": lookout, "level": "4", "labels": ["U:ann"]});
-    let lookout = User::signed_on(&cluster, "analyst").call("Lookouts/Create", lookout)["id"].take();
+    let lookout = ann.call("Lookouts/Create", json!({"lookout": lookout, "level": "3"}))["id"].take();
     let subject =
         json!({"subject": "person", "names": names, "addresses": [{"street": "Quill Road 12", "city": "Colon"}]});
-    let subject = ann.call("Subjects/Create", json!({"subject": subject}))["id"].take();
+    let subject = ann.call("Subjects/Create", json!({"subject": subject, "level": "1"}))["id"].take();
 
     let at = |user: &User, words: &str| {
         user.call("Narratives/Find", json!({"phrase": words, "kinds": ["address"]}))["found"].take()

@@ -164,5 +164,6 @@ def commands() -> str:
     with scratch() as work:
         jobs = [job for flags in RESTORES for job in of_kind(rendered(work, *flags), "Job")]
     lines += [" ".join(it["command"] + it["args"]) for job in jobs for it in template(job)["spec"]["containers"]]
-    none([fault for line in lines for fault in unknown(line)] + ([] if found else ["install.md has no Compose commands"]))
+    missing = [] if found else ["install.md has no Compose commands"]
+    none([fault for line in lines for fault in unknown(line)] + missing)
     return f"the programs know the commands and flags of {len(lines)} lines"

@@ -1,3 +1,5 @@
+//! How names of firms are read. All are invented.
+
 use super::*;
 
 fn read(name: &str) -> String {

@@ -1,3 +1,5 @@
+//! The grades of pairs of firms. The expectations are model-labelled.
+
 use model::records::lookout::{
     Action, Document, DocumentKind, Lookout, Name, NameKind, Registration, RegistrationKind, SubjectKind,
 };

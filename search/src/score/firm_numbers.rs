@@ -36,7 +36,7 @@ pub(crate) fn compare(asked: &[&Number], lookout: &Lookout, is_same_name: bool, 
             if is_alike || edits_between(one, two) < EDITS_MIN || one.contains(two) || two.contains(one) {
                 return;
             }
-            if is_unique && number.kind() == kind && share_scheme(kind, (one, two), is_same_name) {
+            if is_unique && number.kind() == kind && share_scheme(kind, one, two, is_same_name) {
                 other = other.or(Some((kind, number.written(), written)));
             }
         }
@@ -55,7 +55,7 @@ fn without_label(number: &str) -> &str {
     number.strip_prefix("IMO").unwrap_or(number)
 }
 
-fn share_scheme(kind: NumberKind, (one, two): (&str, &str), is_same_name: bool) -> bool {
+fn share_scheme(kind: NumberKind, one: &str, two: &str, is_same_name: bool) -> bool {
     let digits = |number: &str| number.bytes().filter(u8::is_ascii_digit).count();
     let prefix =
         |number: &'_ str| number.bytes().take_while(u8::is_ascii_alphabetic).take(PREFIX_LETTERS).collect::<Vec<_>>();

@@ -113,6 +113,25 @@ impl Groups {
         Attester { groups, is_blank, is_copy, saved_contacts, witnesses, agreed, majority_at, calls, logs }.run().await;
     }
 
+    /// Begins the next incarnation, which no earlier copy of the data directory has. Returns false if the directory is
+    /// not confirmed, or the cluster's feature level has no incarnations.
+    #[doc(hidden)]
+    pub async fn begin_incarnation(&self) -> Result<bool> {
+        let incarnations = self.router().incarnations();
+        let is_allowed = self.get(GroupId::Directory).is_ok_and(|it| it.machine().level() >= Level::VERDICT);
+        if !is_allowed || !incarnations.is_confirmed() {
+            return Ok(false);
+        }
+        let _exclusive = self.0.lineage_writer.lock().await;
+        let mut lineage = incarnations.lineage().clone();
+        lineage.advance(self.router().start());
+        self.0.logs.store().write(vec![lineage.row()?])?;
+        // No witness may hear of an incarnation that a power cut could undo.
+        self.sync_log().await?;
+        *incarnations.lineage() = lineage;
+        Ok(true)
+    }
+
     /// Waits until the directory's members were set by another entry than this, and returns its index.
     async fn next_membership(&self, known: Option<u64>) -> Option<u64> {
         let Ok(directory) = self.get(GroupId::Directory) else { return pending().await };
@@ -330,23 +349,14 @@ impl Attester {
 
     /// Begins the next incarnation after a start, and whenever a vote or a log has changed.
     async fn advance(&mut self) -> Result<()> {
-        let (groups, router) = (&self.groups, self.groups.router());
-        let logs = Vec::from_iter(groups.iter().map(|group| {
+        let logs = Vec::from_iter(self.groups.iter().map(|group| {
             let metrics = group.raft().metrics();
             let metrics = metrics.borrow_watched();
             (metrics.vote, metrics.last_log_index)
         }));
-        let is_allowed = groups.get(GroupId::Directory).is_ok_and(|it| it.machine().level() >= Level::VERDICT);
-        if !is_allowed || self.logs.as_ref() == Some(&logs) {
-            return Ok(());
+        if self.logs.as_ref() != Some(&logs) && self.groups.begin_incarnation().await? {
+            self.logs = Some(logs);
         }
-        let mut lineage = router.incarnations().lineage().clone();
-        lineage.advance(router.start());
-        groups.0.logs.store().write(vec![lineage.row()?])?;
-        // No witness may hear of an incarnation that a power cut could undo.
-        groups.sync_log().await?;
-        *router.incarnations().lineage() = lineage;
-        self.logs = Some(logs);
         Ok(())
     }
 }

@@ -151,6 +151,8 @@ struct Inner {
     founders: OnceLock<Members>,
     /// The groups in which the node started as the only voter.
     sole_voter: OnceLock<BTreeMap<GroupId, sole_voter::LogEnd>>,
+    /// Held while the next incarnation is written.
+    lineage_writer: tokio::sync::Mutex<()>,
     /// Preallocated for every possible group, so that one can be added while the others are in use.
     groups: BTreeMap<GroupId, Place>,
     throttle: throttle::Throttle,
@@ -236,6 +238,7 @@ impl Groups {
             contacts: members.clone(),
             founders: OnceLock::new(),
             sole_voter: OnceLock::new(),
+            lineage_writer: Default::default(),
             groups: places.map(|id| (id, Place::default())).collect(),
             throttle: Default::default(),
             repairs: repair::Repairs::new(known.level),

@@ -83,9 +83,14 @@ impl Running {
             Some(chains) => chains,
             unknown => unknown.insert(self.take_up().await?),
         };
-        let placed = Placed::of(&self.keeper.groups)?;
+        let (placed, ends) = (Placed::of(&self.keeper.groups)?, chains.ends());
+        let cut = self.cut(&placed, &ends).await;
+        // The store gets an incarnation from after the cut, so it exposes every copy that lacks a backed-up entry.
+        if cut.as_ref().is_ok_and(|(_, cuts)| cuts.iter().any(|(group, cut)| ends.get(group) != Some(&cut.end))) {
+            self.keeper.groups.begin_incarnation().await?;
+        }
         self.keep_incarnation().await?;
-        let (round, mut cuts) = self.cut(&placed, &chains.ends()).await?;
+        let (round, mut cuts) = cut?;
         self.extend_ledger(&mut cuts).await?;
 
         let mut open = Vec::from_iter(chains.0.iter_mut());

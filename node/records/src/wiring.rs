@@ -170,6 +170,7 @@ impl Services {
         });
         let cleared_matches = Arc::new(ClearedMatchService {
             gate: parts.gate.clone(),
+            groups: parts.groups.clone(),
             records: parts.records.clone(),
             store: parts.store.clone(),
             entries: parts.entries.clone(),

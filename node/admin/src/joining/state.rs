@@ -3,7 +3,7 @@
 
 use model::base::ids::{Epoch, NodeId, RecordId};
 use model::base::time::UnixMillis;
-use model::command::recovery::recoveries;
+use model::command::recovery;
 use node_core::records::entries::{Collection, Entries, Entry};
 use node_core::runtime::error::ApiError;
 use proto::v1 as message;
@@ -54,7 +54,7 @@ pub(super) async fn joiners(entries: &Entries) -> Result<Vec<Joiner>, ApiError> 
 
 /// A number that grows with each recovery of a group; 0 before the first. Any group may have held the tokens.
 pub(super) fn last_recovery(directory: State<'_>) -> raft::storage::Result<u64> {
-    Ok(recoveries(directory.0)?.iter().map(|it| it.first).max().unwrap_or(0))
+    recovery::last_recovery(directory.0)
 }
 
 /// The process that issues certificates.

@@ -58,7 +58,9 @@ impl ClearedMatchService {
         self.entries.catch_up(of, admitted.left()?).await?;
         let entry = self.entries.get(of, &found.key).await?;
         let earlier = entry.as_ref().map(|entry| entry.json::<Cleared>()).transpose()?;
-        let cleared = Cleared { listed, by, at: admitted.at, note: request.note, also_by: None }.replacing(earlier);
+        let generation = self.generation()?;
+        let cleared = Cleared { listed, by, at: admitted.at, note: request.note, also_by: None, generation };
+        let cleared = cleared.replacing(earlier);
         let (mut batch, expires) = (Batch::default(), Some(admitted.at.years_later(KEPT_YEARS)));
         batch.put_json(of, &found.key, Expect::unchanged(entry.as_ref()), &cleared, expires)?;
         let audited = naming(admitted, &found);

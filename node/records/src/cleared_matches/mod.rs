@@ -8,19 +8,22 @@ use std::sync::Arc;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
-use model::base::ids::RecordId;
+use model::base::ids::{GroupId, RecordId};
+use model::command::recovery::last_recovery;
 use model::records::lookout::Lookout;
-use model::screening::cleared::{Row, RowQuery, listed_identity};
+use model::screening::cleared::{Generation, Row, RowQuery, listed_identity};
 use node_core::gate::{Admitted, Gate};
 use node_core::records::Records;
 use node_core::records::entries::{Collection, Entries};
 use node_core::records::store::RecordStore;
 use node_core::rpcs;
+use node_core::runtime::error::ApiError;
 use node_core::services::reading::RecordReader;
 use node_core::services::requests::terms::AuditTerms;
 use node_core::services::requests::{Call, Requests};
 use node_core::services::writing::RecordWriter;
 use proto::v1 as message;
+use raft::groups::Groups;
 
 /// Cleared matches of one agency.
 const CLEARED_MAX: u64 = 200_000;
@@ -30,6 +33,7 @@ const CLEARED_BYTES_MAX: u64 = 128 << 20;
 #[derive(Clone)]
 pub struct ClearedMatchService {
     pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
     pub(crate) records: Records,
     pub(crate) store: Arc<dyn RecordStore>,
     pub(crate) entries: Entries,
@@ -84,6 +88,12 @@ impl ClearedMatchService {
         let (agency, ring) = (collection(admitted).id, self.records.keys().ring());
         let key = ring.content(&[&agency.0[..], &lookout.0[..], row.identity()].concat()).to_string();
         Ok(Match { row, lookout, version: request.version, key })
+    }
+
+    /// Read it after the entries: a node knows of a recovery before it reads the recovered group (decision 105).
+    fn generation(&self) -> Result<Generation, ApiError> {
+        let recovery = self.groups.get(GroupId::Directory)?.read(|state| last_recovery(state.0))?;
+        Ok(Generation { epoch: self.groups.router().epoch(), recovery })
     }
 
     fn listed_digest(&self, lookout: &Lookout) -> String {

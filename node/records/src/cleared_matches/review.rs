@@ -39,6 +39,7 @@ impl ClearedMatchService {
             Err(ApiError::Group(_)) => (BTreeMap::new(), true),
             Err(error) => return Err(error),
         };
+        let generation = self.generation()?;
         let reader = self.gate.also_as(admitted, Function::RecordView);
         let (mut reviews, mut shown) = (Vec::new(), BTreeMap::new());
         for found in &matches {
@@ -48,7 +49,8 @@ impl ClearedMatchService {
                 if reader.as_ref().is_some_and(|reader| self.may_open(reader, record.get())) {
                     review.listed = listed_fields(&lookout).into_iter().map(field_message).collect();
                 }
-                let decision = cleared.get(&found.key).filter(|it| it.listed == self.listed_digest(&lookout));
+                let decision =
+                    cleared.get(&found.key).filter(|it| it.is_current(&self.listed_digest(&lookout), generation));
                 review.cleared = decision.map(|it| message::ClearedMatch {
                     cleared_by: it.by.clone(),
                     cleared_at: it.at.rfc3339_seconds(),

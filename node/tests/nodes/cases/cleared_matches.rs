@@ -1,7 +1,12 @@
 //! False matches of batch rows that an agency remembers.
 
+use model::base::ids::RecordId;
+use raft::storage::memory::MemoryEngine;
+
+use super::offline::{isolate, status_when};
 use super::retention::eventually;
 use super::*;
+use crate::shards::{OPERATOR, PORT};
 
 const NAME: &str = "Casimir Oddlethorpe";
 
@@ -104,4 +109,79 @@ fn a_review_shows_only_what_the_caller_may_see_and_a_decision_is_audited() {
         found["events"].as_array().unwrap().iter().find(is_decision).map(Value::to_string)
     });
     assert!(event.contains("Another person") && event.contains(NAME), "{event}");
+}
+
+#[test]
+fn a_restore_does_not_bring_back_a_withdrawn_decision() {
+    let functions = [LookoutCreate, RecordView, BatchVetting];
+    let mut cluster = Cluster::gated_with(&[("ann", &functions), ("bob", &functions)]);
+    let ann = User::signed_on(&cluster, "ann");
+    let close = row(&list(&ann), "1971-03-04", "");
+    clear(&ann, &close);
+    assert_eq!(applies(&ann, &close), true);
+    let (backup, groups) = (cluster.copy_of_states(), Vec::from_iter(cluster.node(1).groups().ids()));
+    ann.call("ClearedMatches/Withdraw", json!({"row": close}));
+    for node in cluster.running() {
+        cluster.cut_off(node);
+    }
+    let restored = cluster.restore(backup, groups, 2);
+    cluster.serve_from(restored);
+
+    let [ann, bob] = ["ann", "bob"].map(|user| User::signed_on(&cluster, user));
+    let open = review(&ann, &close);
+    assert_eq!((&open["listed"][0]["field"], &open["cleared"]), (&json!("type"), &Value::Null));
+    // Ann's withdrawn decision does not make Bob the second reviewer.
+    clear(&bob, &close);
+    assert_eq!([applies(&bob, &close), applies(&ann, &close)], [true, false]);
+}
+
+#[test]
+fn a_match_is_open_while_the_shard_with_its_decision_has_no_quorum() {
+    let mut cluster = Cluster::start().sharded();
+    cluster.serve_from(PORT);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let customer = row(&list(&ann), "", "C-17");
+    clear(&ann, &customer);
+    eventually(|| (applies(&ann, &customer) == true).then_some(()));
+
+    let slot = RecordId::of_object("cleared-matches", "CBP").slot();
+    let group = cluster.node(PORT).groups().routing().unwrap().holder(slot).unwrap().id();
+    // The third replica still has the decision, but cannot know that it was not withdrawn.
+    let lost = cluster.lose(group);
+    let ann = User::of(&cluster, "ann", "CBP");
+    let request = json!({"matches": [customer]});
+    let answer =
+        eventually(|| ann.try_call("ClearedMatches/Review", request.clone()).ok().filter(|it| it["partial"] == true));
+    assert_eq!(answer["matches"][0]["cleared"], Value::Null);
+    assert_eq!(ann.advice(&json!({"name": NAME, "birth_date": "1971-03-04"})), "refer");
+
+    cluster.restart(lost[0]);
+    let ann = User::of(&cluster, "ann", "CBP");
+    eventually(|| (applies(&ann, &customer) == true).then_some(()));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn an_offline_port_refers_a_cleared_row_and_reviews_nothing() {
+    let mut cluster = Cluster::staffed_by(&[
+        ("ann", General, &[PrimaryQuery, BatchVetting, RecordView], Dataset::ALL),
+        ("chief", Supervisor, &[IslandAuthorise, ClusterStatus, LookoutCreate, RecordView], Dataset::ALL),
+        (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
+    ]);
+    cluster.spools = vec![MemoryEngine::default(), MemoryEngine::default()];
+    let mut cluster = cluster.behind_a_port();
+    let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
+    let close = row(&list(&chief), "1971-03-04", "");
+    clear(&ann, &close);
+    eventually(|| (applies(&ann, &close) == true).then_some(()));
+    let until = new_id().time().after(3_600_000).rfc3339_seconds();
+    chief.call("Islands/Authorise", json!({"port": "2404", "until": until}));
+    status_when(&cluster, |it| !it.authorisations.is_empty());
+    let ann = ann.1;
+    isolate(&mut cluster, true);
+
+    let ann = User(&cluster, ann);
+    let lane = json!({"lane": "1", "travellers": [{"name": NAME, "birth_date": "1971-03-04"}]});
+    assert_eq!(eventually(|| ann.try_call("Primary/Inspect", lane.clone()).ok())["advice"], "refer");
+    assert!(ann.try_call("ClearedMatches/Review", json!({"matches": [close]})).is_err());
 }

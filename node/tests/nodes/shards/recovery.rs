@@ -220,6 +220,10 @@ fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
     let core = (1..=3).find(|node| ![survivor, second].contains(node)).unwrap();
     let early = create(&cluster, PORT, LOST, lookout(EARLY));
     expect_hit(&cluster, survivor, json!({ "name": EARLY }), &early);
+    let row = json!({ "queries": [{ "name": EARLY }], "reference": "C-17", "lookout": early, "version": 1 });
+    expect(&cluster, PORT, "ClearedMatches/Clear", json!({ "row": row, "note": "Another person" }), |_| true);
+    let review = json!({ "matches": [row] });
+    expect(&cluster, PORT, "ClearedMatches/Review", review.clone(), |it| it["matches"][0]["cleared"].is_object());
     cluster.cut_off(survivor);
     let late = create_late(&cluster, PORT);
     cluster.cut_off(second);
@@ -246,6 +250,9 @@ fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
     assert!(plan.holders.len() == 3 && plan.holders.is_disjoint(&plan.lost_nodes), "{text}");
     expect_hit(&cluster, PORT, json!({ "name": EARLY }), &early);
     expect_carried(&cluster, core, late.clone());
+    // The recovery may have lost a withdrawal, so the match is open again.
+    let reviewed = expect(&cluster, PORT, "ClearedMatches/Review", review, |it| it["partial"] == false);
+    assert_eq!(reviewed["matches"][0]["cleared"], Value::Null);
     let again = try_call(&cluster, core, "Recovery/Plan", json!({ "group": LOST.to_string(), "reason": "again" }));
     assert!(again.as_ref().is_err_and(|error| error.contains("has a majority")), "{again:?}");
 

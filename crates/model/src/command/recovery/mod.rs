@@ -58,6 +58,12 @@ pub fn recoveries(directory: &State<'_>) -> Result<Vec<Recovery>> {
     RECOVERIES.scan(directory).values(usize::MAX)
 }
 
+/// A number that grows with each recovery of any group; 0 before the first, and again after a restore.
+#[doc(hidden)]
+pub fn last_recovery(directory: &State<'_>) -> Result<u64> {
+    Ok(recoveries(directory)?.iter().map(|it| it.first).max().unwrap_or(0))
+}
+
 /// A plan that is in force already changes nothing.
 pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }: &BeginRecovery) -> Read<Effects> {
     let cluster = match at_home(view, context)? {

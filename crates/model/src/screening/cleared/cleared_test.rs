@@ -112,15 +112,31 @@ fn only_a_change_of_identity_makes_a_lookout_another() {
     assert!(!is_same(|it| it.documents[0].number = "N1".into()));
 }
 
-#[test]
-fn a_close_match_needs_a_second_person_to_hold_for_others() {
-    let by = |user: &str, listed: &str| Cleared {
+fn by(user: &str, listed: &str) -> Cleared {
+    Cleared {
         listed: listed.into(),
         by: user.into(),
         at: NOW,
         note: "Another person".into(),
         also_by: None,
-    };
+        generation: Generation::default(),
+    }
+}
+
+#[test]
+fn a_decision_and_its_author_do_not_count_after_a_restore_or_a_recovery() {
+    let (before, first) = (by("ann", "1"), Generation::default());
+    assert!(before.is_current("1", first) && !before.is_current("2", first));
+    for generation in [Generation { epoch: Epoch([1; 16]), ..first }, Generation { recovery: 1 << 32, ..first }] {
+        assert!(!before.is_current("1", generation));
+        let again = Cleared { generation, ..by("bob", "1") }.replacing(Some(before.clone()));
+        assert!(again.is_current("1", generation));
+        assert_eq!(again.also_by, None);
+    }
+}
+
+#[test]
+fn a_close_match_needs_a_second_person_to_hold_for_others() {
     let alone = by("ann", "1").replacing(Some(by("ann", "1")));
     assert!(alone.applies(Some("bob"), false) && alone.applies(Some("ann"), true));
     assert!(!alone.applies(Some("bob"), true) && !alone.applies(None, true));

@@ -14,6 +14,7 @@ pub use reference::References;
 pub use row::{Row, RowQuery};
 use serde::{Deserialize, Serialize};
 
+use crate::base::ids::Epoch;
 use crate::base::time::UnixMillis;
 
 /// Matches in one request for a review.
@@ -22,6 +23,14 @@ pub const MATCHES_MAX: usize = 100;
 pub const NOTE_CHARS_MAX: usize = 500;
 /// Counted from the last decision.
 pub const KEPT_YEARS: u8 = 2;
+
+/// A period in which the cluster has lost no acknowledged write. A restore or the recovery of a group begins another.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Generation {
+    pub epoch: Epoch,
+    /// Identifies the last recovery of any group in this epoch; 0 if there was none.
+    pub recovery: u64,
+}
 
 /// The decision that a row is not a listed party. It holds no field of either.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,12 +42,20 @@ pub struct Cleared {
     pub note: String,
     /// Another person who made the same decision before.
     pub also_by: Option<String>,
+    /// The decision counts only in this generation, because a later one may have lost its withdrawal.
+    #[serde(default)]
+    pub generation: Generation,
 }
 
 impl Cleared {
-    /// This decision in place of an earlier one, whose author still counts if the listed identity is the same.
+    /// Whether it still counts, given the lookout's current digest and the cluster's current generation.
+    pub fn is_current(&self, listed: &str, generation: Generation) -> bool {
+        self.listed == listed && self.generation == generation
+    }
+
+    /// This decision in place of an earlier one, whose author still counts if that one is current.
     pub fn replacing(self, earlier: Option<Self>) -> Self {
-        let earlier = earlier.filter(|it| it.listed == self.listed);
+        let earlier = earlier.filter(|it| it.is_current(&self.listed, self.generation));
         let also_by = earlier.and_then(|it| if it.by == self.by { it.also_by } else { Some(it.by) });
         Self { also_by, ..self }
     }

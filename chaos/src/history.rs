@@ -63,6 +63,7 @@ pub enum Call {
     Find { name: String },
     Arrange { request: RequestId, passenger: String, what: Arrangement, expected_version: u64 },
     Acknowledge { key: String },
+    ClearedMatch(crate::topics::cleared_matches::Request),
 }
 
 /// The response that a client received.
@@ -102,6 +103,7 @@ pub enum Answer {
     Acknowledgements(Vec<(String, String)>),
     /// The result of a chip's check.
     Chip(String),
+    Reviewed(v1::ReviewMatchesResponse),
 }
 
 /// A screening query and its answer.
@@ -235,6 +237,7 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Fed(it) => it.encode_to_vec(),
         Answer::Hits(it) => it.encode_to_vec(),
         Answer::Found(it) => it.encode_to_vec(),
+        Answer::Reviewed(it) => it.encode_to_vec(),
         Answer::Chip(result) => result.clone().into_bytes(),
         Answer::Acknowledgements(rows) => format!("{rows:?}").into_bytes(),
         Answer::Done => Vec::new(),
@@ -297,6 +300,7 @@ impl Call {
             Self::Find { .. } => "search by name",
             Self::Arrange { .. } => "assignment or meeting",
             Self::Acknowledge { .. } => "acknowledgement",
+            Self::ClearedMatch(_) => "call on a cleared match",
         }
     }
 }

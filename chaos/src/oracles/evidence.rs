@@ -205,6 +205,9 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         Answer::Found(it) => {
             vec![(receipt(&it.audit), v1::FindResponse { audit: None, ..it.clone() }.encode_to_vec())]
         }
+        Answer::Reviewed(it) => {
+            vec![(receipt(&it.audit), v1::ReviewMatchesResponse { audit: None, ..it.clone() }.encode_to_vec())]
+        }
         Answer::Accepted(_) | Answer::Acknowledgements(_) | Answer::Chip(_) => Vec::new(),
         Answer::Imported(steps) => steps
             .iter()

@@ -9,6 +9,7 @@ use super::{Case, Findings};
 use crate::fault::Kind;
 use crate::history::Call;
 use crate::people;
+use crate::topics::cleared_matches;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
@@ -22,6 +23,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Call::LogOn { .. } => false,
             // So do early purge orders, which have a shorter deadline.
             Call::Purge { .. } => operation.deadline_ms == crate::workload::CALL_DEADLINE.as_millis() as u64,
+            // Most reviews ask one node only.
+            Call::ClearedMatch(cleared_matches::Request::Review { .. }) => false,
             Call::Get { .. } if case.run.world.budget > 0 => people::purpose_of(&operation.user) != people::ROAMING,
             _ => true,
         };

@@ -181,6 +181,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Indexed", crate::topics::names::judge),
         ("Arranged", crate::topics::arrivals::judge),
         ("Acknowledged", crate::topics::alerts::judge),
+        ("Cleared", crate::topics::cleared_matches::judge),
         ("Trusted", trusted::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),

@@ -250,7 +250,7 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
         }
         Call::Screen { .. } | Call::Find { .. } => Function::SubjectQuery,
         Call::Arrange { .. } => Function::ManifestView,
-        Call::Vet { .. } | Call::Vetting(_) => Function::BatchVetting,
+        Call::Vet { .. } | Call::Vetting(_) | Call::ClearedMatch(_) => Function::BatchVetting,
         Call::Declare { .. } => Function::InterfaceManage,
         // A partner's system has no account. `Fed` judges what it gets.
         Call::Feed { .. } => return None,

@@ -3,6 +3,7 @@
 pub mod alerts;
 pub mod archive;
 pub mod arrivals;
+pub mod cleared_matches;
 pub mod documents;
 mod encoded;
 pub mod feeds;
@@ -68,6 +69,7 @@ pub const ALL: &[&Topic] = &[
     &arrivals::TOPIC,
     &alerts::TOPIC,
     &trust::TOPIC,
+    &cleared_matches::TOPIC,
 ];
 
 /// The topic with this name.
@@ -128,6 +130,7 @@ mod tests {
         let seeds = seeds.chain(pointers::FIRST_SEED..pointers::FIRST_SEED + 400);
         let seeds = seeds.chain(names::FIRST_SEED..names::FIRST_SEED + 400);
         let seeds = seeds.chain(trust::FIRST_SEED..trust::FIRST_SEED + 600);
+        let seeds = seeds.chain(cleared_matches::FIRST_SEED..cleared_matches::FIRST_SEED + 300);
         let worlds = Vec::from_iter(seeds.map(World::of));
         for topic in ALL {
             let drawn = worlds.iter().filter(|world| world.topic.as_deref() == Some(topic.name)).count();

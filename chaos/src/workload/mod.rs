@@ -47,7 +47,7 @@ use crate::host;
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::archive::Archive;
-use crate::topics::{alerts, arrivals, names, trust, vetting};
+use crate::topics::{alerts, arrivals, cleared_matches, names, trust, vetting};
 use crate::trace::Trace;
 use crate::wire::Wire;
 use crate::world::World;
@@ -417,6 +417,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         }
         if alerts::is_in(&office.world) && !office.world.gated && (role, number) == (Role::Officer, 0) {
             drop(tokio::spawn(alerts::raise_and_acknowledge(desk.beside(98), means.clone())));
+        }
+        if cleared_matches::is_in(&office.world) && (role, number) == (Role::Officer, 0) {
+            drop(tokio::spawn(cleared_matches::work(desk.beside(100), means.clone())));
         }
         if office.world.checks_status && (role, number) == (Role::Agency, 0) {
             drop(tokio::spawn(status::work(desk.beside(99), means.clone())));

@@ -271,7 +271,12 @@ impl Level {
 
     /// The level that a node must support to apply a command.
     pub fn to_apply(command: &Command) -> Self {
-        if let Command::RaiseLevel(level) = command { *level } else { Self::of(command) }
+        match command {
+            Command::RaiseLevel(level) => *level,
+            // An earlier release may have proposed it, whatever the accounts' stations.
+            Command::Later(Later::Propose(it)) if matches!(it.bundle, Bundle::Accounts(_)) => Self::REPAIR,
+            _ => Self::of(command),
+        }
     }
 }
 
@@ -293,7 +298,7 @@ fn of_bundle(bundle: &Bundle) -> Level {
     match bundle {
         Bundle::Partner(partner) => partner.interfaces.iter().map(of_interface).fold(Level::REPAIR, Ord::max),
         Bundle::TrustRoots(_) => Level::NATIONAL,
-        // Earlier releases verify another signed text.
+        // Clients sign the newest text, which replicas accept only from this level.
         Bundle::Accounts(accounts) if accounts.iter().any(needs_no_attestation) => Level::INTEGRITY,
         Bundle::Change(_) | Bundle::Replacement(_) | Bundle::Passkeys(_) => Level::INTEGRITY,
         _ => Level::REPAIR,

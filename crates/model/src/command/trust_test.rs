@@ -84,7 +84,7 @@ fn propose(office: &mut Office, who: &str, root: Root) -> Result<RecordId, Refus
 }
 
 fn approve(office: &mut Office, who: &str, id: RecordId) -> Option<RefusalCode> {
-    let text = Act::proposal_text(&office.world.all(PROPOSALS)[&id]);
+    let text = Act::proposal_text(&office.world.all(PROPOSALS)[&id], Level::NEWEST);
     let approval = ApproveProposal { id, text, signing: signing(), event: event() };
     code(&office.send_signed(who, who, Later::ApproveProposal(Box::new(approval)).into()))
 }

@@ -6,10 +6,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::access::function::Function;
 use model::access::principal::Category;
 use model::access::proposal::{Account, When};
-use model::access::screening_profile::{self, needs_no_attestation};
+use model::access::screening_profile;
 use model::access::team::BuiltInRole;
 use model::access::two_person::approves;
 use model::base::ids::{RoleId, UserId};
+use model::cluster::level::Level;
+use model::command::signed::Act;
 use model::command::team::functions_of_job;
 use model::storage::proposals::Proposal;
 use node_core::runtime::error::ApiError;
@@ -21,6 +23,8 @@ use super::shown::joined;
 pub(super) struct NewAccounts<'a> {
     accounts: &'a [Account],
     pub proposer: &'a UserId,
+    /// The cluster's feature level, on which the signed text depends.
+    pub level: Level,
     built_in: BTreeMap<BuiltInRole, BTreeSet<Function>>,
     own: BTreeMap<&'a RoleId, BTreeSet<Function>>,
 }
@@ -56,7 +60,7 @@ impl<'a> NewAccounts<'a> {
         for id in BTreeSet::from_iter(accounts.iter().flat_map(|it| &it.roles)) {
             own.insert(id, state.0.role(id)?.map(|role| role.functions).unwrap_or_default());
         }
-        Ok(Self { accounts, proposer: &proposal.proposed.by, built_in, own })
+        Ok(Self { accounts, proposer: &proposal.proposed.by, level: state.0.level()?, built_in, own })
     }
 
     fn functions(&self, account: &Account) -> BTreeSet<Function> {
@@ -129,7 +133,7 @@ impl<'a> NewAccounts<'a> {
         let is_attested = |Account { eligibility: it, .. }: &Account| {
             [Some(it.completed), it.course, it.ncic].contains(&Some(When::Attested(())))
         };
-        if self.accounts.iter().any(|account| is_attested(account) && !needs_no_attestation(account)) {
+        if self.accounts.iter().any(|account| is_attested(account) && !Act::omits_standing(account, self.level)) {
             let text = "The signer who records standing attests investigation, course and nationality as of that day.";
             sentences.push(text.into());
         }
@@ -192,7 +196,7 @@ mod tests {
         let (ann, clerk) = (UserId::new("ann").expect("a code"), RoleId::new("clerk").expect("a code"));
         let built_in = BuiltInRole::ALL.iter().map(|job| (*job, job.functions())).collect();
         let own = BTreeMap::from([(&clerk, BTreeSet::from([Function::LookoutRemove]))]);
-        let new = NewAccounts { accounts: bundle.accounts(), proposer: &ann, built_in, own };
+        let new = NewAccounts { accounts: bundle.accounts(), proposer: &ann, level: Level::NEWEST, built_in, own };
         (new.summary(), new.changes().join("\n"))
     }
 

@@ -64,7 +64,7 @@ pub(super) fn proposal_to(
         subjects: subjects(bundle),
         summary: summary(bundle, new),
         changes: changes(bundle, new),
-        text: Act::proposal_text(proposal),
+        text: Act::proposal_text(proposal, new.level),
         signers: proposal.signers.iter().map(signer).collect(),
         needs: needs_to(&needs, others, takes_two),
         problem: problem.unwrap_or_default(),

@@ -6,6 +6,7 @@ use model::access::trust_roots::Root;
 use model::audit::event::EventDraft;
 use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
+use model::cluster::level::Level;
 use model::command::Outcome;
 use model::command::envelope::Envelope;
 use model::command::later::Later;
@@ -45,7 +46,7 @@ pub async fn load(cluster: &Cluster, ders: &[Vec<u8>]) {
     let proposed = Stamp { by: caller("desk").user, at: UnixMillis(0) };
     let proposal =
         Proposal { id, proposed, expires: UnixMillis(0), bundle, signers: Vec::new(), closed: None, version: 1 };
-    let text = Act::proposal_text(&proposal);
+    let text = Act::proposal_text(&proposal, Level::NEWEST);
     let approve = |signing, event| Later::ApproveProposal(Box::new(ApproveProposal { id, text, signing, event }));
     apply(cluster, "opr", approve).await;
 }

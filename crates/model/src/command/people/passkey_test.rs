@@ -141,7 +141,12 @@ fn proposal(required: bool) -> Command {
 /// Approves the open proposal.
 fn approve(office: &mut Office, who: &str) -> Refused {
     let open = office.world.all(PROPOSALS).into_values().find(|it| it.closed.is_none()).expect("a proposal");
-    let approval = ApproveProposal { id: open.id, text: Act::proposal_text(&open), signing: signing(), event: event() };
+    let approval = ApproveProposal {
+        id: open.id,
+        text: Act::proposal_text(&open, Level::NEWEST),
+        signing: signing(),
+        event: event(),
+    };
     office.send(who, Later::ApproveProposal(Box::new(approval)).into())
 }
 

@@ -35,6 +35,7 @@ use crate::base::ids::{RecordId, RequestId, Token};
 use crate::base::limits::AUTHORITY_CHARS_MAX;
 use crate::base::text::{bounded, text};
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
@@ -127,7 +128,7 @@ pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: 
             closed: None,
             version: 1,
         };
-        check_size(&proposal, personal)?;
+        check_size(&proposal, personal, view.level()?)?;
         let users = rows::users(&proposal, personal)?;
         let mut staged = Overlay::new(view.state());
         staged.write((context.index, view.level()?), users.clone())?;
@@ -152,7 +153,7 @@ pub fn approve(view: &dyn View, context: Context, envelope: &Envelope, command: 
     once(view, context, envelope, (*id, content(text)?), event, || {
         let approver = account_of(view, envelope)?;
         let mut proposal = open(view, *id, &approver, &signing.functions, now)?;
-        if *text != Act::proposal_text(&proposal) {
+        if *text != Act::proposal_text(&proposal, view.level()?) {
             return Err(Invalid::new("text", "is not this proposal's text; read the proposal again".into()).into());
         }
         let signer = signer(view, &approver, signing, now)?;
@@ -221,11 +222,12 @@ fn once(
     })
 }
 
-fn check_size(proposal: &Proposal, personal: &[SealedPersonal]) -> Result<(), Invalid> {
+fn check_size(proposal: &Proposal, personal: &[SealedPersonal], level: Level) -> Result<(), Invalid> {
     if personal.len() != proposal.bundle.accounts().len() {
         return Err(Invalid::new("personal", "must be given once for each account".into()));
     }
-    let bytes = Act::proposal_text(proposal).len().max(personal.iter().map(|it| it.sealed.ciphertext.len()).sum());
+    let bytes =
+        Act::proposal_text(proposal, level).len().max(personal.iter().map(|it| it.sealed.ciphertext.len()).sum());
     if bytes > BYTES_MAX {
         let reason = format!("has {bytes} bytes of text or personal data, at most {BYTES_MAX} are allowed; split it");
         return Err(Invalid::new("bundle", reason));

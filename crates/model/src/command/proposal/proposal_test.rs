@@ -17,10 +17,12 @@ use crate::access::proposal::{
     Account, Bundle, Eligibility, FUNCTIONS, OPEN_PER_PERSON_MAX, Partner, Replacement, VALID_MS, When,
 };
 use crate::access::reset::ResetKind;
+use crate::access::screening_profile::NO_PORT;
 use crate::access::team::BuiltInRole;
 use crate::audit::event::EventKind;
 use crate::base::error::RefusalCode;
-use crate::base::ids::{AgreementId, ClusterId, RecordId, Token};
+use crate::base::ids::{AgreementId, ClusterId, PortId, RecordId, Token};
+use crate::cluster::level::Level;
 use crate::command::later::Later;
 use crate::command::people::testing::{DAY_MS, agency, an_account, by, role_id, rule, terms, user};
 use crate::command::people::user::{SealedPersonal, UserChange};
@@ -33,8 +35,8 @@ use crate::records::change::ChangeKind::{self, Approved, Removed, Submitted, Upd
 use crate::records::record::AccessLevel;
 use crate::storage::proposals::{InvitationState, Proposal};
 use crate::storage::tables::{
-    AGENCIES, AGREEMENTS, API_KEYS, CREDENTIALS, INTERFACES, PROFILES, PROPOSAL_INDEX, PROPOSALS, PROPOSED_USERS,
-    REGISTER, RESETS, SIGNING_KEYS,
+    AGENCIES, AGREEMENTS, API_KEYS, CREDENTIALS, INTERFACES, LEVEL, PROFILES, PROPOSAL_INDEX, PROPOSALS,
+    PROPOSED_USERS, REGISTER, RESETS, SIGNING_KEYS,
 };
 use crate::storage::view::View;
 
@@ -173,7 +175,7 @@ fn stored(office: &Office, id: RecordId) -> Proposal {
 }
 
 fn text(office: &Office, id: RecordId) -> String {
-    Act::proposal_text(&stored(office, id))
+    Act::proposal_text(&stored(office, id), View::level(&office.world).expect("reads"))
 }
 
 fn approve(office: &mut Office, who: &str, id: RecordId) -> Outcome {
@@ -272,6 +274,35 @@ fn the_signed_text_says_what_is_attested_and_never_changes() {
         "  need to know: Works\\u{a}the lane",
     ];
     assert_eq!(text(&office, id).lines().collect::<Vec<_>>(), expected);
+}
+
+fn without_a_port(name: &str) -> Bundle {
+    Bundle::Accounts(vec![Account { stations: [PortId::new(NO_PORT).expect("code")].into(), ..officer(name) }])
+}
+
+#[test]
+fn below_level_15_an_account_without_a_port_is_signed_as_in_earlier_releases() {
+    let mut office = standard();
+    office.world.set(LEVEL, (), Level::NATIONAL);
+    let command = proposing(without_a_port("kim"), &FUNCTIONS);
+    assert_eq!((Level::of(&command), Level::to_apply(&command)), (Level::INTEGRITY, Level::REPAIR));
+    assert!(matches!(office.send_signed("ann", "ann", command.clone()), Outcome::Refused(_)), "the newest text");
+
+    let (earlier, at_a_port) = (Act::at_level(&command, Level::NATIONAL), Act::propose(&officers(&["kim"])));
+    assert_eq!(earlier.as_ref().expect("signed").lines(), at_a_port.expect("signed").lines().replace("2404", NO_PORT));
+    let Outcome::Changed(changed) = office.send_with_act("ann", "ann", earlier, command) else { panic!("refused") };
+    let newest = approving(changed.id, Act::proposal_text(&stored(&office, changed.id), Level::NEWEST), &FUNCTIONS);
+    assert!(refusal(office.send_signed("desk", "desk", newest)).contains("is not this proposal's text"));
+    assert_eq!(change(approve(&mut office, "desk", changed.id)), Approved);
+}
+
+#[test]
+fn from_level_15_the_signers_only_vouch_for_an_account_without_a_port() {
+    let mut office = standard();
+    let id = proposed(&mut office, "ann", without_a_port("kim"));
+    let signed = text(&office, id);
+    assert!(signed.contains("the signers vouch for each person") && !signed.contains("investigation"), "{signed}");
+    assert_eq!(change(approve(&mut office, "desk", id)), Approved);
 }
 
 #[test]

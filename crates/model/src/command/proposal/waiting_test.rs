@@ -39,7 +39,7 @@ fn signing() -> Signing {
 /// Approves the only open proposal.
 fn approve(office: &mut Office, who: &str) -> Option<RefusalCode> {
     let [proposal] = &open(office)[..] else { panic!("{:?}", open(office)) };
-    let (id, text) = (proposal.id, Act::proposal_text(proposal));
+    let (id, text) = (proposal.id, Act::proposal_text(proposal, Level::NEWEST));
     office.send(
         who,
         Later::ApproveProposal(Box::new(ApproveProposal { id, text, signing: signing(), event: event() })).into(),

@@ -17,7 +17,9 @@ use crate::audit::disclosure::{Basis, Condition};
 use crate::audit::event::EventDraft;
 use crate::base::ids::{AgencyId, AgreementId, MemorandumId, PortId, RecordId, RoleId, UserId, to_hex};
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::Command;
+use crate::command::later::Later;
 use crate::command::people::agreement::AgreementStep;
 use crate::command::people::founding::Founding;
 use crate::command::people::memorandum::MemorandumStep;
@@ -34,6 +36,14 @@ impl Act {
     /// What the caller of a command signs, if anything.
     pub fn of(command: &Command) -> Option<Self> {
         command.spec().signature
+    }
+
+    /// What replicas verify at a feature level. [`Self::of`] gives the text of the newest level.
+    pub(crate) fn at_level(command: &Command, level: Level) -> Option<Self> {
+        match command {
+            Command::Later(Later::Propose(it)) => Self::propose_at(&it.bundle, level),
+            _ => Self::of(command),
+        }
     }
 
     /// The event of a command that is signed.

@@ -128,7 +128,7 @@ pub fn check(
 /// The fault in an entry's signature, or `None` if it is valid or not required. Nodes check before proposing, so a
 /// fault here means that a node skipped the check.
 pub fn fault(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Read<Option<SignatureFault>> {
-    let Some(act) = Act::of(&envelope.command) else { return Ok(None) };
+    let Some(act) = Act::at_level(&envelope.command, view.level()?) else { return Ok(None) };
     let demanded = view.signatures()?.is_some();
     let Some(caller) = &envelope.caller else { return Ok(demanded.then_some(SignatureFault::Missing)) };
     let statement = Statement {

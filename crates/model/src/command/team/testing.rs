@@ -123,8 +123,13 @@ impl Office {
 
     /// Sends a command that is signed with the key of this name.
     pub fn send_signed(&mut self, who: &str, key_of: &str, command: Command) -> Outcome {
+        self.send_with_act(who, key_of, Act::of(&command), command)
+    }
+
+    /// The same with a given text, as a client of another release would sign it.
+    pub fn send_with_act(&mut self, who: &str, key_of: &str, act: Option<Act>, command: Command) -> Outcome {
         let mut envelope = self.world.asked(who, command);
-        if let Some((act, caller)) = Act::of(&envelope.command).zip(envelope.caller.clone()) {
+        if let Some((act, caller)) = act.zip(envelope.caller.clone()) {
             let (request, user, agency) = (envelope.request, &caller.user, &caller.agency);
             let statement = Statement { cluster: Some(CLUSTER), request, user, agency, act: &act };
             envelope.signature = Some(Signature::new(&key(key_of), &statement, self.world.time));

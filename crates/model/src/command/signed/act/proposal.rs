@@ -11,6 +11,7 @@ use crate::access::team::BuiltInRole;
 use crate::access::trust_roots::Root;
 use crate::access::waiting::{self, Power};
 use crate::base::ids::{RecordId, to_hex};
+use crate::cluster::level::Level;
 use crate::command::governance::Change;
 use crate::command::people::ground::content;
 use crate::screening::policy::{Policy, Weighing};
@@ -29,18 +30,23 @@ const MADE: &str = "the proposer has made the successor's signing key, certifica
 const AUTHENTIC: &str = "each signer has compared these SHA-256 fingerprints with an independent source";
 
 /// What the signers state about the holders of new accounts.
-fn standing_of<'a>(accounts: impl IntoIterator<Item = &'a Account>) -> &'static str {
+fn standing_of<'a>(accounts: impl IntoIterator<Item = &'a Account>, level: Level) -> &'static str {
     let mut accounts = accounts.into_iter().peekable();
-    if accounts.peek().is_some() && accounts.all(needs_no_attestation) { VOUCHED } else { ATTESTED }
+    if accounts.peek().is_some() && accounts.all(|it| Act::omits_standing(it, level)) { VOUCHED } else { ATTESTED }
 }
 
 impl Act {
     /// Proposes a bundle. A new signing key is proposed without a signature, since its holder may have no other key.
     #[doc(hidden)]
     pub fn propose(bundle: &Bundle) -> Option<Self> {
+        Self::propose_at(bundle, Level::NEWEST)
+    }
+
+    /// The same, as it reads at a feature level.
+    pub(super) fn propose_at(bundle: &Bundle, level: Level) -> Option<Self> {
         match bundle {
             Bundle::SigningKey(_) => None,
-            _ => Some(Self::new("make a proposal").bundle(bundle)),
+            _ => Some(Self::new("make a proposal").bundle(bundle, level)),
         }
     }
 
@@ -52,24 +58,32 @@ impl Act {
         act
     }
 
-    /// The text that a proposal's approvers read and sign.
+    /// The text that a proposal's approvers read and sign at a feature level.
     #[doc(hidden)]
-    pub fn proposal_text(proposal: &Proposal) -> String {
-        Self(String::new()).with("proposed by", &proposal.proposed.by).bundle(&proposal.bundle).0
+    pub fn proposal_text(proposal: &Proposal, level: Level) -> String {
+        Self(String::new()).with("proposed by", &proposal.proposed.by).bundle(&proposal.bundle, level).0
     }
 
-    fn bundle(self, bundle: &Bundle) -> Self {
+    /// Whether the text leaves out an account's standing. Earlier releases treat `no-port` as any other station, and
+    /// their replicas must verify the same text.
+    #[doc(hidden)]
+    pub fn omits_standing(account: &Account, level: Level) -> bool {
+        level >= Level::INTEGRITY && needs_no_attestation(account)
+    }
+
+    fn bundle(self, bundle: &Bundle, level: Level) -> Self {
         match bundle {
             Bundle::Accounts(accounts) => {
                 let act = self.with("change", "create accounts").with("accounts", accounts.len());
-                accounts.iter().fold(act.with("standing", standing_of(accounts.iter())), Self::account)
+                let act = act.with("standing", standing_of(accounts.iter(), level));
+                accounts.iter().fold(act, |act, account| act.account(account, level))
             }
             Bundle::Replacement(it) => self
                 .with("change", "replace an administrator")
                 .with("leaving", &it.leaving)
                 .with("effect", HANDED_OVER)
-                .with("standing", standing_of([&it.successor]))
-                .account(&it.successor)
+                .with("standing", standing_of([&it.successor], level))
+                .account(&it.successor, level)
                 .with("  key", to_hex(&it.key))
                 .with("  fingerprint", fingerprint(&it.key))
                 .with("check", MADE),
@@ -153,7 +167,7 @@ impl Act {
         if codes.is_empty() { self } else { self.all(name, codes) }
     }
 
-    fn account(self, account: &Account) -> Self {
+    fn account(self, account: &Account, level: Level) -> Self {
         // No `..`, so that a new field must be handled here.
         let Account {
             user,
@@ -186,7 +200,7 @@ impl Act {
             .with("  control officer", control_officer)
             .any("  supervisors", supervisors)
             .each("  certificate", certificates);
-        if !needs_no_attestation(account) {
+        if !Self::omits_standing(account, level) {
             act = act
                 .with("  investigation", format!("{investigation}, adjudicated favourably"))
                 .with("  investigation completed", when(*completed))

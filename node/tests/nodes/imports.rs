@@ -62,7 +62,7 @@ fn batch(rows: &[u64], name: &str) -> Step {
     Step::Batch(v1::ImportBatch { entries: rows.iter().map(entry).collect(), kept: Vec::new() })
 }
 
-async fn import(channel: &Channel, id: &str, rows: &[u64], size: usize) -> Counts {
+pub async fn import(channel: &Channel, id: &str, rows: &[u64], size: usize) -> Counts {
     let (mut import, mut total) = (Import::begin(channel, id).await, [0; 4]);
     for step in rows.chunks(size).map(|rows| batch(rows, NAME)).chain([Step::Finish(v1::ImportFinish {})]) {
         let counts = import.step(step).await.unwrap();

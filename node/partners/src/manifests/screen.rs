@@ -209,7 +209,8 @@ impl ManifestScreening {
             }
             let in_time = admitted.prolonged(until.saturating_duration_since(Instant::now()));
             let answered = Box::pin(self.searcher.search(&in_time, &Arc::new(questions), Freshness::Local)).await.ok();
-            let is_searched = *is_current && answered.as_ref().is_some_and(|answered| !answered.partial);
+            let has_lists = self.searcher.require_current_lists(admitted).is_ok();
+            let is_searched = *is_current && has_lists && answered.as_ref().is_some_and(|answered| !answered.partial);
             let mut numbers = Vec::new();
             for (_, lookups, _) in &travellers {
                 numbers.extend(lookups.documents.iter().map(|document| document.number.as_str()));

@@ -90,7 +90,7 @@ impl SubscriptionService {
         let (after, size) = (hit_key(last), size.min(PAGE_HITS_MAX).min((head.progress.hits - last) as usize));
         let page =
             self.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) }).await?;
-        let subscription = Some(head.message(admitted.at));
+        let subscription = Some(head.message(admitted.at, self.searcher.list_gap(admitted)?.as_ref()));
         let mut body = message::SubscriptionHitsResponse { subscription, last, ..Default::default() };
         let (mut shown, mut bytes, mut undelivered) = (Vec::new(), 0, BTreeSet::new());
         let (mut hits, mut wanted) = (Vec::new(), Vec::new());

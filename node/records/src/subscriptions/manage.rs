@@ -148,7 +148,8 @@ impl SubscriptionService {
         admitted: &Admitted,
         _: message::ListSubscriptionsRequest,
     ) -> Reply<message::ListSubscriptionsResponse> {
-        let subscriptions = self.own_subscriptions(admitted).await?.iter().map(|it| it.message(admitted.at)).collect();
+        let (heads, gap) = (self.own_subscriptions(admitted).await?, self.searcher.list_gap(admitted)?);
+        let subscriptions = heads.iter().map(|it| it.message(admitted.at, gap.as_ref())).collect();
         self.reader
             .release_showing(admitted, LIST, &[], message::ListSubscriptionsResponse { subscriptions, audit: None })
             .await

@@ -5,6 +5,7 @@ use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 use model::records::case::Day;
+use model::records::source::coverage::ListGap;
 use model::screening::subscription::PARTS_MAX;
 use node_core::gate::{Admitted, Delegation};
 use node_core::records::entries::{Batch, Collection, Entry, Expect, is_conflict};
@@ -135,9 +136,11 @@ impl Head {
         self.cancelled || Day::of(now) > self.until.plus(HITS_KEPT_DAYS)
     }
 
-    pub fn message(&self, now: UnixMillis) -> message::Subscription {
+    /// A gap in the lists interrupts it at once, before the worker has seen the gap.
+    pub fn message(&self, now: UnixMillis, gap: Option<&ListGap>) -> message::Subscription {
         let Progress { hits, acknowledged, checked, problem, .. } = &self.progress;
-        let state = match (problem, checked) {
+        let problem = gap.filter(|_| self.is_running(now)).map(|gap| gap.refusal().text).or_else(|| problem.clone());
+        let state = match (&problem, checked) {
             _ if now >= self.ends() => "ended",
             _ if self.added.rows < self.rows => "incomplete",
             (Some(_), _) => "interrupted",
@@ -155,7 +158,7 @@ impl Head {
             hits: *hits,
             unread: hits - acknowledged,
             checked_at: checked.map(UnixMillis::rfc3339_seconds).unwrap_or_default(),
-            problem: problem.clone().unwrap_or_default(),
+            problem: problem.unwrap_or_default(),
         }
     }
 }
@@ -222,9 +225,17 @@ mod tests {
     #[test]
     fn a_stored_subscription_runs_through_its_last_day_and_is_kept_thirty_more() {
         let head: Head = serde_json::from_str(STORED).expect("reads");
-        let at = |now: UnixMillis| (head.message(now).state, head.is_running(now), head.is_gone(now));
+        let at = |now: UnixMillis| (head.message(now, None).state, head.is_running(now), head.is_gone(now));
         assert_eq!(at(Day(10).start().before(1)), ("active".into(), true, false));
         assert_eq!(at(Day(10).start()), ("ended".into(), false, false));
         assert_eq!([Day(39), Day(40)].map(|day| head.is_gone(day.start())), [false, true]);
+    }
+
+    #[test]
+    fn a_gap_in_the_lists_interrupts_a_subscription_that_was_checked() {
+        let head: Head = serde_json::from_str(STORED).expect("reads");
+        let shown = head.message(Day(9).start(), Some(&ListGap::NoList));
+        assert_eq!((shown.state.as_str(), shown.problem), ("interrupted", ListGap::NoList.refusal().text));
+        assert_eq!(head.message(Day(10).start(), Some(&ListGap::NoList)).state, "ended");
     }
 }

@@ -12,6 +12,7 @@ use model::access::grants::Grants;
 use model::audit::event::{EventKind, EventPayload, Term};
 use model::base::time::UnixMillis;
 use model::records::case::Day;
+use model::records::source::coverage::ListGap;
 use node_core::gate::Admitted;
 use node_core::gate::cut::Visibility;
 use node_core::records::changes::{ChangeCursor, ChangeLog};
@@ -62,6 +63,8 @@ type Conditions = (Option<Arc<Grants>>, u64, Day);
 struct Pass {
     scope: Scope,
     begun: UnixMillis,
+    /// The gap in the lists when it began. Its hits are then reported, but it is no full check.
+    gap: Option<ListGap>,
     next: u32,
     failure: Option<ApiError>,
 }
@@ -74,13 +77,16 @@ struct Schedule {
     pending: Option<Scope>,
     /// The conditions as last seen, and when.
     conditions: Option<(Conditions, Instant)>,
+    /// The gap in the lists as last seen. The change log does not show its end, so it is polled.
+    gap: Option<ListGap>,
     /// When it last failed, and how long it waits.
     back_off: Option<(Instant, Duration)>,
 }
 
 impl Schedule {
     fn is_due(&self) -> bool {
-        let needs_review = self.conditions.as_ref().is_none_or(|(_, seen)| seen.elapsed() >= REVIEW);
+        let period = if self.gap.is_some() { INTERVAL } else { REVIEW };
+        let needs_review = self.conditions.as_ref().is_none_or(|(_, seen)| seen.elapsed() >= period);
         self.back_off.is_none_or(|(failed, wait)| failed.elapsed() >= wait)
             && (self.pass.is_some() || self.pending.is_some() || needs_review)
     }
@@ -210,11 +216,13 @@ impl SubscriptionService {
         let (owner, begun) = (owner.inspect_err(|error| schedule.note_outage(error))?, Instant::now());
         let grants = if let Visibility::Gated { grants, .. } = &owner.visibility { Some(grants.clone()) } else { None };
         let conditions = (grants, self.shards.policies()?.version, Day::of(owner.at));
-        if schedule.conditions.as_ref().is_none_or(|(before, _)| *before != conditions) {
+        let gap = self.searcher.list_gap(&owner)?;
+        if schedule.gap != gap || schedule.conditions.as_ref().is_none_or(|(before, _)| *before != conditions) {
             schedule.pending = Some(Scope::All);
         }
         schedule.conditions = Some((conditions, begun));
-        let start = |scope| Pass { scope, begun: owner.at, next: 0, failure: None };
+        schedule.gap.clone_from(&gap);
+        let start = |scope| Pass { scope, begun: owner.at, gap, next: 0, failure: None };
         let Some(mut pass) = schedule.pass.take().or_else(|| schedule.pending.take().map(start)) else { return Ok(()) };
         loop {
             if let Err(error) = self.check_subscription_part(&owner, (head.address, pass.next), &pass.scope).await {
@@ -231,7 +239,9 @@ impl SubscriptionService {
             }
         }
         pass.failure.map_or(Ok(()), Err)?;
-        if matches!(pass.scope, Scope::All) {
+        if let Some(gap) = pass.gap {
+            self.interrupt_subscription(head, &ApiError::Refused(gap.refusal())).await?;
+        } else if matches!(pass.scope, Scope::All) {
             self.record_subscription_check(&owner, head, pass.begun).await?;
         }
         schedule.back_off = None;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use model::access::screening_profile::NO_PORT;
 use model::base::ids::{RecordId, RequestId};
 use raft::storage::Engine;
 
@@ -48,6 +49,29 @@ fn unread(user: &User<'_>, id: &Value, total: u64) -> Value {
     eventually(|| {
         user.try_call("Subscriptions/Hits", json!({"subscription": id})).ok().filter(|it| is_ready(&it["subscription"]))
     })
+}
+
+#[test]
+fn under_the_screening_profile_nothing_is_clear_until_a_list_is_loaded() {
+    const NO_LIST: &str = "not screened, because no list is loaded";
+    let cluster = Cluster::start();
+    let ann = User(&cluster, User::of(&cluster, "ann", "CBP").1.at_station(NO_PORT));
+    ann.fails("Screening/Screen", json!({"name": CREW[0]}), NO_LIST);
+    ann.fails("Primary/Query", json!({"travellers": [traveller(CREW[0], "GX4410932")]}), NO_LIST);
+
+    // Hits are still reported.
+    User::of(&cluster, "bob", "CBP").lookout(CREW[1], "refer", "1");
+    let id = subscribe(&ann);
+    let read = || ann.call("Subscriptions/Hits", json!({"subscription": id}))["subscription"].take();
+    let waiting = eventually(|| Some(read()).filter(|it| it["hits"] == 1));
+    for shown in [waiting, ann.call("Subscriptions/List", json!({}))["subscriptions"][0].take()] {
+        assert_eq!((&shown["state"], &shown["checked_at"]), (&json!("interrupted"), &json!("")));
+        assert!(shown["problem"].as_str().unwrap().starts_with(NO_LIST), "{shown}");
+    }
+
+    cluster.run(1, async |channel| crate::imports::import(&channel, "1", &[1], 1).await);
+    assert_eq!(unread(&ann, &id, 1)["subscription"]["problem"], "");
+    ann.call("Screening/Screen", json!({"name": CREW[0]}));
 }
 
 #[test]

@@ -308,6 +308,8 @@ pub struct Person {
     user: String,
     agency: String,
     purpose: String,
+    /// Instead of the usual port.
+    station: Option<String>,
     /// The session handle, if authentication is enabled.
     session: Option<String>,
 }
@@ -332,12 +334,17 @@ impl Person {
     /// A user of an agency.
     pub fn of(channel: &Channel, user: &str, agency: &str) -> Self {
         let (channel, purpose) = (channel.clone(), "test".to_string());
-        Self { channel, user: user.into(), agency: agency.into(), purpose, session: None }
+        Self { channel, user: user.into(), agency: agency.into(), purpose, station: None, session: None }
     }
 
     /// This user in a session, with a purpose.
     pub fn in_session(self, handle: &str, purpose: &str) -> Self {
         Self { session: Some(handle.to_string()), ..self }.for_purpose(purpose)
+    }
+
+    /// This user at another station.
+    pub fn at_station(self, station: &str) -> Self {
+        Self { station: Some(station.to_string()), ..self }
     }
 
     /// This user with another purpose.
@@ -351,6 +358,9 @@ impl Person {
 
     pub fn asked<T>(&self, message: T) -> tonic::Request<T> {
         let mut request = asked_by((&self.user, &self.agency, &self.purpose), message);
+        if let Some(station) = &self.station {
+            request.metadata_mut().insert(proto::metadata::PORT, station.parse().unwrap());
+        }
         if let Some(session) = &self.session {
             request.metadata_mut().insert(proto::metadata::SESSION, session.parse().unwrap());
         }

@@ -1,6 +1,7 @@
 //! Whether an agency's lists are loaded and current, so that an answer without a match means something.
 
 use super::SourceState;
+use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{AgencyId, SourceList};
 use crate::base::time::UnixMillis;
 use crate::records::travel_document::feed_of;
@@ -25,6 +26,11 @@ impl ListGap {
             return Some(Self::Stale(list.source.clone()));
         }
         (!lists().any(is_loaded)).then_some(Self::NoList)
+    }
+
+    /// The answer of every check that could otherwise clear somebody.
+    pub fn refusal(&self) -> Refusal {
+        Refusal::new(RefusalCode::WrongState, format!("not screened, because {}. {}", self.cause(), self.next_step()))
     }
 
     pub fn cause(&self) -> String {

@@ -162,6 +162,7 @@ impl Inspector {
         rules: &Rules,
         (lane, conveyance): (&Lane, &str),
     ) -> Result<Searched, ApiError> {
+        self.searcher.require_current_lists(admitted)?;
         let journey = (lane.mode, conveyance);
         let queries = party.all().map(|member| member.question(admitted.at, rules, &admitted.visibility, &self.tables));
         let queries = Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect());

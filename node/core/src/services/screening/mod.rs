@@ -16,7 +16,6 @@ use model::access::function::Function;
 use model::audit::beside::{Beside, Inspected};
 use model::audit::denied::Denied;
 use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
-use model::base::error::{Refusal, RefusalCode};
 use model::base::known_bugs::{KnownBug, planted};
 use model::identity::mrz::DocumentCheck;
 use model::screening::overrides::{Mark, MarkTold};
@@ -147,13 +146,6 @@ impl ScreeningService {
         self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), as_it_is).await
     }
 
-    /// Under the screening profile the lists are all that is checked, so a missing or stale one would clear anybody.
-    fn require_current_lists(&self, admitted: &Admitted) -> Result<(), ApiError> {
-        let Some(gap) = self.searcher.list_gap(admitted)? else { return Ok(()) };
-        let text = format!("not screened, because {}. {}", gap.cause(), gap.next_step());
-        Err(Refusal::new(RefusalCode::WrongState, text).into())
-    }
-
     /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for
     /// partners, they count as unchecked. `wrap` makes the response, and adds what else that shows to the event.
     async fn answer_screen<T: Answer>(
@@ -164,7 +156,7 @@ impl ScreeningService {
         for_partners: Option<message::AskPartnersRequest>,
         wrap: impl FnOnce(message::ScreenResponse, &mut EventPayload, &mut Fetched) -> Result<T, ApiError>,
     ) -> Result<Released<T>, ApiError> {
-        self.require_current_lists(admitted)?;
+        self.searcher.require_current_lists(admitted)?;
         let policy_version = rules.policies.version;
         let mut as_of = self.searcher.as_of(admitted, &answered.positions, answered.age);
         let GroupResults { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;

@@ -298,4 +298,9 @@ impl Searcher {
         let sources = directory.read(|state| state.sources())?;
         Ok(ListGap::find(&sources, agency, admitted.at))
     }
+
+    /// Under the screening profile the lists are all that is checked, so a missing or stale one would clear anybody.
+    pub fn require_current_lists(&self, admitted: &Admitted) -> Result<(), ApiError> {
+        self.list_gap(admitted)?.map_or(Ok(()), |gap| Err(gap.refusal().into()))
+    }
 }

@@ -93,7 +93,8 @@ fn with_additions(command: clap::Command) -> clap::Command {
             )
         }
         "find" => {
-            let help = "Find instead the lookouts and subject records with these words in one address, in any order";
+            let help =
+                "Find instead the lookouts and subject records with most of these words in one address, best first";
             let fields = ["name", "dob", "nationality", "document", "plate", "registration", "mrz", "threshold"];
             let address = Arg::new(ADDRESS).long(ADDRESS).value_name("WORDS").conflicts_with_all(fields).help(help);
             sub.arg(address.conflicts_with_all(["kind", "save", "saved", "list_saved", "forget"]))

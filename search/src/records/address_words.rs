@@ -1,4 +1,4 @@
-//! Words of addresses that mean the same.
+//! Words of addresses that mean the same, or that many addresses have.
 
 /// Each group has the forms of one word, in lower-case ASCII. A word may be in several groups.
 const GROUPS: &str = "street st str|saint st|road rd|avenue ave av avenida avda|boulevard blvd bd bulevar bulvar|\
@@ -8,6 +8,16 @@ const GROUPS: &str = "street st str|saint st|road rd|avenue ave av avenida avda|
     ulitsa ulica ulitsya ul|vulitsya vulytsia vul|prospekt prospect prosp pr|pereulok per|ploshchad pl|\
     naberezhnaya nab|shosse sh|dom d|korpus korp|stroenie str|kvartira kv|ofis office of|gorod g|oblast obl|\
     aleja al|caddesi cadde cad cd|sokak sokagi sok sk|mahallesi mahalle mah|jalan jl jln";
+
+/// Common words that have no other form.
+const COMMON: &str = "the and de del la el al du des po box unit block plot flat level house tower centre center zone \
+    industrial area way via city town village district county region province state postcode zip";
+
+/// Whether a word says little about which address is meant.
+pub(super) fn is_common(word: &str) -> bool {
+    let is_letter = word.len() == 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
+    is_letter || GROUPS.split(['|', ' ']).chain(COMMON.split(' ')).any(|common| common == word)
+}
 
 /// The word itself, and then its other forms.
 pub(super) fn forms(word: &str) -> Vec<String> {

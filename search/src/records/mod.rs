@@ -1,6 +1,8 @@
 //! The record index: finds subjects, documents, crossings, cases and manifest entries by similar names, and narratives by
 //! their words (decision 123). It holds keyed tokens and no text, and returns only candidates.
 
+#[doc(hidden)]
+pub mod address;
 mod address_words;
 mod files;
 pub mod names;

@@ -7,7 +7,6 @@ use std::ops::Range;
 
 use unicode_normalization::char::is_combining_mark;
 
-use super::address_words::forms;
 use super::{Key, Keyed, Word};
 
 /// Characters that a passage shows on each side of the phrase.
@@ -27,19 +26,6 @@ impl Phrase {
     /// One for each word. A record needs all of them.
     pub fn words(&self, keyed: Keyed<'_>) -> Vec<Word> {
         self.0.iter().map(|word| Word(vec![(key(word, keyed), 1)])).collect()
-    }
-
-    /// As [`Self::words`] for an address, in which `St` and `Street` are one word.
-    #[doc(hidden)]
-    pub fn address_words(&self, keyed: Keyed<'_>) -> Vec<Word> {
-        self.0.iter().map(|word| Word(forms(word).iter().map(|form| (key(form, keyed), 1)).collect())).collect()
-    }
-
-    /// Whether an address has all the words, in any order and any of their forms.
-    #[doc(hidden)]
-    pub fn is_among(&self, text: &str) -> bool {
-        let all = words(text);
-        self.0.iter().map(|word| forms(word)).all(|wanted| all.iter().any(|(_, word)| wanted.contains(word)))
     }
 
     /// The first passage of a text that has the phrase, on one line.
@@ -63,12 +49,12 @@ pub fn keys(text: &str, keyed: Keyed<'_>, into: &mut Vec<Key>) {
     into.extend(words(text).iter().map(|(_, word)| key(word, keyed)));
 }
 
-fn key(word: &str, keyed: Keyed<'_>) -> Key {
+pub(super) fn key(word: &str, keyed: Keyed<'_>) -> Key {
     keyed(&format!("text {word}"))
 }
 
 /// Each word's place, and its form for comparison.
-fn words(text: &str) -> Vec<(Range<usize>, String)> {
+pub(super) fn words(text: &str) -> Vec<(Range<usize>, String)> {
     let (mut words, mut is_open) = (Vec::<(Range<usize>, String)>::new(), false);
     for (at, letter) in text.char_indices() {
         let (end, is_alone) = (at + letter.len_utf8(), is_unspaced(letter));
@@ -112,34 +98,6 @@ mod tests {
         for phrase in ["tyre spare", "spar", "found spare", "圳深", "label found", "", " - "] {
             assert_eq!(passage(phrase, text), None, "{phrase}");
         }
-    }
-
-    #[test]
-    fn the_words_of_an_address_may_have_any_order() {
-        let is_among = |words| Phrase::new(words).is_some_and(|it| it.is_among("Quillstraße 35, Zürich"));
-        assert!(is_among("zurich 35 Quillstrasse") && !is_among("Quillstrasse 3"));
-    }
-
-    #[test]
-    fn an_abbreviation_in_an_address_equals_its_word() {
-        let phrase = |text: &str| Phrase::new(text).expect(text);
-        let keyed = |text: &str| text.bytes().fold(0, |key: Key, byte| key.wrapping_mul(31).wrapping_add(byte.into()));
-        for (one, other) in [
-            ("12 Quill St", "12 Quill Street"),
-            ("Quill Rd.", "Quill Road"),
-            ("Quill Ave", "Quill Avenue"),
-            ("ul. Lenina", "улица Ленина"),
-            ("Quillstr. 35", "Quillstraße 35"),
-        ] {
-            for (asked, stored) in [(one, other), (other, one)] {
-                let mut indexed = Vec::new();
-                keys(stored, &keyed, &mut indexed);
-                let is_indexed = |word: &Word| word.0.iter().any(|(key, _)| indexed.contains(key));
-                assert!(phrase(asked).address_words(&keyed).iter().all(is_indexed), "{asked}");
-                assert!(phrase(asked).is_among(stored), "{asked}");
-            }
-        }
-        assert!(!phrase("Quill Street").is_among("Quill Road") && !phrase("Saint Quill").is_among("Quill Street"));
     }
 
     #[test]

@@ -1,5 +1,5 @@
 //! Finds a phrase in the narratives of subject records and cases, or an address of a lookout or subject record. The
-//! index finds the records that have all its words.
+//! index finds the records that have all words of the phrase, or enough words of the address.
 
 use access::Object;
 use model::access::admit::Hidden;
@@ -25,6 +25,7 @@ use node_core::services::primary::crossings::time;
 use node_core::services::requests::{Call, TICK, tick_after};
 use node_core::services::writing::codes;
 use proto::v1 as message;
+use search::records::address::AddressQuery;
 use search::records::words::Phrase;
 use search::records::{Scope, Search};
 use tokio::time::Instant;
@@ -41,7 +42,7 @@ const ADDRESS_WORDS_MAX: usize = 64;
 const ADDRESS: &str = "address";
 /// Nodes of earlier releases index no addresses, and find nothing without saying so.
 const OLDER_NODES: &str = "addresses on nodes that are not upgraded: the feature level is below 15";
-/// The newest records of each scope that are read.
+/// The records of each scope that are read: the best, and of those the newest.
 const CANDIDATES_MAX: usize = 1_000;
 /// Records that are read at a time.
 const CHUNK: usize = 64;
@@ -59,6 +60,11 @@ rpcs! { narratives_server::Narratives for InquiryService, |service, admitted, ca
         ]
         => service.find_phrase(admitted, it).await;
 } }
+
+enum Wanted {
+    Phrase(Phrase),
+    Address(AddressQuery),
+}
 
 fn asks_for_address(kinds: &[String]) -> bool {
     matches!(kinds, [only] if only == ADDRESS)
@@ -90,15 +96,22 @@ impl InquiryService {
         let (chars_max, words_max) =
             if is_address { (ADDRESS_CHARS_MAX, ADDRESS_WORDS_MAX) } else { (CHARS_MAX, WORDS_MAX) };
         text("phrase", request.phrase.trim(), chars_max, true)?;
-        let phrase = Phrase::new(&ssn::guarded_text(&request.phrase))
-            .ok_or_else(|| Invalid::new("phrase", "has neither letters nor digits".into()))?;
-        let ring = self.records.keys().ring();
-        let words = match is_address {
-            true => phrase.address_words(&|text| address_key(&ring, text)),
-            false => phrase.words(&|text| key(&ring, text)),
+        let guarded = ssn::guarded_text(&request.phrase);
+        let wanted = match is_address {
+            true => AddressQuery::new(&guarded).map(Wanted::Address),
+            false => Phrase::new(&guarded).map(Wanted::Phrase),
         };
-        if words.len() > words_max {
-            let reason = format!("has {} words, at most {words_max} are allowed", words.len());
+        let wanted = wanted.ok_or_else(|| Invalid::new("phrase", "has neither letters nor digits".into()))?;
+        let ring = self.records.keys().ring();
+        let search = match &wanted {
+            Wanted::Address(address) => address.search(&|text| address_key(&ring, text)),
+            Wanted::Phrase(phrase) => {
+                let words = phrase.words(&|text| key(&ring, text));
+                Search { required: words.len(), words, ..Search::default() }
+            }
+        };
+        if search.words.len() > words_max {
+            let reason = format!("has {} words, at most {words_max} are allowed", search.words.len());
             return Err(Invalid::new("phrase", reason).into());
         }
         let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
@@ -117,18 +130,24 @@ impl InquiryService {
             findings.unchecked.extend((level < Level::INTEGRITY).then_some(OLDER_NODES));
         }
         let scopes = self.text_scopes(&viewer, &kinds, from);
-        let (search, begun) = (Search { required: words.len(), words, scopes, ..Search::default() }, Instant::now());
+        let (search, begun) = (Search { scopes, ..search }, Instant::now());
         let work = move |service: Self, admitted: Admitted| async move {
             let rights = Rights::default();
-            for list in service.search_indexes(&admitted, search, (what, &mut findings.unchecked_input)).await? {
+            for mut list in service.search_indexes(&admitted, search, (what, &mut findings.unchecked_input)).await? {
+                if let Wanted::Address(address) = &wanted {
+                    // The best come first, so nothing that was cut off ranks above the last.
+                    list.is_cut &= list.ranked.last().is_some_and(|last| address.is_enough(last.rank));
+                    list.ranked.retain(|candidate| address.is_enough(candidate.rank));
+                }
                 findings.unchecked.extend(list.is_cut.then_some(OLDER_TEXTS));
                 for chunk in list.ranked.chunks(CHUNK) {
                     for record in service.read_candidates(&admitted, chunk).await? {
                         // Disclosures are accounted for by the call's own visibility, so that must admit the record too.
                         let Ok(record) = admitted.visibility.admit(Hidden::new(record)) else { continue };
-                        findings.rows.extend(match is_address {
-                            true => service.address_row(&viewer, &phrase, record.into_inner())?,
-                            false => service.passage_row(&viewer, &rights, &phrase, record.into_inner())?,
+                        let record = record.into_inner();
+                        findings.rows.extend(match &wanted {
+                            Wanted::Address(address) => service.address_row(&viewer, address, record)?,
+                            Wanted::Phrase(phrase) => service.passage_row(&viewer, &rights, phrase, record)?,
                         });
                     }
                 }
@@ -154,8 +173,13 @@ impl InquiryService {
         vec![scope(viewer, shared, from, CANDIDATES_MAX), Scope { owner, ..scope(viewer, own, from, CANDIDATES_MAX) }]
     }
 
-    /// A row that quotes the first address with all the words.
-    fn address_row(&self, viewer: &Admitted, words: &Phrase, record: StoredRecord) -> Result<Option<Row>, ApiError> {
+    /// A row that quotes the record's best address, or the first of several.
+    fn address_row(
+        &self,
+        viewer: &Admitted,
+        query: &AddressQuery,
+        record: StoredRecord,
+    ) -> Result<Option<Row>, ApiError> {
         let header = record.header.clone();
         if header.state != RecordState::Active || !self.gate.would_open(viewer, Object::of(&header)) {
             return Ok(None);
@@ -168,8 +192,10 @@ impl InquiryService {
             let subject: SubjectRecord = self.records.open_as(seen.get())?;
             (subject.display_name().to_string(), subject_addresses(&subject))
         };
-        let Some(sentence) = addresses.into_iter().find(|address| words.is_among(address)) else { return Ok(None) };
-        let alike = Alike { name, score: Score::MAX, sentence };
+        let scored =
+            addresses.into_iter().rev().filter_map(|address| query.score(&address).map(|score| (score, address)));
+        let Some((score, sentence)) = scored.max_by_key(|(score, _)| *score) else { return Ok(None) };
+        let alike = Alike { name, score, sentence };
         Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, alike, stood: None }))
     }
 

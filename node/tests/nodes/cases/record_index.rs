@@ -115,6 +115,12 @@ fn an_address_finds_the_lookouts_and_subjects_that_the_caller_may_read() {
     assert_eq!(each(&at(&bob, "colon, quill road 12"), "id"), json!([subject]));
     assert_eq!(each(&at(&ann, "Heron Lane"), "sentence"), json!(["7 Heron Lane, Mombasa"]));
     assert_eq!([at(&ann, "Quill Road Mombasa"), at(&ann, "tyres")], [json!([]), json!([])]);
+
+    // Neither address has the postcode, and only the lookout's has the country.
+    let longer = "12 Quill Road, 0301 Colon, Panama";
+    let (all, visible) = (at(&ann, longer), at(&bob, longer));
+    assert_eq!((each(&all, "id"), each(&all, "score")), (json!([lookout, subject]), json!([0.878048, 0.865853])));
+    assert_eq!(visible, json!([all[1]]), "a hidden record changes nothing");
 }
 
 #[test]

@@ -60,7 +60,7 @@ impl<'a> NewAccounts<'a> {
         for id in BTreeSet::from_iter(accounts.iter().flat_map(|it| &it.roles)) {
             own.insert(id, state.0.role(id)?.map(|role| role.functions).unwrap_or_default());
         }
-        Ok(Self { accounts, proposer: &proposal.proposed.by, level: state.0.level()?, built_in, own })
+        Ok(Self { accounts, proposer: &proposal.proposed.by, level: state.level()?, built_in, own })
     }
 
     fn functions(&self, account: &Account) -> BTreeSet<Function> {

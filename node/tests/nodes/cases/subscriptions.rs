@@ -57,7 +57,7 @@ fn under_the_screening_profile_nothing_is_clear_until_a_list_is_loaded() {
     let cluster = Cluster::start();
     let ann = User(&cluster, User::of(&cluster, "ann", "CBP").1.at_station(NO_PORT));
     ann.fails("Screening/Screen", json!({"name": CREW[0]}), NO_LIST);
-    ann.fails("Primary/Query", json!({"travellers": [traveller(CREW[0], "GX4410932")]}), NO_LIST);
+    ann.fails("Primary/Inspect", json!({"lane": "1", "travellers": [traveller(CREW[0], "GX4410932")]}), NO_LIST);
 
     // Hits are still reported.
     User::of(&cluster, "bob", "CBP").lookout(CREW[1], "refer", "1");

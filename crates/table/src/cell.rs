@@ -1,7 +1,7 @@
 //! Cleans the text of a cell and splits it into values.
 
 use crate::header::among;
-use crate::{Field, Kind, number};
+use crate::{Field, Kind, birth_dates, fields, number};
 
 /// Stands for a formula whose result the workbook does not hold.
 pub(crate) const UNCALCULATED: &str = "#FORMULA!";
@@ -94,5 +94,11 @@ pub(crate) fn values(cell: &str, field: &Field) -> Vec<String> {
         _ if !piece.contains(|c: char| c.is_whitespace() && c != ' ') => piece.to_string(),
         _ => piece.replace("\r\n", " ").replace(char::is_whitespace, " "),
     };
-    pieces.into_iter().map(trim).filter(|piece| !is_placeholder(piece, kind)).map(clean).collect()
+    // Unlike other free text, a place is compared, so `unknown` must not count as one.
+    let placeholders = if field.name == fields::BIRTH_PLACE.name { Kind::BirthDate } else { kind };
+    let values = pieces.into_iter().map(trim).filter(|piece| !is_placeholder(piece, placeholders)).map(clean);
+    if kind == Kind::BirthDate && field.many {
+        return values.flat_map(|value| birth_dates::split(&value)).collect();
+    }
+    values.collect()
 }

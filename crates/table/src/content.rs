@@ -12,6 +12,9 @@ pub type IsCountry = fn(&str) -> bool;
 
 /// Words in the header of a part of a name.
 const PARTS: &str = "first|last|given|middle|family|surname|forename|maiden";
+/// Words in the header of a column of codes.
+const CODES: &str = "code|codes|kode|kod|kodu|codigo|codice|kurzel|sigla|abbr|abbreviation|код|代码|代碼|コード";
+const CODE_CHARS_MAX: usize = 6;
 /// Further columns are not searched for the row's name.
 pub(crate) const SEARCHED_COLUMNS_MAX: usize = 256;
 
@@ -23,6 +26,7 @@ pub(crate) struct Profile {
     names: usize,
     single_words: usize,
     countries: usize,
+    codes: usize,
     /// Dates and numbers.
     figures: usize,
 }
@@ -38,6 +42,7 @@ impl Profile {
             names: count(&is_any_name),
             single_words: count(&name::is_one_word),
             countries: count(&is_country),
+            codes: count(&is_code),
             figures: count(&is_figure),
         };
         values.sort_unstable();
@@ -51,6 +56,10 @@ impl Profile {
 
     fn holds_countries(&self) -> bool {
         self.values > 0 && 5 * self.countries >= 4 * self.values
+    }
+
+    fn holds_codes(&self) -> bool {
+        self.values > 0 && self.figures == 0 && 10 * self.codes >= 9 * self.values
     }
 
     pub(crate) fn holds_names(&self) -> bool {
@@ -70,6 +79,12 @@ impl Profile {
 pub(crate) fn is_figure(text: &str) -> bool {
     let is_quantity = text.contains(char::is_numeric) && !text.contains(char::is_alphabetic);
     is_quantity || date::is_date(text) || number::is_identifier(text)
+}
+
+/// Whether a text is like a stock ticker: `AALI`, `BRK.B`. So is a short family name in capitals.
+fn is_code(text: &str) -> bool {
+    text.len() <= CODE_CHARS_MAX
+        && text.chars().all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || ".-".contains(c))
 }
 
 /// Whether a text could name a person or a firm. A firm's name may have some digits and signs: `3M`, `Yum! Brands`.
@@ -105,7 +120,16 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
     let mut named = Vec::from_iter(free.iter().copied().filter(holds_names));
     named.sort_by_key(|at| {
         let profile = &profiles[*at];
-        (topics[*at], columns[*at].looks.harmless, !profile.is_mostly(profile.distinct), *at)
+        let (topic, is_harmless) = (topics[*at], columns[*at].looks.harmless);
+        (
+            !topic.is_party(),
+            is_harmless && !topic.is_party(),
+            profile.holds_codes(),
+            topic,
+            is_harmless,
+            !profile.is_mostly(profile.distinct),
+            *at,
+        )
     });
     let is_plausible = |at: &usize| match schema.purpose {
         Purpose::Screening => topics[*at].is_party() || grid.score == 0 && !columns[*at].looks.harmless,
@@ -131,6 +155,8 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
         let is_part = kind.is_some_and(Kind::is_name_part) || words(header(at)).iter().any(|it| among(PARTS, it));
         column.is_name_part = is_part || !topics[at].is_party() && profile.is_mostly(profile.single_words);
         column.is_maiden_name = words(header(at)).iter().any(|word| among("maiden|nee|geburtsname", word));
+        // Without such a header, the values may be the other half of the names.
+        let is_for_codes = words(header(at)).iter().any(|word| among(CODES, word)) && !unused::may_identify(header(at));
         match topics[at] {
             _ if !column.is_unused() => {}
             Topic::Subject | Topic::Party if !profile.holds_figures() && !profile.holds_countries() => {
@@ -139,6 +165,9 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
             Topic::Thing => column.looks.harmless = true,
             _ if profile.holds_countries() && (kind == Some(Kind::Country) || !column.looks.harmless) => {
                 column.side = Some(SideKind::Country);
+            }
+            _ if is_for_codes && profile.holds_codes() && (!lacks_name || own.is_some()) => {
+                column.looks.harmless = true
             }
             _ => column.looks.harmless &= !(is_unannounced && named.contains(&at)),
         }

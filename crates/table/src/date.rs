@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use serde::Serialize;
 
+use crate::birth_dates::Span;
 use crate::header::{among, words};
 use crate::number::{is_digits, without_decimals};
 use crate::{Kind, Options, month};
@@ -277,16 +278,17 @@ impl Evidence {
     }
 }
 
-/// Rewrites `c. 1970` as `circa 1970`, and `1970 to 1975` as `1970/1975`.
+/// Rewrites `c. 1970` as `circa 1970`, and `1970 to 1975` as `1970/1975`. Each end must have only one reading.
 fn approximate(text: &str) -> Option<String> {
-    let is_year = |word: &str| word.len() == 4 && is_digits(word);
-    match words(&text.replace('~', "circa ")).as_slice() {
-        [word, year] if among("c|ca|circa|about|approx|approximately", word) && is_year(year) => {
-            Some(format!("circa {year}"))
-        }
-        [from, to] if is_year(from) && is_year(to) && text.contains(['-', '–']) => Some(format!("{from}/{to}")),
-        [from, word, to] if is_year(from) && word == "to" && is_year(to) => Some(format!("{from}/{to}")),
+    let Span { is_approximate, from, to } = Span::of(text)?;
+    let certain = |text: &str| match parse(text, None, Epoch::default(), 1300..2700)? {
+        Parsed::Certain(date) => Some(date),
         _ => None,
+    };
+    let start = format!("{}{}", if is_approximate { "circa " } else { "" }, certain(&from)?);
+    match to {
+        Some(to) => Some(format!("{start}/{}", certain(&to)?)),
+        None => is_approximate.then_some(start),
     }
 }
 

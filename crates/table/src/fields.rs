@@ -63,6 +63,15 @@ pub const BIRTH_DATE: Field = Field::new(
 )
 .or_else("born|born on|birth|birthday|year of birth|birth year|yob");
 
+pub const BIRTH_PLACE: Field = Field::new(
+    "birth_place",
+    Kind::Line,
+    "birth places|place of birth|places of birth|pob|city of birth|town of birth|birth city|geburtsort|lieu de naissance|\
+     lugar de nacimiento|luogo di nascita|local de nascimento|geboorteplaats|miejsce urodzenia|doğum yeri|tempat lahir|\
+     место рождения|місце народження|مكان الميلاد|مكان الولادة|出生地",
+)
+.many();
+
 pub const SEX: Field = Field::new("sex", Kind::Keyword, "gender|m f|geschlecht|sexe|sexo|sesso|пол");
 
 pub const NATIONALITY: Field = Field::new(
@@ -113,6 +122,15 @@ pub const PLATE: Field = Field::new(
 );
 
 pub const REGISTRATION: Field = Field::new("registration", Kind::Number, "registrations|vin|imo|imo no|tail no").many();
+
+/// The number of a firm in a register of companies.
+pub const COMPANY_NUMBER: Field = Field::new(
+    "company_number",
+    Kind::Number,
+    "company registration|company registration no|company reg no|business registration no|crn|handelsregisternummer|\
+     siren|siret|kvk|ogrn|огрн",
+)
+.many();
 
 /// The address of a cryptocurrency wallet.
 pub const WALLET: Field = Field::new(

@@ -162,6 +162,10 @@ impl Vocabulary {
                 None => certainty = Certainty::Vague,
             }
         }
+        // A cell with a birth date and a place is read for its date.
+        if fields.iter().any(|field| self.schema.fields[*field].kind == Kind::BirthDate) {
+            fields.retain(|field| self.schema.fields[*field].name != crate::fields::BIRTH_PLACE.name);
+        }
         // `Nom` and `Nombre` mean the whole name only when they stand alone.
         let kind = |field: &usize| self.schema.fields[*field].kind;
         match fields.iter().filter(|field| kind(field).is_name_part()).count() {

@@ -5,6 +5,7 @@
 //! fixed layout. [`Writer`] writes tables in which text stays text.
 
 mod birth;
+mod birth_dates;
 mod cell;
 mod columns;
 mod content;
@@ -19,6 +20,7 @@ mod harmless;
 mod header;
 mod header_words;
 mod input;
+mod internet;
 mod layout;
 pub mod limits;
 mod master;

@@ -3,7 +3,7 @@
 use crate::columns::Column;
 use crate::header::{among, words};
 use crate::survey::Survey;
-use crate::{Kind, ProblemKind, Purpose, Row, Suspicion, cell, date, fields, harmless, name, number, unused};
+use crate::{Kind, ProblemKind, Purpose, Row, Suspicion, cell, date, fields, harmless, internet, name, number, unused};
 
 /// A name of only such words finds nobody.
 const TITLES: &str = "mr|mrs|ms|miss|mx|mister|master|mstr|dr|doctor|doktor|docteur|prof|professor|professeur|profesor|\
@@ -92,6 +92,8 @@ impl Row {
                 cell::values(text, field).into_iter().for_each(|it| self.add_side(SideKind::Alias, it, column));
             }
             let is_own = field.is_some_and(|field| field.kind == Kind::Name);
+            let named = (column.side == Some(SideKind::Name)).then(|| internet::without_addresses(text));
+            let text = named.as_deref().unwrap_or(text);
             let is_empty = cell::is_placeholder(text, Kind::Alias) || column.looks.is_flag(text);
             match column.side {
                 _ if is_empty => continue,
@@ -137,9 +139,8 @@ impl Row {
                 return;
             }
         }
-        let is_address = !text.contains(' ') && (text.contains(['@', '=']) || text.contains("://"));
         let is_repeat = column.field.is_none() && !column.looks.is_for_others && self.has_name(text);
-        if is_address || is_repeat || date::is_date(text) {
+        if is_repeat || date::is_date(text) {
             return;
         }
         if unused::is_sentence(text) {
@@ -180,8 +181,10 @@ impl Row {
 
     fn read_date(&mut self, text: &str, column: &Column, survey: &Survey) {
         if column.looks.is_for_births() || date::is_date(text) || number::is_digits(text) {
-            let dates = column.dates.read(text, Kind::BirthDate, &survey.options, true).unwrap_or_default();
-            dates.into_iter().for_each(|date| self.add_side(SideKind::Date, date, column));
+            for value in cell::values(text, &fields::BIRTH_DATE.many()) {
+                let dates = column.dates.read(&value, Kind::BirthDate, &survey.options, true).unwrap_or_default();
+                dates.into_iter().for_each(|date| self.add_side(SideKind::Date, date, column));
+            }
         } else if number::is_identifier(text) {
             self.read_number(text, column);
         } else if text.contains(' ') && unused::is_name(text) {

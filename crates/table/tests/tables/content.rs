@@ -180,3 +180,39 @@ fn a_given_name_of_several_words_is_the_whole_name_if_no_family_name_has_a_colum
     assert_ne!(table("Имя\nОлег\nАнна").read().unwrap().unwrap().problems, []);
     assert_eq!(column(table("Family name,Personal name\nLee,Ann"), "name"), ["Ann Lee"]);
 }
+
+#[test]
+fn web_addresses_mail_addresses_and_handles_are_never_names() {
+    let names = |cell: &str| sides(&format!("Name,Extra\nAnn,\"{cell}\"\nAl,Poe\nCy,Doe"), SideKind::Name);
+    for cell in [
+        "profile.php?id=100011697845457",
+        "https://example.org/ann??",
+        "www.example.org",
+        "Facebook.com/ann.lee",
+        "ann@example.org; lee@example.org",
+        "@ann_lee @annlee",
+    ] {
+        assert_eq!(names(cell), [""; 0], "{cell}");
+    }
+    for (cell, name) in [
+        ("Bo Roe <bo@example.org>", "Bo Roe"),
+        ("Bo Roe,https://example.org/?a=b", "Bo Roe"),
+        ("Booking.com", "Booking.com"),
+        ("ROE/BO", "ROE/BO"),
+        ("Ali @Abu Bakar", "Ali @Abu Bakar"),
+    ] {
+        assert_eq!(names(cell)[0], format!("Extra={name}"));
+    }
+}
+
+#[test]
+fn short_codes_give_way_to_a_column_of_names() {
+    for header in ["Kode,Nama Perusahaan", "Alama,Kampuni", "Security,Issuer", "Stock code,Name"] {
+        let text = format!("{header}\nPANI,Pantai Indah Tbk.\nAALI,Astra Agro Tbk.");
+        assert_eq!(column(table(&text), "name"), ["Pantai Indah Tbk.", "Astra Agro Tbk."], "{header}");
+    }
+    assert_eq!(sides("Kode,Nama Perusahaan\nPANI,Pantai Indah Tbk.", SideKind::Name), [""; 0]);
+    assert_eq!(column(table("Company,Mji\nHSBC,Dar es Salaam\nBASF,Port Louis"), "name"), ["HSBC", "BASF"]);
+    assert!(sides("Name,Ukoo\nAnn,WANG\nBo,SMITH", SideKind::Name).contains(&"Ukoo=Ann WANG".into()));
+    assert_eq!(sides("Name,Code name\nAnn Lee,JACKAL", SideKind::Name), ["Code name=JACKAL"]);
+}

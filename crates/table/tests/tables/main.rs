@@ -23,6 +23,8 @@ const FIELDS: &[Field] = &[
     FAMILY_NAME,
     ALIASES,
     BIRTH_DATE.many(),
+    BIRTH_PLACE,
+    SEX.many(),
     NATIONALITY,
     DOCUMENT.many(),
     Field::new("at", Kind::Moment, ""),

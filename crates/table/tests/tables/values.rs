@@ -98,3 +98,44 @@ fn a_name_of_two_months_is_not_guessed() {
     assert_eq!(read("dob", &cells), ["1968-06-09+1968-07-09", "1968-10-09+1968-11-09"]);
     assert_eq!(column(open(text("dob", &cells), Purpose::Storing, &options()).unwrap(), "dob"), cells);
 }
+
+#[test]
+fn a_cell_may_list_birth_dates_and_ranges() {
+    for (cell, dates) in [
+        ("a) Approximately 1955- 1958 b) Approximately 1945-1950", "circa 1955/1958+circa 1945/1950"),
+        ("a) 1966, b)1961, c) Between 1968 and 1970,", "1966+1961+1968/1970"),
+        ("(1) 11 Apr. 1963\u{a0} (2) (Aug. 1961)", "1963-04-11+1961-08"),
+        ("c.1957 or March 14, 1942", "circa 1957+1942-03-14"),
+        ("21/09/1964; alt DOB:07/05/1962", "1964-09-21+1962-05-07"),
+        ("1964, 1965 and 1967", "1964+1965+1967"),
+        ("between 1 May 1960 and June 1962", "1960-05-01/1962-06"),
+        ("zwischen 1960 und 1962 oder um 1970", "1960/1962+circa 1970"),
+        ("около 1970", "circa 1970"),
+        ("22 - 01 - 1970", "1970-01-22"),
+        // What is no date stays, for the caller to report.
+        ("1 or 2 May 1970", "1+1970-05-02"),
+        ("a) 1970 b) spring", "1970+spring"),
+        ("a) 1970 b) unknown", "1970+unknown"),
+        ("from 1970", "from 1970"),
+        ("circa 01/02/1970", "circa 01/02/1970"),
+        ("a) or", "a) or"),
+    ] {
+        assert_eq!(column(screening(format!("name,dob\nAl,\"{cell}\"\n")), "dob"), [dates], "{cell}");
+    }
+}
+
+#[test]
+fn a_place_of_birth_is_read_unless_it_shares_the_cell_of_the_date() {
+    for header in ["Place of Birth", "Birthplace", "Lieu de naissance", "Место рождения", "Geburtsort / Place of birth"]
+    {
+        let text = format!("name,{header}\nAl,\"Graz, Austria\"\nBo,unknown\n");
+        assert_eq!(column(screening(text), "birth_place"), ["Graz, Austria", ""], "{header}");
+    }
+    for header in ["Geburtsdatum / Geburtsort", "Date of birth / Place of birth", "Date / place of birth", "DOB/POB"] {
+        assert_eq!(
+            column(screening(format!("name,{header}\nAl,22.01.1970 Graz\n")), "dob"),
+            ["1970-01-22"],
+            "{header}"
+        );
+    }
+}

@@ -43,12 +43,14 @@ pub fn read(input: &Input, layout: &Layout) -> Result<files::Travellers, FileErr
     let display = |cells: &[String]| cells.iter().take(COLUMNS_MAX).map(|cell| shortened(cell)).collect();
     let (mut travellers, mut rows, mut bytes) = (open(input, layout)?, Vec::new(), 0);
     // A row's warning is also one of its gaps.
-    while let Some(Traveller { number, file_row, cells, queries, columns, gaps, notes, .. }) =
+    while let Some(Traveller { number, file_row, cells, queries, columns, particulars, gaps, notes, .. }) =
         travellers.read().map_err(refusal)?
     {
         let encode = |(at, query): (usize, &v1::ScreenRequest)| {
             let column = columns.get(&at).map(|column| format!(" {column}")).unwrap_or_default();
-            format!("{}{column}", STANDARD.encode(query.encode_to_vec()))
+            let person = particulars.get(&at).map(|it| format!(".{}", STANDARD.encode(it.encode_to_vec())));
+            let person = person.unwrap_or_default();
+            format!("{}{person}{column}", STANDARD.encode(query.encode_to_vec()))
         };
         let queries: Vec<String> = queries.iter().enumerate().map(encode).collect();
         bytes += [&cells, &queries, &gaps, &notes].into_iter().flatten().map(String::len).sum::<usize>();
@@ -70,14 +72,24 @@ pub async fn screen(client: Client, rows: Vec<files::Traveller>) -> Result<Vec<f
 
 fn decode(row: files::Traveller) -> Result<Traveller, FileError> {
     let files::Traveller { number, file_row, cells, queries, gaps, notes } = row;
-    let query = |text: &String| {
-        let encoded = text.split(' ').next().unwrap_or_default();
-        v1::ScreenRequest::decode(&*STANDARD.decode(encoded).map_err(internal)?).map_err(internal)
-    };
-    let columns = queries.iter().enumerate().filter_map(|(at, text)| Some((at, text.split_once(' ')?.1.to_string())));
-    let columns = columns.collect();
-    let queries = queries.iter().map(query).collect::<Result<_, _>>()?;
-    Ok(Traveller { number, file_row, cells, queries, columns, gaps, notes, warning: None })
+    let mut traveller = Traveller { number, file_row, cells, gaps, notes, ..Traveller::default() };
+    for (at, text) in queries.iter().enumerate() {
+        let mut encoded = text.as_str();
+        if let Some((rest, column)) = encoded.split_once(' ') {
+            traveller.columns.insert(at, column.to_string());
+            encoded = rest;
+        }
+        if let Some((rest, particulars)) = encoded.split_once('.') {
+            traveller.particulars.insert(at, message(particulars)?);
+            encoded = rest;
+        }
+        traveller.queries.push(message(encoded)?);
+    }
+    Ok(traveller)
+}
+
+fn message<M: Message + Default>(encoded: &str) -> Result<M, FileError> {
+    M::decode(&*STANDARD.decode(encoded).map_err(internal)?).map_err(internal)
 }
 
 fn judge(Screened { traveller, mut line, receipts, .. }: Screened) -> Result<files::Screened, FileError> {
@@ -161,6 +173,14 @@ mod tests {
         let mut rows = read(&input("Customer,Agent name\nAl Bo,Cy Di\n"), &Layout::default()).expect("reads").rows;
         let traveller = decode(rows.remove(0)).expect("decodes");
         assert_eq!((traveller.queries[1].name.as_str(), traveller.columns[&1].as_str()), ("Cy Di", "Agent name"));
+    }
+
+    #[test]
+    fn a_stored_query_keeps_its_sex_and_place_of_birth() {
+        let file = input("Name,A.k.a.,Sex,Birthplace\nAl Bo,Al Di,M,St. Gallen\n");
+        let traveller = decode(read(&file, &Layout::default()).expect("reads").rows.remove(0)).expect("decodes");
+        let expected = v1::Particulars { sex: "male".into(), birth_places: vec!["St. Gallen".into()] };
+        assert_eq!((&traveller.particulars[&1], traveller.columns[&1].as_str()), (&expected, "A.k.a."));
     }
 
     #[test]

@@ -6,6 +6,7 @@ pub mod answer;
 pub mod bounded;
 #[doc(hidden)]
 pub mod outcome;
+mod particulars;
 pub mod query;
 #[doc(hidden)]
 pub mod report;

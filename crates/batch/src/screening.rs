@@ -6,6 +6,7 @@ use cli_base::error::CliError;
 use client::convert::verdict::combined;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::screening::primary::Advice;
+use model::screening::screen::{ONLY_A_PLACEHOLDER, ONLY_A_TITLE};
 use serde_json::{Map, Value};
 
 use crate::answer::verdict::Advised;
@@ -31,7 +32,10 @@ type Reply = Result<v1::ScreenResponse, ClientError>;
 
 /// Screens travellers over one stream. An error stops the batch, since the next row would meet it too.
 pub async fn screen(client: &Client, travellers: Vec<Traveller>) -> Vec<Result<Screened, CliError>> {
-    let queries = travellers.iter().flat_map(|traveller| traveller.queries.clone()).collect();
+    let mut queries = Vec::new();
+    for traveller in &travellers {
+        queries.extend((0..traveller.queries.len()).map(|at| request(traveller, at)));
+    }
     let (mut replies, mut screened) = (send(client, queries).await.into_iter(), Vec::new());
     for traveller in travellers {
         screened.push(collect(client, traveller, &mut replies).await);
@@ -39,10 +43,25 @@ pub async fn screen(client: &Client, travellers: Vec<Traveller>) -> Vec<Result<S
     screened
 }
 
+/// The query at a position, with its sex and places of birth.
+fn request(traveller: &Traveller, at: usize) -> v1::ScreenPersonRequest {
+    v1::ScreenPersonRequest {
+        question: traveller.queries.get(at).cloned(),
+        particulars: traveller.particulars.get(&at).cloned(),
+    }
+}
+
+/// Whether the node found that a query from a side column holds nothing but a title or a placeholder.
+pub(crate) fn names_nobody(query: &v1::ScreenRequest, refusal: &str) -> bool {
+    let numbers = [&query.document, &query.plate, &query.registration, &query.mrz];
+    let is_no_name = matches!(refusal.strip_prefix("name: "), Some(ONLY_A_TITLE | ONLY_A_PLACEHOLDER));
+    is_no_name && numbers.iter().all(|number| number.is_empty())
+}
+
 /// The replies in order. If the stream fails, its error is the last.
-async fn send(client: &Client, queries: Vec<v1::ScreenRequest>) -> Vec<Reply> {
+async fn send(client: &Client, queries: Vec<v1::ScreenPersonRequest>) -> Vec<Reply> {
     let mut replies = Vec::new();
-    let ended = client.batch(queries, |reply| replies.push(reply)).await;
+    let ended = client.batch_people(queries, |reply| replies.push(reply)).await;
     replies.extend(ended.err().map(Err));
     replies
 }
@@ -58,7 +77,7 @@ async fn collect(
         for _ in 1..PARTIAL_ATTEMPTS {
             if matches!(&reply, Some(Ok(answer)) if answer.partial) {
                 tokio::time::sleep(Duration::from_millis(200)).await;
-                reply = send(client, vec![query.clone()]).await.pop();
+                reply = send(client, vec![request(&traveller, at)]).await.pop();
             }
         }
         match reply {
@@ -70,7 +89,13 @@ async fn collect(
                 }
                 answers.push(answer);
             }
-            Some(Err(error)) if error.kind == ErrorKind::Invalid => add(&mut traveller.gaps, error.to_string()),
+            Some(Err(error)) if error.kind == ErrorKind::Invalid => {
+                let refusal = error.to_string();
+                match traveller.columns.get(&at).filter(|_| !answers.is_empty() && names_nobody(query, &refusal)) {
+                    Some(column) => add(&mut traveller.notes, format!("column “{column}” names nobody")),
+                    None => add(&mut traveller.gaps, refusal),
+                }
+            }
             Some(Err(error)) => return Err(error.into()),
             None => return Err(CliError::Failed(format!("row {} got no answer", traveller.number))),
         }

@@ -10,6 +10,7 @@ use model::screening::cleared::References;
 use table::fields::*;
 use table::{Field, Input, Kind, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 
+use crate::particulars::is_m_ambiguous;
 use crate::query::{QueryInput, QueryOptions};
 
 /// The fields of a table of travellers.
@@ -22,6 +23,8 @@ pub const SCHEMA: Schema = Schema {
         FAMILY_NAME,
         ALIASES,
         BIRTH_DATE.many(),
+        BIRTH_PLACE,
+        SEX.many(),
         NATIONALITY.many(),
         DOCUMENT.many(),
         NATIONAL_ID,
@@ -29,6 +32,7 @@ pub const SCHEMA: Schema = Schema {
         MRZ,
         PLATE.many(),
         REGISTRATION,
+        COMPANY_NUMBER,
         WALLET,
         RELATED_NAME,
         POSSIBLE_NUMBER,
@@ -55,6 +59,8 @@ pub struct Traveller {
     pub queries: Vec<v1::ScreenRequest>,
     /// By the position of a query: the column that it came from, unless it is for the row's own name.
     pub columns: BTreeMap<usize, String>,
+    /// By the position of a query: the sex and places of birth that go with it.
+    pub particulars: BTreeMap<usize, v1::Particulars>,
     /// Why the row is not clear even if nothing is found.
     pub gaps: Vec<String>,
     pub notes: Vec<String>,
@@ -70,12 +76,14 @@ pub struct Travellers {
     options: QueryOptions,
     number: u64,
     ends_in_quotes: bool,
+    is_m_ambiguous: bool,
 }
 
 impl Travellers {
     pub fn open(input: &Input, table_options: &TableOptions, options: QueryOptions) -> Result<Self, table::Error> {
         let table = lists::open_by_content(input, SCHEMA, &table_options.for_reader())?;
-        Ok(Self { table, references: References::default(), options, number: 0, ends_in_quotes: false })
+        let is_m_ambiguous = is_m_ambiguous(&table.columns());
+        Ok(Self { table, references: References::default(), options, number: 0, ends_in_quotes: false, is_m_ambiguous })
     }
 
     /// Warnings about the whole file.
@@ -108,6 +116,7 @@ impl Travellers {
                 traveller.prepare(&row, self.options);
                 traveller.check_name(self.table.has("name"));
                 traveller.add_sides(&row, self.options);
+                traveller.add_particulars(&row, self.is_m_ambiguous);
             }
             Some(RowFault::OpenQuote) => traveller.gaps.push(OPEN_QUOTE.into()),
             Some(fault @ RowFault::TooLong) => traveller.gaps.push(format!("the row is too long: it {fault}")),
@@ -141,7 +150,10 @@ impl Traveller {
 
     fn prepare(&mut self, row: &Row, options: QueryOptions) {
         for problem in &row.problems {
-            let list = if problem.kind == ProblemKind::Repaired { &mut self.notes } else { &mut self.gaps };
+            let is_particular = [SEX.name, BIRTH_PLACE.name].contains(&problem.column.as_str());
+            let is_note =
+                problem.kind == ProblemKind::Repaired || is_particular && problem.kind == ProblemKind::Unreadable;
+            let list = if is_note { &mut self.notes } else { &mut self.gaps };
             add(list, problem.to_string());
         }
         // The reader may add the end of an address that has a hyphen.
@@ -180,7 +192,8 @@ impl Traveller {
 /// Every combination of name, birth date and nationality, with the numbers spread over them; at most one too many.
 fn combinations_of(row: &Row) -> Vec<QueryInput> {
     let all = |fields: &[&str]| fields.iter().flat_map(|field| row.values(field)).collect::<Vec<_>>();
-    let (names, documents) = (all(&["name", "aliases"]), all(&["document", "national_id", "visa_number", "wallet"]));
+    let (names, documents) =
+        (all(&["name", "aliases"]), all(&["document", "national_id", "visa_number", "company_number", "wallet"]));
     let [dates, countries, plates, registrations, zones] =
         ["dob", "nationality", "plate", "registration", "mrz"].map(|field| all(&[field]));
     let [per_name, per_date, per_country] = [&names, &dates, &countries].map(|values| values.len().max(1));

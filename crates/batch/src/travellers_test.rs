@@ -6,6 +6,7 @@ use table::Input;
 
 use super::travellers::{Traveller, Travellers};
 use crate::query::QueryOptions;
+use crate::screening::names_nobody;
 
 fn read(input: &Input) -> Vec<Traveller> {
     let options = QueryOptions { linearizable: false, limit: 10, threshold: None };
@@ -86,4 +87,43 @@ fn a_wallet_is_screened_as_written_and_a_shortened_one_is_never_clear() {
     let traveller = first(&format!("Name,Pay to\nAnn Lee,{wallet}\n"));
     assert!(traveller.queries.iter().any(|query| query.document == wallet), "{:?}", traveller.gaps);
     assert!(first("Name,Wallet\nAnn Lee,1Qui11...KmT4\n").gaps[0].starts_with("wallet: is not the whole"));
+}
+
+#[test]
+fn a_title_in_a_side_column_is_no_gap_unless_its_query_has_a_number() {
+    let named = client::v1::ScreenRequest { name: "PANI".into(), ..Default::default() };
+    assert!(names_nobody(&named, "name: is only a title"));
+    assert!(!names_nobody(&named, "name: has unreadable characters"));
+    assert!(!names_nobody(&client::v1::ScreenRequest { document: "X1".into(), ..named }, "name: is only a title"));
+}
+
+#[test]
+fn each_listed_birth_date_is_a_query() {
+    let traveller = first("name,dob\nAnn Lee,a) Approximately 1955-1958 b) 1 Jan. 1960\n");
+    let dates = Vec::from_iter(traveller.queries.iter().map(|query| query.birth_date.as_str()));
+    assert_eq!((dates, traveller.gaps.len()), (vec!["circa 1955/1958", "1960-01-01"], 0));
+}
+
+#[test]
+fn sex_and_place_of_birth_go_only_with_the_rows_own_names() {
+    let traveller = first("Name,Alias,Gender,Place of birth,Spouse\nAnn Lee,Ann Poe,Female,Graz,Bo Roe\n");
+    let own = client::v1::Particulars { sex: "female".into(), birth_places: vec!["Graz".into()] };
+    assert_eq!(traveller.queries[2].name, "Bo Roe");
+    assert_eq!(Vec::from_iter(traveller.particulars), [(0, own.clone()), (1, own)]);
+    for text in [
+        "Name,Sex\nAnn Lee,2",
+        "Name,Sex\nAnn Lee,#REF!",
+        "Name,Sexo\nAnn Lee,M",
+        "Name,Sex,Gender\nAnn Lee,F,M",
+        "Name,Sex\nAnn Lee & Bo Roe,F",
+        "Company,Vendor,Sex\nAcme Ltd,Bo Roe,M",
+    ] {
+        let traveller = first(text);
+        assert!(traveller.particulars.is_empty() && traveller.gaps.is_empty(), "{traveller:?}");
+    }
+}
+
+#[test]
+fn a_company_number_is_screened_among_the_documents() {
+    assert_eq!(first("name,company_number\nAcme Ltd,01234567\n").queries[0].document, "01234567");
 }

@@ -9,9 +9,10 @@ use std::time::Duration;
 use model::base::error::RefusalCode;
 use model::base::limits::DEADLINE_MAX_MS;
 use proto::v1;
+use proto::v1::person_screening_client::PersonScreeningClient;
 use proto::v1::screening_client::ScreeningClient;
 use tokio::time::Instant;
-use tonic::Streaming;
+use tonic::{Code, Streaming};
 
 use crate::call::{ANSWER_BYTES_MAX, Backoff};
 use crate::error::Failure;
@@ -31,10 +32,24 @@ impl Client {
     pub async fn batch(
         &self,
         questions: Vec<v1::ScreenRequest>,
+        told: impl FnMut(Result<v1::ScreenResponse, ClientError>),
+    ) -> Result<(), ClientError> {
+        let person = |question| v1::ScreenPersonRequest { question: Some(question), particulars: None };
+        let people = Vec::from_iter(questions.into_iter().map(person));
+        self.batch_people(people, told).await
+    }
+
+    /// As [`Self::batch`], with a sex and places of birth. During an upgrade, an older node screens without them.
+    #[doc(hidden)]
+    pub async fn batch_people(
+        &self,
+        people: Vec<v1::ScreenPersonRequest>,
         mut told: impl FnMut(Result<v1::ScreenResponse, ClientError>),
     ) -> Result<(), ClientError> {
-        let rows = (1..).zip(questions).map(|(row, question)| v1::BatchRequest { row, question: Some(question) });
-        let mut waiting: VecDeque<v1::BatchRequest> = rows.collect();
+        let mut waiting = VecDeque::new();
+        for (row, v1::ScreenPersonRequest { question, particulars }) in (1..).zip(people) {
+            waiting.push_back(v1::BatchPersonRequest { row, question, particulars });
+        }
         let patience = self.shared.config.deadline;
         let mut until = Instant::now() + patience * IDLE_DEADLINES_MAX;
         let mut backoff = Backoff::new(self.shared.config.backoff);
@@ -63,18 +78,34 @@ impl Client {
     }
 
     /// Sends rows to an endpoint over a new stream.
-    async fn ask(&self, at: usize, rows: &VecDeque<v1::BatchRequest>) -> Result<Answers, Failure> {
+    async fn ask(&self, at: usize, rows: &VecDeque<v1::BatchPersonRequest>) -> Result<Answers, Failure> {
         let (address, channel) = self.shared.endpoints.get(at);
         let attempt = self.shared.config.attempt_write;
-        let rows = tokio_stream::iter(rows.iter().cloned().collect::<Vec<_>>());
-        let request = self.request(rows, Duration::from_millis(DEADLINE_MAX_MS));
-        let mut stub = ScreeningClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
-        match tokio::time::timeout(attempt, stub.batch(request)).await {
+        let deadline = Duration::from_millis(DEADLINE_MAX_MS);
+        let has_particulars = rows.iter().any(|row| row.particulars.is_some());
+        let open = async {
+            if has_particulars {
+                let request = self.request(tokio_stream::iter(Vec::from(rows.clone())), deadline);
+                let mut stub = PersonScreeningClient::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX);
+                match stub.batch(request).await {
+                    Err(status) if status.code() == Code::Unimplemented => {}
+                    opened => return opened,
+                }
+            }
+            let request = self.request(tokio_stream::iter(without_particulars(rows)), deadline);
+            let mut stub = ScreeningClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
+            stub.batch(request).await
+        };
+        match tokio::time::timeout(attempt, Box::pin(open)).await {
             Ok(Ok(answers)) => Ok((at, answers.into_inner())),
             Ok(Err(status)) => Err(Failure::of(&status, &address)),
             Err(_) => Err(Failure::timed_out(&address, attempt)),
         }
     }
+}
+
+fn without_particulars(rows: &VecDeque<v1::BatchPersonRequest>) -> Vec<v1::BatchRequest> {
+    rows.iter().map(|it| v1::BatchRequest { row: it.row, question: it.question.clone() }).collect()
 }
 
 /// Reads the result of the stream's next row.

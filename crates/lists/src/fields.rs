@@ -63,6 +63,11 @@ pub(super) const FIRMS: &str = "company|companies|firm|firms|business|businesses
     organisation|organization|organisations|organizations|firma|firmen|unternehmen|société|entreprise|empresa|società|\
     azienda|bedrijf|bedrijfs|firmy|şirket|компания|компании|организация|организации|الشركة|公司|企业|会社|회사";
 
+/// The last words of types of vessel. `Carrier` and `Cargo` alone mean something else.
+const VESSELS: &str = "vessel|ship|boat|tanker|supertanker|freighter|containership|bulker|ferry|barge|yacht|tug|tugboat|\
+    trawler|dredger|drillship|icebreaker|dhow|bulk-carrier|ore-carrier|gas-carrier|lng-carrier|lpg-carrier|\
+    vehicles-carrier|general-cargo|ro-ro|roro|vlcc|schiff|navire|pétrolier|buque|petrolero|navio|судно|танкер";
+
 /// The reason of an entry whose list states none.
 const REASON_DEFAULT: &str = "on the list, which states no reason";
 
@@ -133,17 +138,23 @@ impl Listed for Lookout {
 pub(super) struct Fields {
     columns: &'static [Column],
     values: Vec<Vec<String>>,
+    /// Only the table of a watch list has these.
+    pub(super) birth_places: Vec<String>,
 }
 
 impl Fields {
     /// An empty row with these columns.
     pub(super) fn new(columns: &'static [Column]) -> Self {
-        Self { columns, values: vec![Vec::new(); columns.len()] }
+        Self { columns, values: vec![Vec::new(); columns.len()], birth_places: Vec::new() }
     }
 
     /// The values that a row of a table has in these columns.
     pub(super) fn of_row(columns: &'static [Column], row: &table::Row) -> Self {
-        Self { columns, values: columns.iter().map(|column| row.values(column.name).to_vec()).collect() }
+        Self {
+            columns,
+            values: columns.iter().map(|column| row.values(column.name).to_vec()).collect(),
+            birth_places: Vec::new(),
+        }
     }
 
     /// Replaces the values of a column.
@@ -201,6 +212,7 @@ impl Fields {
                 .push(date.parse().map_err(|e: model::base::error::Invalid| Fault::new("dob", e.reason))?);
         }
         lookout.sex = self.sex()?;
+        lookout.birth_places.clone_from(&self.birth_places);
         for text in self.all("nationality") {
             lookout.countries.push(Country { role: CountryRole::Nationality, code: country(text) });
         }
@@ -261,8 +273,16 @@ pub(super) fn subject_kind(text: &str) -> Option<SubjectKind> {
         "entity" | "legal-entity" | "legal-person" => Some(SubjectKind::Business),
         _ if FIRMS.split('|').any(|word| word == text) => Some(SubjectKind::Business),
         "ship" => Some(SubjectKind::Vessel),
+        _ if is_vessel_type(text) => Some(SubjectKind::Vessel),
         _ => SubjectKind::from_code(text),
     }
+}
+
+/// Whether a type names a kind of vessel, such as `tanker` or `crude-oil-tanker`. The last words decide.
+pub(super) fn is_vessel_type(text: &str) -> bool {
+    let text = format!("-{}", text.replace('/', "-"));
+    let ends_with = |words: &str| text.strip_suffix(words).is_some_and(|rest| rest.ends_with('-'));
+    !matches!(text.as_str(), "-vessel" | "-ship") && VESSELS.split('|').any(ends_with)
 }
 
 fn codes<T: Copy>(all: &[T], code: fn(T) -> &'static str) -> String {

@@ -29,13 +29,8 @@ pub const LIST: &[Field] = &[
     Field::new("remarks", Kind::Text, "remark").or_else("notes|note|comments|comment"),
     // The last `ONLY_OF_LOOKOUTS` fields, which `watch_list` reads.
     WALLET,
-    Field::new(
-        "company_number",
-        Kind::Number,
-        "company registration|company registration no|company reg no|business registration no|crn|\
-         handelsregisternummer|siren|siret|kvk|ogrn|огрн",
-    )
-    .many(),
+    BIRTH_PLACE,
+    COMPANY_NUMBER,
     Field::new("registration_number", Kind::Number, "reg no|registered no|регистрационный номер").many(),
     Field::new("tax_id", Kind::Number, "tax no|tin|vat no|vat id|steuernummer|инн").many(),
     Field::new(
@@ -55,7 +50,7 @@ pub const LIST: &[Field] = &[
     .many(),
 ];
 
-const ONLY_OF_LOOKOUTS: usize = 6;
+const ONLY_OF_LOOKOUTS: usize = 7;
 
 /// Subject records.
 pub(super) const SUBJECTS: &[Field] = LIST.split_at(LIST.len() - ONLY_OF_LOOKOUTS).0;

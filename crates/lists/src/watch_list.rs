@@ -1,12 +1,12 @@
 //! Merges what only home-made watch lists have into the documented columns: addresses, wallets, firms' numbers, notes.
 
-use model::base::limits::REMARKS_CHARS_MAX;
+use model::base::limits::{BIRTH_PLACES_MAX, NAME_CHARS_MAX, REMARKS_CHARS_MAX};
 use model::identity::{ssn, wallet};
 use model::records::addresses;
 use model::records::lookout::SubjectKind;
 use table::{ColumnReport, Row};
 
-use super::fields::{FIRMS, Fields, subject_kind};
+use super::fields::{FIRMS, Fields, is_vessel_type, subject_kind};
 use super::published::{WALLET_CHARS_MIN, shortened};
 
 /// Words of a header that do not say whose name a column holds.
@@ -50,6 +50,8 @@ impl WatchList {
             }
         }
         let own = notes.len();
+        notes.extend(fields.first("type").filter(|text| is_vessel_type(text)).map(|text| format!("Type: {text}")));
+        notes.extend(add_birth_places(row, subject, fields));
         notes.extend(whole_addresses(&places, row.values("address_part")).iter().map(|it| addresses::note(it)));
         notes.extend(row.sides().iter().map(|side| format!("{}: {}", side.column, side.value)));
         notes[own..].iter_mut().for_each(|note| note.retain(|c| !c.is_control()));
@@ -110,6 +112,21 @@ fn add_numbers(row: &Row, subject: Option<SubjectKind>, fields: &mut Fields) {
             push(fields, column, format!("{kind}{}", number.replace(':', " ")));
         }
     }
+}
+
+/// Returns notes for the places that a lookout cannot hold as places of birth.
+fn add_birth_places(row: &Row, subject: Option<SubjectKind>, fields: &mut Fields) -> Vec<String> {
+    let mut notes = Vec::new();
+    for place in row.values("birth_place") {
+        let is_valid = model::base::text::text("birth_place", place, NAME_CHARS_MAX, true).is_ok();
+        let is_person = matches!(subject, None | Some(SubjectKind::Person));
+        if is_person && is_valid && fields.birth_places.len() < BIRTH_PLACES_MAX {
+            fields.birth_places.push(place.clone());
+        } else {
+            notes.push(format!("Place of birth: {place}"));
+        }
+    }
+    notes
 }
 
 fn push(fields: &mut Fields, column: &str, value: String) {

@@ -90,3 +90,22 @@ fn other_tables_still_need_references() {
     let error = open_subjects(file("name\nAnn Lee\n").path()).err().expect("refused").to_string();
     assert!(error.contains("lacks the column `ref`"), "{error}");
 }
+
+#[test]
+fn a_place_of_birth_is_stored_for_a_person_and_noted_for_a_firm() {
+    let all = list("Name,Type,Place of birth\nAnn Lee,,\"Graz, Austria\"\nAcme Ltd,Company,Linz\nBo Roe,,unknown\n");
+    assert_eq!(all[0].birth_places, ["Graz, Austria"]);
+    assert_eq!((all[1].birth_places.len(), all[1].remarks.as_deref()), (0, Some("Place of birth: Linz")));
+    assert!(all[2].birth_places.is_empty());
+}
+
+#[test]
+fn a_type_of_vessel_makes_a_vessel() {
+    for word in ["Tanker", "Chemical/Oil Tanker", "Bulk Carrier", "Fishing vessel", "General Cargo", "Ship"] {
+        assert_eq!(list(&format!("Name,Type\nSea Quill,{word}\n"))[0].subject, SubjectKind::Vessel, "{word}");
+    }
+    assert_eq!(list("Name,Type\nSea Quill,Tanker\n")[0].remarks.as_deref(), Some("Type: tanker"));
+    for word in ["carrier", "partnership", "ship-owner", "cargo"] {
+        assert_ne!(super::fields::subject_kind(word), Some(SubjectKind::Vessel), "{word}");
+    }
+}

@@ -120,7 +120,8 @@ pub struct Traveller {
     pub file_row: u64,
     /// For display only: long cells end in an ellipsis.
     pub cells: Vec<String>,
-    /// Encoded `ScreenRequest` messages, in Base64. After a blank follows the header of a side column.
+    /// Encoded `ScreenRequest` messages, in Base64. After a full stop follow its `Particulars`, also in Base64, and after
+    /// a blank the header of a side column.
     pub queries: Vec<String>,
     pub gaps: Vec<String>,
     pub notes: Vec<String>,

@@ -53,7 +53,7 @@ pub(crate) fn split(text: &str) -> Vec<String> {
     if text.len() > BYTES_MAX || !text.contains([' ', ',', ')', '\u{a0}']) {
         return vec![text.into()];
     }
-    let spaced = text.replace(')', ") ").replace(',', ", ").replace("DOB:", "DOB: ");
+    let spaced = text.replace(')', ") ").replace("DOB:", "DOB: ");
     let mut pieces = vec![Vec::new()];
     for word in spaced.split_whitespace() {
         let Some(piece) = pieces.last_mut() else { break };
@@ -74,7 +74,7 @@ pub(crate) fn split(text: &str) -> Vec<String> {
 /// A comma separates dates only if each side has a year, unlike that of `May 1, 1970`.
 fn at_commas(text: &str) -> Vec<String> {
     let are_dates = text.split(',').all(|piece| piece.split(|c: char| !c.is_ascii_digit()).any(is_year));
-    if are_dates { text.split(',').map(|piece| piece.trim().into()).collect() } else { vec![text.replace(", ", ",")] }
+    if are_dates { text.split(',').map(|piece| piece.trim().into()).collect() } else { vec![text.into()] }
 }
 
 /// Whether a word is the mark of an item, such as `b)` or `(2)`.

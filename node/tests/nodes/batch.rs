@@ -38,3 +38,24 @@ fn a_rows_event_records_the_duration_of_the_row_not_the_stream() {
         }
     });
 }
+
+#[test]
+fn a_rows_particulars_are_checked_under_the_function_for_batches() {
+    let cluster = Cluster::gated_with(&[("vetter", VETTING)]);
+    let session = cluster.signed_on("vetter");
+    cluster.run(1, async |channel| {
+        let vetter = Person::new(&channel, "vetter").in_session(&session, "vetting");
+        let (send, rows) = steps();
+        let mut answers = call!(&vetter, person_screening_client::PersonScreeningClient.batch(rows)).unwrap();
+        for (row, sex, refused) in [(1, "F", ""), (2, "neither", "sex")] {
+            let question = Some(v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() });
+            let particulars = Some(v1::Particulars { sex: sex.into(), birth_places: vec!["Graz".into()] });
+            send.send(v1::BatchPersonRequest { row, question, particulars }).await.unwrap();
+            let answer = answers.message().await.unwrap().unwrap();
+            assert_eq!(
+                (answer.row, answer.field.as_str(), answer.answer.is_some()),
+                (row, refused, refused.is_empty())
+            );
+        }
+    });
+}

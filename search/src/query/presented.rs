@@ -19,7 +19,7 @@ use model::records::crossing::is_enhanced;
 use model::records::lookout::{DocumentKind, RegistrationKind, SubjectKind, name_letters, number, text};
 use model::records::travel_document::{ShownDocument, TravelDocumentKind};
 use model::screening::primary::{Checklist, LANE_HITS};
-use model::screening::screen::Query;
+use model::screening::screen::{ONLY_A_PLACEHOLDER, ONLY_A_TITLE, Query};
 
 use crate::normalise::repair;
 use crate::normalise::titles::is_only_titles;
@@ -199,11 +199,11 @@ impl Presented {
             self.warnings
                 .push(Warning::new("name", "has a wrong encoding or escapes; the repaired name was screened too"));
         } else if is_blank(name) {
-            self.checklist.fail("name", "is only a placeholder");
+            self.checklist.fail("name", ONLY_A_PLACEHOLDER);
         }
         // It is still searched for, because a lookout may have no other name.
         if is_only_titles(repaired.as_ref().unwrap_or(name), tables) {
-            self.checklist.fail("name", "is only a title");
+            self.checklist.fail("name", ONLY_A_TITLE);
         }
     }
 

@@ -69,8 +69,9 @@ pub struct Options {
 }
 
 const HELP: &str = "\
-Give --report, --out or both. The fields are name (or given_name, middle_name and family_name), aliases, dob, nationality, \
-document, national_id, visa_number, mrz, plate and registration. Usual headers such as `Surname` or `Passport No` are \
+Give --report, --out or both. The fields are name (or given_name, middle_name and family_name), aliases, dob, sex, \
+birth_place, nationality, document, national_id, visa_number, company_number, mrz, plate and registration. \
+Usual headers such as `Surname` or `Passport No` are \
 recognised, and other columns are read by their values. Those are screened as related_name, possible_number, possible_dob or \
 possible_nationality, which can add a match but never hide one.
 

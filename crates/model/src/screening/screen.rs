@@ -216,6 +216,12 @@ pub const DOUBT: &str = "doubt";
 /// Part of the note on a name if neither a real name nor a number matches.
 #[doc(hidden)]
 pub const ONLY_WEAK_ALIAS: &str = "only a weak alias";
+/// The reason for refusing a name such as `Mrs`, after it has been searched for.
+#[doc(hidden)]
+pub const ONLY_A_TITLE: &str = "is only a title";
+/// The same for a name such as `TBA`.
+#[doc(hidden)]
+pub const ONLY_A_PLACEHOLDER: &str = "is only a placeholder";
 
 impl Hit {
     /// Whether this is a possible match, which is shown but refers nobody.

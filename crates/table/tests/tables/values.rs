@@ -111,6 +111,7 @@ fn a_cell_may_list_birth_dates_and_ranges() {
         ("between 1 May 1960 and June 1962", "1960-05-01/1962-06"),
         ("zwischen 1960 und 1962 oder um 1970", "1960/1962+circa 1970"),
         ("около 1970", "circa 1970"),
+        ("Jan 2, 1970, 12:00", "1970-01-02"),
         ("22 - 01 - 1970", "1970-01-22"),
         // What is no date stays, for the caller to report.
         ("1 or 2 May 1970", "1+1970-05-02"),

@@ -56,9 +56,9 @@ async fn subscribe(cx: &Cx) -> Result<String, Error> {
     Ok(cx.client()?.subscribe(v1::CreateSubscriptionRequest { request_id, name, until, rows: 0 }, rows).await?.id)
 }
 
-/// Decodes one of [`Traveller::queries`], without the header that may follow it.
+/// Decodes one of [`Traveller::queries`], without the particulars and the header that may follow it.
 pub fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
-    let encoded = text.split(' ').next().unwrap_or_default();
+    let encoded = text.split([' ', '.']).next().unwrap_or_default();
     v1::ScreenRequest::decode(&*STANDARD.decode(encoded).map_err(Error::internal)?).map_err(Error::internal)
 }
 

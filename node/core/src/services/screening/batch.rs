@@ -38,17 +38,26 @@ struct Batch {
     _open: OpenStream,
 }
 
+/// A row of `Screening.Batch`.
+pub(super) fn without_particulars(
+    message::BatchRequest { row, question }: message::BatchRequest,
+) -> message::BatchPersonRequest {
+    message::BatchPersonRequest { row, question, particulars: None }
+}
+
 impl ScreeningService {
-    pub(super) async fn screen_batch(
+    pub(super) async fn screen_batch<R: Send + Sync + 'static>(
         &self,
-        request: Request<Streaming<message::BatchRequest>>,
+        request: Request<Streaming<R>>,
+        read: fn(R) -> message::BatchPersonRequest,
     ) -> Result<Response<Answers>, Status> {
         let (admitted, open) = self.requests.admit_stream(BATCH, &request).await?;
         let batch =
             Arc::new(Batch { service: self.clone(), admitted, queued: Semaphore::new(ROWS_QUEUED), _open: open });
         let rows = until_idle(request.into_inner()).map(move |row| {
             // In a task of its own, a row returns its permit even if the client stops reading.
-            let task = row.map(|row| AbortOnDropHandle::new(tokio::spawn(Box::pin(batch.clone().screen(row)))));
+            let task =
+                row.map(read).map(|row| AbortOnDropHandle::new(tokio::spawn(Box::pin(batch.clone().screen(row)))));
             async move { task?.await.map_err(|_| Status::from(ApiError::Internal("a batch row panicked".into())))? }
         });
         Ok(Response::new(Box::pin(rows.buffered(ROWS_UNDER_WAY))))
@@ -56,8 +65,9 @@ impl ScreeningService {
 }
 
 impl Batch {
-    async fn screen(self: Arc<Self>, message::BatchRequest { row, question }: message::BatchRequest) -> Answer {
-        let question = question.unwrap_or_default();
+    async fn screen(self: Arc<Self>, request: message::BatchPersonRequest) -> Answer {
+        let message::BatchPersonRequest { row, question, particulars } = request;
+        let question = message::ScreenPersonRequest { question, particulars };
         loop {
             match self.attempt(question.clone()).await {
                 Ok(answer) => return Ok(answer.into_row(row)),
@@ -72,7 +82,10 @@ impl Batch {
     }
 
     /// The row's evaluation time and deadline start when it has a permit.
-    async fn attempt(&self, question: message::ScreenRequest) -> Result<Released<message::ScreenResponse>, ApiError> {
+    async fn attempt(
+        &self,
+        question: message::ScreenPersonRequest,
+    ) -> Result<Released<message::ScreenResponse>, ApiError> {
         let (service, queued) = (&self.service, self.queued.acquire().await);
         let place = service.admission.turn(&self.admitted).await;
         drop(queued);
@@ -83,7 +96,7 @@ impl Batch {
         admitted.terms = question.terms();
         // Boxed, or each future around it would be as large, and be copied as often as it moves.
         let screen =
-            async |admitted: &Admitted, question| Box::pin(service.screen(BATCH.kind, admitted, question)).await;
+            async |admitted: &Admitted, question| Box::pin(service.screen_person(BATCH.kind, admitted, question)).await;
         service.requests.run(BATCH, admitted, question, screen).await
     }
 }

@@ -117,7 +117,7 @@ rpcs! { screening_server::Screening for ScreeningService, |service, admitted, ca
         &self,
         request: Request<Streaming<message::BatchRequest>>,
     ) -> Result<Response<Self::BatchStream>, Status> {
-        self.screen_batch(request).await
+        self.screen_batch(request, batch::without_particulars).await
     }
 }
 

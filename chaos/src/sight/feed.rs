@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::base::ids::RecordId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::records::feed::ChangeList;
 use model::storage::feed::changes_in;
 use model::storage::tables::{FEED, LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES};
@@ -33,7 +33,7 @@ impl Reported {
                 all.add(key, value);
             }
         }
-        all.keeps_history = !all.fed.is_empty() && state.level().is_ok_and(|level| level >= Level::ISLANDS);
+        all.keeps_history = !all.fed.is_empty() && state.level().is_ok_and(|level| level.has(Feature::LookoutChanges));
         all
     }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::base::codec;
 use model::base::ids::GroupId;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use model::records::record::{RecordKind, StoredRecord};
 use model::storage::after_prefix;
@@ -44,7 +45,7 @@ fn row_digest((group, level): (GroupId, Level), key: &[u8], value: &[u8]) -> u64
     if !is_watched || is_local(key) || Station::is_local(key) || watch::is_left_out(level, key) {
         return 0;
     }
-    let plain = (level >= Level::NATIONAL).then(|| apart_from_sign_ins(key, value).ok().flatten()).flatten();
+    let plain = level.has(Feature::StationMirrors).then(|| apart_from_sign_ins(key, value).ok().flatten()).flatten();
     hash_of([key, plain.as_deref().unwrap_or(value)])
 }
 

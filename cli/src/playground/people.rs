@@ -7,6 +7,7 @@ use model::access::function::Function;
 use model::access::team::BuiltInRole;
 use model::base::ids::{ClusterId, UserId};
 use model::base::time::UnixMillis;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use model::crypto::certificate::CertificateName;
 
@@ -40,7 +41,7 @@ impl Person {
 
     /// The duties that a context file lists. Released clients refuse a file that names a function they do not know.
     pub fn listed_duties(&self) -> Vec<Function> {
-        self.duties().into_iter().filter(|it| Level::of_function(*it) < Level::CASES).collect()
+        self.duties().into_iter().filter(|it| !Level::of_function(*it).has(Feature::ExtensionFunctions)).collect()
     }
 
     pub(super) fn name(&self) -> String {

@@ -3,7 +3,7 @@
 use cli_base::error::CliError;
 use client::v1;
 use model::access::function::Function;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 
 use super::layout::Dir;
 use crate::context::Context;
@@ -23,7 +23,7 @@ pub(super) async fn advance(dir: &Dir) -> Result<bool, CliError> {
     }
     if placement.state != "under-way" && placement.nodes.iter().all(|node| node.alive) {
         let known = client.upgrade_status().await?.nodes;
-        if known.iter().any(|node| (1..u32::from(Level::SHARDS.0)).contains(&node.level)) {
+        if known.iter().any(|node| (1..u32::from(Feature::PartialReplication.level().0)).contains(&node.level)) {
             return Ok(true);
         }
         client.rebalance(v1::RebalanceRequest::default()).await?;

@@ -3,7 +3,7 @@
 use model::access::function::Function;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{RecordId, RequestId, Token};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::records::case::{CaseFile, HitId, MatchVerdict};
 use node_core::gate::Admitted;
 use node_core::records::Heading;
@@ -131,7 +131,10 @@ impl CaseService {
         let seen = self.case_reader.case_by_id(admitted, record_id(&request.id)?).await?;
         self.may_work(admitted, &seen, Function::SecondaryInspect)?;
         if !self.inspector.stores_annexes()? {
-            let text = format!("needs feature level {}: finish the upgrade (`portcullis upgrade`)", Level::VERDICT);
+            let text = format!(
+                "needs feature level {}: finish the upgrade (`portcullis upgrade`)",
+                Feature::InspectionAnnexes.level()
+            );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }
         let mut file = seen.file();

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use openraft::ReadPolicy;
 use openraft::errors::{Fatal, LinearizableReadError, RaftError};
 use proto::peer::{self, call, reply};
@@ -91,7 +91,7 @@ impl Group {
         Box::pin(async move {
             let (router, to) = (&self.0.router, (address, Some(node)));
             let route = Some(router.route(self.0.id, node));
-            let reply = if self.0.machine.level() >= Level::LEAN {
+            let reply = if self.0.machine.level().has(Feature::Pipes) {
                 // Other groups need the heartbeat round: it refreshes the directory's age, and carries an audit group's
                 // delayed commit index. The vote is not taken from the metrics, which may lag behind one that was granted.
                 let vote = match self.0.id.is_records() && router.incarnations().is_confirmed() {

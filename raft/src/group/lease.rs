@@ -6,7 +6,7 @@ use std::cell::OnceCell;
 use std::time::Duration;
 
 use model::base::known_bugs::injected;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use tokio::time::{Instant, sleep};
 
 use super::Group;
@@ -38,7 +38,9 @@ impl Group {
     pub(super) fn leased_until(&self, at: Instant, end: &LeaseEnd) -> Option<Instant> {
         let Some(directory) = self.recovering_directory() else { return Some(at) };
         // A copy of the directory that is being rebuilt has no level.
-        if directory.machine().level().max(self.machine().level()) < Level::REPAIR || injected("old-log-never-fenced") {
+        if !directory.machine().level().max(self.machine().level()).has(Feature::GroupRecovery)
+            || injected("old-log-never-fenced")
+        {
             return Some(at);
         }
         let end = end.0.get_or_init(|| {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::base::ids::NodeId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use openraft::ChangeMembers;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, Fatal, RaftError};
@@ -73,7 +73,7 @@ impl Group {
     /// is asked for the first alone.
     #[doc(hidden)]
     pub async fn promote_together(&self, nodes: [NodeId; 2], deadline: Duration) -> Result<(), GroupError> {
-        if !self.leads() && self.0.machine.level() < Level::INTEGRITY {
+        if !self.leads() && !self.0.machine.level().has(Feature::JointPromotion) {
             return self.change(&Step::Promote(nodes[0]), deadline).await;
         }
         self.at_leader(deadline, CATCH_UP, true, async |leader, left| match leader {

@@ -35,6 +35,7 @@ use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::CLOCK_AHEAD_MAX_MS;
 use model::base::time::UnixMillis;
 use model::cluster::ailment::Ailment;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use model::command::envelope::Envelope;
 use model::command::mirror::may_change_watch_set;
@@ -394,7 +395,7 @@ impl Group {
             let (router, to, sent) = (&self.0.router, (address, Some(leader)), Instant::now());
             let bytes = codec::encode(envelope).map_err(|error| self.refused(error.to_string()))?;
             let request = peer::ProposeRequest { route: Some(router.route(self.0.id, leader)), envelope: bytes.into() };
-            let reply = if self.0.machine.level() >= Level::LEAN && request.envelope.len() <= PIPED_BYTES_MAX {
+            let reply = if self.0.machine.level().has(Feature::Pipes) && request.envelope.len() <= PIPED_BYTES_MAX {
                 let expected = |body| if let reply::Body::Propose(reply) = body { Some(reply) } else { None };
                 router.call_piped("propose", to, left, call::Body::Propose(request), expected).await
             } else {

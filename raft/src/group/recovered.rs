@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use model::base::ids::{GroupId, NodeId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::recovery::recoveries;
 use proto::transport::BoxFuture;
 
@@ -129,7 +129,7 @@ impl Group {
     /// Otherwise two old replicas that return together could elect one of them.
     pub(super) fn is_known_to_be_current(&self) -> bool {
         let Some(directory) = self.recovering_directory() else { return true };
-        let has_heard = directory.machine().level() < Level::REPAIR || directory.fresh_at().is_some();
+        let has_heard = !directory.machine().level().has(Feature::GroupRecovery) || directory.fresh_at().is_some();
         has_heard && self.machine().replica_position().index() >= self.log_start()
     }
 

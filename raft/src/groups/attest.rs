@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use model::base::ids::{GroupId, NodeId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use openraft::async_runtime::WatchReceiver;
 use proto::peer;
 use proto::transport::BoxFuture;
@@ -118,7 +118,7 @@ impl Groups {
     #[doc(hidden)]
     pub async fn begin_incarnation(&self) -> Result<bool> {
         let incarnations = self.router().incarnations();
-        let is_allowed = self.get(GroupId::Directory).is_ok_and(|it| it.machine().level() >= Level::VERDICT);
+        let is_allowed = self.get(GroupId::Directory).is_ok_and(|it| it.machine().level().has(Feature::Incarnations));
         if !is_allowed || !incarnations.is_confirmed() {
             return Ok(false);
         }

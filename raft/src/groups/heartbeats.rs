@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use tokio::time::{Sleep, sleep_until, timeout_at};
 
 use super::Groups;
@@ -22,7 +22,7 @@ impl Groups {
         loop {
             let (next, mut beats) = (self.0.shared.next_beat(period), Vec::new());
             for group in self.iter() {
-                if group.machine().level() >= Level::NATIONAL {
+                if group.machine().level().has(Feature::DirectPipes) {
                     self.router().use_direct_pipes();
                 }
                 group.gate_elections();

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::try_join;
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::storage::tables::FENCE;
 use model::storage::watch;
 use tokio::task::yield_now;
@@ -65,7 +65,7 @@ impl Groups {
         let is_core = !self.is_port_by_layout()?;
         let is_wanted = !matches!(id, GroupId::Audit(_)) && !self.is_removed(id);
         // An older program would not scrub it.
-        let is_allowed = self.0.journals.limits.get().is_some() && group.machine().level() >= Level::REPAIR;
+        let is_allowed = self.0.journals.limits.get().is_some() && group.machine().level().has(Feature::MirrorJournals);
         if !(is_core && is_wanted && is_allowed) {
             return None;
         }

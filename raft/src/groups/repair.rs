@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use model::base::codec::{self, Stored};
 use model::base::ids::GroupId;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use tokio::time::sleep;
 
@@ -145,7 +146,10 @@ impl Groups {
                 Err(failure) => failure,
             };
             let is_damage = error.to_string().contains(REMEDY_DAMAGED);
-            if !is_damage || self.0.repairs.level < Level::REPAIR || Phase::read(engine, id, part)? != Phase::Sound {
+            if !is_damage
+                || !self.0.repairs.level.has(Feature::StoreRepair)
+                || Phase::read(engine, id, part)? != Phase::Sound
+            {
                 return Err(error.into());
             }
             self.set_aside(id, part, error)?;

@@ -9,7 +9,7 @@ use model::base::codec::{self, Stored};
 use model::base::ids::{GroupId, NodeId};
 use model::base::time::UnixMillis;
 use model::cluster::backup::{self, Chain, Digest, Mark};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::recovery::CopyReport;
 use model::storage::view::{Read, View, Write};
 use openraft::async_runtime::WatchReceiver;
@@ -212,7 +212,9 @@ impl Reseed {
         let store = self.group.machine().store();
         let mut overlay = Overlay::new(&**store);
         let writes = decide(&overlay).map_err(|error| self.group.unavailable(error.0))?;
-        overlay.write((self.first, Level::REPAIR), writes).map_err(|error| self.group.unavailable(error.0))?;
+        overlay
+            .write((self.first, Feature::GroupRecovery.level()), writes)
+            .map_err(|error| self.group.unavailable(error.0))?;
         let mut batch = overlay.into_batch();
         // Search rebuilds its index from the rows.
         batch.retain(|op| !matches!(op, Op::Put(key, _) if key.starts_with(keys::FEED)));

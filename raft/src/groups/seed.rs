@@ -8,7 +8,7 @@ use std::sync::Arc;
 use model::audit::merkle::Hash;
 use model::base::codec::{self, Stored};
 use model::base::ids::SlotId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::scale::{Held, Row};
 use model::cluster::slot_move::{Holding, MoveId, Role};
 use model::storage::tables::{FENCE, FLOORS, HELD, LEVEL, SLOT_MAP};
@@ -87,7 +87,8 @@ impl Seed {
     }
 
     fn write(&self, writes: Vec<Write>) -> Result<(), GroupError> {
-        let (store, level) = (self.child.machine().store(), self.parent.machine().level().max(Level::SHARDS));
+        let (store, level) =
+            (self.child.machine().store(), self.parent.machine().level().max(Feature::PartialReplication.level()));
         let mut overlay = Overlay::new(&**store);
         overlay.write((SEED_INDEX, level), writes).map_err(|error| self.child.unavailable(error.0))?;
         let mut batch = overlay.into_batch();

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use model::base::ids::{GroupId, NodeId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::storage::watch::{Changes, Guarded};
 use tokio::time::Instant;
 
@@ -65,7 +65,11 @@ impl Current {
 /// The content of a file that names a complete mirror. Earlier releases cannot read it with a checksum.
 fn marker_of(mirror: &Mirror) -> Result<Vec<u8>> {
     let content = [mirror.side, mirror.has_all_documents.into()];
-    Ok(if State(&*mirror.store).level()? >= Level::INTEGRITY { with_checksum(&content) } else { content.to_vec() })
+    Ok(if State(&*mirror.store).level()?.has(Feature::MarkerChecksums) {
+        with_checksum(&content)
+    } else {
+        content.to_vec()
+    })
 }
 
 /// The side that such a file names, and whether it has all documents. None if the file is damaged.

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::base::ids::GroupId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 
 use super::Machine;
 use crate::storage::{Engine, Part, REMEDY_DAMAGED, REMEDY_RESTART, Result, StorageError};
@@ -88,7 +88,7 @@ impl Machine {
     fn blame(&self, part: Part, error: &dyn Display) -> String {
         let text = error.to_string();
         let has_peers = self.replica_position().members.as_ref().is_some_and(|members| members.addresses.len() > 1);
-        let is_repairable = self.level() >= Level::REPAIR && (has_peers || part == Part::Mirror);
+        let is_repairable = self.level().has(Feature::StoreRepair) && (has_peers || part == Part::Mirror);
         if !is_repairable || !text.contains(REMEDY_DAMAGED) {
             return text;
         }

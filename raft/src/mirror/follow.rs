@@ -9,8 +9,8 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::feature::Feature;
 use model::cluster::layout::Layout;
-use model::cluster::level::Level;
 use model::storage::station::Station;
 use model::storage::watch::Changes;
 use proto::transport::BoxFuture;
@@ -423,7 +423,8 @@ impl Follower {
         }
         // An older software version could build another mirror on that side, which the marker would then wrongly show
         // as complete.
-        let is_indexed = machine.prepare_mirror(mirror, directory.machine().level() >= Level::REPAIR).await?;
+        let is_indexed =
+            machine.prepare_mirror(mirror, directory.machine().level().has(Feature::ResumedMirrors)).await?;
         let Some(building) = self.building.as_mut() else { return Ok(false) };
         if is_held || !is_indexed {
             (building.confirmed, building.ready_at) = (None, None);
@@ -488,8 +489,8 @@ impl Follower {
         let (number, sent) = (group.upstream().sent.fetch_add(1, Ordering::SeqCst) + 1, Instant::now());
         let directory = self.groups.get(GroupId::Directory)?;
         let sources = group.sources(directory, layout, number);
-        let last = target.journal.position().applied.filter(|_| directory.machine().level() >= Level::VERDICT);
-        let station = pull.station.as_ref().filter(|_| directory.machine().level() >= Level::NATIONAL);
+        let last = target.journal.position().applied.filter(|_| directory.machine().level().has(Feature::CheckedPulls));
+        let station = pull.station.as_ref().filter(|_| directory.machine().level().has(Feature::StationMirrors));
         let (name, body) = match (station, last) {
             (Some(station), _) => (STATION_PULL, encode(group.id(), &(&pull, last, station))?),
             (None, Some(last)) => (CHECKED_PULL, encode(group.id(), &(&pull, last))?),

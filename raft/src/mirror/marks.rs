@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use model::base::ids::GroupId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::{Command, Outcome};
 use model::storage::tables::WATCH_MARKS;
 use tokio::sync::{Notify, watch};
@@ -58,8 +58,10 @@ async fn mark(groups: &Groups, group: &Group) -> Result<(), GroupError> {
     let (directory, marked) = (groups.get(GroupId::Directory)?, *group.marking().marked.borrow());
     match group.machine().watch_head() {
         None if groups.layout()?.is_some() => {
-            if group.machine().level() < Level::SHARDS {
-                group.propose(&of_the_cluster(Command::RaiseLevel(Level::SHARDS)), DEADLINE).await?;
+            if !group.machine().level().has(Feature::PartialReplication) {
+                group
+                    .propose(&of_the_cluster(Command::RaiseLevel(Feature::PartialReplication.level())), DEADLINE)
+                    .await?;
             }
             group.propose(&of_the_cluster(Command::EnableMirrors(())), DEADLINE).await?;
         }

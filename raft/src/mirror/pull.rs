@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::feature::Feature;
 use model::cluster::layout::Layout;
-use model::cluster::level::Level;
 use model::storage::station::Station;
 use model::storage::watch::{self, Changes};
 use openraft::storage::RaftLogReader;
@@ -215,7 +215,7 @@ impl Group {
             changes.extend(rows);
             page = Some((index, next));
         }
-        let lacks_stations = lacks_stations && machine.level() >= Level::NATIONAL;
+        let lacks_stations = lacks_stations && machine.level().has(Feature::StationMirrors);
         if machine.copy_number() != copy || (pull.wants_all_documents && !has_documents) || lacks_stations {
             return Err(self.unavailable("this node lacks some of the rows"));
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use tokio::time::sleep_until;
 
 use crate::group::Group;
@@ -12,7 +12,7 @@ const LOOK: Duration = Duration::from_secs(1);
 /// Compacts the mirror once, if the level is raised while it serves. A quiet mirror would otherwise keep its files.
 pub(crate) async fn compact_after_raise(group: Group) {
     let (machine, mut had_rows) = (group.machine(), false);
-    while group.id().is_records() && machine.level() < Level::REPAIR {
+    while group.id().is_records() && !machine.level().has(Feature::MirrorsWithoutImports) {
         had_rows = group.is_mirror();
         sleep_until(group.shared().next_beat(LOOK)).await;
     }

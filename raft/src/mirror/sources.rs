@@ -9,8 +9,8 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use model::base::ids::{GroupId, NodeId};
+use model::cluster::feature::Feature;
 use model::cluster::layout::Layout;
-use model::cluster::level::Level;
 use proto::transport::BoxFuture;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -95,7 +95,7 @@ pub(crate) async fn keep_subscribed(groups: Groups, directory: Group) {
 impl Sources {
     /// Ends the streams that are no longer wanted, and opens the missing ones.
     fn adjust(&mut self) {
-        let is_allowed = self.directory.machine().level() >= Level::NATIONAL;
+        let is_allowed = self.directory.machine().level().has(Feature::PushedChanges);
         // An unreadable directory is reported by its own group.
         let Some(layout) = self.groups.layout().ok().flatten().filter(|_| is_allowed) else {
             return self.followed.clear();

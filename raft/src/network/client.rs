@@ -10,7 +10,7 @@ use futures_util::stream::BoxStream;
 use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::cluster::ailment::Ailments;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use openraft::OptionalSend;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -283,7 +283,7 @@ impl GroupNetwork {
 
 impl Follower for GroupNetwork {
     fn is_piped(&self) -> bool {
-        self.machine.level() >= Level::LEAN
+        self.machine.level().has(Feature::Pipes)
     }
 
     fn commit_delay(&self) -> Duration {

@@ -14,7 +14,7 @@ use std::time::Duration;
 use model::base::ids::{GroupId, RequestId};
 use model::base::limits::OUTBOX_BATCH_MAX;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::outbox::{Destination, Lane, Posted};
 use model::command::acknowledge::AcknowledgeEach;
 use model::command::deliver::Deliver;
@@ -197,7 +197,7 @@ async fn hand_over(
 
 async fn acknowledge(group: Group, each: AcknowledgeEach, metrics: GroupMetrics) -> Done {
     let count = each.messages.len();
-    let command = match group.machine().level() >= Level::LEAN {
+    let command = match group.machine().level().has(Feature::BatchedAcknowledgements) {
         true => Command::AcknowledgeEach(each),
         false => Command::Acknowledge(each.by_cursors()),
     };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::time::{Hold, Poll, Reading, SLEW_MAX_MS, TimeRecord};
 use model::storage::tables::TIME;
 use tokio::time::{Instant, timeout};
@@ -40,7 +40,8 @@ impl Group {
         let answer = timeout(DEADLINE, self.hedged(vec![peer], call, &|reply| decode(id, reply))).await.ok()?;
         let Ok(reading) = answer else {
             // An earlier release refuses the call, but its refusal has its time, which is its wall clock's.
-            let (time, at) = self.router().time_of(node).filter(|_| self.machine().level() < Level::INTEGRITY)?;
+            let (time, at) =
+                self.router().time_of(node).filter(|_| !self.machine().level().has(Feature::GuardedTime))?;
             return (at.elapsed() <= 2 * DEADLINE)
                 .then_some((Reading { time, wall: time, since: time, settings: 0 }, at));
         };

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use model::base::ids::GroupId;
 use model::cluster::backup::Digest;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::retention::erase::replay;
 use model::storage::ledger::{Fact, LedgerEntry};
 use model::storage::purges::Track;
@@ -22,7 +22,7 @@ impl Restoring {
     /// lacked, if there were any.
     pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
         let Whole { first, groups, owners } = self.whole()?;
-        let entry = (first.index, Level::CASES);
+        let entry = (first.index, Feature::Retention.level());
         let mut shares = BTreeMap::<GroupId, Vec<&Fact>>::new();
         for fact in facts {
             let group = match fact {
@@ -41,8 +41,8 @@ impl Restoring {
                 Ok(store.write(overlay.into_batch())?)
             };
             // The ledger proves that the cluster had been upgraded.
-            if !facts.is_empty() && machine.read(|state| state.level())? < Level::CASES {
-                write(vec![Write::PutLevel(Level::CASES)])?;
+            if !facts.is_empty() && !machine.read(|state| state.level())?.has(Feature::Retention) {
+                write(vec![Write::PutLevel(Feature::Retention.level())])?;
             }
             for facts in shares.remove(&group).unwrap_or_default().chunks(FACTS_AT_A_TIME) {
                 let (writes, news) = replay(&Overlay::new(&**store), facts).map_err(|error| unfit(group, error))?;

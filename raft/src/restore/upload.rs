@@ -9,6 +9,7 @@ use model::audit::groups::FIRST;
 use model::base::ids::{GroupId, NodeId};
 use model::base::known_bugs::injected;
 use model::base::limits::DATA_KEYS_MAX;
+use model::cluster::feature::Feature;
 use model::cluster::island::SpooledEvent;
 use model::cluster::level::Level;
 use model::command::Outcome;
@@ -155,7 +156,7 @@ impl Groups {
                 "node {from} may upload only its own events and their keys"
             )));
         }
-        let directory = self.directory_after(index_min, Level::REPAIR)?;
+        let directory = self.directory_after(index_min, Feature::UploadsAfterRestore.level())?;
         let mut handed = HandedOver::default();
         if !upload.events.is_empty() {
             let host = directory.host().map_err(unavailable)?;

@@ -12,6 +12,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use model::access::function::Function;
 use model::access::proposal::ACCOUNTS_MAX;
 use model::base::time::Clock;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 
 use super::{AGENCY, Roster, user_id};
@@ -56,7 +57,7 @@ pub async fn create(cluster: &Cluster, roster: Roster) -> Result<(), BenchError>
         let (officer, registrar) = (client("control-officer", node)?, client("registrar", node)?);
         desks.push(Desk { officer, registrar, roster, passed: WallClock.now().before(DAY_MS).rfc3339() });
     }
-    let has_proposals = administrator(cluster)?.upgrade_status().await?.level >= u32::from(Level::REPAIR.0);
+    let has_proposals = Level::told(administrator(cluster)?.upgrade_status().await?.level).has(Feature::Proposals);
     let (begun, _window) = (Instant::now(), measuring("accounts"));
     let progress = |number: u32| {
         if number > 0 && number.is_multiple_of(PROGRESS) {

@@ -16,7 +16,7 @@ use model::access::session::banner_digest;
 use model::base::ids::{ClusterId, UserId, to_hex};
 use model::base::limits::DEADLINE_MAX_MS;
 use model::base::time::{Clock, Entropy};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::crypto::certificate::CertificateName;
 
 use super::plan::{NODE_ID, Plan};
@@ -156,7 +156,7 @@ pub(super) async fn set_up(
             set_profile(&first, &second, false).await?;
         }
     }
-    if plan.has(Kind::Refresh) && plan.level >= Level::CASES {
+    if plan.has(Kind::Refresh) && plan.level.has(Feature::PersonnelFiles) {
         let refresh = client_of(&plan.folder.of(Kind::Refresh))?;
         consent::agree_to_level_one(&refresh).await?;
         refresh.log_off(true).await?;

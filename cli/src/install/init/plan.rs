@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use cli_base::error::CliError;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 
 use super::Options;
@@ -34,18 +35,24 @@ impl Plan {
         let node = with_settings(options, node(options, &ports)?);
         let listen = node.text("listen").unwrap_or_default();
         let level = node.text("feature-level").and_then(|text| text.parse().ok()).map_or(Level::NEWEST, Level);
-        if options.controls && level < Level::REPAIR {
-            return Err(CliError::flag("--controls", format!("`on` needs feature level {}", Level::REPAIR.0)));
+        if options.controls && !level.has(Feature::Proposals) {
+            return Err(CliError::flag(
+                "--controls",
+                format!("`on` needs feature level {}", Feature::Proposals.level()),
+            ));
         }
-        if options.is_screening() && level < Level::NEWEST {
-            return Err(CliError::flag("--profile", format!("`screening` needs feature level {}", Level::NEWEST.0)));
+        if options.is_screening() && !level.has(Feature::ScreeningProfile) {
+            return Err(CliError::flag(
+                "--profile",
+                format!("`screening` needs feature level {}", Feature::ScreeningProfile.level()),
+            ));
         }
         let is_wanted = |kind: Kind| {
             let is_possible = match kind {
-                Kind::Authority => options.certificates.is_none() && level >= Level::REPAIR,
-                Kind::Portal => level >= Level::PORTAL,
-                Kind::Gateway => level >= Level::INTERFACES && !options.is_screening(),
-                Kind::Refresh => level >= Level::SOURCES,
+                Kind::Authority => options.certificates.is_none() && level.has(Feature::JoinTokens),
+                Kind::Portal => level.has(Feature::Portal),
+                Kind::Gateway => level.has(Feature::Interfaces) && !options.is_screening(),
+                Kind::Refresh => level.has(Feature::Sources),
                 Kind::Node => true,
             };
             is_possible && !options.without.contains(&kind)
@@ -85,7 +92,7 @@ impl Plan {
     }
 
     pub(super) fn small_team(&self) -> bool {
-        self.options.small_team && self.level >= Level::REPAIR
+        self.options.small_team && self.level.has(Feature::SmallTeams)
     }
 }
 

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
 use crate::base::codec::Stored;
+use crate::cluster::feature::Feature;
 
 /// A feature level. Each includes all earlier ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -55,6 +56,12 @@ impl Level {
     pub const INTEGRITY: Self = Self(15);
     /// The newest level that this software version supports.
     pub const NEWEST: Self = Self::INTEGRITY;
+
+    /// Whether a group at this level uses a feature.
+    #[doc(hidden)]
+    pub fn has(self, feature: Feature) -> bool {
+        self >= feature.level()
+    }
 
     /// The level that a node has reported.
     pub fn told(number: u32) -> Self {

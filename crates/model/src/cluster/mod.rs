@@ -2,6 +2,8 @@
 
 pub mod ailment;
 pub mod backup;
+#[doc(hidden)]
+pub mod feature;
 pub mod info;
 pub mod island;
 pub mod layout;

@@ -12,8 +12,8 @@ use crate::audit::sequences::{Last, SESSION_KEPT_MS, Scope};
 use crate::base::error::RefusalCode;
 use crate::base::ids::{GroupId, NodeId};
 use crate::base::known_bugs::{KnownBug, planted};
+use crate::cluster::feature::Feature;
 use crate::cluster::island::{DEFERRED, Unjudged, carries_decision, is_judged};
-use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::{Appended, Outcome};
 use crate::crypto::merkle::{Frontier, Hash};
@@ -114,7 +114,7 @@ pub fn append_from(
     let (mut frontier, shards) = (view.frontier()?, view.shards()?);
     let (first, mut shard, mut follows) = (shards.size(), shards.newest(), None);
     let level = view.level()?;
-    let has_summaries = level >= Level::NATIONAL;
+    let has_summaries = level.has(Feature::AuditSummaries);
     let lowest_node = if has_summaries { STORED_LEVEL } else { 0 };
     let mut writes = Vec::with_capacity(2 * events.len() + ENTRY_WRITES);
     let (mut leaves, mut counted) = (Vec::with_capacity(events.len()), BTreeMap::new());
@@ -176,7 +176,7 @@ pub fn append_from(
         writes.push(Write::PutFrontier(frontier));
         // The scan steps over the tombstones of all forgotten sessions, so only entries that begin a session pay for it.
         let begun = writes.iter().filter(|write| matches!(write, Write::PutSessionBegun(..))).count();
-        let rounds = if level >= Level::LEAN { begun } else { 1 };
+        let rounds = if level.has(Feature::SessionCleanup) { begun } else { 1 };
         if rounds > 0 {
             writes.extend(forget_sessions(view, context, &counted, rounds * FORGOTTEN_MAX)?);
         }

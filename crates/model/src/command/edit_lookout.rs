@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::EventDraft;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{RecordId, Token, UserId};
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::entries::is_fenced;
 use crate::command::envelope::Envelope;
@@ -75,7 +75,7 @@ type Decided = Result<(Vec<Write>, Changed), Refusal>;
 pub(super) fn is_protected(view: &dyn View, record: &StoredRecord) -> Read<bool> {
     Ok(match record.header.stage() {
         None => false,
-        Some(Stage::Approved) if view.level()? >= Level::VERDICT => true,
+        Some(Stage::Approved) if view.level()?.has(Feature::ApprovedEdits) => true,
         Some(_) => pending(view, record.header.id)?.is_some(),
     })
 }

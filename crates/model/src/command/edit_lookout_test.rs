@@ -6,6 +6,7 @@ use proptest::sample::select;
 
 use super::*;
 use crate::base::limits::{APPROVED_MS, PROVISIONAL_MS};
+use crate::cluster::level::Level;
 use crate::command::Outcome;
 use crate::command::later::Later;
 use crate::command::reseal::{Reseal, Resealed};

@@ -6,7 +6,7 @@ use crate::audit::event::EventDraft;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{MatterId, RecordId, Token};
 use crate::base::limits::HOLDS_MAX;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
@@ -36,7 +36,7 @@ impl ChangeHold {
 }
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeHold) -> Read<Effects> {
-    if !command.placed && view.level()? >= Level::INTEGRITY {
+    if !command.placed && view.level()?.has(Feature::TwoPersonLoosening) {
         let request = Loosen { change: Loosening::Release(command.clone()), may_approve: false };
         return loosen::decide(view, context, envelope, &request);
     }

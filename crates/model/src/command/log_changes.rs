@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::Command;
 use crate::command::decide::Context;
 use crate::records::change_log::{LoggedChange, Purged, ring_key};
@@ -18,7 +18,7 @@ pub(super) fn append(view: &dyn View, context: Context, command: &Command, mut e
     let is_change = |write: &Write| matches!(write, Write::PutRecord(_) | Write::DeleteRow(_));
     if matches!(command, Command::MoveSlots(_) | Command::DropLitter(_))
         || !effects.writes.iter().any(is_change)
-        || view.level()? < Level::INTERFACES
+        || !view.level()?.has(Feature::ChangeLog)
     {
         return Ok(effects);
     }

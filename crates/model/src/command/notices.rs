@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::ids::{PortId, RecordId, RequestId, UserId};
 use crate::base::limits::NOTICES_BATCH_MAX;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::{Changed, Outcome};
@@ -121,7 +121,7 @@ pub(super) fn of_review(
     review: Review,
 ) -> Read<Vec<Write>> {
     let Some(caller) = envelope.caller.as_ref() else { return Ok(Vec::new()) };
-    if view.level()? < Level::INTEGRITY {
+    if !view.level()?.has(Feature::ReviewNotices) {
         return Ok(Vec::new());
     }
     let (kind, change) = review.stored();

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::{ChangedRecord, EventDraft};
 use crate::base::ids::{ImportId, RecordId, SourceList};
 use crate::base::limits::IMPORT_BATCH_MAX;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::import::{self, ImportBegin, ImportState};
@@ -117,7 +117,7 @@ pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &Un
                 (before.header.version, before.header.updated) = (current.header.version + 1, stamp.clone());
                 // The list's entry must not lapse with an addition that nobody approved.
                 let life = &before.header.life;
-                if view.level()? >= Level::INTEGRITY
+                if view.level()?.has(Feature::RelistingOnUndo)
                     && life.primary.as_ref().is_some_and(|place| place.stage == Stage::Provisional)
                     && let Some(listed) = life.after(Step::List, true, &stamp)
                 {

@@ -4,6 +4,7 @@
 use super::tables::{FEED, LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES};
 use super::{Overlay, Result, Value};
 use crate::base::codec::Stored;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::records::feed::{Change, ChangeList};
 use crate::storage::view::{Read, ViewError};
@@ -32,10 +33,10 @@ impl EntryChanges {
 impl Overlay<'_> {
     pub(super) fn put_changes(&mut self, (index, level): (u64, Level), changes: EntryChanges) -> Read<()> {
         let EntryChanges { fed, made } = changes;
-        let is_one_row = |changes: &[Change]| changes.len() > 1 && level >= Level::NATIONAL;
+        let is_one_row = |changes: &[Change]| changes.len() > 1 && level.has(Feature::ChangeLists);
         if is_one_row(&made) {
             self.put(LOOKOUT_CHANGE_LISTS, &index, &ChangeList(made))?;
-        } else if level >= Level::ISLANDS {
+        } else if level.has(Feature::LookoutChanges) {
             made.iter().try_for_each(|change| self.put(LOOKOUT_CHANGES, &(index, change.id), &change.version))?;
         }
         if is_one_row(&fed) {

@@ -11,6 +11,7 @@ use super::tables::{HISTORY, TIMED};
 use super::{Overlay, Result, State};
 use crate::base::codec::Stored;
 use crate::base::ids::{RecordId, Token};
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::cluster::slots::SlotSet;
 use crate::records::record::{RecordHeader, RecordKind, StoredRecord};
@@ -162,10 +163,10 @@ impl Overlay<'_> {
             let existed = old.is_some();
             // A purge takes the oldest crossings, which most rows do not hold.
             let is_hit = old.iter().flat_map(|row| &row.crossings).any(|record| ids.contains(&record.header.id));
-            if level >= Level::REPAIR && !has_stored && !is_hit {
+            if level.has(Feature::SelectiveHistoryRefresh) && !has_stored && !is_hit {
                 continue;
             }
-            if existed || (is_wanted && level >= Level::LEAN) {
+            if existed || (is_wanted && level.has(Feature::HistoryRows)) {
                 let mut unchanged = old.map(|row| row.crossings).unwrap_or_default();
                 unchanged.retain(|record| !ids.contains(&record.header.id));
                 let row = state.derive_history(token, unchanged).map_err(unreadable)?;

@@ -12,6 +12,7 @@ use super::view::{Read, unreadable};
 use super::{Key, Overlay, Result, Retention, Schema, Slot, State};
 use crate::base::ids::SlotId;
 use crate::base::limits::SLOTS;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::records::record::Dataset;
 
@@ -24,7 +25,7 @@ const EVERYWHERE: (Dataset, SlotId) = (Dataset::Tecs, SlotId(SLOTS));
 impl Overlay<'_> {
     /// Marks the place of a row that an entry deletes.
     pub(super) fn mark_deletion(&mut self, key: &[u8], (index, level): (u64, Level)) -> Read<()> {
-        let table = tables::of(key).filter(|table| level >= Level::REPAIR && is_of_records(table));
+        let table = tables::of(key).filter(|table| level.has(Feature::Scrubbing) && is_of_records(table));
         let place = table.and_then(|table| match table.slot {
             Slot::AfterDataset => <(Dataset, SlotId)>::read(&mut key.get(table.tag.len()..)?),
             _ => Some((Dataset::Tecs, table.stored_under(key)?)),
@@ -34,7 +35,7 @@ impl Overlay<'_> {
 
     /// Marks everything if a group that reaches level 13 has purged records or moved slots before.
     pub(super) fn mark_earlier_deletions(&mut self, raised: Level, (index, level): (u64, Level)) -> Read<()> {
-        if level >= Level::REPAIR || raised < Level::REPAIR {
+        if level.has(Feature::Scrubbing) || !raised.has(Feature::Scrubbing) {
             return Ok(());
         }
         let state: &State<'_> = &*self;

@@ -17,6 +17,7 @@ use crate::access::people::{Credential, Profile};
 use crate::access::session::Session;
 use crate::base::ids::{PortId, UserId};
 use crate::base::time::UnixMillis;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::crypto::merkle::Hash;
 
@@ -124,7 +125,7 @@ pub(super) fn is_sign_in(before: &State<'_>, key: &[u8], value: Option<&[u8]>) -
 impl Overlay<'_> {
     /// Only a sharded cluster has ports that mirror the directory.
     fn keeps_station_rows(&self, level: Level) -> Read<bool> {
-        Ok(level >= Level::NATIONAL && MIRRORED.get(self, &()).map_err(unreadable)?.is_some())
+        Ok(level.has(Feature::StationMirrors) && MIRRORED.get(self, &()).map_err(unreadable)?.is_some())
     }
 
     fn stations_of(&self, user: &UserId) -> Read<BTreeSet<PortId>> {

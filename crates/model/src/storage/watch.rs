@@ -7,6 +7,7 @@ use super::table::Range;
 use super::tables::*;
 use super::{Batch, Encryption, Op, Reader, Result, Slotted, State, StorageError, Value, Visit, after_prefix};
 use crate::base::ids::GroupId;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::records::record::{Dataset, RecordKind, StoredRecord};
 
@@ -66,7 +67,8 @@ fn is_in(tags: &[&[u8]], key: &[u8]) -> bool {
 /// Whether a row that [`project`] gives is left out of the mirrors of a group at a level.
 #[doc(hidden)]
 pub fn is_left_out(level: Level, key: &[u8]) -> bool {
-    (level >= Level::REPAIR && is_in(OF_IMPORTS, key)) || (level >= Level::NATIONAL && is_in(OF_SIGN_INS, key))
+    (level.has(Feature::MirrorsWithoutImports) && is_in(OF_IMPORTS, key))
+        || (level.has(Feature::StationMirrors) && is_in(OF_SIGN_INS, key))
 }
 
 /// Drops the projected changes that mirrors are not sent. `before` is the state without them, so a batch that raises the
@@ -84,7 +86,7 @@ pub fn leave_out(before: &State<'_>, changes: &mut Changes) -> Result<()> {
         })
     };
     changes.retain(|key, value| {
-        !(is_left_out(level, key) || (level >= Level::NATIONAL && is_sign_in(key, value.as_deref())))
+        !(is_left_out(level, key) || (level.has(Feature::StationMirrors) && is_sign_in(key, value.as_deref())))
     });
     failure
 }
@@ -144,7 +146,7 @@ pub fn page_for(
     let whole = whole_tables(group).iter().filter(|tag| **tag != FEED.tag).map(|tag| tag.to_vec());
     let mut prefixes: Vec<_> = whole.chain(mixed_prefixes().into_iter().filter(|_| group.is_records())).collect();
     let level = state.level()?;
-    if group == GroupId::Directory && level >= Level::NATIONAL {
+    if group == GroupId::Directory && level.has(Feature::StationMirrors) {
         prefixes = Vec::from_iter((0..u8::MAX).map(|tag| vec![tag]));
         if let Some(station) = station {
             prefixes.retain(|prefix| !is_in(&OF_STATIONS, prefix));

@@ -7,6 +7,7 @@ use super::{Overlay, Reader, RowChange, Slotted, Unterminated, Value};
 use crate::audit::found_by::FoundBy;
 use crate::audit::sequences::Scope;
 use crate::base::ids::NodeId;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::crypto::origin::FIRST_YEAR;
 use crate::records::record::StoredRecord;
@@ -35,7 +36,7 @@ impl Overlay<'_> {
             self.changes
                 .insert(VERSIONS.key(&(dataset, id, before.version)), (before.version != version).then_some(bytes));
         }
-        if level >= Level::REPAIR {
+        if level.has(Feature::ExpiryIndex) {
             self.put(EXPIRY, &Filed::of(&record.header), &())?;
         }
         self.put_newest(record, level)
@@ -44,7 +45,7 @@ impl Overlay<'_> {
     fn put_newest(&mut self, record: &StoredRecord, level: Level) -> Read<()> {
         let (dataset, id) = (record.header.dataset, Slotted(record.header.id));
         let RowChange { key, value } = RECORDS.change(&(dataset, id), Some(record))?;
-        if level < Level::LEAN {
+        if !level.has(Feature::SingleNewestVersion) {
             self.changes.insert(VERSIONS.key(&(dataset, id, record.header.version)), value.clone());
         }
         self.changes.insert(key, value);

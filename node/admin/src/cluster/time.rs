@@ -7,7 +7,7 @@ use model::audit::event::EventKind;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::time::{GAP_MAX_MS, Hold, SLEW_MAX_MS};
 use model::command::later::Later;
 use model::command::time::ChangeTime;
@@ -70,12 +70,12 @@ impl ClusterService {
             );
             return Err(Invalid::new("set_back", text).into());
         }
-        if request.raise_level && directory.machine().level() < Level::INTEGRITY {
+        if request.raise_level && !directory.machine().level().has(Feature::GuardedTime) {
             if own.time.0.abs_diff(own.wall.0) <= SLEW_MAX_MS {
                 let text = "is only for a wrong time that prevents a log-on; use `portcullis upgrade raise`";
                 return Err(Invalid::new("raise_level", text.into()).into());
             }
-            let raise = message::RaiseLevelRequest { level: Level::INTEGRITY.0.into() };
+            let raise = message::RaiseLevelRequest { level: Feature::GuardedTime.level().0.into() };
             Box::pin(self.raise_level(admitted, raise)).await?;
         }
         let confirm = async {

@@ -16,7 +16,7 @@ use model::access::team::REFRESH_USER;
 use model::audit::event::{EventKind, Verdict};
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, NodeId, check_code, to_hex};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::crypto::certificate::{Bearer, CertificateName};
 use node_core::audit::Released;
 use node_core::gate::{Admitted, Gate, Need};
@@ -121,11 +121,11 @@ impl JoiningService {
     ) -> Result<message::JoinTokenResponse, ApiError> {
         // Below that level, the node that would have to admit the joiner may run a release that cannot.
         let level = self.shards.directory(admitted, |state| state.level()).await?;
-        if level < Level::REPAIR {
+        if !level.has(Feature::JoinTokens) {
             let text = format!(
                 "join tokens need feature level {}, and the cluster is at {level}: run `portcullis upgrade raise`, or \
                  start the node with --join and run `portcullis placement apply --add ADDRESS`",
-                Level::REPAIR
+                Feature::JoinTokens.level()
             );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }

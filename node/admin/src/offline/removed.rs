@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use model::base::ids::{GroupId, RecordId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::screening::screen::Hit;
 use node_core::cluster::scale::removed_changes::{Adoptions, HEIR, RemovedChanges, RemovedWithChanges};
 use node_core::runtime::error::ApiError;
@@ -43,7 +43,7 @@ impl IslandService {
         }
         // After the directory was read: a copy from before a removal may have only a part of the saved changes.
         heir.linearize(DEADLINE).await?;
-        if heir.machine().level() < Level::NATIONAL {
+        if !heir.machine().level().has(Feature::RemovalWithIslands) {
             return Ok(Adoptions::new());
         }
         let mut saved = heir.query(&RemovedWithChanges {}).await?;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::ailment::Ailments;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use model::cluster::overview::{Backup, NodeState, Observed, ObservedGroup, ObservedNode, RepairState};
 use model::cluster::placement::Site;
@@ -43,7 +44,7 @@ pub(super) async fn cluster(groups: &Groups, ports: Ports) -> Result<Observed, G
     let (directory, layout) = (groups.get(GroupId::Directory)?, groups.layout()?);
     let (known, exempt, level) = directory.read(|state| Ok((state.nodes()?, exempt(state)?, state.level()?)))?;
     let repair = match directory.read(|state| REPAIR.get(state.0, &()))? {
-        _ if level < Level::REPAIR => RepairState::Off,
+        _ if !level.has(Feature::AutomaticRepair) => RepairState::Off,
         Some(repair) if repair.is_paused => RepairState::Paused,
         _ => RepairState::On,
     };
@@ -106,13 +107,13 @@ async fn member(
         (false, false) => NodeState::Up,
     };
     // A version without mirrors does not list its replicas: it has one of every group.
-    let held = if Level::told(reply.level) < Level::SHARDS { &reply.groups } else { &reply.replicas };
+    let held = if Level::told(reply.level).has(Feature::PartialReplication) { &reply.replicas } else { &reply.groups };
     let replicas: BTreeSet<GroupId> = held.iter().copied().filter_map(GroupId::from_number).collect();
     let backups = match replicas.is_empty() {
         true => None,
         false => backups(directory, level, (node, address.clone()), node == router.me(), &reply).await,
     };
-    let (ailments, owes_report) = (Ailments(reply.ailments), Level::told(reply.level) >= Level::INTEGRITY);
+    let (ailments, owes_report) = (Ailments(reply.ailments), Level::told(reply.level).has(Feature::HealthReports));
     let site = Site { region: reply.region, zone: reply.zone, port: site.port };
     (node, ObservedNode { replicas, backups, ailments, owes_report, ..ObservedNode::new(address, site, state) })
 }
@@ -139,7 +140,7 @@ async fn backups(
 ) -> Option<BTreeMap<GroupId, Backup>> {
     let ages = if is_this_node {
         directory.own_backup_ages().ok()
-    } else if level >= Level::REPAIR {
+    } else if level.has(Feature::BackupAges) {
         tokio::time::timeout(PROBE, directory.backup_ages_of(peer, PROBE)).await.ok().and_then(Result::ok)
     } else {
         None

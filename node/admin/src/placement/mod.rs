@@ -14,7 +14,7 @@ use model::audit::groups::Added;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, NodeId};
 use model::base::limits::AUDIT_GROUPS_MAX;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::placement::repair::Repair;
 use model::cluster::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, holders_for};
 use model::command::Command;
@@ -178,7 +178,7 @@ impl PlacementService {
     fn repair_state(&self) -> Result<Option<Repair>, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let repair = directory.read(|state| REPAIR.get(state.0, &()))?.unwrap_or_default();
-        Ok((directory.machine().level() >= Level::REPAIR).then_some(repair))
+        Ok(directory.machine().level().has(Feature::AutomaticRepair).then_some(repair))
     }
 
     /// Stores a placement, and then whether its number of voters holds for the directory too.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::base::ids::GroupId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::placement::repair::PAUSED;
 use model::command::repair::Change;
 use model::storage::tables::REPAIR;
@@ -48,9 +48,9 @@ impl PlacementService {
         drop(directory.linearize(STATUS_WAIT).await);
         let (repair, applied) =
             directory.read(|state| Ok((REPAIR.get(state.0, &())?.unwrap_or_default(), state.placement()?)))?;
-        let (is_on, mut status) = (directory.machine().level() >= Level::REPAIR, directory.status());
+        let (is_on, mut status) = (directory.machine().level().has(Feature::AutomaticRepair), directory.status());
         let waits = match status.leader.and_then(|leader| status.addresses.remove_entry(&leader)) {
-            _ if !is_on => format!("it needs feature level {}", Level::REPAIR),
+            _ if !is_on => format!("it needs feature level {}", Feature::AutomaticRepair.level()),
             None => "the directory has no leader".to_string(),
             Some(leader) => match self.groups.inventory_of(leader, PROBE).await {
                 Ok(inventory) if repair.is_paused => inventory.repair_waits,

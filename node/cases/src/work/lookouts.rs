@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::base::ids::{GroupId, RecordId, UserId};
 use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::records::life::{Due, NoticeKind};
 use node_core::records::notices::Mailboxes;
 use node_core::runtime::error::ApiError;
@@ -33,7 +33,7 @@ impl Scanner {
         let (routing, query) = (self.groups.routing()?, DueLookouts { by: self.now().after(LAPSING_MS + MARGIN_MS) });
         let due = routing.query_all(&query).await?.concat();
         // Use the directory's level: a records replica that is behind shows a lower one, which would hide every edit.
-        let holds_edits = self.groups.get(GroupId::Directory)?.machine().level() >= Level::VERDICT;
+        let holds_edits = self.groups.get(GroupId::Directory)?.machine().level().has(Feature::ApprovedEdits);
         let edited = if holds_edits { self.store.pending_edits(None, LIST_LOOKED_AT_MAX).await? } else { Vec::new() };
         let edited = BTreeSet::from_iter(edited);
         let ids: BTreeSet<RecordId> = due.iter().map(|it| it.id).chain(edited.iter().copied()).collect();

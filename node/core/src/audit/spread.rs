@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use model::base::ids::GroupId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::storage::tables::HOME_LOGS;
 use raft::error::GroupError;
@@ -25,7 +25,7 @@ pub(crate) async fn keep(groups: Groups, group: Group, stopping: CancellationTok
 }
 
 fn is_ready(group: &Group) -> bool {
-    group.machine().level() >= Level::SHARDS && group.status().leader.is_some()
+    group.machine().level().has(Feature::SpreadChangeEvents) && group.status().leader.is_some()
 }
 
 async fn step(groups: &Groups, group: &Group) -> Result<(), GroupError> {

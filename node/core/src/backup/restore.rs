@@ -14,6 +14,7 @@ use model::audit::note::Note;
 use model::base::ids::{Epoch, GroupId, NodeId, RequestId, Token};
 use model::base::limits::PAGE_MAX;
 use model::cluster::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
+use model::cluster::feature::Feature;
 use model::cluster::info::NodeInfo;
 use model::cluster::level::Level;
 use model::command::envelope::Caller;
@@ -401,7 +402,7 @@ pub(super) fn approval(restoring: &Restoring, ring: &Keyring, (plan, note): (&Pl
             signers.into_iter().map(|it| Caller { user: it.user, agency: it.agency, ..callers[0].clone() }).collect();
     }
     // Nodes of an earlier release may restore the same plan, and must store the same events.
-    let has_level = restoring.read(GroupId::Directory, |state| state.level())? >= Level::INTEGRITY;
+    let has_level = restoring.read(GroupId::Directory, |state| state.level())?.has(Feature::TakeBack);
     let tokens = Vec::from_iter(has_level.then(|| plans_token(&ring)));
     callers
         .iter()

@@ -10,6 +10,7 @@ use futures_util::future::join_all;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::base::ids::{GroupId, NodeId, RequestId};
 use model::base::time::{Clock, Entropy};
+use model::cluster::feature::Feature;
 use model::cluster::layout::Layout;
 use model::cluster::level::Level;
 use model::cluster::placement::{Applied, Cluster, Course, Found, Members, Next, Report, Site, Step, foresee, next};
@@ -207,7 +208,7 @@ impl Reconciler {
             Next::Wait(..) => return Ok(false),
             Next::Reached => {
                 // Repair changes a placement without changing its id.
-                let reached = match directory.machine().level() >= Level::REPAIR {
+                let reached = match directory.machine().level().has(Feature::AutomaticRepair) {
                     true => Change::Reached(applied).into(),
                     false => Command::PlacementReached(applied.id),
                 };

@@ -7,7 +7,7 @@ use model::access::session::Session;
 use model::audit::merkle::Hash;
 use model::base::ids::UserId;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use raft::error::GroupError;
 use raft::group::Group;
@@ -27,7 +27,7 @@ queries! {
 
 /// Whether this node's copy of the directory has only one station's sessions and quotas.
 pub(super) fn is_partial(directory: &Group) -> bool {
-    directory.is_mirror() && directory.machine().level() >= Level::NATIONAL
+    directory.is_mirror() && directory.machine().level().has(Feature::StationMirrors)
 }
 
 /// A user's sessions, no older than this node's copy of the directory.

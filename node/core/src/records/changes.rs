@@ -10,7 +10,7 @@ use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::{Epoch, RecordId, SlotId};
 use model::base::limits::{LIST_LOOKED_AT_MAX, SLOTS};
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::records::change_log::{KEPT, LoggedChange, ring_key};
 use model::records::record::{Dataset, RecordKind, StoredRecord};
@@ -173,8 +173,8 @@ impl ChangeLog<'_> {
 }
 
 fn require_log(share: &Share) -> Result<()> {
-    if share.group().read(|state| state.level())? < Level::INTERFACES {
-        let text = format!("the change log needs feature level {} in {}", Level::INTERFACES, share.id());
+    if !share.group().read(|state| state.level())?.has(Feature::ChangeLog) {
+        let text = format!("the change log needs feature level {} in {}", Feature::ChangeLog.level(), share.id());
         return Err(Refusal::new(RefusalCode::WrongState, text).into());
     }
     Ok(())

@@ -1,7 +1,7 @@
 //! Reads the marks and journals of imports. They grow with every document, so from feature level 13 no mirror has them.
 
 use model::base::ids::{ImportId, RecordId, SourceList};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::records::source::JournalEntry;
 use model::storage::Page;
@@ -77,5 +77,7 @@ pub async fn ask_group<Q: Query>(group: &Group, query: &Q) -> Result<Q::Output, 
 /// Reads locally below level 13, where every copy has the rows and a replica may not know the queries.
 fn below_repair<T>(group: &Group, read: impl FnOnce() -> Result<T, GroupError>) -> Option<Result<T, GroupError>> {
     // The level may be raised between the check and the read.
-    (group.machine().level() < Level::REPAIR).then(read).filter(|it| !matches!(it, Err(GroupError::NoReplica { .. })))
+    (!group.machine().level().has(Feature::MirrorsWithoutImports))
+        .then(read)
+        .filter(|it| !matches!(it, Err(GroupError::NoReplica { .. })))
 }

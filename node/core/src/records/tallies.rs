@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use model::base::ids::{RecordId, SlotId, Token};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::tally::TallyCrossings;
 use model::command::{Command, Outcome};
 use model::records::crossing::Crossing;
@@ -54,7 +54,7 @@ impl Records {
         }
         let (level, slots) = share.read(|state| Ok((state.level()?, state.untallied(share.slots())?)))?;
         // Below this level, an older node can still write a crossing without a token.
-        if level < Level::CASES || slots.is_empty() {
+        if !level.has(Feature::Reports) || slots.is_empty() {
             return Ok(());
         }
         let (mut command, mut read) = (TallyCrossings::default(), 0);

@@ -1,7 +1,7 @@
 //! Limits how many lookouts and documents an interface removes or weakens in a day.
 
 use model::access::interface::ItemKind;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::records::case::Day;
 use model::records::source::limit::default_allowance;
 use node_core::records::entries::{Batch, Expect, is_conflict};
@@ -29,7 +29,7 @@ impl InterfaceService {
     /// can use up the limit but never exceed it.
     pub(super) async fn reserve_changes(&self, link: &Link, wanted: u32) -> Result<Reserved> {
         let (declared, state) = (link.declaration.change_limit, state_of(&link.declaration.name));
-        if wanted == 0 || (declared == 0 && self.writer.level()? < Level::INTEGRITY) {
+        if wanted == 0 || (declared == 0 && !self.writer.level()?.has(Feature::DailyLimits)) {
             return Ok(Reserved { granted: wanted, limit: declared });
         }
         let today = Day::of(link.admitted.at).0;

@@ -3,7 +3,7 @@
 use edifact::{Input, MessageType, Received};
 use model::base::error::Invalid;
 use model::base::ids::GroupId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::screening::manifest::{Boarding, Flight, Message, Passenger};
 use node_core::gate::Admitted;
 use node_core::runtime::error::{ApiError, Result};
@@ -86,7 +86,8 @@ impl ManifestService {
             response.warnings.push(TEST.into());
             test_results(&message)
         } else {
-            let is_upgraded = self.groups.get(GroupId::Directory)?.read(|state| state.level())? >= Level::VERDICT;
+            let is_upgraded =
+                self.groups.get(GroupId::Directory)?.read(|state| state.level())?.has(Feature::ReturnAddresses);
             let address = return_address(&received.parties, origin.sender);
             let flight = |flight: &mut Flight| merge(flight, (received, &message), admitted.at, is_upgraded);
             let entry = |entry: &mut Passenger, is_new: bool| match received.manifest.message_type {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use model::base::ids::{GroupId, RecordId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::envelope::Caller;
 use model::screening::manifest::Listing;
 use node_core::runtime::error::Result;
@@ -110,7 +110,7 @@ impl ManifestScreening {
     /// an upgrade that node watches all.
     fn watches(&self, group: &Group) -> bool {
         let Ok(directory) = self.groups.get(GroupId::Directory) else { return false };
-        let watcher = if directory.machine().level() < Level::VERDICT { directory } else { group };
+        let watcher = if directory.machine().level().has(Feature::FlightWatchByGroup) { group } else { directory };
         watcher.leads() && is_up(group)
     }
 

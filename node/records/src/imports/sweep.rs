@@ -6,7 +6,7 @@ use std::time::Duration;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId};
 use model::base::limits::DEADLINE_MAX_MS;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::command::import::ImportSweep;
 use model::command::later::Later;
@@ -78,7 +78,7 @@ impl ImportService {
                 after,
                 event: self.import_event(&admitted, running)?,
             };
-            let command = if self.groups.get(group)?.machine().level() >= Level::INTEGRITY {
+            let command = if self.groups.get(group)?.machine().level().has(Feature::DailyLimits) {
                 let most = counted.saturating_sub(progress.removed);
                 Command::from(Later::LimitedSweep(Box::new(LimitedSweep { sweep, most })))
             } else {

@@ -11,7 +11,7 @@ use model::audit::event::{Term, UNCHECKED};
 use model::base::error::Invalid;
 use model::base::ids::{Purpose, RecordId, RequestId};
 use model::base::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, LOOK_BACK_NOTICES_MAX, NOTICES_QUEUE_MAX};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Outcome;
 use model::command::notices::{Met, owner};
 use model::records::life::NoticeKind;
@@ -260,7 +260,8 @@ impl InquiryService {
         // Before the writer is notified, the crossings are charged, accounted for and audited as if the writer had
         // queried them.
         reader.request = self.gate.request_id();
-        if is_shortened && self.shards.routing()?.holder(id.slot())?.read(|state| state.level())? >= Level::CALIBRATION
+        if is_shortened
+            && self.shards.routing()?.holder(id.slot())?.read(|state| state.level())?.has(Feature::IncompleteLookBacks)
         {
             let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);
             met.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });

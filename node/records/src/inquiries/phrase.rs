@@ -9,7 +9,7 @@ use model::base::error::Invalid;
 use model::base::ids::GroupId;
 use model::base::text::text;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::identity::ssn;
 use model::records::case::CaseState;
 use model::records::lookout::Lookout;
@@ -127,7 +127,7 @@ impl InquiryService {
                 .unchecked_input
                 .extend(self.searcher.list_gap(admitted)?.map(|gap| format!("lists: {}", gap.cause())));
             let level = self.groups.get(GroupId::Directory)?.machine().level();
-            findings.unchecked.extend((level < Level::INTEGRITY).then_some(OLDER_NODES));
+            findings.unchecked.extend((!level.has(Feature::AddressSearch)).then_some(OLDER_NODES));
         }
         let scopes = self.text_scopes(&viewer, &kinds, from);
         let (search, begun) = (Search { scopes, ..search }, Instant::now());

@@ -9,7 +9,7 @@ use model::audit::event::{EventKind, EventPayload};
 use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::edit_lookout::{DecideEdit, EditDecision};
 use model::command::later::Later;
@@ -58,7 +58,7 @@ impl LookoutService {
     /// Whether the group of a lookout holds edits for approval.
     pub(super) fn holds_edits(&self, id: RecordId) -> Result<bool, ApiError> {
         let routing = self.shards.routing()?;
-        Ok(routing.holder(id.slot())?.group().read(|state| state.level())? >= Level::VERDICT)
+        Ok(routing.holder(id.slot())?.group().read(|state| state.level())?.has(Feature::ApprovedEdits))
     }
 
     /// The pending edit of a lookout that was just read. If it is newer than the lookout, the log refuses whatever is
@@ -130,7 +130,7 @@ impl LookoutService {
         let (size, after) = (page_size(request.page_size)?, self.reader.page_position(&request.page_token)?);
         let mut holds_edits = true;
         for share in self.shards.current(admitted).await?.shares() {
-            holds_edits &= share.group().read(|state| state.level())? >= Level::VERDICT;
+            holds_edits &= share.group().read(|state| state.level())?.has(Feature::ApprovedEdits);
         }
         let ids = if holds_edits { self.store.pending_edits(after, LIST_LOOKED_AT_MAX).await? } else { Vec::new() };
         let mut next = ids.last().copied().filter(|_| ids.len() == LIST_LOOKED_AT_MAX);

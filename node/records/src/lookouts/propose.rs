@@ -6,7 +6,7 @@ use model::audit::event::{ChangeKind, EventDraft};
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{PAGE_MAX, REASON_CHARS_MAX};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::advance::{AdvanceLookout, request_of};
 use model::command::edit_lookout::ProposeEdit;
 use model::command::later::Later;
@@ -37,7 +37,7 @@ fn cannot_hold(what: &str) -> ApiError {
     let text = format!(
         "{what} needs a second person. That needs feature level {} (`portcullis upgrade status`) and approval of any \
          edit made below it. In an emergency, a supervisor can take the lookout off primary with a reason",
-        Level::VERDICT
+        Feature::ApprovedEdits.level()
     );
     Refusal::new(RefusalCode::SecondPerson, text).into()
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use model::base::codec;
 use model::base::ids::{GroupId, SlotId, from_hex, to_hex};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::storage::tables::{FENCE, SCRUB_ORDER};
 use node_core::runtime::env::{Indexes, Work};
@@ -178,7 +178,7 @@ impl Step {
         let Open { mut index, progress, next_slot } = open.map_or_else(|| self.open(), Ok)?;
         let origin = self.indexes.origin(self.group.id())?;
         let read = self.group.read(|state| {
-            if state.level()? < Level::INTERFACES {
+            if !state.level()?.has(Feature::ChangeLog) {
                 return Ok(None);
             }
             let fence = FENCE.get(state.0, &())?.map_or(0, |fence| fence.purge);

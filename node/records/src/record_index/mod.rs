@@ -10,7 +10,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use model::base::codec;
 use model::base::ids::{GroupId, RecordId, SlotId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use node_core::records::Records;
 use node_core::runtime::error::ApiError;
@@ -67,7 +67,7 @@ impl RecordIndexes {
         let Published { snapshot, progress } = self.published(group);
         let pending = match self.origin(group) {
             Err(error) => return Ok(Err(error)),
-            Ok(_) if state.level()? < Level::INTERFACES => None,
+            Ok(_) if !state.level()?.has(Feature::ChangeLog) => None,
             Ok(origin) => Some(Pending::read(state, (&progress, origin), (*slots, SlotId(0)), SEARCH_BUDGET)?),
         };
         Ok(self.answer(&snapshot, slots, pending, search))
@@ -82,7 +82,10 @@ impl RecordIndexes {
     ) -> Result<Vec<u8>, ApiError> {
         let search: Search = codec::payload(search).map_err(internal)?;
         let candidates = match pending {
-            None => Candidates { lists: Vec::new(), gap: Some(format!("needs feature level {}", Level::INTERFACES)) },
+            None => Candidates {
+                lists: Vec::new(),
+                gap: Some(format!("needs feature level {}", Feature::ChangeLog.level())),
+            },
             Some(pending) => {
                 let (recent, cleared) = (self.entries(&pending)?, BTreeSet::from_iter(&pending.cleared));
                 let is_current = |id: RecordId| {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::{GroupId, SourceList};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::import::ImportBegin;
 use model::command::later::Later;
 use model::command::source::{ImportStep, TrackImport, held};
@@ -84,17 +84,17 @@ impl SourceRuns {
     }
 
     fn has_sources_level(&self, group: GroupId) -> Result<bool, ApiError> {
-        Ok(self.groups.get(group)?.read(|state| state.level())? >= Level::SOURCES)
+        Ok(self.groups.get(group)?.read(|state| state.level())?.has(Feature::Sources))
     }
 
-    async fn has_level(&self, admitted: &Admitted, level: Level) -> Result<bool, ApiError> {
+    async fn has_feature(&self, admitted: &Admitted, feature: Feature) -> Result<bool, ApiError> {
         let known = self.groups.get(GroupId::Directory)?.read(|state| state.level())?;
-        Ok(known >= level || self.shards.directory(admitted, |state| state.level()).await? >= level)
+        Ok(known.has(feature) || self.shards.directory(admitted, |state| state.level()).await?.has(feature))
     }
 
     /// Whether every source has a daily limit, from which weakenings are claimed.
     pub(super) async fn is_guarded(&self, admitted: &Admitted) -> Result<bool, ApiError> {
-        self.has_level(admitted, Level::INTEGRITY).await
+        self.has_feature(admitted, Feature::DailyLimits).await
     }
 
     /// Records a step and returns the latest run. None: the cluster's feature level is too low.
@@ -104,7 +104,7 @@ impl SourceRuns {
         running: &ActiveImport,
         step: ImportStep,
     ) -> Result<Option<RunNumber>, ApiError> {
-        if !self.has_level(admitted, Level::SOURCES).await? {
+        if !self.has_feature(admitted, Feature::Sources).await? {
             return Ok(None);
         }
         let command = TrackImport { source: running.source.clone(), import: running.import, step };

@@ -19,7 +19,7 @@ use model::audit::event::{EventKind, EventPayload};
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId};
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::records::case::Day;
 use model::records::record::{Dataset, RecordHeader, StoredRecord};
 use model::records::report::{Query, ReportKind, Sheet};
@@ -107,8 +107,9 @@ impl ReportService {
         if !["", "csv", "xlsx"].contains(&saved_as) {
             return Err(Invalid::new("saved_as", "must be csv or xlsx".into()).into());
         }
-        if self.groups.get(GroupId::Directory)?.read(|state| state.level())? < Level::CASES {
-            let reason = format!("needs feature level {}: finish the upgrade (`portcullis upgrade`)", Level::CASES);
+        if !self.groups.get(GroupId::Directory)?.read(|state| state.level())?.has(Feature::Reports) {
+            let reason =
+                format!("needs feature level {}: finish the upgrade (`portcullis upgrade`)", Feature::Reports.level());
             return Err(Invalid::new("report", reason).into());
         }
         // A node that is cut off must fail early, so that the client has time for another.

@@ -17,7 +17,7 @@ use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::RecordId;
 use model::base::limits::COMMENT_CHARS_MAX;
 use model::base::text::text;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::retention::order::{Order, OrderRetention};
 use model::records::case::Day;
@@ -152,8 +152,9 @@ impl RetentionService {
     async fn current_schedule(&self, admitted: &Admitted) -> Result<Schedule> {
         let (level, schedule) =
             self.shards.directory(admitted, |state| Ok((state.level()?, state.schedule()?))).await?;
-        if level < Level::CASES {
-            let text = format!("retention needs feature level {}, and the cluster is at {level}", Level::CASES);
+        if !level.has(Feature::Retention) {
+            let text =
+                format!("retention needs feature level {}, and the cluster is at {level}", Feature::Retention.level());
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }
         Ok(schedule)

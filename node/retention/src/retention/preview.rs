@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use model::audit::event::ResultRef;
 use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::records::case::Day;
 use model::records::retention::{Class, PurgeScope};
 use model::storage::expiry::{Filed, Reach};
@@ -75,7 +75,7 @@ impl RetentionService {
         let sight = Sight::of(self, admitted);
         let (size, from) = (page_size(request.page_size)?, self.preview_place(&request.page_token)?);
         let (counts_only, survey) = (request.counts_only, self.retention_survey(admitted, scope.on).await?);
-        let has_index = self.shards.directory(admitted, |state| state.level()).await? >= Level::REPAIR;
+        let has_index = self.shards.directory(admitted, |state| state.level()).await?.has(Feature::ExpiryIndex);
         // On a busy node a full page would outlast the request, and so would every retry.
         let ends = Instant::now() + admitted.left()? / 2;
         let page = self.run_survey(async move {

@@ -15,6 +15,7 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::RoleId;
 use crate::base::limits::ASSIGN_MAX;
 use crate::base::text::bounded;
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::command::people::ground::{Actor, Step, denied, facts, known, unfit};
 use crate::records::record::Stamp;
@@ -86,7 +87,7 @@ fn new_functions(view: &dyn View, account: &Profile, id: &RoleId) -> Step<BTreeS
         return Err(Invalid::new("role", "is only for control officers, who grant roles to other users".into()).into());
     }
     let role = view.role(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no role {id}")))?;
-    if let Some(other) = role.functions.iter().find(|it| Level::of_function(**it) < Level::CASES) {
+    if let Some(other) = role.functions.iter().find(|it| !Level::of_function(**it).has(Feature::ExtensionFunctions)) {
         return Err(Invalid::new(
             "role",
             format!("has {other}; it may have only functions of feature level 8 or later"),

@@ -11,7 +11,7 @@ use crate::base::ids::UserId;
 use crate::base::limits::AUTHORITY_CHARS_MAX;
 use crate::base::text::text;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::people::ground::{Actor, Done, Step, agency, denied, put_profile, target, unfit};
 use crate::command::people::user::StandingFact;
 use crate::records::record::Stamp;
@@ -77,7 +77,7 @@ pub fn record(view: &dyn View, actor: &Actor, user: &UserId, fact: &Fact, expect
             file.proposed = None;
         }
         Fact::Verification(_) => {
-            if view.level()? < Level::INTERFACES {
+            if !view.level()?.has(Feature::Verifications) {
                 return Err(unfit(RefusalCode::WrongState, "a verification needs feature level 9"));
             }
         }
@@ -115,7 +115,7 @@ pub fn renew(profile: &mut Profile, result: &TestResult) {
 /// The history that a change of eligibility leaves (F17).
 pub fn history_of(view: &dyn View, actor: &Actor, before: &Profile, change: &StandingFact) -> Step<Vec<Write>> {
     let mut writes = Vec::new();
-    if view.level()? < Level::CASES {
+    if !view.level()?.has(Feature::PersonnelFiles) {
         return Ok(writes);
     }
     let pass =

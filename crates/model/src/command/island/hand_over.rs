@@ -11,10 +11,10 @@ use crate::base::ids::NodeId;
 use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::ISLAND_GAPS_MAX;
 use crate::base::time::UnixMillis;
+use crate::cluster::feature::Feature;
 use crate::cluster::island::{
     Chain, Episode, Place, ReadChain, SpooledEvent, Taken, Unjudged, carries_decision, is_judged, take,
 };
-use crate::cluster::level::Level;
 use crate::command::Outcome;
 use crate::command::append::{append_from, refused_elsewhere};
 use crate::command::decide::Context;
@@ -112,7 +112,7 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
         if is_judged(header) {
             writes.push(Write::PutUnjudged(index, Unjudged { node, episode: own.number }));
         }
-        if carries_decision(header) && view.level()? >= Level::CASES {
+        if carries_decision(header) && view.level()?.has(Feature::OfflineDecisions) {
             writes.push(UNDELIVERED.put(&index, &())?);
         }
         let Place { sequence: after, head } = entry.before;

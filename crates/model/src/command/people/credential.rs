@@ -5,7 +5,7 @@ use crate::access::people::credential::{ENROLMENT_MS, Enrolment};
 use crate::access::people::profile::Profile;
 use crate::access::people::{Agency, Credential, Signatures, SigningKey};
 use crate::base::error::{Invalid, RefusalCode};
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::people::ground::{Actor, Step, unfit};
 use crate::command::people::passkey::drop_all;
 use crate::command::people::user::UserChange;
@@ -24,7 +24,7 @@ pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
 /// Allowed for the same officers. A control officer's own account needs two people (`team::consent`). Its holder can be
 /// one of them from feature level 15, or as an administrator of a small team.
 fn may_reset(view: &dyn View, actor: &Actor, account: &Profile) -> Step<()> {
-    let takes_two = view.level()? >= Level::INTEGRITY || view.state().is_small_team_administrator(&account.user)?;
+    let takes_two = view.level()?.has(Feature::OwnResets) || view.state().is_small_team_administrator(&account.user)?;
     if actor.profile.user == account.user && takes_two {
         return Ok(());
     }

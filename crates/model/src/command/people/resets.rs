@@ -4,7 +4,7 @@ use crate::access::people::Profile;
 use crate::access::reset::{ResetKind, Resets};
 use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::people::user::UserChange;
 use crate::records::record::Stamp;
 use crate::storage::tables::RESETS;
@@ -37,7 +37,7 @@ pub(super) fn of_passkey(view: &dyn View, user: &UserId, now: UnixMillis) -> Rea
 }
 
 fn record(view: &dyn View, user: &UserId, add: impl FnOnce(&mut Resets)) -> Read<Option<Write>> {
-    if view.level()? < Level::INTEGRITY {
+    if !view.level()?.has(Feature::ResetHistory) {
         return Ok(None);
     }
     let mut resets = RESETS.read(view, user)?.unwrap_or_default();

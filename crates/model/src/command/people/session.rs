@@ -13,7 +13,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::{PortId, RecordId, UserId};
 use crate::base::limits::SEEN_MAX;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
@@ -87,7 +87,7 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
     }
     let current = banner_digest();
     // Replicas of earlier releases refuse the banner of the screening profile.
-    let banner = (command.banner == current || view.level()? >= Level::INTEGRITY).then_some(command.banner);
+    let banner = (command.banner == current || view.level()?.has(Feature::ScreeningProfile)).then_some(command.banner);
     may_begin(&principal, &command.station, banner, current).map_err(|denial| match denial {
         Denial::Consent => refuse(denial, "the banner in force was not acknowledged; read it and log on again"),
         _ => refuse(denial, "this is no station of the account's"),

@@ -17,7 +17,7 @@ use crate::base::caller::Caller;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{RecordId, RoleId, UserId};
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, Stop, denied, entitled, known, unfit};
@@ -41,7 +41,7 @@ pub(in crate::command) struct Gated {
 /// None if one person is enough for this command.
 pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Step<Option<Gated>> {
     let Some(caller) = envelope.caller.as_ref() else { return Ok(None) };
-    if view.level()? < Level::INTEGRITY {
+    if !view.level()?.has(Feature::TwoPersonAccess) {
         return Ok(None);
     }
     // Only a node without authentication lets in a caller of an unknown agency, and it has nobody who could approve.
@@ -162,7 +162,7 @@ fn granted(view: &dyn View, now: UnixMillis, account: &UserId) -> Step<Vec<Funct
 
 /// Whether this person needs a second one to set an account's password or signing key. A grant that waits counts too.
 pub(in crate::command) fn is_guarded(view: &dyn View, now: UnixMillis, who: &UserId, account: &UserId) -> Step<bool> {
-    if view.level()? < Level::INTEGRITY {
+    if !view.level()?.has(Feature::TwoPersonAccess) {
         return Ok(false);
     }
     let is_awaited = open(view, now)?.iter().any(|it| it.bundle.users().contains(&account));

@@ -11,7 +11,7 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{RecordId, UserId};
 use crate::base::text::bounded;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
@@ -130,8 +130,11 @@ fn second(first: &Stamp, by: &Stamp) -> Step<()> {
 
 /// The newest purge of a track. Below feature level 13 all purges share one.
 fn newest_purge(view: &dyn View, track: Track) -> Read<Option<Purge>> {
-    let newest =
-        if view.level()? < Level::REPAIR { view.state().last_purge() } else { view.state().newest_purge(track) };
+    let newest = if view.level()?.has(Feature::PurgesByGroup) {
+        view.state().newest_purge(track)
+    } else {
+        view.state().last_purge()
+    };
     newest.map_err(unreadable)
 }
 
@@ -191,7 +194,7 @@ fn start_purge(view: &dyn View, envelope: &Envelope, schedule: u64, scope: &Purg
     let (scope, request) = (scope.clone(), envelope.request);
     let purge = Purge { number, scope, schedule, request, ordered, stopped: false, finished: None, incomplete: false };
     let mut writes = ledger::record(view, vec![Fact::Purge(purge)])?;
-    if view.level()? >= Level::REPAIR {
+    if view.level()?.has(Feature::PurgesByGroup) {
         writes.push(PURGE_STAGES.put(&number, &PurgeStage::FIRST)?);
     }
     Ok((writes, number, ChangeKind::Created))
@@ -207,7 +210,7 @@ pub fn start_manifest_purge(
 ) -> Read<Effects> {
     let StartManifestPurge { on, by, event } = command;
     for &track in Track::ALL {
-        let overtakes = track == Track::Ordered && view.level()? >= Level::REPAIR;
+        let overtakes = track == Track::Ordered && view.level()?.has(Feature::PurgesByGroup);
         let last = newest_purge(view, track)?.filter(|last| !overtakes || last.stopped || last.finished.is_some());
         if last.is_some_and(|last| last.scope.on >= *on && last.scope.includes(Class::Manifest)) {
             return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
@@ -274,7 +277,7 @@ pub fn finish(view: &dyn View, context: Context, command: &FinishRetention) -> R
     match command.finished {
         Finished::Purge((number, incomplete)) => {
             if let Some(purge) = PURGES.read(view, &number)?.filter(|purge| purge.finished.is_none()) {
-                let by_groups = view.level()? >= Level::REPAIR;
+                let by_groups = view.level()?.has(Feature::PurgesByGroup);
                 if by_groups && view.state().purge_stage(number).map_err(unreadable)?.pass != Pass::Closed {
                     let text = format!("the groups have taken over purge {number}, and have not finished it");
                     return Ok(Effects::refused(RefusalCode::WrongState, text));

@@ -12,7 +12,7 @@ use crate::access::two_person::approves;
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{RecordId, Token, UserId};
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::Command;
 use crate::command::envelope::Envelope;
 use crate::command::people::api_key::IssueApiKey;
@@ -104,7 +104,7 @@ fn gives_identity(view: &dyn View, now: UnixMillis, caller: &UserId, command: &C
             UserChange::SigningKey(key) if is_guarded(view, now, caller, user)? => sensitive("signing-key", user, key),
             _ => Ok(None),
         },
-        Command::IssueApiKey(IssueApiKey { terms, .. }) if view.level()? >= Level::INTEGRITY => {
+        Command::IssueApiKey(IssueApiKey { terms, .. }) if view.level()?.has(Feature::TwoPersonAccess) => {
             let agreements = view.agreements(&terms.agency)?;
             let mut links = agreements.iter().filter(|it| it.terms.systems.iter().any(|it| it.system == terms.system));
             let can_approve = links.any(|it| it.terms.functions.iter().copied().any(approves));

@@ -13,7 +13,7 @@ use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{RecordId, RoleId, UserId};
 use crate::base::limits::ASSIGN_MAX;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::people::ground::{Actor, Done, Step, Stop, denied, put_profile, unfit};
 use crate::records::change::ChangeKind;
@@ -69,7 +69,7 @@ pub(in crate::command) fn founded(
     let has_all =
         |it: &&Profile| agency.is_national(&it.user) && it.roles.contains_key(&role.id) && it.assign == rights;
     let administrators: BTreeSet<UserId> = founders.iter().filter(has_all).map(|it| it.user.clone()).collect();
-    if administrators.is_empty() || view.level()? < Level::REPAIR {
+    if administrators.is_empty() || !view.level()?.has(Feature::SmallTeams) {
         return Ok(None);
     }
     Ok(Some(TEAM.put(&(), &Team { administrators, version: 1, ..Team::default() })?))

@@ -26,7 +26,7 @@ use crate::access::team::Team;
 use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::people::ground::{Actor, Done, Step, Stop, denied, entitled, known, unfit};
 use crate::storage::tables::TEAM;
@@ -44,7 +44,7 @@ pub(in crate::command) fn national_officer(view: &dyn View, user: &UserId, now: 
 
 /// Two different national control officers.
 fn pair(view: &dyn View, users: [&UserId; 2], now: UnixMillis) -> Step<[Actor; 2]> {
-    if view.level()? < Level::REPAIR {
+    if !view.level()?.has(Feature::SmallTeams) {
         let text = "this needs feature level 13; see `portcullis upgrade status`";
         return Err(unfit(RefusalCode::WrongState, text));
     }

@@ -6,7 +6,7 @@ use crate::access::people::{AccountState, Profile, SigningKey};
 use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::command::Command;
 use crate::command::people::ground::{Step, unfit};
 use crate::command::people::user::{ChangeUser, StandingFact, UserChange};
@@ -69,7 +69,7 @@ pub fn verifying_key(
     if let Command::ChangeUser(ChangeUser { user, change: UserChange::SigningKey(key), .. }) = command
         && user == statement.user
         && let Some(signature) = signature
-        && (state.level()? >= Level::INTEGRITY || state.is_small_team_administrator(user)?)
+        && (state.level()?.has(Feature::OwnResets) || state.is_small_team_administrator(user)?)
         && signature.holds(key, statement)
     {
         let enrolled = Stamp { by: user.clone(), at: signature.at };

@@ -1,7 +1,7 @@
 //! Reads of sources, their marks and their journals.
 
 use crate::base::ids::{AgencyId, ImportId, RecordId, SourceList};
-use crate::cluster::level::Level;
+use crate::cluster::feature::Feature;
 use crate::records::source::ImportState;
 use crate::records::source::limit::LimitedSource;
 use crate::records::source::review::SourceReview;
@@ -52,7 +52,7 @@ impl State<'_> {
     #[doc(hidden)]
     pub fn limited(&self, state: SourceState) -> Result<LimitedSource> {
         let guard = SOURCE_GUARDS.get(self, &(state.agency.clone(), state.source.clone()))?.unwrap_or_default();
-        Ok(LimitedSource { state, guard, is_guarded: self.level()? >= Level::INTEGRITY })
+        Ok(LimitedSource { state, guard, is_guarded: self.level()?.has(Feature::DailyLimits) })
     }
 
     /// The sources of all agencies, with their limits.

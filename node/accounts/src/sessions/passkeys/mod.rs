@@ -9,7 +9,7 @@ use model::audit::merkle::Hash;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, RecordId, RequestId, to_hex};
 use model::base::text::text;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::later::Later;
 use model::command::people::passkey::{
     AddPasskey, BeginPasskeySession, FailPasskey, ProvePasskey, RemovePasskey, UsePasskey,
@@ -114,7 +114,7 @@ impl SessionService {
     async fn check_passkey_level(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         directory.linearize(admitted.left()?).await?;
-        if directory.read(|state| state.0.level())? < Level::INTEGRITY {
+        if !directory.read(|state| state.0.level())?.has(Feature::Passkeys) {
             let text = "passkeys need feature level 15; ask your operator to finish the upgrade";
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use model::audit::archive::{Segment, Year};
 use model::audit::shard::year_of;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::archive::ArchiveRows;
 use model::storage::StorageError;
@@ -82,7 +82,8 @@ impl Archiver {
         let (archive, name) = (log.read(|state| state.archive())?, log.id().to_string());
         self.metrics.leaves.with_label_values(&[&name]).set(archive.finished() as i64);
         self.metrics.bytes.with_label_values(&[&name]).set(archive.bytes as i64);
-        if !log.leads() || log.machine().level() < Level::SHARDS || self.objects.need_two_places().is_err() {
+        if !log.leads() || !log.machine().level().has(Feature::AuditArchive) || self.objects.need_two_places().is_err()
+        {
             return Ok(None);
         }
         let local_ms = self.settings.local_for.as_millis() as u64;

@@ -20,8 +20,8 @@ use model::base::ids::{GroupId, PortId, Token};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::AUDIT_QUEUE_MAX;
 use model::base::time::{Clock, Entropy, UnixMillis};
+use model::cluster::feature::Feature;
 use model::cluster::island::{ALONE_MS, Closed, Mode, Outlook, mode};
-use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use prometheus::{IntCounter, IntGauge};
 use raft::group::Group;
@@ -194,7 +194,7 @@ impl Island {
         // Missed changes are traceable only from that level on. An added group has the level before any record, though
         // this replica may not.
         let can_be_judged = |group: &Group| {
-            group.read(|state| state.level()).is_ok_and(|level| level >= Level::ISLANDS) || self.was_added(group)
+            group.read(|state| state.level()).is_ok_and(|level| level.has(Feature::Islands)) || self.was_added(group)
         };
         let given = given.filter(|_| self.copied().all(can_be_judged));
         self.mode_until(given.map(|given| given.until).unwrap_or_default())
@@ -282,7 +282,8 @@ impl Island {
     /// Whether every group that delivers a decision has the feature level for it.
     pub(crate) fn records_decisions(&self) -> bool {
         let is_ready = |group: &Group| {
-            group.read(|state| state.level()).is_ok_and(|level| level >= Level::CASES) || self.was_added(group)
+            group.read(|state| state.level()).is_ok_and(|level| level.has(Feature::OfflineDecisions))
+                || self.was_added(group)
         };
         self.0.ground.groups.get(FIRST).is_ok_and(is_ready) && self.copied().all(is_ready)
     }

@@ -9,7 +9,7 @@ use model::audit::event::EventDraft;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::backup::Moment;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::placement::{self, Cluster, holders_for};
 use model::cluster::recovery::{Ledger, PLAN_BYTES_MAX, Plan, SignedPlan, Source, Survey, Watch, disputed_slots};
 use model::cluster::scale::{Holdings, Moved};
@@ -90,8 +90,11 @@ impl Recoverer {
                 "the directory has no quorum; if it is lost for good, it needs {WHOLE_RESTORE}"
             )));
         }
-        if directory.machine().level() < Level::REPAIR {
-            return Err(unfit(format!("this needs feature level {}; below it, use a whole restore", Level::REPAIR)));
+        if !directory.machine().level().has(Feature::GroupRecovery) {
+            return Err(unfit(format!(
+                "this needs feature level {}; below it, use a whole restore",
+                Feature::GroupRecovery.level()
+            )));
         }
         let refusal = directory.read(|state| Ok(refuse_group(&Overlay::new(state.0), id)))?;
         if let Some(reason) = refusal.map_err(|error| ApiError::Internal(error.0))? {

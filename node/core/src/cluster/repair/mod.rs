@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::future::{join, join_all};
 use model::audit::event::Verdict;
 use model::base::ids::{GroupId, NodeId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::placement::repair::{Decision, Situation, decide, split_order};
 use model::command::Outcome;
 use model::command::growth::SplitGroup;
@@ -97,7 +97,7 @@ impl Controller {
         let mut observer = observed.borrow().clone();
         loop {
             sleep(Duration::from_millis(observer.liveness.period_ms())).await;
-            if directory.machine().level() < Level::REPAIR {
+            if !directory.machine().level().has(Feature::AutomaticRepair) {
                 continue;
             }
             if directory.leads()

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::base::ids::{GroupId, RecordId, SlotId, Token};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::command::later::Later;
 use model::command::retention::progress::{AdvancePurge, Reached, Refile, Work};
@@ -39,7 +39,9 @@ type Refiled = Vec<(Dataset, RecordId, Refile)>;
 impl RetentionWorker {
     /// Advances the purge by one page in each group that this node leads.
     pub(super) async fn purge_groups(&self, track: Track) -> Result<Duration> {
-        if self.level() < Level::REPAIR || self.directory.read(|state| state.running_purge(track))?.is_none() {
+        if !self.level().has(Feature::PurgesByGroup)
+            || self.directory.read(|state| state.running_purge(track))?.is_none()
+        {
             return Ok(IDLE);
         }
         let mut pages = Vec::new();

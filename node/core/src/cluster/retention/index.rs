@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::command::later::Later;
 use model::command::retention::index::{IndexExpiry, RECORDS_MAX};
@@ -37,7 +37,7 @@ impl RetentionWorker {
     /// Returns whether the group had a slot to check.
     async fn index_page(&self, routing: &Routing, share: &Share) -> Result<bool> {
         let group = share.group();
-        if !group.leads() || group.machine().level() < Level::REPAIR {
+        if !group.leads() || !group.machine().level().has(Feature::ExpiryIndex) {
             return Ok(false);
         }
         let unindexed = share.read(|state| state.unindexed(share.slots()))?;

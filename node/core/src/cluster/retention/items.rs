@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use model::audit::event::EventKind;
 use model::base::ids::RecordId;
 use model::base::limits::PAGE_MAX;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::later::Later;
 use model::command::retention::items::{ExpireItem, Item, ItemKind};
 use model::records::case::Day;
@@ -41,7 +41,11 @@ impl RetentionWorker {
     /// `checked` is the last day that this node has dealt with. A failure in one place does not hold up the others.
     pub(super) async fn expire_items(&self, checked: &mut Option<Day>) -> Result<()> {
         let (on, mut outcome) = (self.today(), Ok(()));
-        if *checked == Some(on) || !self.directory.leads() || self.level() < Level::REPAIR || self.is_held()? {
+        if *checked == Some(on)
+            || !self.directory.leads()
+            || !self.level().has(Feature::ItemRetention)
+            || self.is_held()?
+        {
             return Ok(());
         }
         let Ok(routing) = self.groups.routing() else { return Ok(()) };

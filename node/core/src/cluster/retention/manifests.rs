@@ -1,7 +1,7 @@
 //! Manifests have a maximum term, so the cluster orders their purge itself on each day on which one is due.
 
 use model::audit::event::EventKind;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::retention::order::StartManifestPurge;
 use model::records::case::Day;
@@ -32,7 +32,7 @@ impl RetentionWorker {
         if *checked == Some(on) || !self.directory.leads() || self.is_held()? {
             return Ok(());
         }
-        let is_due = if self.level() >= Level::REPAIR {
+        let is_due = if self.level().has(Feature::ExpiryIndex) {
             self.is_an_indexed_manifest_due(on).await?
         } else if self.has_manifests().await? {
             Some(self.is_a_manifest_due(on).await?)

@@ -17,6 +17,7 @@ use futures_util::future::join_all;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term};
 use model::base::ids::RequestId;
 use model::base::time::Entropy;
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use model::command::retention::order::{FinishRetention, Finished};
@@ -163,7 +164,7 @@ impl RetentionWorker {
     }
 
     async fn direct(&self, track: Track, memory: &mut Memory) -> Result<Duration> {
-        let (purges, by_groups) = (self.pending()?.0, self.level() >= Level::REPAIR);
+        let (purges, by_groups) = (self.pending()?.0, self.level().has(Feature::PurgesByGroup));
         let running = purges.iter().find(|purge| Track::of(&purge.scope) == track);
         match running {
             Some(_) if !self.directory.leads() => Ok(RETRY),
@@ -182,7 +183,7 @@ impl RetentionWorker {
         if keys.is_empty() {
             return Ok(IDLE);
         }
-        if self.directory.leads() && (purges.is_empty() || self.level() >= Level::REPAIR) {
+        if self.directory.leads() && (purges.is_empty() || self.level().has(Feature::PurgesByGroup)) {
             self.destroy(&keys).await?;
         }
         Ok(RETRY)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::audit::event::EventKind;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::command::Command;
 use model::command::later::Later;
@@ -63,7 +63,7 @@ impl RetentionWorker {
 
     /// Whether a pointer to a purged record may remain. It must be gone before the groups rewrite their files.
     async fn has_pointers_to_remove(&self, track: Track) -> Result<bool> {
-        if self.level() < Level::NATIONAL {
+        if !self.level().has(Feature::HistoryPointers) {
             return Ok(false);
         }
         let Some(generation) = self.directory.read(|state| state.pointer_generation())? else { return Ok(true) };

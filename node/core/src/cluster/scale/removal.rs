@@ -7,7 +7,7 @@ use model::base::codec;
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::GroupId;
 use model::base::known_bugs::injected;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::growth::{CarryLedger, RemoveGroup};
 use model::records::retention::Tally;
@@ -105,7 +105,7 @@ pub async fn remove_group(
         return refuse(id, &format!("it has {unread_notices} unread notices; wait, or pass --discard-notices"));
     }
     let heir = groups.get(HEIR)?;
-    if routing.share(id).is_some() && heir.machine().level() < Level::NATIONAL {
+    if routing.share(id).is_some() && !heir.machine().level().has(Feature::RemovalWithIslands) {
         refuse_islands(groups, id).await?;
     } else if routing.share(id).is_some() {
         refuse_silent_cores(groups, id).await?;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term};
 use model::base::ids::{GroupId, RequestId};
 use model::base::time::{Clock, Entropy, UnixMillis};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::time::{Correction, Poll, SET_MIN_MS, TimeRecord};
 use model::command::envelope::{Caller, Envelope};
 use model::command::later::Later;
@@ -128,7 +128,7 @@ impl TimeKeeper {
     /// The work of the directory's leader.
     async fn record(&self) -> Result<()> {
         let directory = self.groups.get(GroupId::Directory)?;
-        if !directory.leads() || directory.machine().level() < Level::INTEGRITY {
+        if !directory.leads() || !directory.machine().level().has(Feature::GuardedTime) {
             return Ok(());
         }
         let (record, own) = (self.groups.time_record()?, self.guard().reading());

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::base::ids::{GroupId, RecordId};
 use model::base::limits::{DECISION_VALID_MS, SWEEP_MAX};
 use model::base::time::Clock;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::cluster::time::TimeRecord;
 use model::command::later::Later;
@@ -36,7 +36,8 @@ impl TimeKeeper {
         }
         let mut outcome = Ok(());
         for group in Vec::from_iter(self.groups.iter()) {
-            let may_rewind = !matches!(group.id(), GroupId::Audit(_)) && group.machine().level() >= Level::INTEGRITY;
+            let may_rewind =
+                !matches!(group.id(), GroupId::Audit(_)) && group.machine().level().has(Feature::GuardedTime);
             if may_rewind && group.leads() && self.is_ahead(group)? && self.agreed().await?.is_some() {
                 outcome = outcome.and(propose(group, &of_the_cluster(Later::RewindLog(()).into())).await);
             }

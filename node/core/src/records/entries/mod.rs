@@ -13,7 +13,7 @@ use model::audit::event::EventDraft;
 use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::{GroupId, RecordId, RequestId};
 use model::base::time::{Entropy, UnixMillis};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::entries::{Action, EntryChange, WriteEntries};
 use model::command::envelope::Envelope;
 use model::command::reseal::Body;
@@ -150,7 +150,7 @@ impl Entries {
     pub async fn held(&self, of: Collection) -> Result<BTreeSet<String>, ApiError> {
         // A replica has no feature level until it is populated. Routing fails unless the directory's replica is.
         self.groups.routing()?;
-        if self.groups.get(GroupId::Directory)?.machine().level() < Level::REPAIR {
+        if !self.groups.get(GroupId::Directory)?.machine().level().has(Feature::ItemRetention) {
             return Ok(BTreeSet::new());
         }
         Ok(BTreeSet::from_iter(self.query(of, EntriesHeld { of }).await?))

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::base::limits::MESSAGE_BYTES_MAX;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use raft::remote::IndexStep;
 use raft::storage;
 use search::RowChange;
@@ -125,7 +125,7 @@ impl Replica {
         let may_ask = self.behind() > 0
             && !group.is_mirror()
             && !group.leads()
-            && group.machine().level() >= Level::NATIONAL
+            && group.machine().level().has(Feature::IndexSharing)
             && self.0.sharing.misses().is_none_or(|(count, at)| count < MISSES_MAX || at.elapsed() >= ALONE_FOR);
         let has_enough = || group.read_watch(|state| Ok(state.feed(covered, CHANGES_MIN)?.len() == CHANGES_MIN));
         if !(may_ask && has_enough().unwrap_or(false)) {

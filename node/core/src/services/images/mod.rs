@@ -14,7 +14,7 @@ use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use model::base::ids::{RecordId, RequestId};
 use model::base::limits::{IMAGE_BYTES_MAX, IMAGES_MAX};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Command;
 use model::command::attach_image::AttachImage;
 use model::command::remove::{RemoveRecord, held};
@@ -154,10 +154,19 @@ impl ImageService {
             self.pictured_to_change(admitted, &request.record).await?;
         // A replica of an earlier release would refuse the command that the others apply.
         if record.kind == RecordKind::Redress
-            && self.groups.routing()?.holder(record.id.slot())?.group().machine().level() < Level::NATIONAL
+            && !self
+                .groups
+                .routing()?
+                .holder(record.id.slot())?
+                .group()
+                .machine()
+                .level()
+                .has(Feature::RedressDocuments)
         {
-            let reason =
-                format!("documents of a redress case need feature level {}: finish the upgrade", Level::NATIONAL);
+            let reason = format!(
+                "documents of a redress case need feature level {}: finish the upgrade",
+                Feature::RedressDocuments.level()
+            );
             return Err(Invalid::new("record", reason).into());
         }
         let (content, warnings) = self.to_store(admitted, request.content).await?;

@@ -15,7 +15,7 @@ use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload};
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::{AgencyId, GroupId, RecordId};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::slots::SlotSet;
 use model::records::crossing::is_enhanced;
 use model::records::record::{AccessLevel, Dataset, RecordHeader, StoredRecord};
@@ -79,7 +79,7 @@ pub struct ManifestReader {
 
 impl ManifestReader {
     pub fn has_manifests(&self) -> Result<bool> {
-        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())? >= Level::INTERFACES)
+        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())?.has(Feature::Manifests))
     }
 
     /// Whether any manifest is stored.
@@ -93,7 +93,7 @@ impl ManifestReader {
             self.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
         }
         if !self.has_manifests()? {
-            let text = format!("manifests need feature level {}: finish the upgrade first", Level::INTERFACES);
+            let text = format!("manifests need feature level {}: finish the upgrade first", Feature::Manifests.level());
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }
         let (level, creator) = (AccessLevel::One, admitted.caller.user.clone());

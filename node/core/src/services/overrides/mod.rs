@@ -10,7 +10,7 @@ use model::base::date::BirthDate;
 use model::base::error::Invalid;
 use model::base::ids::{OverrideId, RecordId};
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::approve_override::ApproveOverride;
 use model::command::end_override::EndOverride;
 use model::command::later::Later;
@@ -99,7 +99,7 @@ impl OverrideService {
         let seen_version = if request.expected_version == 0 { version } else { request.expected_version };
         // A retry gets the log's stored outcome, whatever the lookout and clock say now. The log itself refuses and
         // audits an inactive lookout or a version conflict.
-        let is_approved = self.writer.level()? < Level::INTEGRITY || record.get().header.is_private();
+        let is_approved = !self.writer.level()?.has(Feature::TwoPersonLoosening) || record.get().header.is_private();
         let (opened, mut waits) = (Opened { content, is_approved }, false);
         if !remembered {
             let content = &opened.content;

@@ -9,7 +9,7 @@ use model::access::people::principal::grants_by;
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::storage::tables::INTERFACES;
 use proto::v1;
 use raft::groups::Groups;
@@ -123,8 +123,9 @@ impl PartnerLinks {
 
     /// Waits for every acknowledged change of the directory, and checks the feature level.
     pub async fn catch_up_interfaces(&self, admitted: &Admitted) -> Result<()> {
-        let (level, needed) = (self.shards.directory(admitted, |state| state.level()).await?, Level::INTERFACES);
-        if level < needed {
+        let level = self.shards.directory(admitted, |state| state.level()).await?;
+        if !level.has(Feature::Interfaces) {
+            let needed = Feature::Interfaces.level();
             return Err(wrong_state(format!("this needs feature level {needed}, and the cluster is at {level}")));
         }
         Ok(())

@@ -12,7 +12,7 @@ use futures_util::future::join_all;
 use model::base::error::RefusalCode;
 use model::base::ids::{GroupId, RecordId, SlotId};
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Outcome;
 use model::command::later::Later;
 use model::command::pointers::{Change, ROWS_MAX};
@@ -70,7 +70,9 @@ impl Pointers {
 
     /// Whether every core node knows the queries and commands of pointers.
     pub fn has_level(&self) -> bool {
-        self.groups.get(GroupId::Directory).is_ok_and(|directory| directory.machine().level() >= Level::NATIONAL)
+        self.groups
+            .get(GroupId::Directory)
+            .is_ok_and(|directory| directory.machine().level().has(Feature::HistoryPointers))
     }
 
     /// None while there can be no pointers.

@@ -10,8 +10,8 @@ use model::audit::review::ReviewMark;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId, RequestId, Token};
 use model::base::limits::PAGE_MAX;
+use model::cluster::feature::Feature;
 use model::cluster::island::{LaneDecision, decides_referral};
-use model::cluster::level::Level;
 use model::records::case::secondary::{LANE, REFERRED};
 use model::records::crossing::{Crossing, Wanted};
 use model::screening::against_advice::is_against;
@@ -151,7 +151,7 @@ impl Inspector {
         }
         // An earlier release would show the terms to readers of the audit log.
         let level = self.groups.get(GroupId::Directory)?.read(|state| state.level())?;
-        Ok(if level >= Level::VERDICT { marks } else { Vec::new() })
+        Ok(if level.has(Feature::FlaggedDecisions) { marks } else { Vec::new() })
     }
 
     /// The referrals of an encounter, stored or pending, as far as this node can reach them.

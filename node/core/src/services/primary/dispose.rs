@@ -12,8 +12,8 @@ use model::base::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::TRAVELLERS_MAX;
 use model::base::time::UnixMillis;
+use model::cluster::feature::Feature;
 use model::cluster::island::{AnnexedDecision, LaneDecision};
-use model::cluster::level::Level;
 use model::command::Outcome;
 use model::command::island::delivery::connected;
 use model::command::write_records::WriteRecords;
@@ -239,7 +239,9 @@ impl Dispositions {
             let case = match has_cases {
                 true => Ok(Self::case_of_crossing((id, place), (&crossing, decided), stays[usize::from(place)].take())),
                 false if given(&decided.admit_until).is_none() => Ok(None),
-                false => Err(Invalid::new("admit_until", format!("needs feature level {}", Level::CASES)).into()),
+                false => {
+                    Err(Invalid::new("admit_until", format!("needs feature level {}", Feature::Cases.level())).into())
+                }
             };
             decision.cases.extend(case.map_err(|error| within(error, &field_of(place.into())))?);
             decision.crossings.push((RecordId::of_request_at(id, place), crossing));
@@ -250,7 +252,7 @@ impl Dispositions {
     /// Whether the feature level allows cases beside this crossing. Only a current replica can say no: one that has
     /// not caught up shows a level that is too low, and a referral would lose its inspection.
     async fn records_cases(&self, admitted: &Admitted, crossing: RecordId) -> Result<bool, ApiError> {
-        let has_level = |group: &Group| group.machine().level() >= Level::CASES;
+        let has_level = |group: &Group| group.machine().level().has(Feature::Cases);
         // An island has checked the level.
         if admitted.on_island {
             return Ok(true);

@@ -7,7 +7,7 @@ use futures_util::future::join;
 use model::audit::event::Term;
 use model::base::error::{Refusal, RefusalCode};
 use model::base::ids::{GroupId, Purpose};
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::screening::verdict::{Flag, State};
 use proto::v1 as message;
 use tokio::time::Instant;
@@ -32,10 +32,10 @@ impl Inspector {
         message::ExamineRequest { inspection, scans }: message::ExamineRequest,
     ) -> Result<Released<message::InspectResponse>, ApiError> {
         // A node of an earlier release would take the decision without the findings, and would not redact their terms.
-        if !scans.is_empty() && self.groups.get(GroupId::Directory)?.machine().level() < Level::NATIONAL {
+        if !scans.is_empty() && !self.groups.get(GroupId::Directory)?.machine().level().has(Feature::DocumentScans) {
             let text = format!(
                 "chips, seals and visas need feature level {}: check the party without them, and finish the upgrade",
-                Level::NATIONAL
+                Feature::DocumentScans.level()
             );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }

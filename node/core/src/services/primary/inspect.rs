@@ -9,8 +9,8 @@ use model::audit::beside::Beside;
 use model::audit::event::{EventHeader, EventPayload, Term};
 use model::base::date::BirthDate;
 use model::base::ids::{GroupId, Purpose};
+use model::cluster::feature::Feature;
 use model::cluster::island::DEFERRED;
-use model::cluster::level::Level;
 use model::records::crossing::Direction;
 use model::records::travel_document::ShownDocument;
 use model::screening::primary::of_document;
@@ -248,7 +248,9 @@ impl Inspector {
 
     /// Whether every node can repeat the check of crossings and stays, and knows who may read its results.
     pub fn rechecks_history(&self) -> bool {
-        self.groups.get(GroupId::Directory).is_ok_and(|directory| directory.machine().level() >= Level::INTEGRITY)
+        self.groups
+            .get(GroupId::Directory)
+            .is_ok_and(|directory| directory.machine().level().has(Feature::HistoryRechecks))
     }
 
     /// Step 5: decides with the flags of cases and partners, and releases the answer once it is audited.

@@ -2,8 +2,8 @@
 
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RequestId};
+use model::cluster::feature::Feature;
 use model::cluster::island::{AnnexedDecision, LaneDecision};
-use model::cluster::level::Level;
 use model::records::case::partner::{PARTNER_HITS_MAX, PartnerHit};
 use model::records::case::party::{Concern, DISCRETION, is_about_companion};
 use model::records::case::{Annex, CaseFile, Details, Match};
@@ -153,7 +153,7 @@ impl PartyFindings {
 impl Inspector {
     /// Whether every node can read the annex of an inspection.
     pub fn stores_annexes(&self) -> Result<bool, ApiError> {
-        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())? >= Level::VERDICT)
+        Ok(self.groups.get(GroupId::Directory)?.read(|state| state.level())?.has(Feature::InspectionAnnexes))
     }
 
     /// What partners have answered about a party. With `ask`, those that failed or were never asked are asked.

@@ -37,8 +37,8 @@ use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::RequestId;
 use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 use model::cluster::ailment::Ailment;
+use model::cluster::feature::Feature;
 use model::cluster::island::Mode;
-use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use proto::transport::Remote;
 use raft::error::GroupError;
@@ -363,7 +363,7 @@ impl Requests {
         let mut answer = answer.accounted(disclosure);
         // A node of an earlier release would show these terms to every auditor, also those that name hidden records.
         if answer.told().1.terms.iter().any(is_mention)
-            && self.groups.get(model::base::ids::GroupId::Directory)?.machine().level() < Level::INTEGRITY
+            && !self.groups.get(model::base::ids::GroupId::Directory)?.machine().level().has(Feature::AuditMentions)
         {
             answer = answer.without_mentions();
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload, Verdict};
 use model::base::ids::GroupId;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::envelope::Caller;
 use model::command::matching::Calibrate;
 use model::command::{Command, Outcome};
@@ -50,7 +50,7 @@ impl Calibrator {
 
     async fn calibrate(&self, node: &Caller) -> Result<(), ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
-        if !directory.leads() || directory.read(|state| state.level())? < Level::CALIBRATION {
+        if !directory.leads() || !directory.read(|state| state.level())?.has(Feature::Calibration) {
             return Ok(());
         }
         let (mut lookouts, mut is_indexed) = (0, true);

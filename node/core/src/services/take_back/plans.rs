@@ -8,7 +8,7 @@ use model::base::ids::{Epoch, GroupId};
 use model::base::time::UnixMillis;
 use model::cluster::backup::Plan;
 use model::cluster::backup::sharded::PlanText;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::recovery::take_back::Terms;
 use raft::groups::Groups;
 
@@ -50,7 +50,7 @@ impl Plans {
             }
         }
         let text = if plans.is_empty() {
-            format!("it never will, because its backup was below feature level {}", Level::INTEGRITY)
+            format!("it never will, because its backup was below feature level {}", Feature::TakeBack.level())
         } else if plans.last().is_some_and(|plan| plan.epoch != epoch) {
             "it never will, because it does not stem from this node's cluster".to_string()
         } else if plans.iter().all(|plan| keys.now().since(plan.wish.planned) > OPEN_DAYS * DAY_MS) {

@@ -18,6 +18,7 @@ use model::access::principal::Category;
 use model::audit::event::EventKind;
 use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId, RequestId};
+use model::cluster::feature::Feature;
 use model::cluster::level::Level;
 use model::command::later::Later;
 use model::command::loosen::{Loosen, Loosening};
@@ -116,7 +117,7 @@ impl RecordWriter {
     /// The command for a change that weakens protection. From feature level 15 it takes two people, the second a
     /// supervisor.
     pub fn loosening(&self, admitted: &Admitted, change: Loosening) -> Result<Command, ApiError> {
-        if self.level()? < Level::INTEGRITY {
+        if !self.level()?.has(Feature::TwoPersonLoosening) {
             return Ok(match change {
                 Loosening::Release(hold) => Command::ChangeHold(hold),
                 Loosening::Lift((update, _)) => Command::UpdateRecord(update),

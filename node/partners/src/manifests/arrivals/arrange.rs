@@ -6,7 +6,7 @@ use model::audit::event::{ChangeKind, EventKind};
 use model::base::error::{Invalid, Refusal, RefusalCode};
 use model::base::ids::{GroupId, RecordId, UserId};
 use model::base::text::text;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::command::Changed;
 use model::identity::ssn;
 use model::records::case::Day;
@@ -59,8 +59,11 @@ impl ManifestService {
     async fn entry_to_arrange(&self, admitted: &Admitted, id: &str) -> Result<Opened<Passenger>> {
         self.manifests.require_manifests(admitted, Act::Update).await?;
         self.manifests.as_lane_officer(admitted).ok_or_else(|| no_lane_officer(admitted))?;
-        if self.groups.get(GroupId::Directory)?.machine().level() < Level::NATIONAL {
-            let text = format!("assignments and meetings need feature level {}: finish the upgrade", Level::NATIONAL);
+        if !self.groups.get(GroupId::Directory)?.machine().level().has(Feature::Arrangements) {
+            let text = format!(
+                "assignments and meetings need feature level {}: finish the upgrade",
+                Feature::Arrangements.level()
+            );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }
         self.manifests.requested_apis_record::<Passenger>(admitted, id).await

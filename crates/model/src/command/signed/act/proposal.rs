@@ -11,6 +11,7 @@ use crate::access::team::BuiltInRole;
 use crate::access::trust_roots::Root;
 use crate::access::waiting::{self, Power};
 use crate::base::ids::{RecordId, to_hex};
+use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::command::governance::Change;
 use crate::command::people::ground::content;
@@ -68,7 +69,7 @@ impl Act {
     /// their replicas must verify the same text.
     #[doc(hidden)]
     pub fn omits_standing(account: &Account, level: Level) -> bool {
-        level >= Level::INTEGRITY && needs_no_attestation(account)
+        level.has(Feature::ScreeningProfile) && needs_no_attestation(account)
     }
 
     fn bundle(self, bundle: &Bundle, level: Level) -> Self {

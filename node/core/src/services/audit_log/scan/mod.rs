@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
-use model::cluster::level::Level;
+use model::cluster::feature::Feature;
 use model::cluster::overview::State;
 use prost::Message;
 use proto::v1 as message;
@@ -113,7 +113,8 @@ impl AuditService {
 
     /// A node of an earlier release would not continue the scan, so it starts at the feature level.
     fn leads_scan(&self) -> bool {
-        let has_level = self.groups.get(GroupId::Directory).is_ok_and(|it| it.machine().level() >= Level::INTEGRITY);
+        let has_level =
+            self.groups.get(GroupId::Directory).is_ok_and(|it| it.machine().level().has(Feature::AuditScan));
         has_level && self.entries.leads(open())
     }
 

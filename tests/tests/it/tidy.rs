@@ -466,6 +466,27 @@ fn nothing_that_replicas_decide_is_a_float() {
     assert!(!floats(scores).is_empty(), "the search finds what it looks for");
 }
 
+/// Naming a level is refused as well as comparing with it, since a variable or a helper would hide the comparison.
+#[test]
+fn product_code_tests_for_features_instead_of_comparing_levels() {
+    // The bounds stand for no feature, and `ERROR` is a level of `tracing`.
+    let allowed = ["FIRST", "NEWEST", "ERROR"];
+    let word = |c: char| c.is_alphanumeric() || c == '_';
+    let names_a_level = |line: &str| {
+        line.match_indices("Level::").any(|(at, prefix)| {
+            let name = line[at + prefix.len()..].split(|c: char| !word(c)).next().unwrap();
+            !line[..at].ends_with(word) && name.starts_with(char::is_uppercase) && !allowed.contains(&name)
+        })
+    };
+    assert!(names_a_level("level >= Level::LEAN") && !names_a_level("Level::told(1).has(Feature::Pipes)"));
+    let mut found = Vec::new();
+    for source in sources().iter().filter(|source| source.path != "crates/model/src/command/spec.rs") {
+        let lines = source.product().into_iter().filter(|(_, line)| names_a_level(line));
+        found.extend(lines.map(|(at, line)| format!("{}:{at}: {}", source.path, line.trim())));
+    }
+    nowhere(found, "use `level.has(Feature::X)`; see `cluster/feature.rs`");
+}
+
 #[test]
 fn every_file_begins_with_a_module_comment() {
     let silent = sources().into_iter().filter(|source| !source.text.starts_with("//! "));

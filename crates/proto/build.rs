@@ -41,7 +41,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let public = protox::compile(files, ["."])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("portcullis.bin"), prost_types_encode(&public))?;
-    std::fs::write(out.join("wording.rs"), reword_impls(&DescriptorPool::from_file_descriptor_set(public.clone())?)?)?;
+    let pool = DescriptorPool::from_file_descriptor_set(public.clone())?;
+    std::fs::write(out.join("wording.rs"), reword_impls(&pool)?)?;
+    std::fs::write(out.join("json.rs"), json_impls(&pool))?;
     // Record which responses carry an audit reference, so that a client can keep receipts for any call.
     let messages = public.file.iter().flat_map(|file| &file.message_type);
     let audited: BTreeMap<&str, &str> = messages
@@ -127,6 +129,16 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=portcullis");
     println!("cargo:rerun-if-changed=kms");
     Ok(())
+}
+
+/// A call of `json!` in `src/json.rs` for every public message.
+fn json_impls(pool: &DescriptorPool) -> String {
+    let call = |message: MessageDescriptor| {
+        let module = message.parent_message().map(|parent| format!("{}::", parent.name().to_snake_case()));
+        let (module, name) = (module.unwrap_or_default(), message.name().to_upper_camel_case());
+        format!("json!(v1::{module}{name}, {:?});\n", message.full_name())
+    };
+    pool.all_messages().filter(|it| it.package_name() == "portcullis.v1" && !it.is_map_entry()).map(call).collect()
 }
 
 /// Implements `Reword` for every public message, so that a new message that nests a reworded one needs no code.

@@ -6,6 +6,8 @@ pub mod convert;
 pub mod entities;
 pub mod faces;
 pub mod federation;
+#[cfg(feature = "json")]
+mod json;
 pub mod rpc;
 mod secret;
 pub mod transport;

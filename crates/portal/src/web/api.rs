@@ -1,4 +1,4 @@
-//! Calls the public API as the signed-in user, with the same JSON as the REST API except that integers are numbers.
+//! Calls the public API as the signed-in user.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -11,6 +11,7 @@ use model::base::ids::{AgencyId, RequestId, UserId};
 use model::command::signed::{Act, Signature, Statement};
 use prost::Message;
 use prost_reflect::{DescriptorError, DescriptorPool, DynamicMessage, MethodDescriptor, SerializeOptions};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Cx, Error, Method, Session};
@@ -33,7 +34,7 @@ impl Methods {
 }
 
 impl Cx {
-    /// A typed client for the signed-in user. Use [`Self::call`] for anything that is signed.
+    /// A typed client for the signed-in user. Use [`Self::send`] for anything that is signed.
     pub fn client(&self) -> Result<Client, Error> {
         self.client_of(&self.session()?)
     }
@@ -71,6 +72,22 @@ impl Cx {
 
     /// Makes a call. The first write takes the form's request id, so a form that is sent twice is applied once. If the call
     /// needs a signature, the user is asked for it and the handler runs again; it must then build the same request.
+    pub async fn send<M: Serialize, R: Message + Default>(&self, rpc: Rpc<M, R>, request: M) -> Result<R, Error> {
+        self.send_as(self.session(), rpc, request).await
+    }
+
+    /// As [`Self::send`], for a user who is not signed in yet.
+    pub async fn send_as<M: Serialize, R: Message + Default>(
+        &self,
+        session: Result<Session, Error>,
+        rpc: Rpc<M, R>,
+        request: M,
+    ) -> Result<R, Error> {
+        let request = serde_json::to_value(request).map_err(Error::internal)?;
+        R::decode(self.exchange(session, rpc.path, request).await?.as_slice()).map_err(Error::internal)
+    }
+
+    /// As [`Self::send`], with JSON for both messages.
     pub fn call<M, R>(&self, rpc: Rpc<M, R>, request: Value) -> BoxFuture<'_, Result<Value, Error>> {
         self.call_as(self.session(), rpc.path, request)
     }
@@ -92,12 +109,28 @@ impl Cx {
         &self,
         session: Result<Session, Error>,
         path: &'static str,
-        mut request: Value,
+        request: Value,
     ) -> BoxFuture<'_, Result<Value, Error>> {
         Box::pin(async move {
-            let client = self.client_of(&session?)?;
-            let method =
-                self.portal.methods.0.get(path).ok_or_else(|| Error::internal(format!("unknown call {path}")))?;
+            let answer = self.exchange(session, path, request).await?;
+            let answer = DynamicMessage::decode(self.method(path)?.output(), &*answer).map_err(Error::internal)?;
+            answer.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
+        })
+    }
+
+    fn method(&self, path: &str) -> Result<&MethodDescriptor, Error> {
+        self.portal.methods.0.get(path).ok_or_else(|| Error::internal(format!("unknown call {path}")))
+    }
+
+    /// Adds the request id and the signature, makes the call, and returns the encoded response.
+    fn exchange(
+        &self,
+        session: Result<Session, Error>,
+        path: &'static str,
+        mut request: Value,
+    ) -> BoxFuture<'_, Result<Vec<u8>, Error>> {
+        Box::pin(async move {
+            let (client, method) = (self.client_of(&session?)?, self.method(path)?);
             let id = method.input().get_field_by_name("request_id").map(|_| {
                 let of_form = self
                     .form()
@@ -123,8 +156,7 @@ impl Cx {
                 error.outcome_unknown |= is_resent && error.kind == client::ErrorKind::Unavailable;
                 error
             })?;
-            let answer = DynamicMessage::decode(method.output(), &*answer).map_err(Error::internal)?;
-            answer.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
+            Ok(answer.to_vec())
         })
     }
 

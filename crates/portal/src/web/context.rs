@@ -134,8 +134,12 @@ impl Cx {
         })
     }
 
-    /// Renders a template. The fields of `values` replace the shared ones, such as `form`.
-    pub fn page(&self, template: &str, values: Value) -> Reply {
+    /// Renders a template. The fields of `view` replace the shared ones, such as `form`.
+    pub fn page(&self, template: &str, view: impl Serialize) -> Reply {
+        self.render(template, serde_json::to_value(view).map_err(Error::internal)?)
+    }
+
+    fn render(&self, template: &str, values: Value) -> Reply {
         let mut lists = BTreeMap::<&str, Vec<&str>>::new();
         self.form().fields.iter().for_each(|(name, value)| lists.entry(name).or_default().push(value));
         let form: BTreeMap<_, _> = lists.iter().map(|(name, values)| (name, values.first())).collect();
@@ -176,16 +180,17 @@ impl Cx {
     }
 
     /// Renders a form again, with the user's input and the error.
-    pub fn page_with_error(&self, template: &str, mut values: Value, error: Error) -> Reply {
+    pub fn page_with_error(&self, template: &str, view: impl Serialize, error: Error) -> Reply {
         if error.interrupts() {
             return Err(error);
         }
+        let mut values = serde_json::to_value(view).map_err(Error::internal)?;
         values["error"] = error.view();
         // With the same id, sending the form again cannot apply it twice.
         if let Error::Api(ClientError { outcome_unknown: true, request_id: Some(id), .. }) = &error {
             (values["request_id"], values["unsettled"]) = (json!(id), json!(true));
         }
-        Ok((error.status(), self.page(template, values)?).into_response())
+        Ok((error.status(), self.render(template, values)?).into_response())
     }
 
     pub fn redirect(&self, to: &str) -> Reply {

@@ -1,5 +1,6 @@
 //! What the queues share: their limits, and the answer to an action.
 
+use serde::Serialize;
 use serde_json::Value;
 
 use crate::web::{Cx, Error, Reply};
@@ -19,7 +20,7 @@ pub async fn finish(
     cx: &Cx,
     outcome: Result<impl AsRef<str>, Error>,
     template: &str,
-    queue: impl Future<Output = Result<Value, Error>>,
+    queue: impl Future<Output = Result<impl Serialize, Error>>,
 ) -> Reply {
     match outcome {
         Ok(message) => cx.done(cx.url(), message),

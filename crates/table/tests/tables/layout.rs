@@ -47,7 +47,7 @@ fn an_unused_column_that_may_identify_somebody_is_a_problem_of_its_rows() {
         ("id", ["T000101", "T000102", "T000103"], None),
         ("Flight number", ["LH1234", "BA9876", ""], None),
         ("Hotel name", ["Grand", "Ritz", ""], None),
-        ("Place of birth", ["Oslo", "Rome", ""], None),
+        ("Born in", ["Oslo", "Rome", ""], None),
         ("Passport expiry", ["2031-01-02", "20300304", "47000"], None),
     ] {
         let text = format!("name,{header}\n{}", values.map(|value| format!("Al,{value}\n")).concat());

@@ -124,7 +124,7 @@ pub(crate) fn read(columns: &mut [Column], grid: &Grid, vocabulary: &Vocabulary)
         (
             !topic.is_party(),
             is_harmless && !topic.is_party(),
-            profile.holds_codes(),
+            profile.is_mostly(profile.codes),
             topic,
             is_harmless,
             !profile.is_mostly(profile.distinct),

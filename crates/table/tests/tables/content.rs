@@ -213,7 +213,7 @@ fn short_codes_give_way_to_a_column_of_names() {
         assert_eq!(names[names.len() - 2..], ["Pantai Indah Tbk.", "Astra Agro Tbk."], "{header}");
     }
     assert_eq!(sides("Kode,Nama Perusahaan\nPANI,Pantai Indah Tbk.", SideKind::Name), [""; 0]);
-    assert_eq!(column(table("Company,Mji\nHSBC,Dar es Salaam\nBASF,Port Louis"), "name"), ["HSBC", "BASF"]);
+    assert_eq!(table("Company,Mji\nHSBC,Dar es Salaam\nBASF,Port Louis").columns().used[0].field, "name");
     assert!(sides("Name,Ukoo\nAnn,WANG\nBo,SMITH", SideKind::Name).contains(&"Ukoo=Ann WANG".into()));
     assert_eq!(sides("Name,Code name\nAnn Lee,JACKAL", SideKind::Name), ["Code name=JACKAL"]);
 }

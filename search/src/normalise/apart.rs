@@ -1,6 +1,7 @@
 //! Arabic names that are often written as one word, above all in the Maghreb: `Bensalem`, `Belkacem`, `Nourelhouda`.
 //! They are also read apart, so that each part can have its own spelling. The word as written stays a reading.
 
+use crate::normalise::common::is_alphabetic;
 use crate::normalise::compounds;
 use crate::normalise::script::{self, Script};
 use crate::normalise::text::{without_end, without_start};
@@ -33,8 +34,8 @@ pub(crate) fn respelt(name: &str, tables: &Tables) -> Option<String> {
 /// `None` if no word is replaced.
 fn rewritten(name: &str, replace: impl Fn(&str) -> Option<String>) -> Option<String> {
     let (mut spelt, mut copied, mut from) = (String::new(), 0, 0);
-    for piece in name.split_inclusive(|c: char| !c.is_alphabetic()) {
-        let word = piece.trim_end_matches(|c: char| !c.is_alphabetic());
+    for piece in name.split_inclusive(|c: char| !is_alphabetic(c)) {
+        let word = piece.trim_end_matches(|c: char| !is_alphabetic(c));
         if let Some(parts) = lower_case(word).and_then(|word| replace(&word)) {
             spelt.extend([&name[copied..from], &parts]);
             copied = from + word.len();

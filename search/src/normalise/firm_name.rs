@@ -31,6 +31,9 @@ const PERSONAL_INITIALS_MAX: usize = 2;
 const FILLER_NAME_FROM: usize = 3;
 /// The words of a name that is also known by its first letters. Three letters would be those of many firms.
 const ABBREVIATED_WORDS: std::ops::RangeInclusive<usize> = 4..=8;
+/// The size of a name that is also written as one word.
+const RUN_TOGETHER_WORDS: std::ops::RangeInclusive<usize> = 3..=4;
+const RUN_TOGETHER_LETTERS_MAX: usize = 28;
 
 /// A word or phrase, with its meaning if it is known.
 #[derive(Clone)]
@@ -84,6 +87,9 @@ impl FirmReadings {
         let whole = FirmName::of(name, tables);
         let mut readings = whole.readings(side, make);
         let has_personal = readings.is_empty() || !whole.parts.iter().any(Part::is_of_firm) || whole.is_sole_trader();
+        if side == Side::Query && !has_personal {
+            readings.extend(whole.run_together().map(|word| vec![make(word, Script::Latin, tables)]));
+        }
         for spelling in spellings {
             let other = FirmName::of(spelling, tables);
             // `(Joint Stock Company)` is no name by itself.
@@ -117,6 +123,11 @@ pub(crate) fn abbreviation(name: &str, tables: &Tables) -> Option<String> {
     let mut letters = String::new();
     firsts().for_each(|c| script::latin(c, &mut letters));
     Some(letters).filter(|letters| !tables.is_attested(letters) && tables.class(letters) == Class::Name)
+}
+
+/// `uralvagonzavod` for `JSC Ural Vagon Zavod`. Two words need none, since the alignment joins them.
+pub(crate) fn run_together(name: &str, tables: &Tables) -> Option<String> {
+    FirmName::of(name, tables).run_together()
 }
 
 /// The meaning that a word has wherever it stands.
@@ -191,6 +202,18 @@ impl<'a> FirmName<'a> {
     fn is_sole_trader(&self) -> bool {
         let fits = |part: &Part| !part.piece.is_initials || part.piece.text.chars().count() <= PERSONAL_INITIALS_MAX;
         self.parts.len() > 1 && self.parts.iter().all(|part| part.certain_meaning().is_none() && fits(part))
+    }
+
+    fn run_together(&self) -> Option<String> {
+        let words = || self.parts.iter().filter(|part| !part.meaning.is_some_and(|it| it.role == Role::Form));
+        let letters = || words().flat_map(|part| part.piece.text.chars());
+        let is_plain = words().all(|part| part.words == 1) && letters().all(|c| c.is_ascii() || is_romanised(c));
+        if !RUN_TOGETHER_WORDS.contains(&words().count()) || !is_plain {
+            return None;
+        }
+        let mut latin = String::new();
+        letters().for_each(|c| script::latin(c, &mut latin));
+        Some(latin).filter(|latin| latin.len() <= RUN_TOGETHER_LETTERS_MAX)
     }
 
     fn has_distinctive_word(&self) -> bool {

@@ -29,9 +29,9 @@ pub(crate) fn is_garbled(text: &str) -> bool {
     let is_stray = |c: char| !is_letter(c) && (STRAY_SIGNS.contains(c) || matches!(c, '\u{2500}'..='\u{259f}'));
     let is_damage = |around: &[char]| match *around {
         [_, char::REPLACEMENT_CHARACTER | '\u{80}'..='\u{9f}', _] => true,
-        [before, '?', after] => before.is_alphabetic() || after.is_alphabetic() || after == '?',
+        [before, '?', after] => is_alphabetic(before) || is_alphabetic(after) || after == '?',
         [before, c, after] if is_stray(c) => {
-            LEAD_BYTES.contains(before) || (before.is_alphabetic() && (after.is_alphabetic() || is_stray(after)))
+            LEAD_BYTES.contains(before) || (is_alphabetic(before) && (is_alphabetic(after) || is_stray(after)))
         }
         _ => false,
     };
@@ -108,9 +108,9 @@ fn as_utf8(text: &str, encoding: &'static Encoding) -> Option<String> {
     // `MATÚŠ` is valid UTF-8 too, with an Arabic letter at its end.
     let is_mixed = |word: &str| {
         word.contains(|c: char| c.is_ascii_alphabetic())
-            && word.contains(|c: char| c.is_alphabetic() && Script::of(c) != Script::Latin)
+            && word.contains(|c: char| is_alphabetic(c) && Script::of(c) != Script::Latin)
     };
-    String::from_utf8(bytes).ok().filter(|text| !text.split(|c: char| !c.is_alphabetic()).any(is_mixed))
+    String::from_utf8(bytes).ok().filter(|text| !text.split(|c: char| !is_alphabetic(c)).any(is_mixed))
 }
 
 fn unescaped(text: &str) -> Option<String> {

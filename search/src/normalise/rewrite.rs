@@ -3,6 +3,7 @@
 
 use model::base::limits::NAME_CHARS_MAX;
 
+use crate::normalise::common::is_alphabetic;
 use crate::normalise::text::{cut, has_pair, without_end};
 use crate::tables::frozen::Tables;
 
@@ -68,7 +69,7 @@ pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
     all.extend(arabic(&name));
     all.extend(super::apart::respelt(&name, tables));
     if has_pair(&name, &[*b"LV", *b"NV", *b"YU", *b"AB"]) {
-        let words = name.split_inclusive(|c: char| !c.is_alphabetic()).map(|word| respelt(word, tables));
+        let words = name.split_inclusive(|c: char| !is_alphabetic(c)).map(|word| respelt(word, tables));
         all.extend(Some(words.collect::<String>()).filter(|other| *other != name));
     }
     all
@@ -77,7 +78,7 @@ pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
 /// `LV` and `LYU` are Lü, which loses its dots like any ü. `ABOURACHID` is `ABU RACHID`, unless the whole word is an
 /// attested name.
 fn respelt(piece: &str, tables: &Tables) -> String {
-    let (word, sign) = piece.split_at(piece.trim_end_matches(|c: char| !c.is_alphabetic()).len());
+    let (word, sign) = piece.split_at(piece.trim_end_matches(|c: char| !is_alphabetic(c)).len());
     let kunya = ["ABOU", "ABU"].iter().find_map(|prefix| word.strip_prefix(prefix)).filter(|rest| rest.len() >= 4);
     match (word, kunya) {
         ("LV" | "LYU", _) => format!("LU{sign}"),

@@ -117,7 +117,7 @@ pub fn role(c: char) -> Role {
         | '\u{202a}'..='\u{202e}' => Role::Dropped,
         '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0000}'..='\u{e0fff}' => Role::Dropped,
         _ if apostrophe(c) || mark(c) => Role::Dropped,
-        _ if c.is_alphanumeric() || vowel_sign(c) => Role::Letter,
+        _ if common::is_alphanumeric(c) || vowel_sign(c) => Role::Letter,
         _ => Role::Break,
     }
 }

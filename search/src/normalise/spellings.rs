@@ -80,7 +80,7 @@ fn in_one_script(name: &str) -> Vec<String> {
     }
     let table_of = |word: &str| {
         let other = word.chars().map(Script::of).find(|script| matches!(script, Script::Cyrillic | Script::Greek))?;
-        let is_mixed = word.chars().any(|c| c.is_alphabetic() && Script::of(c) == Script::Latin);
+        let is_mixed = word.chars().any(|c| is_alphabetic(c) && Script::of(c) == Script::Latin);
         is_mixed.then_some(if other == Script::Greek { GREEK } else { CYRILLIC })
     };
     let name = name.to_lowercase();
@@ -94,7 +94,7 @@ fn in_one_script(name: &str) -> Vec<String> {
         for c in word.chars() {
             let look_alike = table.and_then(|[latin, other]| latin.chars().zip(other.chars()).find(|it| it.0 == c));
             by_looks.push(look_alike.map_or(c, |it| it.1));
-            if table.is_some() && c.is_alphabetic() { script::latin(c, &mut by_sounds) } else { by_sounds.push(c) }
+            if table.is_some() && is_alphabetic(c) { script::latin(c, &mut by_sounds) } else { by_sounds.push(c) }
         }
     }
     vec![by_looks, by_sounds]

@@ -220,7 +220,7 @@ pub struct PreparedName<T = Token> {
     pub(crate) name: u16,
     /// Whether it is that name in its original script.
     pub(crate) original: bool,
-    /// Whether it is the first letters of a firm's name.
+    /// Whether it is a firm's name as one word: its first letters, or all of them.
     pub(crate) is_abbreviation: bool,
 }
 
@@ -395,7 +395,8 @@ impl NameReader<'_> {
         let mut with_letters =
             |tokens| PreparedName { family: std::mem::take(&mut family), letters: plain.letters(), ..prepared(tokens) };
         names.extend(read.into_iter().map(&mut with_letters).filter(|name| !name.tokens.is_empty()));
-        if let Some(letters) = (!is_person).then(|| firm_name::abbreviation(&name.full, tables)).flatten() {
+        let shortenings = if is_person { &[][..] } else { &[firm_name::abbreviation, firm_name::run_together] };
+        for letters in shortenings.iter().filter_map(|shorten| shorten(&name.full, tables)) {
             names.push(PreparedName { is_abbreviation: true, ..prepared(vec![make(letters, Script::Latin, tables)]) });
         }
         if let Some(original) = &name.original {

@@ -101,7 +101,7 @@ impl<T: Borrow<Token>> Pair<'_, T> {
         Weight { bits, beyond_doubt: bits.min(if may_be_sisters(names) { COMPARED_FROM } else { evidence }) }
     }
 
-    /// The query must be just the first letters of the listed name, with any legal form.
+    /// The query must be just the listed name's short form, with any legal form.
     fn weight_of_abbreviation(&self, most: i32) -> Weight {
         let Alignment { whole, met, letters, .. } = self.alignment;
         let is_same = whole.is_some() && met.iter().all(|met| met.likeness.how == How::Same);

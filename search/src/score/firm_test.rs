@@ -42,6 +42,8 @@ fn a_legal_form_may_be_left_out_shortened_moved_joined_or_translated() {
         ("Товариство з обмеженою відповідальністю \"Зорелит\"", "Zorelit LLC"),
         ("Spółka z ograniczoną odpowiedzialnością Drewmarex", "Drewmarex sp. z o.o."),
         ("Joint Stock Company Gradient", "JSCGRADIENT"),
+        ("Volga Kabel Zavod", "JSC Volgakabelzavod"),
+        ("АО Волга Кабель Завод", "Volgakabelzavod JSC"),
         ("Limited Liability Company Tandrel", "TANDRELLLC"),
         ("株式会社ミナトヤ", "ミナトヤ"),
         ("ホタルビ工業株式会社", "㈱ホタルビ工業"),

@@ -94,7 +94,7 @@ pub struct Tables {
 
 impl Tables {
     /// Raise this with every change to the tables or to how names become keys. An index of another version is rebuilt.
-    pub const VERSION: u32 = 16;
+    pub const VERSION: u32 = 17;
 
     /// The built-in tables.
     pub fn standard() -> Self {

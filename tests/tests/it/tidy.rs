@@ -480,7 +480,8 @@ fn product_code_tests_for_features_instead_of_comparing_levels() {
     };
     assert!(names_a_level("level >= Level::LEAN") && !names_a_level("Level::told(1).has(Feature::Pipes)"));
     let mut found = Vec::new();
-    for source in sources().iter().filter(|source| source.path != "crates/model/src/command/spec.rs") {
+    let of_commands = ["released", "later", "spec"].map(|file| format!("crates/model/src/command/{file}.rs"));
+    for source in sources().iter().filter(|source| !of_commands.contains(&source.path)) {
         let lines = source.product().into_iter().filter(|(_, line)| names_a_level(line));
         found.extend(lines.map(|(at, line)| format!("{}:{at}: {}", source.path, line.trim())));
     }

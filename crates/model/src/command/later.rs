@@ -1,97 +1,110 @@
-//! The commands that were added after the release 297350ac. [`Command`] is a released enum, so it must not grow.
+//! The commands that were added after the release 297350ac, one row each. `row.rs` explains the columns.
 
-use crate::command::decide::Context;
-use crate::command::envelope::Envelope;
-use crate::command::{Command, advance, correct_crossing, edit_lookout};
-use crate::storage::view::{Effects, Read, View};
+use crate::base::ids::GroupId;
+use crate::cluster::level::Level;
+use crate::command::row::commands;
+use crate::command::signed::Act;
+use crate::command::spec::Disk::{Bulk, Small};
+use crate::command::spec::Retry::{Reapplied, Remembered};
+use crate::command::spec::of_bundle;
+use crate::command::{
+    Command, advance, approve_override, carry_changes, correct_crossing, edit_lookout, island, loosen, people,
+    pointers, proposal, record_override, recovery, repair, retention, source_limit, time, trust,
+};
 
-crate::numbered! {
+commands! {
+    |view, context, envelope, it|
     /// A command of feature level 12 or later. Its number must not be one of [`Command`]'s.
     #[derive(Debug, Clone, PartialEq, Eq)]
     #[non_exhaustive]
     #[allow(clippy::large_enum_variant, reason = "it is only held in a `Command`, which is about as large")]
     pub enum Later {
-        305 => ProposeEdit(Box<edit_lookout::ProposeEdit>),
+        305 => ProposeEdit(Box<edit_lookout::ProposeEdit>) = edit_lookout::propose(view, context, envelope, it),
+            Level::VERDICT, Remembered, Small, [], unsigned, [LookoutEdit];
         /// As `ProposeEdit`, for a request to take an approved lookout off primary.
-        306 => RequestOffPrimary(Box<edit_lookout::ProposeEdit>),
-        307 => DecideEdit(Box<edit_lookout::DecideEdit>),
+        306 => RequestOffPrimary(Box<edit_lookout::ProposeEdit>) = edit_lookout::propose(view, context, envelope, it),
+            Level::VERDICT, Remembered, Small, [], unsigned, [LookoutEdit];
+        307 => DecideEdit(Box<edit_lookout::DecideEdit>) = edit_lookout::decide(view, context, envelope, it),
+            Level::VERDICT, Remembered, Small, [], unsigned, [LookoutEdit, Unapproved];
         /// As `AdvanceLookout`, by a supervisor who takes an approved lookout off primary alone.
-        308 => EmergencyOffPrimary(advance::AdvanceLookout),
-        325 => CorrectCrossing(correct_crossing::CorrectCrossing),
-        400 => Repair(Box<super::repair::Change>),
-        450 => BeginRecovery(Box<super::recovery::BeginRecovery>),
-        451 => AdvanceRecovery(super::recovery::AdvanceRecovery),
+        308 => EmergencyOffPrimary(advance::AdvanceLookout) = advance::decide(view, context, envelope, it),
+            Level::VERDICT, Remembered, Small, [], unsigned, [OffPrimary];
+        325 => CorrectCrossing(correct_crossing::CorrectCrossing) =
+            correct_crossing::decide(view, context, envelope, it),
+            Level::VERDICT, Remembered, Small, [], unsigned, [DailyRecords];
+        // Its plan has signatures of its own.
+        450 => BeginRecovery(Box<recovery::BeginRecovery>) = recovery::begin(view, context, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [Recovery];
+        451 => AdvanceRecovery(recovery::AdvanceRecovery) = recovery::advance(view, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [Recovery];
         /// A recovered group, and the start of its new log.
-        452 => RaiseSenderFloor((crate::base::ids::GroupId, u64)),
+        452 => RaiseSenderFloor((GroupId, u64)) = recovery::raise_sender_floor(view, *it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [];
+        400 => Repair(Box<repair::Change>) = repair::decide(view, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [];
         /// As `HandOver`, for the spools of a node from before a restore.
-        460 => HandOverAfterRestore(super::island::hand_over::HandOver),
-        470 => IndexExpiry(Box<super::retention::index::IndexExpiry>),
-        471 => AdvancePurge(Box<super::retention::progress::AdvancePurge>),
-        472 => ClosePurge(super::retention::progress::ClosePurge),
-        473 => EnterPass(super::retention::progress::EnterPass),
-        474 => ChangeItemHold(Box<super::retention::items::ChangeItemHold>),
-        475 => ExpireItem(Box<super::retention::items::ExpireItem>),
-        480 => Propose(Box<super::proposal::Propose>),
-        481 => ApproveProposal(Box<super::proposal::ApproveProposal>),
-        482 => CloseProposal(Box<super::proposal::CloseProposal>),
-        520 => Pointers(Box<super::pointers::Change>),
-        560 => CarryChanges(Box<super::carry_changes::CarryChanges>),
-        580 => ChangeTrust(Box<super::trust::ChangeTrust>),
-        600 => ChangeTime(super::time::ChangeTime),
-        /// Sets the group's log time back to this entry's stamp.
-        601 => RewindLog(()),
-        602 => ReinstateLookouts(super::time::ReinstateLookouts),
-        620 => TakeBack(Box<super::recovery::take_back::TakeBack>),
-        640 => LimitImport(Box<super::source_limit::LimitImport>),
-        641 => LimitedSweep(Box<super::source_limit::LimitedSweep>),
-        660 => Passkey(Box<super::people::passkey::UsePasskey>),
+        460 => HandOverAfterRestore(island::hand_over::HandOver) = island::hand_over::after_restore(view, context, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [];
+        470 => IndexExpiry(Box<retention::index::IndexExpiry>) = retention::index::decide(view, context, it),
+            Level::REPAIR, Reapplied, if it.records.is_empty() { Small } else { Bulk }, [], unsigned, [];
+        471 => AdvancePurge(Box<retention::progress::AdvancePurge>) =
+            retention::progress::advance(view, context, envelope, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [Retention, Automatic];
+        472 => ClosePurge(retention::progress::ClosePurge) = retention::progress::close(view, context, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [];
+        473 => EnterPass(retention::progress::EnterPass) = retention::progress::enter(view, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [];
+        474 => ChangeItemHold(Box<retention::items::ChangeItemHold>) =
+            retention::items::change_hold(view, context, envelope, it),
+            Level::REPAIR, Remembered, Small, [], unsigned, [Hold];
+        475 => ExpireItem(Box<retention::items::ExpireItem>) = retention::items::expire(view, context, envelope, it),
+            Level::REPAIR, Reapplied, Small, [], unsigned, [];
+        480 => Propose(Box<proposal::Propose>) = proposal::propose(view, context, envelope, it),
+            of_bundle(&it.bundle), Remembered, Small, it.personal.iter().map(|holder| &holder.sealed),
+            signed(Act::propose(&it.bundle)), [];
+        481 => ApproveProposal(Box<proposal::ApproveProposal>) = proposal::approve(view, context, envelope, it),
+            Level::REPAIR, Remembered, Small, [], signed(Act::approve_proposal(it.id, &it.text)),
+            [MatchingPolicies, Classes, SourceLimit, Interface, TrustRoots, Approver];
+        482 => CloseProposal(Box<proposal::CloseProposal>) = proposal::close(view, context, envelope, it),
+            Level::REPAIR, Remembered, Small, [], unsigned, [];
+        520 => Pointers(Box<pointers::Change>) = pointers::decide(view, context, it),
+            Level::NATIONAL, Reapplied, if matches!(**it, pointers::Change::Add(_)) { Bulk } else { Small }, [],
+            unsigned, [];
         /// As `RecordOverride`, for one that clears its traveller only after an approval.
-        720 => SubmitOverride(Box<super::record_override::RecordOverride>),
-        721 => ApproveOverride(Box<super::approve_override::ApproveOverride>),
-        722 => Loosen(Box<super::loosen::Loosen>),
+        720 => SubmitOverride(Box<record_override::RecordOverride>) =
+            record_override::decide(view, context, envelope, it),
+            Level::INTEGRITY, Remembered, Small, [], unsigned, [Override];
+        721 => ApproveOverride(Box<approve_override::ApproveOverride>) =
+            approve_override::decide(view, context, envelope, it),
+            Level::INTEGRITY, Remembered, Small, [], unsigned, [Override];
+        722 => Loosen(Box<loosen::Loosen>) = loosen::decide(view, context, envelope, it),
+            Level::INTEGRITY, Remembered, Small, [], unsigned, [Hold, DocumentReport];
+        620 => TakeBack(Box<recovery::take_back::TakeBack>) = recovery::take_back::decide(view, context, it),
+            Level::INTEGRITY, Reapplied, Small, [], unsigned, [Recovery];
+        640 => LimitImport(Box<source_limit::LimitImport>) = source_limit::decide(view, context, envelope, it),
+            Level::INTEGRITY, Reapplied, Small, [], unsigned, [HeldImport, SmallImport];
+        641 => LimitedSweep(Box<source_limit::LimitedSweep>) = source_limit::sweep(view, context, envelope, it),
+            Level::INTEGRITY, Reapplied, Small, [], unsigned, [HeldImport, SmallImport];
+        560 => CarryChanges(Box<carry_changes::CarryChanges>) = carry_changes::decide(it),
+            Level::NATIONAL, Reapplied, Small, [], unsigned, [];
+        660 => Passkey(Box<people::passkey::UsePasskey>) = people::passkey::decide(view, context, envelope, it),
+            Level::INTEGRITY, Remembered, Small, [], unsigned, [];
+        // A revocation list or a distrust must not wait for disk space, and the store's size is limited.
+        580 => ChangeTrust(Box<trust::ChangeTrust>) = trust::decide(view, context, envelope, it),
+            Level::NATIONAL, Remembered, Small, [], unsigned, [DailyRecords];
+        // A signature is judged by log time, which this command sets right.
+        600 => ChangeTime(time::ChangeTime) = time::change(view, context, it),
+            Level::INTEGRITY, Reapplied, Small, [], unsigned, [Time];
+        /// Sets the group's log time back to this entry's stamp.
+        601 => RewindLog(()) = time::rewind(view, context),
+            Level::INTEGRITY, Reapplied, Small, [], unsigned, [];
+        602 => ReinstateLookouts(time::ReinstateLookouts) = time::reinstate(view, context, envelope, it),
+            Level::INTEGRITY, Reapplied, Small, [], unsigned, [];
     }
 }
 
 impl From<Later> for Command {
     fn from(command: Later) -> Self {
         Self::Later(command)
-    }
-}
-
-pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &Later) -> Read<Effects> {
-    match command {
-        Later::ProposeEdit(command) | Later::RequestOffPrimary(command) => {
-            edit_lookout::propose(view, context, envelope, command)
-        }
-        Later::DecideEdit(command) => edit_lookout::decide(view, context, envelope, command),
-        Later::EmergencyOffPrimary(command) => advance::decide(view, context, envelope, command),
-        Later::SubmitOverride(command) => super::record_override::decide(view, context, envelope, command),
-        Later::ApproveOverride(command) => super::approve_override::decide(view, context, envelope, command),
-        Later::Loosen(command) => super::loosen::decide(view, context, envelope, command),
-        Later::CorrectCrossing(command) => correct_crossing::decide(view, context, envelope, command),
-        Later::BeginRecovery(command) => super::recovery::begin(view, context, command),
-        Later::AdvanceRecovery(command) => super::recovery::advance(view, command),
-        Later::RaiseSenderFloor(floor) => super::recovery::raise_sender_floor(view, *floor),
-        Later::TakeBack(command) => super::recovery::take_back::decide(view, context, command),
-        Later::LimitImport(command) => super::source_limit::decide(view, context, envelope, command),
-        Later::LimitedSweep(command) => super::source_limit::sweep(view, context, envelope, command),
-        Later::CarryChanges(command) => super::carry_changes::decide(command),
-        Later::ChangeTrust(command) => super::trust::decide(view, context, envelope, command),
-        Later::ChangeTime(change) => super::time::change(view, context, change),
-        Later::RewindLog(()) => super::time::rewind(view, context),
-        Later::ReinstateLookouts(command) => super::time::reinstate(view, context, envelope, command),
-        Later::Passkey(command) => super::people::passkey::decide(view, context, envelope, command),
-        Later::Pointers(change) => super::pointers::decide(view, context, change),
-        Later::Repair(change) => super::repair::decide(view, change),
-        Later::HandOverAfterRestore(command) => super::island::hand_over::after_restore(view, context, command),
-        Later::IndexExpiry(command) => super::retention::index::decide(view, context, command),
-        Later::AdvancePurge(command) => super::retention::progress::advance(view, context, envelope, command),
-        Later::ClosePurge(command) => super::retention::progress::close(view, context, command),
-        Later::EnterPass(command) => super::retention::progress::enter(view, command),
-        Later::ChangeItemHold(command) => super::retention::items::change_hold(view, context, envelope, command),
-        Later::ExpireItem(command) => super::retention::items::expire(view, context, envelope, command),
-        Later::Propose(command) => super::proposal::propose(view, context, envelope, command),
-        Later::ApproveProposal(command) => super::proposal::approve(view, context, envelope, command),
-        Later::CloseProposal(command) => super::proposal::close(view, context, envelope, command),
     }
 }

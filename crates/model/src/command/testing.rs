@@ -126,7 +126,7 @@ impl World {
             let name = envelope.command.name();
             assert!(
                 !effects.writes.iter().any(|write| self.may_loosen(write)),
-                "{name} is not declared in leniency.rs"
+                "{name} declares no way to a more lenient verdict in its row"
             );
         }
         self.write(effects.writes);

@@ -117,7 +117,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
 #[test]
 fn every_command_has_a_fixture() {
     let envelopes = fixtures::<Envelope>(&read("formats/stored.txt")).unwrap();
-    let sources = ["mod", "later"].map(|name| read(&format!("crates/model/src/command/{name}.rs")));
+    let sources = ["released", "later"].map(|name| read(&format!("crates/model/src/command/{name}.rs")));
     let lines = sources.iter().flat_map(|source| source.lines());
     let mut declared: Vec<u16> = lines.filter_map(|line| line.trim().split_once(" => ")?.0.parse().ok()).collect();
     declared.sort_unstable();

@@ -1,7 +1,7 @@
 //! Signed commands (T16). A user who grants rights signs a statement of the grant with a key that no node has, and
 //! every replica verifies it when applying the entry. A compromised or faulty node therefore cannot grant anything.
 //!
-//! A command's row says whether it is signed, and `act.rs` what their statements say. A statement is always rebuilt from
+//! A command's row says whether it is signed, and `act.rs` what its statement says. A statement is always rebuilt from
 //! the command, so what is signed cannot differ from what is done.
 
 mod act;

@@ -4,19 +4,19 @@
 //! that applies the same log reaches the same state (promises `Linearizable`, `SameAnswer`, `Replayable`).
 //!
 //! Each folder uses only those before it: `base`, `crypto`, `identity`, `records`, `screening`, `access`, `audit`,
-//! `cluster`, `keys`, `storage`, `command`.
+//! `cluster`, `keys`, `storage`, `command`. What exists only for earlier releases is in `compat`.
 
 pub mod access;
 pub mod audit;
 pub mod base;
 pub mod cluster;
 pub mod command;
+mod compat;
 pub mod crypto;
 pub mod identity;
 pub mod keys;
-mod paths;
 pub mod records;
 pub mod screening;
 pub mod storage;
 
-pub use paths::*;
+pub use compat::paths::*;

@@ -141,7 +141,8 @@ const STATICS: [(&str, &str); 8] = [
 ];
 
 /// Files whose decisions must be identical on every replica.
-const DECIDES: [&str; 3] = ["crates/model/src/command/", "crates/model/src/storage/", "raft/src/machine/"];
+const DECIDES: [&str; 4] =
+    ["crates/model/src/command/", "crates/model/src/storage/", "crates/model/src/compat/", "raft/src/machine/"];
 
 /// Documents that cite tests for their rows, and the minimum number of tests that each cites.
 const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
@@ -328,7 +329,7 @@ fn dependencies_between_folders_point_down_only() {
         let rank = |name: &str| layers.split(' ').position(|layer| layer == name.trim_end_matches(".rs"));
         for source in &sources {
             let Some(path) = source.path.strip_prefix(root) else { continue };
-            if ["lib.rs", "main.rs", "paths.rs"].contains(&path) {
+            if ["lib.rs", "main.rs", "paths.rs"].contains(&path) || path.starts_with("compat/") {
                 continue;
             }
             let own = rank(path.split('/').next().unwrap()).unwrap_or_else(|| panic!("{root}{path} is in no layer"));
@@ -337,8 +338,10 @@ fn dependencies_between_folders_point_down_only() {
                 for rest in line.split("crate::").skip(1).chain(line.split(&to_root).skip(1)) {
                     let name = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap();
                     let is_macro = rest[name.len()..].starts_with('!') || name == "rpcs";
+                    // A folder only re-exports from `compat`, or reads an old layout through it.
+                    let is_compat = name == "compat" && (line.starts_with("pub use ") || rest.contains("_v1::"));
                     checked += 1;
-                    if !is_macro && rank(name).is_none_or(|used| used > own) {
+                    if !is_macro && !is_compat && rank(name).is_none_or(|used| used > own) {
                         wrong.push(format!("{}:{at}: {}", source.path, line.trim()));
                     }
                 }

@@ -2,7 +2,6 @@
 
 pub mod also_shown;
 pub mod archive;
-pub mod beside;
 pub mod checkpoint;
 pub mod circumstances;
 pub mod denied;
@@ -27,5 +26,6 @@ pub mod subject;
 pub mod tiles;
 pub mod trust;
 pub mod witness;
+pub use crate::compat::beside;
 pub use crate::crypto::merkle;
 pub use crate::crypto::note;

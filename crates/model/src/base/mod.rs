@@ -11,5 +11,6 @@ mod numbered;
 pub mod printable;
 pub mod text;
 pub mod time;
-pub mod wording;
 pub mod zone;
+
+pub use crate::compat::wording;

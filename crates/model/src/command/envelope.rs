@@ -7,8 +7,8 @@ use crate::base::codec::{CodecError, Stored, payload};
 use crate::base::ids::RequestId;
 use crate::base::time::UnixMillis;
 use crate::command::Command;
-use crate::command::envelope_v1::{EnvelopeV1, EnvelopeV2};
 use crate::command::signed::Signature;
+use crate::compat::envelope_v1::{EnvelopeV1, EnvelopeV2};
 
 /// One entry of a group's log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -22,7 +22,6 @@ pub mod end_link;
 pub mod end_override;
 pub mod entries;
 pub mod envelope;
-mod envelope_v1;
 pub mod governance;
 pub mod growth;
 pub mod hold;

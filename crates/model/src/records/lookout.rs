@@ -8,6 +8,7 @@ use crate::base::date::BirthDate;
 use crate::base::error::{Invalid, Warning};
 use crate::base::limits::*;
 pub use crate::base::text::{bounded, text, texts};
+use crate::compat::lookout_v1::{LookoutV1, LookoutV2};
 use crate::identity::birth_date;
 pub use crate::identity::fields::{
     Country, CountryRole, Document, DocumentKind, DocumentState, Name, NameKind, Plate, Registration, RegistrationKind,
@@ -17,7 +18,6 @@ use crate::identity::identifiers::Identifiers;
 use crate::identity::number::NumberKey;
 use crate::records::justification::Justification;
 use crate::records::life::Wishes;
-use crate::records::lookout_v1::{LookoutV1, LookoutV2};
 
 crate::coded! {
     /// What a record is about (F6).

@@ -6,13 +6,13 @@ use crate::base::codec::{self, CodecError, Stored};
 use crate::base::ids::{AgencyId, RecordId, SourceList, Token, UserId};
 use crate::base::limits::RECORD_LABELS_MAX;
 use crate::base::time::UnixMillis;
+use crate::compat::record_v1::StoredRecordV1;
 use crate::crypto::sealed::Sealed;
 pub use crate::records::kind::RecordKind;
 use crate::records::kind::Removal;
 use crate::records::labels::{Label, Labels, Visibility};
 use crate::records::life::{Came, Life, Step};
 use crate::records::lookout::SubjectKind;
-use crate::records::record_v1::StoredRecordV1;
 
 crate::coded! {
     /// The dataset that a record belongs to (F1); each can be counted, moved and expired by itself.

@@ -14,7 +14,6 @@ pub mod keys;
 pub mod ledger;
 pub mod outcome;
 mod overlay;
-pub mod people_view;
 #[doc(hidden)]
 pub mod pointers;
 #[doc(hidden)]
@@ -32,7 +31,6 @@ pub mod station;
 #[cfg(test)]
 mod station_test;
 mod table;
-mod table_view;
 pub mod tables;
 #[cfg(test)]
 mod tables_test;
@@ -44,15 +42,18 @@ pub mod watch;
 mod watch_test;
 mod writes;
 
+pub use crate::compat::people_view;
+pub use crate::compat::table_view::Tables;
 pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};
 pub use history::{HistoryRow, Recent};
 pub use overlay::Overlay;
+pub(crate) use reads::of_source;
 pub use reads::{Facts, Fed, Tallied};
 pub use rows::{Batch, Before, MemoryRows, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix};
 pub use schema::{BodyRow, Encryption, Retention, Schema, Slot};
 pub use slot_rows::Among;
+pub(crate) use slot_rows::is_row_of;
 pub use table::{Page, RowChange, Scan, Table};
-pub use table_view::Tables;
 
 /// The tables of a group. Reads that span several rows are its methods.
 pub type State<'a> = dyn Reader + 'a;

@@ -63,7 +63,7 @@ impl Elsewhere {
 }
 
 /// Whether a row is intact and belongs to a slot.
-pub(super) fn is_row_of(slot: SlotId, Row { key, value, beside }: &Row) -> bool {
+pub(crate) fn is_row_of(slot: SlotId, Row { key, value, beside }: &Row) -> bool {
     keys::stored_under(key) == Some(slot)
         && Elsewhere::of(key, value).is_ok_and(|of| beside.iter().all(|(key, _)| of.beside.contains(key)))
 }

@@ -17,5 +17,5 @@ mod team;
 
 pub use people::Facts;
 pub use records::Fed;
-pub(super) use sources::of_source;
+pub(crate) use sources::of_source;
 pub use tallies::Tallied;

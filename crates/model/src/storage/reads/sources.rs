@@ -13,7 +13,7 @@ use crate::storage::{Page, Result, Scan, State, Value};
 const PAGE: usize = 2048;
 
 /// The rows of a source after a record.
-pub(in crate::storage) fn of_source<'a, V: Value>(
+pub(crate) fn of_source<'a, V: Value>(
     table: crate::storage::Table<(SourceList, RecordId), V>,
     state: &'a State<'a>,
     source: &SourceList,

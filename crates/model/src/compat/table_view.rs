@@ -1,8 +1,5 @@
 //! The one implementation of [`View`], on top of the tables. Replicas, unit tests and protocol models all use it.
 
-use super::reads::of_source;
-use super::tables::*;
-use super::{Reader, Slotted, State, slot_rows};
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
@@ -40,7 +37,9 @@ use crate::screening::overrides::StoredOverride;
 use crate::screening::policy::Policies;
 use crate::storage::outcome::Remembered;
 use crate::storage::people_view::PeopleView;
+use crate::storage::tables::*;
 use crate::storage::view::{Read, SlotView, View, unreadable};
+use crate::storage::{Reader, Slotted, State, is_row_of, of_source};
 
 /// Marks rows that hold a group's state, and so makes them a [`View`].
 pub trait Tables: Reader {
@@ -155,7 +154,7 @@ impl<T: Tables> PeopleView for T {
 
 impl<T: Tables> SlotView for T {
     fn is_row_of(&self, slot: SlotId, row: &Row) -> bool {
-        slot_rows::is_row_of(slot, row)
+        is_row_of(slot, row)
     }
 
     reads! { state;

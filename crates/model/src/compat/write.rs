@@ -1,0 +1,152 @@
+//! The released way to change a group's state, with a variant for each table. New rules use `Table::put` and
+//! `Table::delete`.
+
+use crate::access::budget::{BudgetsInForce, Shown};
+use crate::access::people::{
+    Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
+    SigningKey,
+};
+use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
+use crate::access::reference::Table;
+use crate::access::session::Session;
+use crate::audit::circumstances::SessionName;
+use crate::audit::disclosure::{Accounting, DisclosureCase};
+use crate::audit::found_by::FoundBy;
+use crate::audit::groups::AuditGroups;
+use crate::audit::leaf::StoredLeaf;
+use crate::audit::published::Published;
+use crate::audit::sequences::{Last, Scope};
+use crate::audit::shard::Shard;
+use crate::base::ids::{ImportId, NodeId, OverrideId, RecordId, RequestId, SlotId, SourceList, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::cluster::info::{ClusterInfo, NodeInfo};
+use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::cluster::level::Level;
+use crate::cluster::outbox::{Lane, Posted};
+use crate::cluster::placement::Applied;
+use crate::cluster::scale::{Held, Row, Scale};
+use crate::cluster::slots::SlotMap;
+use crate::crypto::merkle::{Frontier, Hash, Node};
+use crate::keys::data_key::DataKey;
+use crate::keys::root_register::RootRegister;
+use crate::records::feed::Change;
+use crate::records::image::StoredImage;
+use crate::records::life::Mailbox;
+use crate::records::record::{Dataset, StoredRecord};
+use crate::records::source::ImportState;
+use crate::screening::overrides::StoredOverride;
+use crate::screening::policy::Policies;
+use crate::storage::RowChange;
+use crate::storage::outcome::Remembered;
+use crate::storage::view::Timed;
+
+/// One change of state. A decision's writes are stored in one batch with the applied index.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Write {
+    /// A new version: becomes the newest, and joins the record's history.
+    PutRecord(StoredRecord),
+    /// A version that is re-encrypted under a newer key and otherwise unchanged.
+    PutResealed {
+        record: StoredRecord,
+        /// Whether it is the newest.
+        newest: bool,
+    },
+    PutToken(Token, Dataset, RecordId),
+    DeleteToken(Token, Dataset, RecordId),
+    /// Adds a record to a token's newest-first index.
+    PutTimed(Token, Timed),
+    DeleteTimed(Token, Timed),
+    PutOverride(StoredOverride),
+    DeleteOverride(Dataset, RecordId, OverrideId),
+    PutImage(StoredImage),
+    PutDeadline(UnixMillis, Dataset, RecordId),
+    DeleteDeadline(UnixMillis, Dataset, RecordId),
+    PutMailbox(Mailbox),
+    /// Indexes the second id under the first: a link under its end, or an end under its link.
+    PutLinked(RecordId, RecordId),
+    DeleteLinked(RecordId, RecordId),
+    /// Search must look at the record again.
+    Feed(Change),
+    PutRequest(SlotId, RequestId, Remembered),
+    DeleteRequest(SlotId, UnixMillis, RequestId),
+    PutSlotMap(SlotMap),
+    PutImport(SourceList, ImportState),
+    PutSourceMark(SourceList, RecordId, ImportId),
+    DeleteSourceMark(SourceList, RecordId),
+    /// Puts a message into the outbox and moves its lane's sequence.
+    Post(Posted),
+    DeletePosted(Lane, u64),
+    PutCursor(Lane, u64),
+    PutLeaf(u64, StoredLeaf),
+    /// Indexes a leaf under a lookup key.
+    PutLeafRow(FoundBy, u64),
+    PutTreeNode(u16, Node, Hash),
+    PutFrontier(Frontier),
+    PutShard(Shard),
+    PutPublished(Published),
+    /// A year's final publication state, stored when publication moves on to the next year.
+    PutClosed(u16, Published),
+    PutSequence(Scope, Last),
+    /// The first event of a session was recorded.
+    PutSessionBegun(UnixMillis, SessionName),
+    /// Also deletes the session's counter, unless that has restarted.
+    ForgetSession {
+        begun: UnixMillis,
+        session: SessionName,
+        with_number: bool,
+    },
+    PutCluster(ClusterInfo),
+    PutNode(NodeId, NodeInfo),
+    /// The new current policies. Earlier versions are kept.
+    PutPolicies(Policies),
+    /// New, or wrapped by another root key.
+    PutDataKey(DataKey),
+    /// The newest version from now on; earlier versions stay.
+    PutTable(Table),
+    PutRootRegister(RootRegister),
+    PutAgency(Agency),
+    PutAgreement(Agreement),
+    /// Also writes its index row for each grantee.
+    PutMemorandum(Memorandum),
+    /// The newest version from now on; earlier versions stay.
+    PutRole(Role),
+    PutProfile(Box<Profile>),
+    /// An empty score deletes the row.
+    PutScores(Scores),
+    PutFloor(Party, u64),
+    PutCertificate(CertificateKey, UserId),
+    PutCeremony(Ceremony),
+    /// Also writes its index row for the user.
+    PutSession(Session),
+    DeleteSession(UserId, Hash),
+    PutCredential(Box<Credential>),
+    PutSigningKey(SigningKey),
+    PutSignatures(Signatures),
+    /// The new current access policies. This clears the proposal, and keeps earlier versions.
+    PutPolicyBundle(Box<PolicyBundle>),
+    PutProposedBundle(Box<ProposedBundle>),
+    PutDisclosureCase(DisclosureCase),
+    PutAccounting(Accounting),
+    /// An empty set deletes the row.
+    PutShown(Shown),
+    PutBudgets(Box<BudgetsInForce>),
+    PutAuthorisation(Authorisation),
+    PutDrill(Drill),
+    PutChain(Chain),
+    PutEpisode(Episode),
+    /// Indexes a leaf by the receipt of an island's answer or, below feature level 14, by its hash.
+    PutReceipt(Hash, u64),
+    PutUnjudged(u64, Unjudged),
+    DeleteUnjudged(u64),
+    PutPlacement(Applied),
+    PutLevel(Level),
+    PutScale(Scale),
+    PutAuditGroups(AuditGroups),
+    PutHeld(SlotId, Held),
+    /// Stores a row of a moving slot under an unused key, with its record's index rows.
+    PutRow(Row),
+    /// Deletes such a row and its index rows, by key.
+    DeleteRow(Vec<u8>),
+    /// A row of any table. New tables are written this way and get no variant here.
+    Table(RowChange),
+}

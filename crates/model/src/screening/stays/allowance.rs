@@ -99,7 +99,7 @@ impl Travels {
     /// The traveller's days under a limit.
     ///
     /// A stay without a recorded departure counts as its first day. But an outbound traveller is still on the last one.
-    pub fn allowance(&self, terms: &Terms, limit: StayLimit, (today, direction): (Day, Direction)) -> Allowance {
+    pub fn allowance(&self, terms: &Terms, limit: StayLimit, today: Day, direction: Direction) -> Allowance {
         let (visits, mut known, mut possible) = (self.visits(), Vec::<Span>::new(), Vec::<Span>::new());
         for (place, visit) in visits.iter().enumerate().filter(|(_, it)| terms.limit(it.class) == Some(limit)) {
             let first = visit.arrived;

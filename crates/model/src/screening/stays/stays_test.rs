@@ -69,7 +69,7 @@ fn travels(passages: Vec<Passage>, stays: Vec<Stay>) -> Travels {
 
 fn days(travels: &Travels, direction: Direction) -> (u32, u32, bool) {
     let limit = StayLimit::new(90, 180).expect("a limit");
-    let Allowance { used, left, is_exact, .. } = travels.allowance(&terms(), limit, (ago(0), direction));
+    let Allowance { used, left, is_exact, .. } = travels.allowance(&terms(), limit, ago(0), direction);
     (used, left, is_exact)
 }
 
@@ -86,7 +86,7 @@ fn visa() -> TravelDocument {
 
 fn check(travels: &Travels, issuer: Issuer<'_>, is_needed: bool) -> (VisaState, Vec<Flag>) {
     let shown = ShownDocument { number: "V1".into(), ..ShownDocument::default() };
-    let checked = travels.check_visa(&terms(), (&shown, issuer), (ago(0).start(), is_needed));
+    let checked = travels.check_visa(&terms(), &shown, issuer, ago(0).start(), is_needed);
     (checked.state, Vec::from_iter(checked.flags))
 }
 
@@ -171,7 +171,7 @@ fn a_visa_is_checked_for_status_dates_holder_and_class() {
     assert_eq!(check(&student, Issuer::Visible(&visa()), true).1, [Flag::VisaClassDiffers]);
 
     let printed = ShownDocument { holder: Some("BO LIND".into()), expires: ago(1).start().day(), ..Default::default() };
-    let checked = none.check_visa(&terms(), (&printed, Issuer::NoRecord), (ago(0).start(), true));
+    let checked = none.check_visa(&terms(), &printed, Issuer::NoRecord, ago(0).start(), true);
     assert_eq!(checked.flags, BTreeSet::from([Flag::VisaExpired, Flag::VisaOfAnother]));
 }
 

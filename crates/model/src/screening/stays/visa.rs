@@ -101,8 +101,10 @@ impl Travels {
     pub fn check_visa(
         &self,
         terms: &Terms,
-        (shown, issuer): (&ShownDocument, Issuer<'_>),
-        (clock, is_needed): (UnixMillis, bool),
+        shown: &ShownDocument,
+        issuer: Issuer<'_>,
+        clock: UnixMillis,
+        is_needed: bool,
     ) -> VisaCheck {
         let born = self.traveller.birth_date.filter(|it| !it.circa && it.to.is_none()).map(|it| it.from);
         let name = Some(self.traveller.name.clone()).filter(|it| !it.is_empty());

@@ -110,7 +110,7 @@ impl StayReader {
         // Another node's clock may be ahead, so only an admission of an earlier day leaves out what came after it.
         let until = if Day::of(entry.at) < Day::of(admitted.at) { entry.at } else { UnixMillis(u64::MAX) };
         let (travels, _) = gathered.finish(until, Current::Crossing(entry.id)).await?;
-        Ok(travels.allowance(terms, limit, (today, Direction::Inbound)))
+        Ok(travels.allowance(terms, limit, today, Direction::Inbound))
     }
 }
 

@@ -203,7 +203,7 @@ impl StayReader {
         }
         if let Some(shown) = shown {
             let is_needed = is_visitor && occasion.direction == Direction::Inbound;
-            let visa = travels.check_visa(&terms, (shown, issuer), (clock, is_needed));
+            let visa = travels.check_visa(&terms, shown, issuer, clock, is_needed);
             checked.visa = Some(visa_message((shown, issuer), record.map(|it| it.header.id), &visa));
             checked.is_visa_hidden = matches!(issuer, Issuer::Hidden(_));
             checked.flags.extend(visa.flags);
@@ -282,7 +282,7 @@ fn stays_of(
             continue;
         }
         let (allowance, is_offered) =
-            (travels.allowance(terms, limit, (today, direction)), offered.iter().any(|it| it.1 == limit));
+            (travels.allowance(terms, limit, today, direction), offered.iter().any(|it| it.1 == limit));
         stay.incomplete |= !allowance.is_exact;
         // The earlier class's day limit does not apply to someone who now has a visa for another class.
         flags.extend((allowance.left == 0 && (is_offered || of_visa.is_empty())).then_some(Flag::StayExhausted));

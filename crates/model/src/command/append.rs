@@ -160,7 +160,7 @@ pub fn append_from(
     }
     if has_summaries {
         let leaves = leaves.iter().zip(events.iter().map(|(event, _)| *event));
-        writes.extend(audit_index::index(view.state(), (shard, first), leaves)?);
+        writes.extend(audit_index::index(view.state(), shard, first, leaves)?);
     }
     let grow = |leaf: &Hash| {
         let completed = frontier.append(*leaf).into_iter().skip(lowest_node.into());

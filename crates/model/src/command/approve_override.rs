@@ -49,7 +49,7 @@ pub(super) fn decide(
         }
         let version = found.header.version();
         found.sealed = draft.sealed.clone();
-        let mut writes = notices::of_review(view, (context, envelope), &lookout.header, Review::OverrideApproved)?;
+        let mut writes = notices::of_review(view, context, envelope, &lookout.header, Review::OverrideApproved)?;
         writes.push(Write::PutOverride(found));
         Ok(Ok((writes, Changed { id: RecordId(draft.id.0), version, change: Some(ChangeKind::Approved) })))
     })

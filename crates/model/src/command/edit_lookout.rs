@@ -98,7 +98,8 @@ fn target(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
-    (id, version): (RecordId, u64),
+    id: RecordId,
+    version: u64,
 ) -> Read<Result<(StoredRecord, Stamp), Refusal>> {
     let record = own(envelope, current(view, Dataset::Tecs, id, Some(version))?);
     Ok(record.and_then(|record| match record.header.kind {
@@ -113,7 +114,7 @@ pub(super) fn propose(view: &dyn View, context: Context, envelope: &Envelope, co
         return Ok(Effects::refused(RefusalCode::KeyReplaced, "the encryption key is being destroyed; try again"));
     }
     once(view, context, envelope, (*id, Some(*request)), event, || {
-        let (before, stamp) = match target(view, context, envelope, (*id, *expected_version))? {
+        let (before, stamp) = match target(view, context, envelope, *id, *expected_version)? {
             Ok(target) => target,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -132,7 +133,7 @@ pub(super) fn propose(view: &dyn View, context: Context, envelope: &Envelope, co
         };
         let row = store(*id, edit.remaining(&after.header))?;
         let kind = if *waits { ChangeKind::Submitted } else { ChangeKind::Updated };
-        finish(view, (context, envelope), (&before, after), kind, (row, &[]))
+        finish(view, context, envelope, EditResult { before: &before, after, kind, row, editors: &[] })
     })
 }
 
@@ -140,7 +141,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
     let DecideEdit { id, expected_version, decision, draft, event } = command;
     let request = Token(RecordId::of_object("edit-decision", decision.code()).0);
     once(view, context, envelope, (*id, Some(request)), event, || {
-        let (before, stamp) = match target(view, context, envelope, (*id, *expected_version))? {
+        let (before, stamp) = match target(view, context, envelope, *id, *expected_version)? {
             Ok(target) => target,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -164,7 +165,8 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
                 (after, if is_rejected { ChangeKind::RemovalRefused } else { ChangeKind::Updated })
             }
         };
-        finish(view, (context, envelope), (&before, after), kind, (store(*id, None)?, &edit.editors))
+        let row = store(*id, None)?;
+        finish(view, context, envelope, EditResult { before: &before, after, kind, row, editors: &edit.editors })
     })
 }
 
@@ -216,18 +218,23 @@ pub(super) fn reverted(
     Ok(Some(next))
 }
 
-/// Writes the new version and the row, and notifies the lookout's creator and the editors.
-fn finish(
-    view: &dyn View,
-    (context, envelope): (Context, &Envelope),
-    (before, after): (&StoredRecord, StoredRecord),
+/// What a proposal or a decision does to a lookout.
+struct EditResult<'a> {
+    before: &'a StoredRecord,
+    after: StoredRecord,
     kind: ChangeKind,
-    (row, editors): (Write, &[UserId]),
-) -> Read<Decided> {
+    /// Stores or deletes the pending edit.
+    row: Write,
+    editors: &'a [UserId],
+}
+
+/// Writes the new version and the row, and notifies the lookout's creator and the editors.
+fn finish(view: &dyn View, context: Context, envelope: &Envelope, result: EditResult<'_>) -> Read<Decided> {
+    let EditResult { before, after, kind, row, editors } = result;
     let changed = changed(&after, kind);
     let mut told: BTreeSet<&UserId> = notices::owner(&before.header).into_iter().chain(editors).collect();
     told.remove(&after.header.updated.by);
-    let mut writes = notices::of_change_to(view, (context, envelope), before, &changed, told)?;
+    let mut writes = notices::of_change_to(view, context, envelope, before, &changed, told)?;
     writes.extend(put(Some(before), after));
     writes.push(row);
     Ok(Ok((writes, changed)))

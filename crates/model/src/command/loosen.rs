@@ -58,9 +58,9 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         };
         let takes_two = |header: &RecordHeader| !header.is_private();
         match (alone, view.record(dataset, id)?) {
-            (Ok(done), Some(before)) if done.1.change.is_some() && takes_two(&before.header) => {
+            (Ok((writes, changed)), Some(before)) if changed.change.is_some() && takes_two(&before.header) => {
                 let asked = Asked { before: &before.header, change, may_approve: *may_approve };
-                asked.agree(view, context, envelope, done)
+                asked.agree(view, context, envelope, writes, changed)
             }
             (alone, _) => Ok(alone),
         }
@@ -92,7 +92,8 @@ impl Asked<'_> {
         view: &dyn View,
         context: Context,
         envelope: &Envelope,
-        (mut writes, changed): (Vec<Write>, Changed),
+        mut writes: Vec<Write>,
+        changed: Changed,
     ) -> Read<Decided> {
         let given = match stamp(context, envelope) {
             Ok(stamp) => stamp,
@@ -109,9 +110,9 @@ impl Asked<'_> {
         }
         let mut writes = match self.change {
             Loosening::Release(_) => {
-                notices::of_review(view, (context, envelope), self.before, Review::ReleaseRequested)?
+                notices::of_review(view, context, envelope, self.before, Review::ReleaseRequested)?
             }
-            Loosening::Lift(_) => notices::of_review(view, (context, envelope), self.before, Review::LiftRequested)?,
+            Loosening::Lift(_) => notices::of_review(view, context, envelope, self.before, Review::LiftRequested)?,
         };
         writes.push(FIRST_REQUESTS.put(&key, &Consent { content, given })?);
         Ok(Ok((writes, Changed { version: self.before.version, change: Some(ChangeKind::Submitted), ..changed })))

@@ -81,7 +81,7 @@ pub fn decide(view: &dyn View, context: Context, MoveSlots { steps }: &MoveSlots
     let mut writes = Vec::new();
     for (slot, step) in steps {
         let held = view.held(*slot)?.unwrap_or_else(|| Held::at_first(first.as_ref(), context.group, *slot));
-        match take(view, (context, *slot), held, step, &mut writes) {
+        match take(view, context, *slot, held, step, &mut writes) {
             Ok(after) => writes.extend((after != held).then_some(Write::PutHeld(*slot, after))),
             Err(Stop::View(error)) => return Err(error),
             Err(Stop::NotTaken(why)) => {
@@ -99,7 +99,8 @@ pub fn decide(view: &dyn View, context: Context, MoveSlots { steps }: &MoveSlots
 
 fn take(
     view: &dyn View,
-    (Context { group: me, index, .. }, slot): (Context, SlotId),
+    Context { group: me, index, .. }: Context,
+    slot: SlotId,
     mut held: Held,
     step: &Step,
     writes: &mut Vec<Write>,

@@ -109,14 +109,15 @@ pub fn of_change(
     changed: &Changed,
 ) -> Read<Vec<Write>> {
     let is_another = |owner: &&UserId| envelope.caller.as_ref().is_some_and(|caller| caller.user != **owner);
-    of_change_to(view, (context, envelope), before, changed, owner(&before.header).filter(is_another))
+    of_change_to(view, context, envelope, before, changed, owner(&before.header).filter(is_another))
 }
 
 /// Tells a record's creator, and so the creator's supervisors. A request that waits also goes to all who approve
 /// for the record's agency.
 pub(super) fn of_review(
     view: &dyn View,
-    (context, envelope): (Context, &Envelope),
+    context: Context,
+    envelope: &Envelope,
     header: &RecordHeader,
     review: Review,
 ) -> Read<Vec<Write>> {
@@ -145,7 +146,8 @@ pub(super) fn of_review(
 /// The same notice to each of these users.
 pub(super) fn of_change_to<'a>(
     view: &dyn View,
-    (context, envelope): (Context, &Envelope),
+    context: Context,
+    envelope: &Envelope,
     before: &StoredRecord,
     changed: &Changed,
     users: impl IntoIterator<Item = &'a UserId>,

@@ -103,7 +103,7 @@ fn complete(world: &mut World) {
 }
 
 fn pointed(world: &World, name: &str) -> Vec<u8> {
-    let all = world.state().pointed((0, BCI, token(name)), (None, usize::MAX), None).expect("reads");
+    let all = world.state().pointed(0, BCI, token(name), None, usize::MAX, None).expect("reads");
     all.iter().map(|it| it.place.id.0[15]).collect()
 }
 
@@ -118,8 +118,7 @@ fn a_backfill_resumes_and_misses_nothing_that_is_written_meanwhile() {
     correct(&mut world, 3, "ben");
     complete(&mut world);
     assert_eq!((pointed(&world, "ann"), pointed(&world, "ben")), ((1..=13).rev().collect(), vec![3]));
-    let page =
-        world.state().pointed((0, BCI, token("ann")), (Some(pointer(0, "ann", 7).place), 2), None).expect("reads");
+    let page = world.state().pointed(0, BCI, token("ann"), Some(pointer(0, "ann", 7).place), 2, None).expect("reads");
     assert_eq!(Vec::from_iter(page.iter().map(|it| it.place.id)), [id(6), id(5)]);
     assert!(round(&mut world));
 }
@@ -175,7 +174,7 @@ fn a_group_takes_only_the_rows_of_its_slots_and_a_lasting_pointer_stays_so() {
     assert_eq!(change(&mut world, Change::Remove(vec![one; ROWS_MAX + 1])), Some(WrongState));
     for (sent, stored) in [(true, true), (false, false), (true, false)] {
         add(&mut world, vec![(one, Traits(u64::from(sent)))]);
-        let found = world.state().pointed((0, BCI, one.token), (None, 9), None).expect("reads");
+        let found = world.state().pointed(0, BCI, one.token, None, 9, None).expect("reads");
         assert_eq!(found, [Pointed { place: one.place, traits: Traits(u64::from(stored)) }]);
         assert_eq!([13, 14].map(|days| found[0].is_over(Day::of(one.place.at).plus(days).start())), [false, stored]);
     }
@@ -195,7 +194,7 @@ fn a_sight_leaves_out_the_pointers_of_hidden_crossings_before_the_limit() {
     add(&mut world, rows.map(|(number, owner, flag)| (pointer(0, "ann", number), traits(owner, flag))).into());
     let seen = |label: &str, with_enhanced| {
         let sight = Sight { labels: vec![label.into()], with_enhanced };
-        let all = world.state().pointed((0, BCI, token("ann")), (None, 2), Some(&sight)).expect("reads");
+        let all = world.state().pointed(0, BCI, token("ann"), None, 2, Some(&sight)).expect("reads");
         Vec::from_iter(all.iter().map(|it| it.place.id.0[15]))
     };
     assert_eq!([seen("L1", true), seen("L1", false)], [[4, 3], [4, 2]]);

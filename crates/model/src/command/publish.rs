@@ -49,14 +49,14 @@ pub fn decide(view: &dyn View, context: Context, command: &Publish) -> Read<Effe
                 return Err(ViewError(text));
             }
             if let Some(note) = &command.note {
-                publish(&mut published, &shards, (size, root), note);
+                publish(&mut published, &shards, size, root, note);
             }
         }
         Verdict::Split => published.split_at = published.split_at.or(Some(size)),
         // Cosignatures can be added to an existing checkpoint.
         Verdict::Unknown => {
             if let Some((note, root)) = command.note.as_ref().zip(own_root(view, &shards, size)?) {
-                cosign(&mut published, &shards, (size, root), note);
+                cosign(&mut published, &shards, size, root, note);
             }
         }
     }
@@ -92,29 +92,29 @@ fn own_root(view: &dyn View, shards: &Shards, size: u64) -> Read<Option<Hash>> {
 }
 
 /// The note, if it is the checkpoint of this size and root.
-fn read_note(shards: &Shards, (size, root): (u64, Hash), note: &str) -> Option<Note> {
+fn read_note(shards: &Shards, size: u64, root: Hash, note: &str) -> Option<Note> {
     let note = Note::parse(note.as_bytes()).ok()?;
     let checkpoint = Checkpoint::parse(&note.text).ok()?;
     (shards.at(size).first + checkpoint.size == size && checkpoint.root == root).then_some(note)
 }
 
-fn publish(published: &mut Published, shards: &Shards, (size, root): (u64, Hash), note: &str) {
+fn publish(published: &mut Published, shards: &Shards, size: u64, root: Hash, note: &str) {
     let latest = published.latest.as_ref().map_or(0, |latest| latest.size);
     let year = shards.at(size).year;
     // Publish each year to its end, so that every year gets a final checkpoint.
     let grows = size > latest || published.latest.is_none();
-    if grows && shards.published_next(latest).year == year && read_note(shards, (size, root), note).is_some() {
+    if grows && shards.published_next(latest).year == year && read_note(shards, size, root, note).is_some() {
         if shards.at(latest).year != year {
             published.witnessed = None;
         }
         published.latest = Some(Noted { size, root, note: note.to_string() });
     }
-    cosign(published, shards, (size, root), note);
+    cosign(published, shards, size, root, note);
 }
 
 /// Stores cosignatures for the year being published. An older checkpoint never replaces a newer one.
-fn cosign(published: &mut Published, shards: &Shards, (size, root): (u64, Hash), note: &str) {
-    let Some(read) = read_note(shards, (size, root), note) else { return };
+fn cosign(published: &mut Published, shards: &Shards, size: u64, root: Hash, note: &str) {
+    let Some(read) = read_note(shards, size, root, note) else { return };
     // The first signature is the log's.
     let cosigned = read.signatures.len() > 1;
     let grows = published.witnessed.as_ref().is_none_or(|witnessed| witnessed.size <= size);

@@ -54,7 +54,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             Command::Later(Later::SubmitOverride(_)) => (Review::OverrideSubmitted, ChangeKind::Submitted),
             _ => (Review::OverrideRecorded, ChangeKind::Created),
         };
-        writes.extend(notices::of_review(view, (context, envelope), &lookout.header, review)?);
+        writes.extend(notices::of_review(view, context, envelope, &lookout.header, review)?);
         Ok(recorded(context, envelope, command).map(|override_| {
             let version = override_.header.version();
             writes.push(Write::PutOverride(override_));

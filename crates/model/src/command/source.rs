@@ -145,12 +145,7 @@ pub fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &
 }
 
 /// Sets a limit that two people have agreed on.
-pub(super) fn set_limit(
-    view: &dyn View,
-    (agency, source): (&AgencyId, &SourceList),
-    percent: u8,
-    by: Stamp,
-) -> Step<Done> {
+pub(super) fn set_limit(view: &dyn View, agency: &AgencyId, source: &SourceList, percent: u8, by: Stamp) -> Step<Done> {
     let new = || SourceState::new(agency.clone(), source.clone(), by.at);
     let state = SOURCES.read(view, &(agency.clone(), source.clone()))?.unwrap_or_else(new);
     changed(view, state, SourceChange::Limit(percent), by)

@@ -67,10 +67,10 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         }
         LimitStep::Begin { undoes, size, resumes } => {
             rows.source.measure(size);
-            begin(&mut rows, (import, stamp), undoes, resumes)
+            begin(&mut rows, import, stamp, undoes, resumes)
         }
         LimitStep::Claim { change, weakenings } => {
-            claim(&mut rows, envelope.request, (import, stamp), change, weakenings)
+            claim(&mut rows, envelope.request, import, stamp, change, weakenings)
         }
         LimitStep::End { change } => {
             let refusal = rows.source.refusal(import, stamp.at);
@@ -86,7 +86,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
     Ok(Effects { writes: rows.writes()?, outcome: refusal.map_or(Outcome::Changed(changed), Outcome::Refused) })
 }
 
-fn begin(rows: &mut Rows, (import, stamp): (ImportId, Stamp), undoes: Option<u64>, resumes: bool) -> Option<Refusal> {
+fn begin(rows: &mut Rows, import: ImportId, stamp: Stamp, undoes: Option<u64>, resumes: bool) -> Option<Refusal> {
     let Rows { source, review, .. } = rows;
     match source.state.plan.clone().filter(|plan| plan.import == import) {
         None if source.state.limit().is_some() => return Some(needs_preview(&source.state)),
@@ -115,7 +115,8 @@ fn begin(rows: &mut Rows, (import, stamp): (ImportId, Stamp), undoes: Option<u64
 fn claim(
     rows: &mut Rows,
     request: RequestId,
-    (import, stamp): (ImportId, Stamp),
+    import: ImportId,
+    stamp: Stamp,
     change: ImportChange,
     weakenings: Weakenings,
 ) -> Option<Refusal> {
@@ -123,7 +124,7 @@ fn claim(
     if source.guard.granted == Some(request) {
         return None;
     }
-    source.claim(review, (import, stamp), change, weakenings);
+    source.claim(review, import, stamp, change, weakenings);
     let refusal = source.refusal(import, now);
     if refusal.is_none() {
         source.guard.granted = Some(request);

@@ -69,7 +69,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         let mut edit = Edit::begin(view)?;
         match change {
             Change::Store(additions) => store(view, &mut edit, additions, &actor.stamp())?,
-            Change::Distrust((fingerprint, reason)) => distrust(view, &mut edit, fingerprint, (actor.stamp(), reason))?,
+            Change::Distrust((fingerprint, reason)) => distrust(view, &mut edit, fingerprint, actor.stamp(), reason)?,
             Change::Discard(fingerprint) => discard(view, &mut edit, fingerprint)?,
         }
         edit.finish(context.time)
@@ -80,7 +80,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 pub(super) fn approve(
     view: &dyn View,
     actor: &Actor,
-    (proposer, proposed): (&UserId, UnixMillis),
+    proposer: &UserId,
+    proposed: UnixMillis,
     roots: &[Root],
 ) -> Step<Done> {
     actor.is_another(proposer)?;
@@ -149,14 +150,14 @@ fn store(view: &dyn View, edit: &mut Edit, additions: &[Addition], imported: &St
     Ok(())
 }
 
-fn distrust(view: &dyn View, edit: &mut Edit, fingerprint: &Hash, (stamp, reason): (Stamp, &String)) -> Step<()> {
+fn distrust(view: &dyn View, edit: &mut Edit, fingerprint: &Hash, stamp: Stamp, reason: &str) -> Step<()> {
     text("reason", reason, AUTHORITY_CHARS_MAX, true)?;
     let item = stored(view, fingerprint)?;
     if matches!(item.material.kind, Kind::RevocationList(_)) {
         return Err(unfit(RefusalCode::WrongState, "a revocation list cannot be distrusted; import a newer one"));
     }
     // Distrusting again renews the stamp, and so voids every open proposal to reinstate it.
-    let mark = Mark::Distrusted((stamp, reason.clone()));
+    let mark = Mark::Distrusted((stamp, reason.to_owned()));
     edit.writes.push(TRUST_ITEMS.put(fingerprint, &TrustItem { mark, ..item })?);
     Ok(())
 }

@@ -157,13 +157,13 @@ impl StoredRecord {
     /// The first version of a record.
     pub fn created(draft: &Draft, stamp: Stamp) -> Self {
         let life = Life::begun(draft.kind, draft.source.is_some(), &stamp);
-        Self::versioned(draft, 1, (stamp.clone(), stamp), life)
+        Self::versioned(draft, 1, stamp.clone(), stamp, life)
     }
 
     /// The first version of a draft lookout, which stays off primary until it is submitted.
     pub fn drafted(draft: &Draft, stamp: Stamp) -> Self {
         let life = Life::drafted(draft.kind, &stamp);
-        Self::versioned(draft, 1, (stamp.clone(), stamp), life)
+        Self::versioned(draft, 1, stamp.clone(), stamp, life)
     }
 
     /// The next version, with content edited by a user.
@@ -181,8 +181,7 @@ impl StoredRecord {
         let listed = draft.source.is_some();
         let life = self.header.life.after(step, listed, &stamp);
         let life = life.unwrap_or_else(|| Life::begun(draft.kind, listed, &stamp));
-        let stamps = (self.header.created.clone(), stamp);
-        let mut next = Self::versioned(draft, self.header.version + 1, stamps, life);
+        let mut next = Self::versioned(draft, self.header.version + 1, self.header.created.clone(), stamp, life);
         next.header.owner = self.header.owner.clone();
         next.header.level = self.header.level;
         next.header.labels = self.header.labels.clone();
@@ -216,7 +215,7 @@ impl StoredRecord {
         next
     }
 
-    fn versioned(draft: &Draft, version: u64, (created, updated): (Stamp, Stamp), life: Life) -> Self {
+    fn versioned(draft: &Draft, version: u64, created: Stamp, updated: Stamp, life: Life) -> Self {
         // No `..`, so that a new field must be handled here.
         let Draft { id, kind, subject, dataset, owner, level, labels, source, tokens, content, expires, sealed } =
             draft.clone();

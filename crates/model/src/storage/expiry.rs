@@ -193,7 +193,7 @@ impl State<'_> {
             let resume = after.filter(|(_, id)| id.slot() == slot);
             for dataset in Dataset::in_use().filter(|dataset| resume.is_none_or(|(first, _)| first <= *dataset)) {
                 let last = resume.filter(|(first, _)| *first == dataset).map(|(_, id)| id);
-                let Page { rows, cut } = self.slot_records((dataset, slot), last, left)?;
+                let Page { rows, cut } = self.slot_records(dataset, slot, last, left)?;
                 left -= rows.len();
                 found.after = rows.last().filter(|_| cut || left == 0).map(|last| (dataset, last.header.id));
                 for record in rows {

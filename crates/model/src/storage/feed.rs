@@ -31,7 +31,7 @@ impl EntryChanges {
 }
 
 impl Overlay<'_> {
-    pub(super) fn put_changes(&mut self, (index, level): (u64, Level), changes: EntryChanges) -> Read<()> {
+    pub(super) fn put_changes(&mut self, index: u64, level: Level, changes: EntryChanges) -> Read<()> {
         let EntryChanges { fed, made } = changes;
         let is_one_row = |changes: &[Change]| changes.len() > 1 && level.has(Feature::ChangeLists);
         if is_one_row(&made) {

@@ -185,8 +185,11 @@ impl State<'_> {
     /// because a lane needs the hidden ones too. `limit` is at least 1.
     pub fn pointed(
         &self,
-        (generation, dataset, token): (u32, Dataset, Token),
-        (after, limit): (Option<Timed>, usize),
+        generation: u32,
+        dataset: Dataset,
+        token: Token,
+        after: Option<Timed>,
+        limit: usize,
         sight: Option<&Sight>,
     ) -> Result<Vec<Pointed>> {
         let sight = sight.filter(|_| dataset != Dataset::Tecs);
@@ -229,7 +232,7 @@ impl State<'_> {
         let (mut records, mut is_complete) = (Vec::new(), true);
         for (slot, head) in CHANGE_HEADS.scan(self).rows(usize::MAX, |slot, head| (slot, head))? {
             if let Some(progress) = progress.get_mut(&slot) {
-                self.follow_changes((slot, head), progress, budget, &mut records)?;
+                self.follow_changes(slot, head, progress, budget, &mut records)?;
                 is_complete &= progress.followed == head;
             }
         }
@@ -243,7 +246,8 @@ impl State<'_> {
 
     fn follow_changes(
         &self,
-        (slot, head): (SlotId, u64),
+        slot: SlotId,
+        head: u64,
         progress: &mut SlotProgress,
         budget: &mut usize,
         records: &mut Vec<StoredRecord>,
@@ -272,7 +276,7 @@ impl State<'_> {
         records: &mut Vec<StoredRecord>,
     ) -> Result<()> {
         while let Some((dataset, after)) = progress.backfill.filter(|_| *budget > 0) {
-            let page = self.slot_records((dataset, slot), after, budget.div_ceil(RECORD_COST))?;
+            let page = self.slot_records(dataset, slot, after, budget.div_ceil(RECORD_COST))?;
             *budget = budget.saturating_sub(1 + page.rows.len() * RECORD_COST);
             progress.backfill = match page.rows.last().filter(|_| page.cut) {
                 Some(last) => Some((dataset, Some(last.header.id))),

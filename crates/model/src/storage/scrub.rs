@@ -24,7 +24,7 @@ const EVERYWHERE: (Dataset, SlotId) = (Dataset::Tecs, SlotId(SLOTS));
 
 impl Overlay<'_> {
     /// Marks the place of a row that an entry deletes.
-    pub(super) fn mark_deletion(&mut self, key: &[u8], (index, level): (u64, Level)) -> Read<()> {
+    pub(super) fn mark_deletion(&mut self, key: &[u8], index: u64, level: Level) -> Read<()> {
         let table = tables::of(key).filter(|table| level.has(Feature::Scrubbing) && is_of_records(table));
         let place = table.and_then(|table| match table.slot {
             Slot::AfterDataset => <(Dataset, SlotId)>::read(&mut key.get(table.tag.len()..)?),
@@ -34,7 +34,7 @@ impl Overlay<'_> {
     }
 
     /// Marks everything if a group that reaches level 13 has purged records or moved slots before.
-    pub(super) fn mark_earlier_deletions(&mut self, raised: Level, (index, level): (u64, Level)) -> Read<()> {
+    pub(super) fn mark_earlier_deletions(&mut self, raised: Level, index: u64, level: Level) -> Read<()> {
         if level.has(Feature::Scrubbing) || !raised.has(Feature::Scrubbing) {
             return Ok(());
         }

@@ -15,11 +15,11 @@ use crate::storage::view::{Read, Write, unreadable};
 
 impl Overlay<'_> {
     /// Applies the writes of the entry at a log index, in a group at a feature level.
-    pub fn write(&mut self, entry: (u64, Level), writes: Vec<Write>) -> Read<()> {
+    pub fn write(&mut self, (index, level): (u64, Level), writes: Vec<Write>) -> Read<()> {
         let mut fed = EntryChanges::default();
-        writes.into_iter().try_for_each(|write| self.write_one(entry, &mut fed, write))?;
-        self.put_changes(entry, fed)?;
-        self.refresh_history(entry.1)
+        writes.into_iter().try_for_each(|write| self.write_one(index, level, &mut fed, write))?;
+        self.put_changes(index, level, fed)?;
+        self.refresh_history(level)
     }
 
     /// Stores a new version and keeps the one before it. That is done at any level, because a slot can arrive from a group
@@ -61,7 +61,7 @@ impl Overlay<'_> {
     }
 
     /// `fed` collects the entry's changes to lookouts.
-    fn write_one(&mut self, (index, level): (u64, Level), fed: &mut EntryChanges, write: Write) -> Read<()> {
+    fn write_one(&mut self, index: u64, level: Level, fed: &mut EntryChanges, write: Write) -> Read<()> {
         match write {
             Write::Table(RowChange { key, value }) => {
                 self.changes.insert(key, value);
@@ -146,7 +146,7 @@ impl Overlay<'_> {
             Write::PutUnjudged(leaf, it) => self.put(UNJUDGED, &leaf, &it),
             Write::DeleteUnjudged(leaf) => self.delete(UNJUDGED, &leaf),
             Write::PutLevel(it) => {
-                self.mark_earlier_deletions(it, (index, level))?;
+                self.mark_earlier_deletions(it, index, level)?;
                 self.put(LEVEL, &(), &it)
             }
             Write::PutPlacement(it) => self.put(PLACEMENT, &(), &it),
@@ -158,7 +158,7 @@ impl Overlay<'_> {
             }
             Write::PutRow(row) => self.put_row(row, fed),
             Write::DeleteRow(key) => {
-                self.mark_deletion(&key, (index, level))?;
+                self.mark_deletion(&key, index, level)?;
                 self.delete_row(key, fed)
             }
             Write::PutAgency(it) => self.put(AGENCIES, &it.id, &it),

@@ -89,7 +89,7 @@ queries! {
         Ok(page)
     };
     heavy StoreInSlot { of: (Dataset, SlotId), after: Option<RecordId>, limit: usize } -> Page<StoredRecord>
-        = |state, _| state.slot_records(*of, *after, *limit);
+        = |state, _| state.slot_records(of.0, of.1, *after, *limit);
     heavy StoreAttached { token: Token } -> Vec<StoredRecord> = |state, _| {
         let ids = state.with_token(*token, PAGE_MAX)?.into_iter();
         ids.filter_map(|(dataset, id)| state.record(dataset, id).transpose()).collect()

@@ -86,7 +86,7 @@ impl Records {
         after: &mut Option<RecordId>,
         tokens: &mut Vec<(RecordId, Token)>,
     ) -> Result<usize, ApiError> {
-        let page = share.read(|state| state.slot_records((CROSSINGS, slot), *after, PAGE))?;
+        let page = share.read(|state| state.slot_records(CROSSINGS, slot, *after, PAGE))?;
         *after = page.rows.last().filter(|_| page.cut).map(|last| last.header.id);
         for record in page.rows.iter().filter(|it| is_counted(&it.header) && token_of(&it.header).is_none()) {
             let crossing: Crossing = self.open_as(record)?;

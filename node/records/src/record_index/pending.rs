@@ -127,7 +127,7 @@ impl Pending {
         (dataset, slot): (Dataset, SlotId),
         after: Option<RecordId>,
     ) -> Result<Option<(Dataset, Option<RecordId>)>> {
-        let page = state.slot_records((dataset, slot), after, PAGE)?;
+        let page = state.slot_records(dataset, slot, after, PAGE)?;
         let last = page.rows.last().map(|record| record.header.id).filter(|_| page.cut);
         self.spend(1);
         for record in page.rows {

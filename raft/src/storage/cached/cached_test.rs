@@ -147,7 +147,7 @@ fn the_pointers_of_a_token_are_ruled_out_only_if_it_has_none() {
     store.write([5, u64::MAX / 2].map(|at| Op::Put(key(1, at), 0_u64.to_be_bytes().to_vec())).into()).expect("writes");
     let mut check = |rows: &dyn Reader| {
         assert_eq!([1, 2].map(|number| rows.rules_out(&key(number, 7))), [false, true]);
-        let found = |number| rows.pointed((0, Dataset::Bci, token(number)), (None, 5), None).map(|it| it.len());
+        let found = |number| rows.pointed(0, Dataset::Bci, token(number), None, 5, None).map(|it| it.len());
         assert_eq!([found(1)?, found(2)?], [2, 0]);
         Ok(())
     };

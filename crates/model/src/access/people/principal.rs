@@ -45,7 +45,7 @@ pub fn principal(
     let agreed = agency.external.then(|| levels(&in_force));
     let kind = background.map(|(kind, _)| kind);
     let reading = memoranda.iter().filter(|one| one.opens_reading());
-    let mut classes = opened((&profile.user, &profile.agency, kind), agreed.as_ref(), reading, now);
+    let mut classes = opened(&profile.user, &profile.agency, kind, agreed.as_ref(), reading, now);
     classes.insert(ClassId::members(&profile.agency));
     Principal {
         user: profile.user.clone(),
@@ -96,7 +96,9 @@ fn levels(agreements: &[&Agreement]) -> BTreeSet<AccessLevel> {
 /// The classes that a user gets from the memoranda that are in force and apply to them (R17, R03). `agreed` holds the
 /// levels named by an external agency's agreements.
 fn opened<'a>(
-    (user, agency, background): (&UserId, &AgencyId, Option<BackgroundKind>),
+    user: &UserId,
+    agency: &AgencyId,
+    background: Option<BackgroundKind>,
     agreed: Option<&BTreeSet<AccessLevel>>,
     memoranda: impl Iterator<Item = &'a Memorandum>,
     now: UnixMillis,
@@ -182,9 +184,10 @@ pub fn narrowed(
         agreed = Some(levels);
     }
     // A caller's classes do not record which functions they apply to (R13).
-    let who = (&caller.user, &caller.agency, caller.background.map(|(kind, _)| kind));
-    let his = opened(who, agreed.as_ref(), memoranda.iter().filter(|one| one.has_verb(function)), now);
+    let background = caller.background.map(|(kind, _)| kind);
+    let with_verb = memoranda.iter().filter(|one| one.has_verb(function));
+    let granted = opened(&caller.user, &caller.agency, background, agreed.as_ref(), with_verb, now);
     let own = ClassId::members(&caller.agency);
-    narrowed.classes.retain(|class| *class == own || his.contains(class));
+    narrowed.classes.retain(|class| *class == own || granted.contains(class));
     narrowed
 }

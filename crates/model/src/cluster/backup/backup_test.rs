@@ -15,7 +15,7 @@ use crate::cluster::slot_move::{Holding, Role};
 const GROUP: GroupId = GroupId::Records(0);
 
 /// A chain with a snapshot at one time, and entries up to a later time, term and index.
-fn chain(begins: u64, ends: u64, (term, index): (u64, u64)) -> Chain {
+fn chain(begins: u64, ends: u64, term: u64, index: u64) -> Chain {
     let at = Some(Mark { term: 1, node: 1, index: begins });
     let state = Some(State { at, time: UnixMillis(begins), files: Vec::new() });
     let manifest = Manifest {
@@ -38,21 +38,21 @@ fn chain(begins: u64, ends: u64, (term, index): (u64, u64)) -> Chain {
 
 #[test]
 fn the_chain_with_the_newest_entry_is_taken_and_for_a_time_the_one_that_has_it() {
-    let chains = [chain(10, 20, (1, 20)), chain(20, 30, (1, 90)), chain(25, 28, (2, 28))];
+    let chains = [chain(10, 20, 1, 20), chain(20, 30, 1, 90), chain(25, 28, 2, 28)];
     let chosen = |until: Option<u64>| {
         choose(&chains, GROUP, until.map(UnixMillis)).and_then(|it| chains.iter().position(|other| other == it))
     };
     assert_eq!(chosen(None), Some(2), "a longer log of an earlier term has what was never committed");
     assert_eq!([9, 15, 22, 26, 29].map(Some).map(chosen), [None, Some(0), Some(1), Some(2), Some(1)]);
     assert_eq!(choose(&chains, GroupId::Directory, None), None);
-    let mut stale = chain(21, 99, (1, 22));
+    let mut stale = chain(21, 99, 1, 22);
     stale.0.iter_mut().for_each(|(_, manifest)| manifest.salvaged = true);
     assert_eq!(choose([&chains[1], &stale], GROUP, Some(UnixMillis(29))), Some(&chains[1]));
 }
 
 #[test]
 fn a_chain_that_goes_on_without_a_group_is_not_taken_for_a_time_after_the_group_left() {
-    let (mut left, stayed) = (chain(20, 25, (1, 25)), chain(10, 40, (1, 40)));
+    let (mut left, stayed) = (chain(20, 25, 1, 25), chain(10, 40, 1, 40));
     let later = Manifest { time: UnixMillis(50), behind: vec![GROUP], ..left.0[1].1.clone() };
     left.0.push((Digest([2; 32]), later));
     assert_eq!(left.complete_until(GROUP), Some(UnixMillis(25)));

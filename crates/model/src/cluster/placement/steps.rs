@@ -66,7 +66,7 @@ pub enum Next {
 /// The next step. Within a stage groups go one after the other, but one that waits holds up no other.
 pub fn next(cluster: &Cluster, placement: &Placement) -> Next {
     let of_group = |(group, members): (&GroupId, &Members)| match placement.voters.get(&group.number()) {
-        Some(voters) => of_group(cluster, (*group, members), placement, voters),
+        Some(voters) => of_group(cluster, *group, members, placement, voters),
         None => Next::Reached,
     };
     let all = cluster.groups.iter().map(of_group);
@@ -81,7 +81,8 @@ pub fn next(cluster: &Cluster, placement: &Placement) -> Next {
 
 fn of_group(
     cluster: &Cluster,
-    (group, members): (GroupId, &Members),
+    group: GroupId,
+    members: &Members,
     placement: &Placement,
     voters: &BTreeSet<NodeId>,
 ) -> Next {

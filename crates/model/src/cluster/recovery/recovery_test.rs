@@ -62,7 +62,7 @@ fn a_slot_is_disputed_once_it_has_changed_its_owner_after_the_source() {
     let (keeper, gone) = (|epoch, to| held(epoch, Role::Keeper { to }), |epoch, to| held(epoch, Role::Without { to }));
     let is_disputed = |source: &Moved, newest: &Moved, of_other: Moved| {
         let groups = BTreeMap::from([(lost, Arc::new(source.clone())), (other, Arc::new(of_other))]);
-        let disputed = disputed_slots(&Holdings { first: SlotMap::even(2), groups }, (lost, 50), newest);
+        let disputed = disputed_slots(&Holdings { first: SlotMap::even(2), groups }, lost, 50, newest);
         assert!(disputed.iter().all(|it| it == slot), "{disputed}");
         !disputed.is_empty()
     };

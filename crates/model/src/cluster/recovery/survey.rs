@@ -76,7 +76,7 @@ impl Survey {
 
 /// The slots that came to a group or left it after its source ends, at entry `last`. `holdings` has the source's word for
 /// the group, and `newest` is that of its most advanced copy.
-pub fn disputed_slots(holdings: &Holdings, (group, last): (GroupId, u64), newest: &Moved) -> SlotSet {
+pub fn disputed_slots(holdings: &Holdings, group: GroupId, last: u64, newest: &Moved) -> SlotSet {
     let owns = |holding: Holding| matches!(holding.role, Role::Owner { .. });
     let is_disputed = |slot: &SlotId| {
         let own = holdings.of(group, *slot);

@@ -149,8 +149,7 @@ fn f65_a_transfer_needs_the_operator_and_the_owner_for_that_record_and_recipient
     let until = world.time.after(DAY_MS);
     let missing = |world: &World, recipient: &str, record: u8| {
         let (sender, owner) = (agency("FBI"), agency("ICE"));
-        let missing =
-            world.state().missing_authorities((&sender, recipient), (RecordId([record; 16]), &owner), world.time);
+        let missing = world.state().missing_authorities(&sender, recipient, RecordId([record; 16]), &owner, world.time);
         missing.expect("reads").iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
     };
     let authority = |grantor: &str, record: Option<RecordId>| {

@@ -58,7 +58,7 @@ impl ReadChain for Known {
 }
 
 impl Known {
-    fn note(&mut self, (before, place): (Place, Place), taken: Taken) {
+    fn note(&mut self, before: Place, place: Place, taken: Taken) {
         let Chain { tip, lacks, .. } = &mut self.chain;
         self.taken.insert(place);
         lacks.retain(|lacked| *lacked != place);
@@ -94,7 +94,7 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
         if !taken.is_new() {
             continue;
         }
-        known.note((entry.before, place), taken);
+        known.note(entry.before, place, taken);
         let (header, index) = (&spooled.event.header, first + handed.new);
         if header.kind() == Some(EventKind::IslandOpen) {
             writes.extend(episode.take().map(Write::PutEpisode));

@@ -68,7 +68,7 @@ pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &D
     let id = object(&command.agency, &command.agreement);
     directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AgreementDraft)?;
-        draft_as(view, &actor, (&command.agency, &command.agreement), &command.terms, command.expected_version)
+        draft_as(view, &actor, &command.agency, &command.agreement, &command.terms, command.expected_version)
     })
 }
 
@@ -76,7 +76,8 @@ pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &D
 pub(in crate::command) fn draft_as(
     view: &dyn View,
     actor: &Actor,
-    (agency, id): (&AgencyId, &AgreementId),
+    agency: &AgencyId,
+    id: &AgreementId,
     terms: &AgreementTerms,
     expected_version: u64,
 ) -> Step<Done> {
@@ -109,7 +110,7 @@ pub fn advance(view: &dyn View, context: Context, envelope: &Envelope, command: 
     let id = object(&command.agency, &command.agreement);
     directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, command.step.function())?;
-        advance_as(view, &actor, (&command.agency, &command.agreement), command.step, command.expected_version)
+        advance_as(view, &actor, &command.agency, &command.agreement, command.step, command.expected_version)
     })
 }
 
@@ -117,7 +118,8 @@ pub fn advance(view: &dyn View, context: Context, envelope: &Envelope, command: 
 pub(in crate::command) fn advance_as(
     view: &dyn View,
     actor: &Actor,
-    (agency, id): (&AgencyId, &AgreementId),
+    agency: &AgencyId,
+    id: &AgreementId,
     next: AgreementStep,
     expected_version: u64,
 ) -> Step<Done> {

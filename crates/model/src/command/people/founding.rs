@@ -150,7 +150,7 @@ fn found(context: Context, id: RecordId, agency: &Agency, roles: &[Role], founde
     done.writes.extend(roles.iter().cloned().map(Write::PutRole));
     let mut certificates = BTreeSet::new();
     for founder in founders {
-        let founder = founded(founder, &agency, &roles, (founders, now))?;
+        let founder = founded(founder, &agency, &roles, founders, now)?;
         let object = Party::User(founder.user.clone()).object();
         done.also.push(ChangedRecord::new(object, 1, ChangeKind::Created));
         for name in &founder.certificates {
@@ -169,12 +169,7 @@ fn put(role: &Role, by: &UserId, at: UnixMillis) -> Role {
 }
 
 /// A founder's initial account. It is active, and subject to the same rules as any other.
-fn founded(
-    founder: &Profile,
-    agency: &Agency,
-    roles: &[Role],
-    (founders, now): (&[Profile], UnixMillis),
-) -> Step<Profile> {
+fn founded(founder: &Profile, agency: &Agency, roles: &[Role], founders: &[Profile], now: UnixMillis) -> Step<Profile> {
     let stamp = Stamp { by: founder.user.clone(), at: now };
     let founder = Profile {
         state: AccountState::Active(stamp.clone()),

@@ -159,14 +159,16 @@ fn may_assign(
     let is_administrator = view.state().is_administrator(&actor.profile.user)?;
     let (_, principal) = facts(view, to, actor.now)?;
     for function in functions {
-        may_assign_one((actor, is_administrator), (to, principal.agreement.as_ref()), function, window)?;
+        may_assign_one(actor, is_administrator, to, principal.agreement.as_ref(), function, window)?;
     }
     Ok(())
 }
 
 fn may_assign_one(
-    (actor, is_administrator): (&Actor, bool),
-    (to, agreement): (&Profile, Option<&AgreementScope>),
+    actor: &Actor,
+    is_administrator: bool,
+    to: &Profile,
+    agreement: Option<&AgreementScope>,
     function: Function,
     window: Option<(UnixMillis, UnixMillis)>,
 ) -> Step<()> {

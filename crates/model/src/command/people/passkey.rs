@@ -149,8 +149,7 @@ fn asserted(
         if let Err(fault) = taken {
             return Ok(failed(event, fault, Some((profile, credential, context))));
         }
-        let change =
-            change().and_then(|done| confirm(view, &mut passkeys, &profile, (*handle, now), now).map(|()| done));
+        let change = change().and_then(|done| confirm(view, &mut passkeys, &profile, *handle, now, now).map(|()| done));
         // The challenge is spent even if the change is refused.
         let mut decided = settle(&cluster, event, change)?;
         credential.failures.clear();
@@ -160,7 +159,7 @@ fn asserted(
 }
 
 fn failed(event: &EventDraft, fault: PasskeyFault, known: Option<(Profile, Credential, Context)>) -> Decided {
-    count_failure(event, (fault.code(), PASSKEY_REFUSED), known.filter(|_| fault.counts()))
+    count_failure(event, fault.code(), PASSKEY_REFUSED, known.filter(|_| fault.counts()))
 }
 
 /// Whether the requirement is on and covers an account.
@@ -173,7 +172,8 @@ fn confirm(
     view: &dyn View,
     passkeys: &mut Passkeys,
     profile: &Profile,
-    (handle, factor): (Hash, UnixMillis),
+    handle: Hash,
+    factor: UnixMillis,
     now: UnixMillis,
 ) -> Step<()> {
     let sessions = view.sessions_of(&profile.user)?;
@@ -219,7 +219,7 @@ fn add(view: &dyn View, context: Context, envelope: &Envelope, command: &AddPass
         return Err(unfit(RefusalCode::WrongState, "the challenge has expired or was used; add the passkey again"));
     }
     passkeys.add(Passkey { added: now, ..command.passkey.clone() })?;
-    confirm(view, &mut passkeys, &profile, (session.handle, session.factor), now)?;
+    confirm(view, &mut passkeys, &profile, session.handle, session.factor, now)?;
     stored(&passkeys, Vec::from_iter(resets::of_passkey(view, &profile.user, now)?))
 }
 

@@ -106,7 +106,7 @@ fn begin(office: &mut Office, who: &str, number: u8, assertion: Assertion) -> Re
     )
 }
 
-fn begin_by(office: &mut Office, who: &str, number: u8, (passkey, counter): (u8, u32)) -> Refused {
+fn begin_by(office: &mut Office, who: &str, number: u8, passkey: u8, counter: u32) -> Refused {
     let assertion = by_key(office, passkey, counter);
     begin(office, who, number, assertion)
 }
@@ -179,7 +179,7 @@ fn a_passkey_answers_a_challenge_once_in_time_and_only_for_its_holder() {
     let late = by_key(&office, 1, 0);
     office.world.time.0 += CHALLENGE_MS;
     let early = Assertion { challenge: RequestId::new(office.world.time.after(CHALLENGE_MS), [7; 16]), ..late };
-    assert_eq!(begin_by(&mut office, "lee", 4, (1, 0)), None);
+    assert_eq!(begin_by(&mut office, "lee", 4, 1, 0), None);
     for refused in [assertion, late, early] {
         assert_eq!(begin(&mut office, "lee", 5, refused), Some(LogOnRefused));
     }
@@ -192,7 +192,7 @@ fn a_passkey_answers_a_challenge_once_in_time_and_only_for_its_holder() {
 fn a_sign_counter_that_is_in_use_must_grow() {
     let mut office = with_a_passkey();
     for (number, counter, is_taken) in [(2, 0, true), (3, 5, true), (4, 5, false), (5, 0, false), (6, 6, true)] {
-        assert_eq!(begin_by(&mut office, "lee", number, (1, counter)).is_none(), is_taken, "{number}");
+        assert_eq!(begin_by(&mut office, "lee", number, 1, counter).is_none(), is_taken, "{number}");
     }
     assert_eq!(told(&office, PasskeyFault::Cloned), 2);
 }
@@ -208,9 +208,9 @@ fn wrong_passkeys_lock_the_account_as_wrong_passwords_do_and_unknown_ones_do_not
         assert_eq!(office.world.all(CREDENTIALS)[&user("lee")].locked.is_some(), locks);
     }
     assert!(office.world.outbox().iter().any(|it| it.header.kind() == Some(EventKind::PasswordLock)));
-    assert_eq!(begin_by(&mut office, "lee", 2, (1, 0)), Some(LogOnRefused));
+    assert_eq!(begin_by(&mut office, "lee", 2, 1, 0), Some(LogOnRefused));
     assert_eq!(office.change("ann", "lee", UserChange::Unlock(())), None);
-    assert_eq!(begin_by(&mut office, "lee", 2, (1, 0)), None);
+    assert_eq!(begin_by(&mut office, "lee", 2, 1, 0), None);
 }
 
 #[test]
@@ -252,11 +252,11 @@ fn an_account_remembers_a_bounded_number_of_challenges() {
 #[test]
 fn removing_a_passkey_ends_the_holders_other_sessions() {
     let mut office = with_a_passkey();
-    assert_eq!(begin_by(&mut office, "lee", 2, (1, 0)), None);
+    assert_eq!(begin_by(&mut office, "lee", 2, 1, 0), None);
     assert_eq!(remove(&mut office, "lee", 1, 2), Some(UnknownObject));
     assert_eq!(remove(&mut office, "lee", 1, 1), None);
     assert_eq!(Vec::from_iter(office.world.all(SESSIONS).into_keys()), [[1; 32]]);
-    assert_eq!(begin_by(&mut office, "lee", 3, (1, 0)), Some(LogOnRefused));
+    assert_eq!(begin_by(&mut office, "lee", 3, 1, 0), Some(LogOnRefused));
 }
 
 #[test]
@@ -302,7 +302,7 @@ fn a_password_can_neither_bypass_nor_replace_a_required_passkey() {
     let mut office = requiring();
     assert!(lacks(&office, 1));
     assert_eq!([add(&mut office, "ann", 1, key(3)), remove(&mut office, "ann", 1, 1)], [Some(NotEntitled); 2]);
-    assert_eq!(begin_by(&mut office, "ann", 3, (1, 0)), None);
+    assert_eq!(begin_by(&mut office, "ann", 3, 1, 0), None);
     assert!(lacks(&office, 1) && !lacks(&office, 3));
     assert_eq!(prove(&mut office, "ann", 1, 1), None);
     assert_eq!(add(&mut office, "ann", 1, key(3)), None);
@@ -325,7 +325,7 @@ fn ports_are_sent_only_the_sign_ins_of_those_who_need_a_passkey() {
     };
     for (who, number, passkey, is_sent) in [("lee", 5, 4, false), ("ann", 6, 1, true)] {
         let before = mirrored(&office, who);
-        assert_eq!(begin_by(&mut office, who, number, (passkey, 8)), None);
+        assert_eq!(begin_by(&mut office, who, number, passkey, 8), None);
         assert_eq!(mirrored(&office, who) != before, is_sent, "{who}");
     }
 }

@@ -30,7 +30,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let id = RecordId::of_object("role", command.role.as_str());
     directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AccessPolicies)?;
-        put(view, context, &actor, (&command.role, command.expected_version), &command.functions)
+        put(view, context, &actor, &command.role, command.expected_version, &command.functions)
     })
 }
 
@@ -39,7 +39,8 @@ pub(in crate::command) fn put(
     view: &dyn View,
     context: Context,
     actor: &Actor,
-    (id, expected_version): (&RoleId, u64),
+    id: &RoleId,
+    expected_version: u64,
     functions: &BTreeSet<Function>,
 ) -> Step<Done> {
     actor.is_of_operator()?;

@@ -64,7 +64,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let (mut rows, mut counted, mut alarms) = (Rows::new(), Vec::with_capacity(command.told.len()), Vec::new());
     for one in &command.told {
         let mut add =
-            |holder: Holder, budget| add(view, &mut rows, (holder, one.way), (&one.marks[..], budget), context.time);
+            |holder: Holder, budget| add(view, &mut rows, (holder, one.way), &one.marks[..], budget, context.time);
         let (own, own_spent) = add(one.holder.clone(), one.budget)?;
         let (agency, agency_spent) = match &one.agency {
             Some((agency, budget)) => add(Holder::Agency(agency.clone()), *budget)?,
@@ -97,7 +97,8 @@ fn add(
     view: &dyn View,
     rows: &mut Rows,
     (holder, way): (Holder, Way),
-    (marks, budget): (&[Mark], u32),
+    marks: &[Mark],
+    budget: u32,
     now: UnixMillis,
 ) -> Read<(u32, bool)> {
     let (shown, changed) = match rows.entry((holder, way)) {

@@ -171,13 +171,14 @@ pub(super) fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile
 /// Handles a failure and counts it if applicable. The audit log gets the real cause, and the caller a generic message.
 /// A resulting lockout gets its own event.
 fn failed(event: &EventDraft, fault: LogOnFault, known: Option<(Profile, Credential, Context)>) -> Decided {
-    count_failure(event, (fault.code(), LOG_ON_REFUSED), known.filter(|_| fault.counts()))
+    count_failure(event, fault.code(), LOG_ON_REFUSED, known.filter(|_| fault.counts()))
 }
 
 /// The same for any factor, with the cause for the audit log and the text for the caller.
 pub(super) fn count_failure(
     event: &EventDraft,
-    (cause, text): (&str, &str),
+    cause: &str,
+    text: &str,
     counted: Option<(Profile, Credential, Context)>,
 ) -> Decided {
     let refusal = Refusal::new(RefusalCode::LogOnRefused, text);

@@ -139,7 +139,7 @@ pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: 
         }
         let mut writes = rows::make_room(view, &proposal)?;
         if run.needs.is_empty() {
-            return take_effect(view, proposal, (&proposer, now), run, writes);
+            return take_effect(view, proposal, &proposer, now, run, writes);
         }
         writes.extend(users);
         writes.extend(rows::put(&proposal)?);
@@ -168,7 +168,7 @@ pub fn approve(view: &dyn View, context: Context, envelope: &Envelope, command: 
         bounded("signers", proposal.signers.len(), SIGNERS_MAX)?;
         proposal.version += 1;
         if run.needs.is_empty() {
-            return take_effect(view, proposal, (&approver, now), run, Vec::new());
+            return take_effect(view, proposal, &approver, now, run, Vec::new());
         }
         Ok((changed(&proposal, ChangeKind::Updated, rows::put(&proposal)?), Vec::new()))
     })
@@ -280,7 +280,8 @@ fn changed(proposal: &Proposal, kind: ChangeKind, writes: Vec<Write>) -> Done {
 fn take_effect(
     view: &dyn View,
     mut proposal: Proposal,
-    (last, now): (&Profile, UnixMillis),
+    last: &Profile,
+    now: UnixMillis,
     run: Run,
     mut writes: Vec<Write>,
 ) -> Step<Decision> {

@@ -334,7 +334,8 @@ impl Action<'_> {
         view: &dyn View,
         context: Context,
         proposer: &UserId,
-        (actor, signed): (&Actor, UnixMillis),
+        actor: &Actor,
+        signed: UnixMillis,
     ) -> Step<Done> {
         let pair = [proposer, &actor.profile.user];
         let change = |user: &UserId, change: UserChange| change_account(view, actor, user, &change);
@@ -372,12 +373,12 @@ impl Action<'_> {
                     let text = format!("{} already has the agreement {id}; choose another name", agency.id);
                     return Err(unfit(RefusalCode::WrongState, text));
                 }
-                agreement::draft_as(view, actor, (&agency.id, id), terms, 0)
+                agreement::draft_as(view, actor, &agency.id, id, terms, 0)
             }
             Self::Charter(charter) => register::put(view, context, actor, &Item::Charter(charter.clone()), 0),
             Self::Advance(Partner { agency, agreement: id, .. }, step) => {
                 let version = view.agreement(&agency.id, id)?.map_or(0, |it| it.version);
-                agreement::advance_as(view, actor, (&agency.id, id), step, version)
+                agreement::advance_as(view, actor, &agency.id, id, step, version)
             }
             Self::IssueKey(terms) => api_key::issue_as(view, actor, terms),
             Self::Declare(declaration) => {
@@ -397,7 +398,7 @@ impl Action<'_> {
             }
             Self::Agree | Self::Second => Ok(unchanged()),
             Self::VouchForRoots => actor.is_of_operator().map(|()| unchanged()),
-            Self::TrustRoots(roots, proposed) => trust::approve(view, actor, (proposer, proposed), roots),
+            Self::TrustRoots(roots, proposed) => trust::approve(view, actor, proposer, proposed, roots),
             Self::Appoint(user) => {
                 let before = known(view, user)?;
                 let mut after = before.clone();
@@ -406,7 +407,7 @@ impl Action<'_> {
                 done.writes.extend(writes);
                 Ok(done)
             }
-            Self::Replace(it) => team::replace(view, context, pair, (&it.leaving, &it.successor.user)),
+            Self::Replace(it) => team::replace(view, context, pair, &it.leaving, &it.successor.user),
             Self::Retire(user) => {
                 let mut done = change(user, UserChange::Close(()))?;
                 rows::withdraw_all(view, user, &actor.stamp(), &mut done)?;

@@ -312,7 +312,7 @@ fn a_bundle_takes_effect_whole_or_not_at_all() {
     let id = proposed(&mut office, "ann", officers(&["kim", "max"]));
     assert!(refusal(propose(&mut office, "ann", officers(&["max"]))).contains(&id.to_string()));
 
-    office.request("ann", ("max", "CBP"), BuiltInRole::Officer);
+    office.request("ann", "max", "CBP", BuiltInRole::Officer);
     assert!(refusal(approve(&mut office, "desk", id)).ends_with("(account max)"));
     assert!(!exists(&office, "kim"));
     assert!(seen(&office, "desk", id).is_some_and(|it| it.problem.is_some() && !it.may_approve));

@@ -168,7 +168,7 @@ fn attempt(
         };
         let mut taken = None;
         for signer in signers.iter().filter(fits) {
-            if let Some(done) = allowed(action.perform(&state, context, proposer, (&signer.actor, signer.signed)))? {
+            if let Some(done) = allowed(action.perform(&state, context, proposer, &signer.actor, signer.signed))? {
                 taken = Some((&signer.actor.profile.user, done));
                 break;
             }
@@ -185,10 +185,10 @@ fn attempt(
             None => {
                 run.need(task, barred);
                 stand_in.profile.user = UserId::new(&format!("(approver-{number})"))?;
-                let perform = |actor: &Actor| action.perform(&state, context, proposer, (actor, context.time));
+                let perform = |actor: &Actor| action.perform(&state, context, proposer, actor, context.time);
                 let rehearsed = match &task.by {
                     By::Operator | By::Colleague { .. } => perform(&stand_in),
-                    By::OneOf(users) => rehearse(view, users, (action.function(), context.time), perform),
+                    By::OneOf(users) => rehearse(view, users, action.function(), context.time, perform),
                 };
                 rehearsed.map_err(|stop| match task.account {
                     Some(user) => noted(stop, &format!("(account {user})")),
@@ -215,7 +215,8 @@ fn stand_in(view: &dyn View, proposer: &UserId, now: UnixMillis) -> Step<Actor> 
 fn rehearse(
     view: &dyn View,
     users: &[UserId],
-    (function, now): (Function, UnixMillis),
+    function: Function,
+    now: UnixMillis,
     perform: impl Fn(&Actor) -> Step<Done>,
 ) -> Step<Done> {
     let mut refusal = None;

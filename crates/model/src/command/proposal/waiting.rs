@@ -208,7 +208,7 @@ pub(super) fn apply(view: &dyn View, context: Context, proposer: &UserId, change
         Change::Classes((entries, version)) => {
             put_table::put(view, stamp, TableName::ClassesOfAdmission, entries, *version)
         }
-        Change::SourceLimit((agency, source, percent)) => source::set_limit(view, (agency, source), *percent, stamp),
+        Change::SourceLimit((agency, source, percent)) => source::set_limit(view, agency, source, *percent, stamp),
         Change::Grant((holder, power)) => {
             let change = match power.clone() {
                 Power::Role(id) => UserChange::Grant(Grant::Role(id)),
@@ -219,6 +219,6 @@ pub(super) fn apply(view: &dyn View, context: Context, proposer: &UserId, change
             };
             user::apply(view, &actor()?, &known(view, holder)?, &change)
         }
-        Change::Role((id, functions, version)) => role::put(view, context, &actor()?, (id, *version), functions),
+        Change::Role((id, functions, version)) => role::put(view, context, &actor()?, id, *version, functions),
     }
 }

@@ -108,7 +108,7 @@ pub(super) fn source_mark(view: &dyn View, header: &RecordHeader) -> Read<Option
 }
 
 /// Applies the next entry of the group's retention ledger. It keeps its number, by which backups copy the ledger.
-pub fn replay_ledger(view: &dyn View, (group, slots): (GroupId, &SlotSet), entry: &LedgerEntry) -> Read<Vec<Write>> {
+pub fn replay_ledger(view: &dyn View, group: GroupId, slots: &SlotSet, entry: &LedgerEntry) -> Read<Vec<Write>> {
     // The ledger of `records-0` also has the facts of removed groups.
     let is_own = |fact: &&Fact| match fact {
         Fact::Purged((id, _)) | Fact::Holds((id, _)) => slots.contains(id.slot()),
@@ -175,7 +175,7 @@ impl Surroundings {
 }
 
 /// The last writes, which must be stored together with the first position of the new log.
-pub fn resume(view: &dyn View, (group, first): (GroupId, u64), around: &Surroundings) -> Read<Vec<Write>> {
+pub fn resume(view: &dyn View, group: GroupId, first: u64, around: &Surroundings) -> Read<Vec<Write>> {
     let (state, slots) = (view.state(), owned(&around.holdings, group));
     let mut writes = vec![Write::PutLevel(around.level.max(view.level()?))];
     writes.extend(view.slot_map()?.is_none().then(|| Write::PutSlotMap(around.holdings.first.clone())));
@@ -200,7 +200,7 @@ pub fn resume(view: &dyn View, (group, first): (GroupId, u64), around: &Surround
         writes.push(LEDGER.put(&number, &LedgerEntry(Vec::new()))?);
     }
     writes.extend(mend_outgoing(view, &slots, around)?);
-    writes.extend(mend_incoming(view, (group, &slots), around)?);
+    writes.extend(mend_incoming(view, group, &slots, around)?);
     Ok(writes)
 }
 
@@ -239,10 +239,10 @@ fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Rea
 
 /// Each incoming queue continues with the oldest message that its sender still has. Floor and link messages are safe to
 /// repeat.
-fn mend_incoming(view: &dyn View, (group, slots): (GroupId, &SlotSet), around: &Surroundings) -> Read<Vec<Write>> {
+fn mend_incoming(view: &dyn View, group: GroupId, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
     let known = view.state().all_cursors().map_err(unreadable)?.into_iter().map(|(lane, _)| lane);
     let mut lanes = BTreeSet::from_iter(known.chain(around.sent.keys().copied()));
-    lanes.retain(|lane| leads_to(*lane, (group, slots)) && around.has_asked(Destination::Slot(lane.from)));
+    lanes.retain(|lane| leads_to(*lane, group, slots) && around.has_asked(Destination::Slot(lane.from)));
     Ok(lanes
         .into_iter()
         .map(|lane| Write::PutCursor(lane, around.sent.get(&lane).map_or(0, |it| it.settled)))
@@ -250,7 +250,7 @@ fn mend_incoming(view: &dyn View, (group, slots): (GroupId, &SlotSet), around: &
 }
 
 /// Whether a lane ends in a group that owns these slots.
-pub fn leads_to(lane: Lane, (group, slots): (GroupId, &SlotSet)) -> bool {
+pub fn leads_to(lane: Lane, group: GroupId, slots: &SlotSet) -> bool {
     match lane.to {
         Destination::Group(to) => to == group,
         Destination::Slot(slot) => slots.contains(slot),

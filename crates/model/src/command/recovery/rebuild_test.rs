@@ -64,7 +64,7 @@ fn the_ledger_purges_again_and_keeps_its_numbers() {
     let tombstone = Tombstone { dataset: Dataset::Tecs, version: 2, at: world.time, listed: None };
     let entries = [LedgerEntry(Vec::new()), LedgerEntry(vec![Fact::Purged((id, tombstone))])];
     for entry in &entries {
-        let writes = replay_ledger(&world, (OTHER, &SlotSet::all()), entry).expect("reads");
+        let writes = replay_ledger(&world, OTHER, &SlotSet::all(), entry).expect("reads");
         world.write(writes);
     }
     assert_eq!(world.record(Dataset::Tecs, id), Ok(None));
@@ -98,7 +98,7 @@ fn lanes_continue_where_the_other_groups_stand() {
     around.cursors = [(1, 4), (3, 9), (5, 2), (7, 6)].map(|(slot, cursor)| (to_log(slot), cursor)).into();
     around.sent =
         [(floors, Sent { settled: 7, has_more: true }), (link(2), Sent { settled: 5, has_more: false })].into();
-    let writes = resume(&world, (LOST, FIRST), &around).expect("reads");
+    let writes = resume(&world, LOST, FIRST, &around).expect("reads");
     world.write(writes);
 
     let outbox = Vec::from_iter(world.posts().iter().map(|it| (it.lane.from.0, it.sequence)));
@@ -116,7 +116,7 @@ fn a_move_that_only_the_destination_remembers_is_called_off() {
     let (mut world, slot) = (World::records(1, 2), SlotId(1));
     let role = Role::Taker { id: MoveId { epoch: 1, attempt: 3, to: OTHER }, sealed: Some([0; 32]) };
     let taken = Held { holding: Holding { role, ..Holding::never() }, since: 0, staged: [0; 32], litter: false };
-    let writes = resume(&world, (LOST, FIRST), &surroundings(Moved::new(), [(slot, taken)].into())).expect("reads");
+    let writes = resume(&world, LOST, FIRST, &surroundings(Moved::new(), [(slot, taken)].into())).expect("reads");
     world.write(writes);
     let roles = Vec::from_iter(world.all(HELD).into_iter().map(|(slot, held)| (slot, held.holding.role)));
     assert_eq!(roles, [(slot, Role::Owner { attempts: 3, leaving: None })]);

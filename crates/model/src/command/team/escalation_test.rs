@@ -44,7 +44,7 @@ fn add_administrator(office: &mut Office, signers: [&str; 2]) -> Option<RefusalC
 
 fn with_account_for_a_third() -> Office {
     let mut office = Office::new(true);
-    office.request("ann", ("cy", "CBP"), BuiltInRole::Administrator);
+    office.request("ann", "cy", "CBP", BuiltInRole::Administrator);
     assert_eq!(office.change("bob", "cy", UserChange::Approve(())), None);
     for (who, outcome) in [("ann", Some(SecondPerson)), ("bob", None)] {
         assert_eq!(office.change(who, "cy", UserChange::Grant(Grant::Role(role_id("administrator")))), outcome);
@@ -55,7 +55,7 @@ fn with_account_for_a_third() -> Office {
 #[test]
 fn one_administrator_cannot_take_over_another_account() {
     let mut office = Office::new(true);
-    office.request("bob", ("kim", "CBP"), BuiltInRole::Supervisor);
+    office.request("bob", "kim", "CBP", BuiltInRole::Supervisor);
     assert_eq!(office.change("ann", "kim", UserChange::Approve(())), None);
     let keys = office.world.all(SIGNING_KEYS);
     for whom in ["bob", "kim", "sco", "ann"] {

@@ -25,7 +25,8 @@ pub(in crate::command) fn replace(
     view: &dyn View,
     context: Context,
     signers: [&UserId; 2],
-    (leaving, successor): (&UserId, &UserId),
+    leaving: &UserId,
+    successor: &UserId,
 ) -> Step<Done> {
     let state = view.state();
     let [first, _] = pair(view, signers, context.time)?;

@@ -86,7 +86,7 @@ fn every_built_in_role_works_with_every_control_on_in_an_agency_that_was_added_l
     assert_eq!(office.send("ann", Command::PutAgency(put)), None);
     for &job in BuiltInRole::ALL {
         let name = job.code();
-        office.request("ann", (name, "ICE"), job);
+        office.request("ann", name, "ICE", job);
         let need = Fact::Justification("It is their job.".into());
         assert_eq!(office.govern("ann", Change::Record((user(name), need, office.version(name)))), None);
         assert_eq!(office.change("bob", name, UserChange::Approve(())), None, "{job}");

@@ -181,7 +181,7 @@ impl Office {
     }
 
     /// Requests an account for a job, and tries to record its eligibility.
-    pub fn request(&mut self, who: &str, (name, of): (&str, &str), job: BuiltInRole) {
+    pub fn request(&mut self, who: &str, name: &str, of: &str, job: BuiltInRole) {
         let draft = AccountDraft {
             user: user(name),
             agency: agency(of),

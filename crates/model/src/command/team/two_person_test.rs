@@ -95,7 +95,7 @@ fn without_the_profile_administrators_are_control_officers_as_before() {
 }
 
 fn account(office: &mut Office, first: &str, second: &str) -> bool {
-    office.request(first, ("kim", "CBP"), BuiltInRole::Analyst);
+    office.request(first, "kim", "CBP", BuiltInRole::Analyst);
     office.change(second, "kim", UserChange::Approve(()));
     office.world.account("kim").is_active()
 }

@@ -95,7 +95,7 @@ impl CaseFile {
             self.case.next_state(StepKind::Confirm, actor).map_err(|reason| Invalid::new("id", reason))?;
         }
         self.annex.escalations.iter_mut().filter(|it| it.hit == hit).for_each(|it| it.pending = false);
-        self.record_verdict(&hit, (verdict, reason), actor);
+        self.record_verdict(&hit, verdict, reason, actor);
         Ok(())
     }
 
@@ -128,7 +128,7 @@ impl CaseFile {
             let escalation = now.annex.escalations.iter().find(|it| it.hit == *theirs);
             self.annex.escalations.retain(|it| it.hit != *hit);
             self.annex.escalations.extend(escalation.map(|it| Escalation { hit: *hit, ..it.clone() }));
-            self.record_verdict(hit, (*verdict, format!("As decided in inspection {}", now.case.number)), actor);
+            self.record_verdict(hit, *verdict, format!("As decided in inspection {}", now.case.number), actor);
         }
         !adopted.is_empty()
     }

@@ -95,7 +95,7 @@ impl CaseFile {
     }
 
     /// Sets the verdict on a hit and logs it. The reason for a partner hit may quote its record, so it stays with the hit.
-    pub(super) fn record_verdict(&mut self, hit: &HitId, (verdict, reason): (MatchVerdict, String), actor: &Actor) {
+    pub(super) fn record_verdict(&mut self, hit: &HitId, verdict: MatchVerdict, reason: String, actor: &Actor) {
         let step = if verdict == MatchVerdict::Confirmed { StepKind::Confirm } else { StepKind::Reject };
         let mut entry = LogEntry { stamp: actor.stamp.clone(), step, text: reason, record: None };
         match hit {

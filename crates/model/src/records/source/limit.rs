@@ -220,7 +220,8 @@ impl LimitedSource {
     pub fn claim(
         &mut self,
         review: &mut SourceReview,
-        (import, stamp): (ImportId, Stamp),
+        import: ImportId,
+        stamp: Stamp,
         change: ImportChange,
         weakenings: Weakenings,
     ) {

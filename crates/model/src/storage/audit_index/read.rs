@@ -63,8 +63,8 @@ impl Search {
             for depth in 1..=LAST_DEPTH {
                 let number = key.bin_at(depth);
                 let start = held_from(depth, number);
-                self.in_bin(state, (Bin::Own { key, depth }, year.start..end), key, found)?;
-                self.in_bin(state, (Bin::Shared { depth, number }, start..end), key, found)?;
+                self.in_bin(state, Bin::Own { key, depth }, year.start..end, key, found)?;
+                self.in_bin(state, Bin::Shared { depth, number }, start..end, key, found)?;
                 end = start;
             }
         }
@@ -75,7 +75,8 @@ impl Search {
     fn in_bin(
         &self,
         state: &State<'_>,
-        (bin, held): (Bin, Range<u64>),
+        bin: Bin,
+        held: Range<u64>,
         key: IndexKey,
         found: &mut BTreeSet<u64>,
     ) -> Result<()> {

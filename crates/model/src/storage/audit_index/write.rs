@@ -19,7 +19,8 @@ const FREQUENT: usize = 32;
 /// The writes that index the leaves of a year from `first` on.
 pub(crate) fn index<'a>(
     state: &State<'_>,
-    (shard, first): (Shard, u64),
+    shard: Shard,
+    first: u64,
     leaves: impl Iterator<Item = (&'a Hash, &'a EventDraft)>,
 ) -> Read<Vec<Write>> {
     // A split reads what the same entry has written before it.

@@ -82,8 +82,10 @@ impl State<'_> {
     /// The agencies whose authority a sender still needs to pass a record on.
     pub fn missing_authorities(
         &self,
-        (sender, recipient): (&AgencyId, &str),
-        (record, owner): (RecordId, &AgencyId),
+        sender: &AgencyId,
+        recipient: &str,
+        record: RecordId,
+        owner: &AgencyId,
         now: UnixMillis,
     ) -> Result<BTreeSet<AgencyId>> {
         let mut missing = BTreeSet::new();

@@ -64,7 +64,8 @@ impl State<'_> {
     /// The records of a dataset in one slot, by id.
     pub fn slot_records(
         &self,
-        (dataset, slot): (Dataset, SlotId),
+        dataset: Dataset,
+        slot: SlotId,
         after: Option<RecordId>,
         limit: usize,
     ) -> Result<Page<StoredRecord>> {

@@ -39,7 +39,7 @@ queries! {
     heavy RecoverySent { group: GroupId, slots: SlotSet, after: Option<Lane> } -> LanePage<Sent> = |state, _| {
         let rows = POSTED.scan(state.0).after(*after).rows(PAGE, |lane, posted| (lane, posted))?;
         let mut sent = Vec::new();
-        for (lane, posted) in rows.iter().filter(|(lane, _)| leads_to(*lane, (*group, slots))) {
+        for (lane, posted) in rows.iter().filter(|(lane, _)| leads_to(*lane, *group, slots)) {
             sent.push((*lane, Sent::of(state.0, *lane, *posted)?));
         }
         Ok((sent, next_after(&rows)))

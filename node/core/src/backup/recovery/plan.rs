@@ -72,7 +72,7 @@ impl Wish {
 /// Refuses slots whose owner changed after the source was written. `holdings` has the group's slots according to the
 /// source.
 pub(super) fn refuse_moved(holdings: &Holdings, (group, last): (GroupId, u64), newest: &Moved) -> Result<()> {
-    let (disputed, what) = (disputed_slots(holdings, (group, last), newest), "use a later backup, or a whole restore");
+    let (disputed, what) = (disputed_slots(holdings, group, last, newest), "use a later backup, or a whole restore");
     match disputed.is_empty() {
         true => Ok(()),
         false => {

@@ -97,11 +97,11 @@ impl Recoverer {
             self.replay(group, (ledger, &survey), (reseed, slots)).await?;
         }
 
-        let (around, start) = (self.surroundings(id, holdings, others).await?, (id, recovery.first));
+        let (around, first) = (self.surroundings(id, holdings, others).await?, recovery.first);
         // A replaced recovery's log would look like the newest copy to its successor.
         require_current(group, recovery)?;
-        reseed.start(recovery.ordered, move |view| resume(view, start, &around)).await?;
-        self.note(id, format!("the group was rebuilt from entry {}, and starts again at {}", own.index, start.1));
+        reseed.start(recovery.ordered, move |view| resume(view, id, first, &around)).await?;
+        self.note(id, format!("the group was rebuilt from entry {}, and starts again at {first}", own.index));
         Ok(())
     }
 
@@ -165,7 +165,7 @@ impl Recoverer {
             let reseed = reseed.clone();
             self.beside(move || {
                 for entry in &entries {
-                    reseed.write(|view| replay_ledger(view, (id, &slots), entry))?;
+                    reseed.write(|view| replay_ledger(view, id, &slots, entry))?;
                 }
                 Ok(())
             })

@@ -46,7 +46,7 @@ impl RecordWriter {
         approved: Option<&AgencyId>,
     ) -> Result<Option<Invalid>, ApiError> {
         let missing: BTreeSet<AgencyId> = self.groups.get(GroupId::Directory)?.read(|state| {
-            state.0.missing_authorities((&admitted.caller.agency, recipient), (record.id, &record.owner), admitted.at)
+            state.0.missing_authorities(&admitted.caller.agency, recipient, record.id, &record.owner, admitted.at)
         })?;
         let missing: Vec<&str> = missing.iter().filter(|it| Some(*it) != approved).map(AgencyId::as_str).collect();
         let reason = || format!("passing it on needs the written authority of {}", missing.join(" and "));

@@ -491,6 +491,25 @@ fn product_code_tests_for_features_instead_of_comparing_levels() {
     nowhere(found, "use `level.has(Feature::X)`; see `cluster/feature.rs`");
 }
 
+/// Released commands keep the first storage API, because callers of `decide` may implement `View` and match on `Write`.
+#[test]
+fn rules_do_not_use_the_first_storage_api_more_often() {
+    // Lower these when uses go. Never raise them.
+    const WRITES_MAX: usize = 179;
+    const READS_MAX: usize = 217;
+    let sources = sources();
+    let rules = sources.iter().filter(|source| source.path.starts_with("crates/model/src/command/"));
+    let lines = Vec::from_iter(rules.flat_map(Source::product));
+    let uses = |what: &str| -> usize {
+        let word = |c: char| c.is_alphanumeric() || c == '_';
+        let in_line = |line: &str| line.match_indices(what).filter(|(at, _)| !line[..*at].ends_with(word)).count();
+        lines.iter().map(|(_, line)| in_line(line)).sum()
+    };
+    let (writes, reads) = (uses("Write::"), uses("view.") - uses("view.state(") - uses("view.level("));
+    assert!((1..=WRITES_MAX).contains(&writes), "{writes} uses of `Write` variants; use `Table::put` or `delete`");
+    assert!((1..=READS_MAX).contains(&reads), "{reads} calls of `View` methods; use `Table::read` or `view.state()`");
+}
+
 #[test]
 fn every_file_begins_with_a_module_comment() {
     let silent = sources().into_iter().filter(|source| !source.text.starts_with("//! "));

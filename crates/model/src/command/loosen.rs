@@ -17,7 +17,7 @@ use crate::records::change::ChangeKind;
 use crate::records::life::notice::Review;
 use crate::records::record::RecordHeader;
 use crate::storage::Slotted;
-use crate::storage::tables::FIRST_REQUESTS;
+use crate::storage::tables::{FIRST_REQUESTS, RECORDS};
 use crate::storage::view::{Effects, Read, View, Write};
 
 /// The subject of a request to lift a document's report.
@@ -57,7 +57,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
             Loosening::Lift((it, _)) => update::change(view, context, envelope, it)?,
         };
         let takes_two = |header: &RecordHeader| !header.is_private();
-        match (alone, view.record(dataset, id)?) {
+        match (alone, RECORDS.read(view, &(dataset, Slotted(id)))?) {
             (Ok((writes, changed)), Some(before)) if changed.change.is_some() && takes_two(&before.header) => {
                 let asked = Asked { before: &before.header, change, may_approve: *may_approve };
                 asked.agree(view, context, envelope, writes, changed)

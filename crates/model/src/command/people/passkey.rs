@@ -27,7 +27,7 @@ use crate::command::team::national_officer;
 use crate::command::{Changed, Outcome};
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
-use crate::storage::tables::{PASSKEY_POLICY, PASSKEYS};
+use crate::storage::tables::{CREDENTIALS, PASSKEY_POLICY, PASSKEYS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 crate::numbered! {
@@ -153,7 +153,8 @@ fn asserted(
         // The challenge is spent even if the change is refused.
         let mut decided = settle(&cluster, event, change)?;
         credential.failures.clear();
-        decided.writes.extend([Write::PutCredential(Box::new(credential)), PASSKEYS.put(&profile.user, &passkeys)?]);
+        decided.writes.push(CREDENTIALS.put(&credential.user, &credential)?);
+        decided.writes.push(PASSKEYS.put(&profile.user, &passkeys)?);
         Ok(decided)
     })
 }

@@ -34,8 +34,10 @@ use crate::command::envelope::Envelope;
 use crate::crypto::certificate::{Bearer, CertificateName};
 use crate::records::retention::Purge;
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{PURGES, RECOVERIES, SENDER_FLOORS, WATCH_MARKS};
-use crate::storage::view::{Effects, Read, View, Write, unreadable};
+use crate::storage::tables::{
+    CLUSTER, PLACEMENT, PROFILES, PURGES, RECOVERIES, SENDER_FLOORS, SIGNING_KEYS, WATCH_MARKS,
+};
+use crate::storage::view::{Effects, Read, View, unreadable};
 use crate::storage::{Result, State};
 
 /// Orders a recovery. From this entry on, the group's old log counts for nothing.
@@ -85,9 +87,9 @@ pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }:
     let recovery = Recovery { plan: plan.clone(), first, ordered: context.time, is_open: false, is_done: false };
     let mut writes = vec![RECOVERIES.put(&group, &recovery)?];
     writes.extend(place(view, group, plan.holders.clone())?);
-    if let Some(mut applied) = view.placement()? {
+    if let Some(mut applied) = PLACEMENT.read(view, &())? {
         applied.placement.voters.insert(group.number(), plan.holders.clone());
-        writes.push(Write::PutPlacement(applied));
+        writes.push(PLACEMENT.put(&(), &applied)?);
     }
     // The last holds before the loss may be missing, so a person must order the purge again.
     let mut purges = PURGES.scan(view.state()).values(usize::MAX).map_err(unreadable)?;
@@ -115,7 +117,7 @@ pub fn refuse_kind(group: GroupId) -> Option<String> {
 
 /// Why a group of this cluster cannot be recovered, whatever the plan.
 pub fn refuse_group(view: &dyn View, group: GroupId) -> Read<Option<String>> {
-    let count = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
+    let count = CLUSTER.read(view, &())?.map_or(0, |cluster| cluster.records_groups);
     let split = view.state().open_split().map_err(unreadable)?;
     Ok(Some(match group {
         GroupId::Directory | GroupId::Audit(_) => return Ok(refuse_kind(group)),
@@ -165,7 +167,7 @@ fn unapproved(view: &dyn View, cluster: ClusterId, now: UnixMillis, signed: &Sig
     for signature in &note.signatures {
         let name = signature.name.replace("%2B", "+").parse::<CertificateName>();
         let (key, profile) = match name.map(|name| name.bearer) {
-            Ok(Bearer::User(user)) => (view.signing_key(&user)?, view.profile(&user)?),
+            Ok(Bearer::User(user)) => (SIGNING_KEYS.read(view, &user)?, PROFILES.read(view, &user)?),
             _ => (None, None),
         };
         let has_signed = key.and_then(|key| key.verifier(cluster)).is_some_and(|key| key.verify(&note).is_ok());

@@ -20,8 +20,8 @@ use crate::records::record::{RecordHeader, RecordState, StoredRecord};
 use crate::screening::overrides::StoredOverride;
 use crate::storage::ledger::{Fact, LedgerEntry};
 use crate::storage::tables::{
-    CHANGE_HEADS, ENTRY_VERSIONS, FENCE, IMPORTS, LEDGER, LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES, OUTBOX, OVERRIDES,
-    PENDING_EDITS, POSTED, RECORDS, SENDER_FLOORS, SOURCE_MARKS, VERSIONS,
+    CHANGE_HEADS, CURSORS, ENTRY_VERSIONS, FENCE, FLOORS, IMPORTS, LEDGER, LOOKOUT_CHANGE_LISTS, LOOKOUT_CHANGES,
+    OUTBOX, OVERRIDES, PENDING_EDITS, POSTED, RECORDS, SENDER_FLOORS, SLOT_MAP, SOURCE_MARKS, VERSIONS,
 };
 use crate::storage::view::{Read, View, Write, unreadable};
 use crate::storage::watch::Changes;
@@ -68,7 +68,7 @@ fn deleted_overrides(state: &State<'_>, (from, next): (&[u8], Option<&[u8]>), pa
         })?;
     }
     let delete = |StoredOverride { header, .. }: StoredOverride| {
-        Write::DeleteOverride(header.dataset, header.lookout, header.id)
+        OVERRIDES.delete(&(header.dataset, Slotted(header.lookout), header.id))
     };
     lacking.into_iter().map(|stored| stored.map(delete)).collect()
 }
@@ -77,7 +77,7 @@ fn deleted_overrides(state: &State<'_>, (from, next): (&[u8], Option<&[u8]>), pa
 fn carry_record(view: &dyn View, record: StoredRecord) -> Read<Vec<Write>> {
     let header = record.header.clone();
     let (dataset, id) = (header.dataset, header.id);
-    let before = view.record(dataset, id)?;
+    let before = RECORDS.read(view, &(dataset, Slotted(id)))?;
     if before.as_ref() == Some(&record) {
         return Ok(Vec::new());
     }
@@ -100,11 +100,12 @@ fn carry_record(view: &dyn View, record: StoredRecord) -> Read<Vec<Write>> {
 /// The change of a carried record's source mark. Without a mark, no later import would remove the record.
 pub(super) fn source_mark(view: &dyn View, header: &RecordHeader) -> Read<Option<Write>> {
     let Some(list) = header.source.as_ref().map(|source| source.list.clone()) else { return Ok(None) };
+    let key = (list, header.id);
     if header.state != RecordState::Active {
-        return Ok(Some(Write::DeleteSourceMark(list, header.id)));
+        return Ok(Some(SOURCE_MARKS.delete(&key)));
     }
-    let is_marked = SOURCE_MARKS.read(view, &(list.clone(), header.id))?.is_some();
-    Ok((!is_marked).then(|| Write::PutSourceMark(list, header.id, ImportId::default())))
+    let is_marked = SOURCE_MARKS.read(view, &key)?.is_some();
+    (!is_marked).then(|| SOURCE_MARKS.put(&key, &ImportId::default())).transpose()
 }
 
 /// Applies the next entry of the group's retention ledger. It keeps its number, by which backups copy the ledger.
@@ -178,9 +179,11 @@ impl Surroundings {
 pub fn resume(view: &dyn View, group: GroupId, first: u64, around: &Surroundings) -> Read<Vec<Write>> {
     let (state, slots) = (view.state(), owned(&around.holdings, group));
     let mut writes = vec![Write::PutLevel(around.level.max(view.level()?))];
-    writes.extend(view.slot_map()?.is_none().then(|| Write::PutSlotMap(around.holdings.first.clone())));
+    if view.slot_map()?.is_none() {
+        writes.push(SLOT_MAP.put(&(), &around.holdings.first)?);
+    }
     for (party, epoch) in &around.floors {
-        writes.push(Write::PutFloor(party.clone(), view.floor(party)?.max(*epoch)));
+        writes.push(FLOORS.put(party, &FLOORS.read(view, party)?.unwrap_or(0).max(*epoch))?);
     }
     for (sender, floor) in &around.recovered {
         writes.push(SENDER_FLOORS.put(sender, floor)?);
@@ -229,7 +232,7 @@ fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Rea
             continue;
         }
         let waiting = state.posted_between(lane, 0..=posted, usize::MAX).map_err(unreadable)?;
-        writes.extend(waiting.iter().map(|message| Write::DeletePosted(lane, message.sequence)));
+        writes.extend(waiting.iter().map(|message| OUTBOX.delete(&(lane.from, lane.to, message.sequence))));
         let mended = mend_lane(cursor, posted, waiting.into_iter().map(|it| (it.sequence, it)).collect());
         writes.extend(mended.outbox.into_iter().map(Write::Post));
         writes.push(POSTED.put(&lane, &mended.posted)?);
@@ -243,10 +246,8 @@ fn mend_incoming(view: &dyn View, group: GroupId, slots: &SlotSet, around: &Surr
     let known = view.state().all_cursors().map_err(unreadable)?.into_iter().map(|(lane, _)| lane);
     let mut lanes = BTreeSet::from_iter(known.chain(around.sent.keys().copied()));
     lanes.retain(|lane| leads_to(*lane, group, slots) && around.has_asked(Destination::Slot(lane.from)));
-    Ok(lanes
-        .into_iter()
-        .map(|lane| Write::PutCursor(lane, around.sent.get(&lane).map_or(0, |it| it.settled)))
-        .collect())
+    let settled = |lane: &Lane| around.sent.get(lane).map_or(0, |it| it.settled);
+    lanes.iter().map(|lane| CURSORS.put(&(lane.to, lane.from), &settled(lane))).collect()
 }
 
 /// Whether a lane ends in a group that owns these slots.

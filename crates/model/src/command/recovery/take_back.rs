@@ -13,7 +13,7 @@ use crate::command::{Outcome, notices};
 use crate::records::change::ChangeKind;
 use crate::records::life::{Notice, NoticeKind};
 use crate::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
-use crate::storage::tables::{SOURCE_MARKS, TOMBSTONES};
+use crate::storage::tables::{RECORDS, SOURCE_MARKS, TOMBSTONES};
 use crate::storage::view::{Effects, Read, View, unreadable};
 use crate::storage::{self, Slotted, State};
 
@@ -129,7 +129,7 @@ pub(crate) fn decide(view: &dyn View, context: Context, command: &TakeBack) -> R
         Fate::Known => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) }),
         other => return Ok(Effects::refused(RefusalCode::StaleVersion, format!("the version is left out: {other}"))),
     }
-    let before = view.record(header.dataset, header.id)?;
+    let before = RECORDS.read(view, &(header.dataset, Slotted(header.id)))?;
     let change = match (header.state, &before) {
         (RecordState::Removed, _) => ChangeKind::Removed,
         (RecordState::Active, None) => ChangeKind::Created,

@@ -204,13 +204,13 @@ impl<K: Ord + Clone> Buckets<K> {
         if wait > within {
             return Err(wait);
         }
-        self.make_room(key, now);
+        self.evict_for(key, now);
         self.full_at.insert(key.clone(), full_at.saturating_add(self.interval));
         Ok(wait)
     }
 
     /// Evicts full buckets first, since they hold no information, and then the fullest, which loses the least.
-    fn make_room(&mut self, key: &K, now: Nanos) {
+    fn evict_for(&mut self, key: &K, now: Nanos) {
         if self.full_at.len() < self.max || self.full_at.contains_key(key) {
             return;
         }

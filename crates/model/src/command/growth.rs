@@ -16,7 +16,7 @@ use crate::storage::tables::{CARRIED, LAYOUT, LEDGER, REMOVED_GROUPS, SPLIT, WAT
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 /// The rows and bytes that one `DropLitter` deletes. Replicas must agree on them.
-const LITTER_MAX: (usize, usize) = (2_048, 4 << 20);
+const LEFTOVERS_MAX: (usize, usize) = (2_048, 4 << 20);
 
 /// Adds the next records group, and orders a move to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,7 +96,7 @@ pub fn ready(view: &dyn View, id: RequestId) -> Read<Effects> {
 
 /// Deletes some of the rows that are left of slots that have moved away.
 pub fn drop_litter(view: &dyn View, slots: &SlotSet) -> Read<Effects> {
-    let (mut writes, mut room) = (Vec::new(), LITTER_MAX);
+    let (mut writes, mut room) = (Vec::new(), LEFTOVERS_MAX);
     for slot in slots.iter() {
         let Some(held) = view.held(slot)?.filter(|held| held.litter) else { continue };
         let page = view.state().slot_rows(slot, &[], room).map_err(unreadable)?;

@@ -168,7 +168,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     let ids = ids.filter(|id| !purged.contains(id));
     writes.extend(ids.map(|id| Write::PutSourceMark(command.source.clone(), id, command.import)));
     journal(view, &command.source, &changes, &mut writes)?;
-    writes.extend(tell(view, &command.event, &changes)?);
+    writes.extend(post_change_event(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
 
@@ -211,7 +211,7 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         writes.push(Write::PutImport(command.source.clone(), state));
     }
     journal(view, &command.source, &changes, &mut writes)?;
-    writes.extend(tell(view, &command.event, &changes)?);
+    writes.extend(post_change_event(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
 
@@ -244,7 +244,7 @@ pub(super) fn current(view: &dyn View, source: &SourceList, import: ImportId) ->
 
 /// Posts the events for an import's changes through the outbox of the first changed record's slot. Posts nothing if
 /// there are no changes.
-pub(super) fn tell(view: &dyn View, event: &EventDraft, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
+pub(super) fn post_change_event(view: &dyn View, event: &EventDraft, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
     let Some(first) = changes.first() else { return Ok(Vec::new()) };
     let slot: SlotId = RecordId(first.id).slot();
     post(view, slot, told(event, Verdict::Changed, None, Vec::new()).split(changes))

@@ -10,7 +10,7 @@ use crate::base::error::RefusalCode;
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::import::tell;
+use crate::command::import::post_change_event;
 use crate::command::remember::{misplaced_among, put, stamp};
 use crate::command::{Imported, Outcome};
 use crate::records::change::ChangeKind;
@@ -60,6 +60,6 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         changes.push(ChangedRecord::new(draft.id, 1, ChangeKind::Created));
         writes.extend(put(None, record));
     }
-    writes.extend(tell(view, &command.event, &changes)?);
+    writes.extend(post_change_event(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }

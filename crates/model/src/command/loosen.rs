@@ -59,7 +59,7 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         let takes_two = |header: &RecordHeader| !header.is_private();
         match (alone, RECORDS.read(view, &(dataset, Slotted(id)))?) {
             (Ok((writes, changed)), Some(before)) if changed.change.is_some() && takes_two(&before.header) => {
-                let asked = Asked { before: &before.header, change, may_approve: *may_approve };
+                let asked = AllowedRequest { before: &before.header, change, may_approve: *may_approve };
                 asked.agree(view, context, envelope, writes, changed)
             }
             (alone, _) => Ok(alone),
@@ -68,13 +68,13 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
 }
 
 /// A request that its own rule allows.
-struct Asked<'a> {
+struct AllowedRequest<'a> {
     before: &'a RecordHeader,
     change: &'a Loosening,
     may_approve: bool,
 }
 
-impl Asked<'_> {
+impl AllowedRequest<'_> {
     /// The subject of the request, and a digest that changes when the request no longer means the same.
     fn identity(&self) -> Read<(Token, Token)> {
         Ok(match self.change {

@@ -42,7 +42,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             let text = "an override of this id exists; make a new request id";
             return Ok(Err(Refusal::new(RefusalCode::RequestIdReused, text)));
         }
-        let mut writes = match room(&there, context.time) {
+        let mut writes = match evict_if_full(&there, context.time) {
             Ok(writes) => writes,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -65,7 +65,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 
 /// Makes room for one more override by deleting the one that has been out of force longest. Its events stay in the
 /// audit log.
-fn room(there: &[StoredOverride], now: UnixMillis) -> Result<Vec<Write>, Refusal> {
+fn evict_if_full(there: &[StoredOverride], now: UnixMillis) -> Result<Vec<Write>, Refusal> {
     if there.len() < OVERRIDES_MAX {
         return Ok(Vec::new());
     }

@@ -45,21 +45,21 @@ impl Resealed {
 pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
     // One row has both factors of an account.
     let (mut writes, mut credentials) = (Vec::new(), BTreeMap::<UserId, Credential>::new());
-    for anew in &command.bodies {
-        match &anew.body {
+    for reencrypted in &command.bodies {
+        match &reencrypted.body {
             Body::Version((_, id, _)) | Body::Override((_, id, _)) | Body::Image((_, id))
                 if is_on_its_way(view, *id)? => {}
             Body::Version((_, id, PendingEdit::BODY_VERSION)) => {
-                if !is_fenced(view, &anew.sealed)?
+                if !is_fenced(view, &reencrypted.sealed)?
                     && let Some(mut edit) = PENDING_EDITS.read(view, &Slotted(*id))?
-                    && anew.replaces(&mut edit.proposal.sealed)
+                    && reencrypted.replaces(&mut edit.proposal.sealed)
                 {
                     writes.push(PENDING_EDITS.put(&Slotted(*id), &edit)?);
                 }
             }
             Body::Version((dataset, id, version)) => {
                 if let Some(mut record) = view.version(*dataset, *id, *version)?
-                    && anew.replaces(&mut record.sealed)
+                    && reencrypted.replaces(&mut record.sealed)
                 {
                     let newest = view.record(*dataset, *id)?.is_some_and(|newest| newest.header.version == *version);
                     writes.push(Write::PutResealed { record, newest });
@@ -68,14 +68,14 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
             Body::Override((dataset, lookout, id)) => {
                 let there = view.overrides(*dataset, *lookout)?;
                 if let Some(mut found) = there.into_iter().find(|found| found.header.id == *id)
-                    && anew.replaces(&mut found.sealed)
+                    && reencrypted.replaces(&mut found.sealed)
                 {
                     writes.push(Write::PutOverride(found));
                 }
             }
             Body::Image((dataset, id)) => {
                 if let Some(mut image) = view.image(*dataset, *id)?
-                    && anew.replaces(&mut image.sealed)
+                    && reencrypted.replaces(&mut image.sealed)
                 {
                     writes.push(Write::PutImage(image));
                 }
@@ -83,35 +83,35 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
             Body::JobPart(id) => {
                 if !is_on_its_way(view, id.owner)?
                     && let Some(mut part) = JOB_PARTS.read(view, id)?
-                    && anew.replaces(&mut part.sealed)
+                    && reencrypted.replaces(&mut part.sealed)
                 {
                     writes.push(JOB_PARTS.put(id, &part)?);
                 }
             }
             Body::Entry(id) => {
                 if !is_on_its_way(view, id.collection)?
-                    && !is_fenced(view, &anew.sealed)?
+                    && !is_fenced(view, &reencrypted.sealed)?
                     && let Some(mut entry) = ENTRIES.read(view, id)?
-                    && anew.replaces(&mut entry.sealed)
+                    && reencrypted.replaces(&mut entry.sealed)
                 {
                     writes.push(ENTRIES.put(id, &entry)?);
                 }
             }
             Body::DataKey((id, _)) => {
                 if let Some(mut key) = view.data_key(*id)?
-                    && anew.replaces(&mut key.wrapped)
+                    && reencrypted.replaces(&mut key.wrapped)
                 {
                     writes.push(Write::PutDataKey(key));
                 }
             }
             Body::Account(user) => {
                 if let Some(mut profile) = view.profile(user)?
-                    && anew.replaces(&mut profile.personal)
+                    && reencrypted.replaces(&mut profile.personal)
                 {
                     writes.push(Write::PutProfile(Box::new(profile)));
                 }
                 if let Some(mut proposed) = PROPOSED_USERS.read(view, user)?
-                    && proposed.personal.as_mut().is_some_and(|personal| anew.replaces(personal))
+                    && proposed.personal.as_mut().is_some_and(|personal| reencrypted.replaces(personal))
                 {
                     writes.push(PROPOSED_USERS.put(user, &proposed)?);
                 }
@@ -121,7 +121,7 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
                 let there = if changed.is_some() { changed } else { view.credential(user)? };
                 if let Some(mut credential) = there
                     && let Some(factors) = &mut credential.factors
-                    && anew.replaces(if matches!(anew.body, Body::Codes(_)) {
+                    && reencrypted.replaces(if matches!(reencrypted.body, Body::Codes(_)) {
                         &mut factors.codes
                     } else {
                         &mut factors.password
@@ -132,7 +132,7 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
             }
             Body::DisclosureCase(id) => {
                 if let Some(mut case) = view.disclosure_case(*id)?
-                    && anew.replaces(&mut case.text)
+                    && reencrypted.replaces(&mut case.text)
                 {
                     writes.push(Write::PutDisclosureCase(case));
                 }
@@ -163,12 +163,12 @@ mod tests {
         (sealed.key, sealed.nonce)
     }
 
-    fn anew(byte: u8) -> Sealed {
+    fn reencrypted(byte: u8) -> Sealed {
         Sealed { algorithm: 1, key: 16, nonce: [byte; 12], ciphertext: vec![byte] }
     }
 
     fn reseal(body: Body, from: &Sealed, byte: u8) -> crate::command::envelope::Envelope {
-        system(Command::Reseal(Reseal { bodies: vec![Resealed { body, from: of(from), sealed: anew(byte) }] }))
+        system(Command::Reseal(Reseal { bodies: vec![Resealed { body, from: of(from), sealed: reencrypted(byte) }] }))
     }
 
     #[test]
@@ -184,16 +184,16 @@ mod tests {
             let posts = world.posts();
             assert_eq!(world.apply(&reseal(body.clone(), &before.sealed, 7)), Outcome::Done(()));
             let after = at(&world, version);
-            assert_eq!((&after.header, &after.sealed), (&before.header, &anew(7)));
+            assert_eq!((&after.header, &after.sealed), (&before.header, &reencrypted(7)));
             assert_eq!(world.posts(), posts, "no event");
             // A re-encryption based on the earlier ciphertext has no effect.
             world.apply(&reseal(body, &before.sealed, 8));
-            assert_eq!(at(&world, version).sealed, anew(7));
+            assert_eq!(at(&world, version).sealed, reencrypted(7));
         }
         assert_eq!(world.record(Dataset::Tecs, id).expect("reads").expect("there"), at(&world, 2));
         assert_eq!(world.history(id), [1, 2]);
         let missing = Body::Version((Dataset::Tecs, id, 3));
-        assert_eq!(world.apply(&reseal(missing, &anew(7), 8)), Outcome::Done(()));
+        assert_eq!(world.apply(&reseal(missing, &reencrypted(7), 8)), Outcome::Done(()));
     }
 
     #[test]
@@ -206,10 +206,10 @@ mod tests {
         let there = |world: &World| world.overrides(Dataset::Tecs, lookout).expect("reads")[0].clone();
         let before = there(&world);
         let body = Body::Override((Dataset::Tecs, lookout, id));
-        world.apply(&reseal(body.clone(), &anew(9), 7));
+        world.apply(&reseal(body.clone(), &reencrypted(9), 7));
         assert_eq!(there(&world), before);
         world.apply(&reseal(body, &before.sealed, 7));
-        assert_eq!((there(&world).header, there(&world).sealed), (before.header, anew(7)));
+        assert_eq!((there(&world).header, there(&world).sealed), (before.header, reencrypted(7)));
     }
 
     #[test]
@@ -223,19 +223,20 @@ mod tests {
         let of_account = |world: &mut World, byte: u8| {
             let bodies =
                 [Body::Account(officer.clone()), Body::Password(officer.clone()), Body::Codes(officer.clone())];
-            let bodies = bodies.map(|body| Resealed { body, from: of(&sealed("")), sealed: anew(byte) }).to_vec();
+            let bodies =
+                bodies.map(|body| Resealed { body, from: of(&sealed("")), sealed: reencrypted(byte) }).to_vec();
             assert_eq!(world.apply(&system(Command::Reseal(Reseal { bodies }))), Outcome::Done(()));
             world.all(CREDENTIALS)[&officer].factors.clone().expect("factors")
         };
         let after = of_account(&mut world, 7);
-        assert_eq!((after.password, after.codes, after.set), (anew(7), anew(7), UnixMillis(0)));
-        assert_eq!(world.account("officer"), Profile { personal: anew(7), ..before });
+        assert_eq!((after.password, after.codes, after.set), (reencrypted(7), reencrypted(7), UnixMillis(0)));
+        assert_eq!(world.account("officer"), Profile { personal: reencrypted(7), ..before });
 
         world.edit_row(CREDENTIALS, officer.clone(), |it| {
             it.factors.as_mut().expect("factors").codes = sealed("other codes")
         });
         let after = of_account(&mut world, 8);
-        assert_eq!((after.password, after.codes), (anew(7), anew(8)));
+        assert_eq!((after.password, after.codes), (reencrypted(7), reencrypted(8)));
     }
 
     #[test]
@@ -248,6 +249,6 @@ mod tests {
         let key = |world: &World| world.data_key(DATA_KEY_FIRST).expect("reads").expect("made");
         let before = key(&world);
         world.apply(&reseal(Body::DataKey((DATA_KEY_FIRST, bucket)), &wrapped, 7));
-        assert_eq!(key(&world), crate::keys::data_key::DataKey { wrapped: anew(7), ..before });
+        assert_eq!(key(&world), crate::keys::data_key::DataKey { wrapped: reencrypted(7), ..before });
     }
 }

@@ -134,6 +134,6 @@ pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &Un
         writes.push(JOURNAL.delete(&(source.clone(), id)));
         writes.extend(put(Some(&current), after));
     }
-    writes.extend(import::tell(view, event, &changes)?);
+    writes.extend(import::post_change_event(view, event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }

@@ -163,7 +163,7 @@ fn scan_with(text: &str, at: UnixMillis, national: fn(&MrzData) -> Vec<String>) 
         repaired.push(layout.number);
     }
     let national_numbers = national(&data);
-    let mut zone = Reading { layout, lines, data, today, repaired, short }.judge();
+    let mut zone = Reading { layout, lines, data, today, repaired, short }.evaluate();
     if let Some(scanned) = russian {
         russian::correct(&mut zone, &scanned);
     }
@@ -391,7 +391,7 @@ struct Reading {
 }
 
 impl Reading {
-    fn judge(self) -> Mrz {
+    fn evaluate(self) -> Mrz {
         let data = &self.data;
         let kind = match (data.document_type.as_bytes(), self.layout.lines) {
             ([b'V', ..], _) => DocumentKind::Visa,

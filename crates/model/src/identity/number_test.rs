@@ -12,7 +12,7 @@ fn document(text: &str) -> Number {
     Number::new(NumberKind::Document, text)
 }
 
-fn asked_plate(text: &str) -> Number {
+fn queried_plate(text: &str) -> Number {
     Number::new(NumberKind::Plate, text)
 }
 
@@ -51,7 +51,7 @@ fn a_plate_with_a_colon_separated_state_matches_the_bare_plate() {
     ] {
         assert_eq!(plate_with_state(text), taken, "{text}");
     }
-    assert!(meet(&asked_plate(&plate_with_state("MX:ABC1234")), &asked_plate("abc-1234")));
+    assert!(meet(&queried_plate(&plate_with_state("MX:ABC1234")), &queried_plate("abc-1234")));
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn a_look_alike_match_reports_the_differing_characters() {
     assert_eq!(alike("SI2345B", "S123458"), Some(Likeness::Alike(vec![('B', '8'), ('I', '1')])));
     // Cyrillic letters as on a Russian plate.
     assert_eq!(
-        asked_plate("A123BC77").likeness(&asked_plate("А123ВС77")),
+        queried_plate("A123BC77").likeness(&queried_plate("А123ВС77")),
         Some(Likeness::Alike(vec![('A', 'А'), ('B', 'В'), ('C', 'С')]))
     );
     for (asked, held) in [("P1234567", "P1234568"), ("1234567", "7234567"), ("P1234567", "P123456")] {
@@ -77,7 +77,7 @@ fn a_short_number_matches_only_itself() {
     assert_eq!(document("O123").likeness(&document("0123")), None);
     assert!(meet(&document("O1234"), &document("01234")));
     assert!(meet(&document("O12-3"), &document("o123")));
-    assert!(!meet(&asked_plate("TX 1234"), &asked_plate("1234")), "the rest is short");
+    assert!(!meet(&queried_plate("TX 1234"), &queried_plate("1234")), "the rest is short");
 }
 
 #[test]
@@ -93,25 +93,25 @@ fn a_plate_matches_with_and_without_its_state() {
         ("CA ABC1234", Likeness::OtherState),
         ("TX A8C1234", Likeness::Alike(vec![('8', 'B')])),
     ] {
-        let asked = asked_plate(text);
+        let asked = queried_plate(text);
         assert!(meet(&asked, &held), "{text}");
         assert_eq!(asked.likeness(&held), Some(likeness), "{text}");
     }
     // The record writes the state into the number, or names none at all.
     for held in [Number::plate("TX ABC1234", None), Number::plate("TXABC1234", Some("Texas, USA"))] {
-        assert_eq!(asked_plate("ABC1234").likeness(&held), Some(Likeness::StateLeftOut));
-        assert_eq!(asked_plate("ABC1234 TX").likeness(&held), Some(Likeness::SameState));
+        assert_eq!(queried_plate("ABC1234").likeness(&held), Some(Likeness::StateLeftOut));
+        assert_eq!(queried_plate("ABC1234 TX").likeness(&held), Some(Likeness::SameState));
     }
     let nowhere = Number::plate("ABC1234", None);
-    assert_eq!(asked_plate("TX ABC1234").likeness(&nowhere), Some(Likeness::StateLeftOut));
+    assert_eq!(queried_plate("TX ABC1234").likeness(&nowhere), Some(Likeness::StateLeftOut));
     assert_eq!(
-        asked_plate("TX ABC1234").likeness(&Number::plate("ABC1234", Some("USA"))),
+        queried_plate("TX ABC1234").likeness(&Number::plate("ABC1234", Some("USA"))),
         Some(Likeness::StateLeftOut)
     );
     // A look-alike plate from another state is a different vehicle.
-    assert_eq!(asked_plate("CA A8C1234").likeness(&held), None);
+    assert_eq!(queried_plate("CA A8C1234").likeness(&held), None);
     assert_eq!(
-        asked_plate("MEX ABC1234").likeness(&Number::plate("ABC1234", Some("Mexico"))),
+        queried_plate("MEX ABC1234").likeness(&Number::plate("ABC1234", Some("Mexico"))),
         Some(Likeness::SameState)
     );
 }
@@ -127,8 +127,8 @@ fn an_imo_number_matches_with_and_without_its_label() {
 
 #[test]
 fn different_kinds_do_not_match() {
-    assert!(!meet(&document("ABC1234"), &asked_plate("ABC1234")));
-    assert_eq!(document("ABC1234").likeness(&asked_plate("ABC1234")), None);
+    assert!(!meet(&document("ABC1234"), &queried_plate("ABC1234")));
+    assert_eq!(document("ABC1234").likeness(&queried_plate("ABC1234")), None);
 }
 
 proptest! {
@@ -183,10 +183,10 @@ proptest! {
 #[test]
 fn an_inferred_state_does_not_reject_a_match_of_the_whole_text() {
     let held = Number::plate("AB 12O45", Some("LVA"));
-    let asked = asked_plate("AB 12045");
+    let asked = queried_plate("AB 12045");
     assert!(meet(&asked, &held));
     assert_eq!(asked.likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
-    assert_eq!(asked_plate("AB12045").likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
+    assert_eq!(queried_plate("AB12045").likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
 }
 
 #[test]

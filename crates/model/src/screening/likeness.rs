@@ -10,7 +10,7 @@ use crate::records::subject::{Details, SubjectRecord};
 use crate::records::travel_document::TravelDocument;
 use crate::screening::screen::Query;
 
-fn nobody(subject: SubjectKind) -> Lookout {
+fn empty_lookout(subject: SubjectKind) -> Lookout {
     Lookout::new(subject, Action::InformationOnly, "")
 }
 
@@ -36,7 +36,7 @@ impl SubjectRecord {
             documents: self.documents.iter().cloned().chain(licences).collect(),
             plates: self.plates.clone(),
             registrations: self.registrations.clone(),
-            ..nobody(self.details.subject())
+            ..empty_lookout(self.details.subject())
         }
     }
 }
@@ -64,7 +64,7 @@ impl Query {
             countries: self.nationality.iter().map(national).collect(),
             documents: self.document.iter().map(|number| document(DocumentKind::Other, number)).collect(),
             plates: self.plate.iter().map(|number| Plate { number: number.clone(), jurisdiction: None }).collect(),
-            ..nobody(SubjectKind::Person)
+            ..empty_lookout(SubjectKind::Person)
         }
     }
 }

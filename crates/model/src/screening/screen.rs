@@ -278,7 +278,7 @@ pub fn rank(hits: &mut Vec<Hit>, limit: usize) {
 mod tests {
     use super::*;
 
-    fn asks(name: Option<&str>, document: Option<&str>) -> Query {
+    fn query_for(name: Option<&str>, document: Option<&str>) -> Query {
         let text = |value: Option<&str>| value.map(str::to_string);
         Query { name: text(name), document: text(document), limit: 1, ..Query::default() }
     }
@@ -286,35 +286,35 @@ mod tests {
     #[test]
     fn a_query_without_a_letter_or_digit_is_refused_by_field() {
         for name in ["???", "★★★", "-'.", "\u{640}\u{640}", "\u{2bc}\u{301}"] {
-            let error = asks(Some(name), None).validate().expect_err(name);
+            let error = query_for(Some(name), None).validate().expect_err(name);
             assert_eq!(error.to_string(), "name: holds no letter or digit");
         }
         for name in ["習", "안", "عمر", "Ω", "ก", "7", "D'", "ﬁ", "Ｘ", "अ"] {
-            let born = Query { birth_date: "1970".parse().ok(), ..asks(Some(name), None) };
+            let born = Query { birth_date: "1970".parse().ok(), ..query_for(Some(name), None) };
             assert_eq!(born.validate(), Ok(()), "{name}");
         }
-        let error = asks(Some("John"), Some("---")).validate().expect_err("dashes");
+        let error = query_for(Some("John"), Some("---")).validate().expect_err("dashes");
         assert_eq!(error.to_string(), "document: holds no letter or digit");
-        let plate = Query { plate: Some("///".into()), ..asks(None, Some("A1")) };
+        let plate = Query { plate: Some("///".into()), ..query_for(None, Some("A1")) };
         assert_eq!(plate.validate().expect_err("slashes").field, "plate");
-        let registration = Query { registration: Some("·".into()), ..asks(None, Some("A1")) };
+        let registration = Query { registration: Some("·".into()), ..query_for(None, Some("A1")) };
         assert_eq!(registration.validate().expect_err("a dot").field, "registration");
     }
 
     #[test]
     fn t02_a_query_of_only_initials_is_refused_by_field_and_short_names_are_not() {
         for name in ["J", "j.", "J K", "J. K. ", "Ω", "Ж", "É", "E\u{301}", "Ｘ", "D'", "7", "ع"] {
-            let error = asks(Some(name), None).validate().expect_err(name);
+            let error = query_for(Some(name), None).validate().expect_err(name);
             assert_eq!(error.field, "name", "{name}");
             assert!(error.reason.contains("too wide"), "{error}");
-            assert_eq!(asks(Some(name), Some("P1234567")).validate(), Ok(()), "{name} with a document");
-            let born = Query { birth_date: "1970-01-02".parse().ok(), ..asks(Some(name), None) };
+            assert_eq!(query_for(Some(name), Some("P1234567")).validate(), Ok(()), "{name} with a document");
+            let born = Query { birth_date: "1970-01-02".parse().ok(), ..query_for(Some(name), None) };
             assert_eq!(born.validate(), Ok(()), "{name} with a date of birth");
-            let of_a_country = Query { nationality: Some("RUS".into()), ..asks(Some(name), None) };
+            let of_a_country = Query { nationality: Some("RUS".into()), ..query_for(Some(name), None) };
             assert!(of_a_country.validate().is_err(), "a country is as wide");
         }
         for name in ["Li", "Ng Wu", "O Li", "Kim O", "J Smith", "李", "김", "王 明", "อ", "अ", "み"] {
-            assert_eq!(asks(Some(name), None).validate(), Ok(()), "{name}");
+            assert_eq!(query_for(Some(name), None).validate(), Ok(()), "{name}");
         }
     }
 

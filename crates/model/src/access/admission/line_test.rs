@@ -124,7 +124,7 @@ fn parked_requests_are_bounded_and_never_take_the_permits_of_primary() {
 
 /// Runs closed-loop clients, whose requests wait 10 ms for a quorum, for 20 s beside 50 lane queries a second. Those take
 /// `lane_ms` once the clients have begun, and 5 ms before. Returns how often each client was served, and the refusals.
-fn beside_a_lane(clients: &[Priority], lane_ms: u64) -> (Vec<u32>, u32) {
+fn run_with_a_lane(clients: &[Priority], lane_ms: u64) -> (Vec<u32>, u32) {
     let mut line = Line::new(Limit::between(16, 16, 64));
     let (mut served, mut refused) = (vec![0; clients.len()], 0);
     // When each client sends next, and whether it is parked until then.
@@ -159,18 +159,18 @@ fn beside_a_lane(clients: &[Priority], lane_ms: u64) -> (Vec<u32>, u32) {
 
 #[test]
 fn sixty_four_readers_are_neither_refused_nor_held_back_while_the_lane_is_quick() {
-    let (served, refused) = beside_a_lane(&[Priority::Subject; 64], 8);
+    let (served, refused) = run_with_a_lane(&[Priority::Subject; 64], 8);
     assert!(refused == 0 && served.iter().all(|count| *count > 1_500), "{refused} {served:?}");
 }
 
 #[test]
 fn a_single_batch_client_is_not_slowed_however_late_the_lane_is() {
-    assert_eq!(beside_a_lane(&[Priority::Batch], 200), (vec![2_000], 0));
+    assert_eq!(run_with_a_lane(&[Priority::Batch], 200), (vec![2_000], 0));
 }
 
 #[test]
 fn a_late_lane_leaves_a_flood_eight_requests_a_second_of_which_desk_and_batches_both_get_some() {
-    let (served, refused) = beside_a_lane(&[[Priority::Subject; 4], [Priority::Batch; 4]].concat(), 200);
+    let (served, refused) = run_with_a_lane(&[[Priority::Subject; 4], [Priority::Batch; 4]].concat(), 200);
     assert!((160..320).contains(&served.iter().sum::<u32>()), "{served:?}");
     assert!(refused == 0 && served.iter().all(|count| *count >= 10), "{refused} {served:?}");
 }

@@ -89,12 +89,12 @@ impl Pace {
         self.window.answers += 1;
         self.window.late += u64::from(usual > 0 && took > usual.saturating_mul(SLOWER_MAX));
         self.window.took = self.window.took.saturating_add(took);
-        self.judge(now);
+        self.evaluate(now);
     }
 
     /// Records a served low-priority request. With `beside_the_lane`, the next one must wait for the pause.
     pub(super) fn served(&mut self, beside_the_lane: bool, now: Nanos) {
-        self.judge(now);
+        self.evaluate(now);
         self.window.served += 1;
         if beside_the_lane {
             self.rested_at = self.rested_at.max(now).saturating_add(self.pause(now));
@@ -116,7 +116,7 @@ impl Pace {
         pause * RECOVERY.saturating_sub(now.saturating_sub(at)) / RECOVERY
     }
 
-    fn judge(&mut self, now: Nanos) {
+    fn evaluate(&mut self, now: Nanos) {
         let Window { since, answers, late, took, served } = self.window;
         let lasted = now.saturating_sub(since);
         if lasted < if answers < ANSWERS_MIN { WINDOW_MAX } else { WINDOW_MIN } {

@@ -324,7 +324,7 @@ fn the_stored_account_of_a_user_is_small() {
     assert!((600..=880).contains(&bytes), "{bytes}");
 }
 
-fn comes_back<T: Stored + PartialEq + std::fmt::Debug>(value: &T) {
+fn round_trips<T: Stored + PartialEq + std::fmt::Debug>(value: &T) {
     let bytes = codec::encode(value).expect("encodes");
     assert_eq!(&codec::decode::<T>(&bytes).expect("decodes"), value);
 }
@@ -332,22 +332,22 @@ fn comes_back<T: Stored + PartialEq + std::fmt::Debug>(value: &T) {
 #[test]
 fn stored_account_types_round_trip() {
     let mut profile = usual();
-    comes_back(&profile);
+    round_trips(&profile);
     profile.proposed_assign =
         Some(profile::ProposedAssign { assign: rights(&[Function::Export], "CBP"), by: user("root") });
     profile.assign = rights(&[Function::Export], "CBP");
     let agreed = Some((user("sco"), profile::Capacity::ControlOfficer));
     profile.state = AccountState::Suspended(profile::Suspension { cause: Cause::Auto, at: NOW, by: None, agreed });
-    comes_back(&profile);
-    comes_back(&an_agency("CBP"));
-    comes_back(&an_agreement("moa", "FBI", terms(&[Function::PrimaryQuery], NOW), NOW));
-    comes_back(&memorandum("FBI", Grantee::Users(BTreeSet::from([user("a")])), &[Function::RecordView]));
+    round_trips(&profile);
+    round_trips(&an_agency("CBP"));
+    round_trips(&an_agreement("moa", "FBI", terms(&[Function::PrimaryQuery], NOW), NOW));
+    round_trips(&memorandum("FBI", Grantee::Users(BTreeSet::from([user("a")])), &[Function::RecordView]));
     let functions = BTreeSet::from([Function::Export]);
-    comes_back(&Role { id: role_id("r"), functions, put: by("head", NOW), version: 1 });
+    round_trips(&Role { id: role_id("r"), functions, put: by("head", NOW), version: 1 });
     let mut scores = Scores::none(user("a"));
     scores.add(DenialKind::Export, NOW);
-    comes_back(&scores);
-    comes_back(&Ceremony::of(b"secret"));
+    round_trips(&scores);
+    round_trips(&Ceremony::of(b"secret"));
 }
 
 #[test]

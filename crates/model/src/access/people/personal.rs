@@ -126,12 +126,12 @@ impl Stored for Personal {
 /// The number of free-text fields. Each is assumed to have the maximum length.
 const TEXTS: usize = 9;
 /// The overhead in bytes of a relation besides its name, or of a number besides its characters.
-const BESIDE: usize = 24;
+const OVERHEAD_BYTES: usize = 24;
 
 // Four bytes per character, plus lengths, the frame and the authentication tag.
 const _: () = assert!(
-    (TEXTS + RELATIONS_MAX) * (4 * PERSONAL_CHARS_MAX + BESIDE)
-        + (1 + TELEPHONES_MAX + OWN_NUMBERS_MAX + RELATIONS_MAX) * (4 * NUMBER_CHARS_MAX + BESIDE)
+    (TEXTS + RELATIONS_MAX) * (4 * PERSONAL_CHARS_MAX + OVERHEAD_BYTES)
+        + (1 + TELEPHONES_MAX + OWN_NUMBERS_MAX + RELATIONS_MAX) * (4 * NUMBER_CHARS_MAX + OVERHEAD_BYTES)
         + 64
         <= PERSONAL_BYTES_MAX,
     "personal data fit their bound sealed"

@@ -115,7 +115,7 @@ pub struct Watch<'a> {
 type Said = (Rule, String);
 
 /// A person close to the user whom a query may be about.
-struct Met {
+struct NearMatch {
     /// The person's index.
     at: usize,
     score: Score,
@@ -141,13 +141,13 @@ impl<'a> Watch<'a> {
     }
 
     /// Whether an event duplicates an answer that was already seen.
-    fn is_met_again(&mut self, leaf: &Leaf) -> bool {
+    fn is_duplicate(&mut self, leaf: &Leaf) -> bool {
         Answer::of(leaf).is_some_and(|answer| matches!(self.memory.answers.take(&answer), Repeat::Again(_)))
     }
 
     /// Replays an event from before the period under review.
     pub fn pass(&mut self, event: &Event<'_>) {
-        if self.is_met_again(event.leaf) {
+        if self.is_duplicate(event.leaf) {
             return;
         }
         self.elsewhere(event);
@@ -159,7 +159,7 @@ impl<'a> Watch<'a> {
     /// Examines an event. `alike` returns the name scores of a query against the people close to the user, by index,
     /// for scores that reach the lowest threshold of any rule.
     pub fn take(&mut self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Finding> {
-        if self.is_met_again(event.leaf) {
+        if self.is_duplicate(event.leaf) {
             return Vec::new();
         }
         let all = Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms));
@@ -208,7 +208,7 @@ impl<'a> Watch<'a> {
             |near: &Near| lane && near.tie != Tie::Himself && near.person.is_born_in_another_year(asked.birth_date);
         let by_number = self.near.iter().enumerate().filter_map(|(at, near)| {
             let number = near.number_in(asked)?;
-            Some(Met { at, score: Score::MAX, is_namesake: false, how: format!("matched by number `{number}`") })
+            Some(NearMatch { at, score: Score::MAX, is_namesake: false, how: format!("matched by number `{number}`") })
         });
         // Record content is revealed only by reading the record, where the access is accounted for.
         let is_on_record = event.about.is_some() || header.kind().is_some_and(EventKind::writes);
@@ -217,9 +217,9 @@ impl<'a> Watch<'a> {
                 Some(name) => format!("`{name}` is {} % similar to the name", score.parts() / 10_000),
                 None => "matched by name".to_string(),
             };
-            Some(Met { at, score, is_namesake: is_namesake(self.near.get(at)?), how })
+            Some(NearMatch { at, score, is_namesake: is_namesake(self.near.get(at)?), how })
         });
-        let mut best: BTreeMap<Rule, Met> = BTreeMap::new();
+        let mut best: BTreeMap<Rule, NearMatch> = BTreeMap::new();
         for met in by_number.chain(by_name) {
             let rule = self.near[met.at].tie.rule();
             let enough = self.rules.least(rule).is_some_and(|least| met.score >= least);
@@ -230,7 +230,9 @@ impl<'a> Watch<'a> {
         // Relatives share names, so only the best match counts. If that is a namesake, nobody does.
         let most = best.values().map(|met| met.score).max();
         best.retain(|_, met| Some(met.score) == most && !met.is_namesake);
-        let say = |(rule, met): (Rule, Met)| (rule, format!("{deed} {}: {}", whom(&self.near[met.at]), met.how));
+        let say = |(rule, met): (Rule, NearMatch)| {
+            (rule, format!("{deed} {}: {}", relationship(&self.near[met.at]), met.how))
+        };
         best.into_iter().map(say).collect()
     }
 
@@ -308,7 +310,7 @@ impl<'a> Watch<'a> {
 }
 
 /// Describes a person's relationship to the user.
-fn whom(near: &Near) -> String {
+fn relationship(near: &Near) -> String {
     let name = near.person.name();
     match &near.tie {
         Tie::Himself => "themselves".to_string(),

@@ -155,7 +155,7 @@ pub struct Overview {
 
 impl Overview {
     pub fn of(observed: &Observed) -> Self {
-        let groups = observed.groups.iter().map(|(id, group)| (*id, observed.judge(*id, group))).collect();
+        let groups = observed.groups.iter().map(|(id, group)| (*id, observed.assess(*id, group))).collect();
         let mut overview = Self {
             critical_zones: observed.critical(&groups, |site| format!("{}/{}", site.region, site.zone)),
             critical_regions: observed.critical(&groups, |site| site.region.clone()),
@@ -197,7 +197,7 @@ impl Overview {
 }
 
 impl Observed {
-    fn judge(&self, id: GroupId, group: &ObservedGroup) -> GroupOverview {
+    fn assess(&self, id: GroupId, group: &ObservedGroup) -> GroupOverview {
         let works = |node: &NodeId| {
             self.nodes.get(node).is_some_and(|node| node.state == NodeState::Up && node.replicas.contains(&id))
         };

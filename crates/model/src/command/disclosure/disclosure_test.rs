@@ -49,7 +49,7 @@ fn request() -> Command {
     Command::RequestDisclosure(RequestDisclosure { record: RECORD, content, text, event: event() })
 }
 
-fn asked_for(world: &mut World, who: &str) -> RecordId {
+fn requested_case(world: &mut World, who: &str) -> RecordId {
     let envelope = world.asked(who, request());
     done(world.apply(&envelope));
     Case::id_of(envelope.request)
@@ -71,7 +71,7 @@ fn case(world: &World, id: RecordId) -> Case {
 #[test]
 fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() {
     let mut world = world();
-    let id = asked_for(&mut world, "clerk");
+    let id = requested_case(&mut world, "clerk");
     assert_eq!(rule(&world.ask("clerk", use_it(id))), "not-entitled R28 CASE");
     assert_eq!(rule(&world.ask("clerk", approve(id))), "not-entitled R11 FUNC");
     done(world.ask("keeper", approve(id)));
@@ -97,21 +97,21 @@ fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() 
 #[test]
 fn r28_the_requester_never_decides_and_a_refused_or_expired_case_is_unusable() {
     let mut world = world();
-    let own = asked_for(&mut world, "keeper");
+    let own = requested_case(&mut world, "keeper");
     assert_eq!(rule(&world.ask("keeper", approve(own))), "separation-of-duties R28 CASE");
-    let refused = asked_for(&mut world, "clerk");
+    let refused = requested_case(&mut world, "clerk");
     done(
         world.ask("keeper", Command::DecideDisclosure(DecideDisclosure { case: refused, basis: None, event: event() })),
     );
     assert_eq!(case(&world, refused).stage(), CaseStage::Refused);
     assert_eq!(rule(&world.ask("clerk", use_it(refused))), "not-entitled R28 CASE");
-    let old = asked_for(&mut world, "clerk");
+    let old = requested_case(&mut world, "clerk");
     done(world.ask("keeper", approve(old)));
     let approved = case(&world, old).decided.expect("decided").by.at;
     let open = |after| case(&world, old).is_open(UnixMillis(approved.0 + after));
     assert_eq!((open(DISCLOSURE_CASE_VALID_MS - 1), open(DISCLOSURE_CASE_VALID_MS)), (true, false));
     let no_letter = Some(Basis::new(Condition::RoutineUse, ""));
-    let another = asked_for(&mut world, "clerk");
+    let another = requested_case(&mut world, "clerk");
     let outcome = world
         .ask("keeper", Command::DecideDisclosure(DecideDisclosure { case: another, basis: no_letter, event: event() }));
     assert!(matches!(outcome, Outcome::Refused(_)), "a routine use without its letter was checked against none");
@@ -121,7 +121,7 @@ fn r28_the_requester_never_decides_and_a_refused_or_expired_case_is_unusable() {
 fn r28_disclosures_are_decided_within_the_department_and_not_by_control_officers() {
     let mut world = world();
     assert_eq!(rule(&world.ask("agent", request())), "not-entitled R28 CASE");
-    let id = asked_for(&mut world, "clerk");
+    let id = requested_case(&mut world, "clerk");
     assert_eq!(rule(&world.ask("agent", approve(id))), "not-entitled R28 CASE");
     assert_eq!(rule(&world.ask("seller", request())), "not-entitled R09 DUTY");
     let by_hand = || Command::RecordDisclosure(RecordDisclosure { content: Token([2; 16]), event: event() });
@@ -153,7 +153,7 @@ fn the_scope_of_the_accounting_is_set_by_a_case_approver() {
 #[test]
 fn the_first_stored_layout_of_a_case_still_decodes() {
     let mut world = world();
-    let id = asked_for(&mut world, "clerk");
+    let id = requested_case(&mut world, "clerk");
     done(world.ask("keeper", approve(id)));
     let mut case = case(&world, id);
     case.id = RecordId([1; 16]);

@@ -12,7 +12,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::import::{foreign, tell};
+use crate::command::import::{foreign, post_change_event};
 use crate::command::remember::{misplaced_among, put, stamp};
 use crate::command::remove::held;
 use crate::records::change::ChangeKind;
@@ -110,7 +110,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         changes.push(ChangedRecord::new(id, after.header.version, change));
         writes.extend(replace(before, after));
     }
-    writes.extend(tell(view, &command.event, &changes)?);
+    writes.extend(post_change_event(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 

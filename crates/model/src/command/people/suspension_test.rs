@@ -186,7 +186,7 @@ fn a_suspension_is_for_the_control_officer_above_and_for_opr() {
 }
 
 /// An officer's request to a records group, authorised at these epochs and this directory index.
-fn asked_at(world: &mut World, epochs: Epochs, directory_index: u64) -> Envelope {
+fn request_at(world: &mut World, epochs: Epochs, directory_index: u64) -> Envelope {
     let mut envelope = world.create(1, "content");
     let decision = decision(world.time);
     envelope.decision = Some(crate::base::caller::Decision { epochs, directory_index, ..decision });
@@ -214,10 +214,10 @@ fn a_decision_below_any_floor_is_refused_and_the_request_can_be_retried() {
     for (party, below, at, (index_below, index_at)) in parties {
         let mut world = World::default();
         assert!(matches!(floors(&mut world, 1, &[(party.clone(), 7)]), Outcome::Delivered(_)));
-        let mut envelope = asked_at(&mut world, below, index_below);
+        let mut envelope = request_at(&mut world, below, index_below);
         assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::DecisionRevoked), "{party:?}");
         assert!(world.outbox().is_empty(), "the node that answers records it");
-        envelope.decision = asked_at(&mut world, at, index_at).decision;
+        envelope.decision = request_at(&mut world, at, index_at).decision;
         assert!(matches!(world.apply(&envelope), Outcome::Changed(_)));
     }
 }
@@ -230,9 +230,9 @@ fn a_floor_of_somebody_else_stops_nobody_and_a_floor_never_falls() {
     floors(&mut world, 4, &[(Party::User(user("officer")), 1)]);
     floors(&mut world, 1, &[(Party::User(user("officer")), 9)]);
     assert_eq!(world.all(FLOORS)[&Party::User(user("officer"))], 3, "seen before, and not taken again");
-    let below = asked_at(&mut world, Epochs { user: 2, agency: 0 }, 1);
+    let below = request_at(&mut world, Epochs { user: 2, agency: 0 }, 1);
     assert_eq!(code(&world.apply(&below)), Some(RefusalCode::DecisionRevoked));
-    let at = asked_at(&mut world, Epochs { user: 3, agency: 0 }, 1);
+    let at = request_at(&mut world, Epochs { user: 3, agency: 0 }, 1);
     assert!(matches!(world.apply(&at), Outcome::Changed(_)));
 }
 

@@ -137,7 +137,7 @@ pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: 
             let text = format!("the access policies do not allow you {}", need.function);
             return Err(denied(RefusalCode::NotEntitled, Denial::Function, &text));
         }
-        let mut writes = rows::make_room(view, &proposal)?;
+        let mut writes = rows::prepare_insert(view, &proposal)?;
         if run.needs.is_empty() {
             return take_effect(view, proposal, &proposer, now, run, writes);
         }

@@ -95,7 +95,7 @@ fn delete(view: &dyn View, id: RecordId) -> Read<Vec<Write>> {
 }
 
 /// Checks that a new proposal may be stored, and returns the writes that must come before it.
-pub(super) fn make_room(view: &dyn View, new: &Proposal) -> Step<Vec<Write>> {
+pub(super) fn prepare_insert(view: &dyn View, new: &Proposal) -> Step<Vec<Write>> {
     let (proposer, now) = (&new.proposed.by, new.proposed.at);
     for user in reserved(new) {
         if let Some(row) = PROPOSED_USERS.read(view, user)?.filter(|row| now < row.expires) {

@@ -78,7 +78,7 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     }
     let expires = now.after(VALID_MS);
     let proposal = Proposal { id, proposed: stamp, expires, bundle, signers: Vec::new(), closed: None, version: 1 };
-    let mut writes = rows::make_room(view, &proposal)?;
+    let mut writes = rows::prepare_insert(view, &proposal)?;
     writes.extend(rows::put(&proposal)?);
     Ok(Some(waits(id, writes)))
 }
@@ -123,14 +123,14 @@ fn change_of(view: &dyn View, now: UnixMillis, caller: &Caller, command: &Comman
                 }
                 _ => return Ok(None),
             };
-            empowers(view, now, &caller.user, functions)?.then(|| Change::Grant((user.clone(), power)))
+            completes_two_person_rule(view, now, &caller.user, functions)?.then(|| Change::Grant((user.clone(), power)))
         }
         // A new role has no holders.
         Command::PutRole(it) if it.expected_version > 0 => {
             let before = functions_of(view, &it.role)?;
             let added = it.functions.iter().copied().filter(|function| !before.contains(function)).collect();
             let role = || Change::Role((it.role.clone(), it.functions.clone(), it.expected_version));
-            empowers(view, now, &caller.user, added)?.then(role)
+            completes_two_person_rule(view, now, &caller.user, added)?.then(role)
         }
         _ => None,
     })
@@ -142,7 +142,7 @@ fn functions_of(view: &dyn View, role: &RoleId) -> Step<Vec<Function>> {
 
 /// Whether somebody who controlled an account with these functions could complete a two-person rule. For somebody
 /// who approves lookouts, an account that can only ask is enough.
-fn empowers(view: &dyn View, now: UnixMillis, who: &UserId, functions: Vec<Function>) -> Step<bool> {
+fn completes_two_person_rule(view: &dyn View, now: UnixMillis, who: &UserId, functions: Vec<Function>) -> Step<bool> {
     let approves =
         view.state().is_small_team_administrator(who)? || granted(view, now, who)?.contains(&Function::LookoutApprove);
     let least = if approves { Part::First } else { Part::Second };
@@ -166,7 +166,7 @@ pub(in crate::command) fn is_guarded(view: &dyn View, now: UnixMillis, who: &Use
         return Ok(false);
     }
     let is_awaited = open(view, now)?.iter().any(|it| it.bundle.users().contains(&account));
-    Ok(is_awaited || empowers(view, now, who, granted(view, now, account)?)?)
+    Ok(is_awaited || completes_two_person_rule(view, now, who, granted(view, now, account)?)?)
 }
 
 /// Who may approve a change.

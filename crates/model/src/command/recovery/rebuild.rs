@@ -166,7 +166,7 @@ pub struct Surroundings {
 
 impl Surroundings {
     /// Whether one end of a lane is in a group that was asked. The directory's lanes begin beyond all slots.
-    fn has_asked(&self, end: Destination) -> bool {
+    fn was_queried(&self, end: Destination) -> bool {
         match end {
             Destination::Group(group) => self.asked.contains(&group),
             Destination::Slot(slot) if slot.0 >= SLOTS => self.asked.contains(&GroupId::Directory),
@@ -202,8 +202,8 @@ pub fn resume(view: &dyn View, group: GroupId, first: u64, around: &Surroundings
     for number in length + 1..=length + LEDGER_MARGIN {
         writes.push(LEDGER.put(&number, &LedgerEntry(Vec::new()))?);
     }
-    writes.extend(mend_outgoing(view, &slots, around)?);
-    writes.extend(mend_incoming(view, group, &slots, around)?);
+    writes.extend(repair_outgoing(view, &slots, around)?);
+    writes.extend(repair_incoming(view, group, &slots, around)?);
     Ok(writes)
 }
 
@@ -222,11 +222,12 @@ fn end_moves(holdings: &Holdings, group: GroupId, slot: SlotId) -> Option<Write>
 }
 
 /// Each outgoing queue continues from its receiver's cursor.
-fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
+fn repair_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
     let (state, mut writes) = (view.state(), Vec::new());
     let mut lanes = BTreeMap::from_iter(around.cursors.keys().map(|lane| (*lane, 0)));
     lanes.extend(state.all_posted().map_err(unreadable)?);
-    for (lane, posted) in lanes.into_iter().filter(|(lane, _)| slots.contains(lane.from) && around.has_asked(lane.to)) {
+    for (lane, posted) in lanes.into_iter().filter(|(lane, _)| slots.contains(lane.from) && around.was_queried(lane.to))
+    {
         let cursor = around.cursors.get(&lane).copied().unwrap_or(0);
         if (Sent::of(state, lane, posted).map_err(unreadable)?.settled..=posted).contains(&cursor) {
             continue;
@@ -242,10 +243,10 @@ fn mend_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> Rea
 
 /// Each incoming queue continues with the oldest message that its sender still has. Floor and link messages are safe to
 /// repeat.
-fn mend_incoming(view: &dyn View, group: GroupId, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
+fn repair_incoming(view: &dyn View, group: GroupId, slots: &SlotSet, around: &Surroundings) -> Read<Vec<Write>> {
     let known = view.state().all_cursors().map_err(unreadable)?.into_iter().map(|(lane, _)| lane);
     let mut lanes = BTreeSet::from_iter(known.chain(around.sent.keys().copied()));
-    lanes.retain(|lane| leads_to(*lane, group, slots) && around.has_asked(Destination::Slot(lane.from)));
+    lanes.retain(|lane| leads_to(*lane, group, slots) && around.was_queried(Destination::Slot(lane.from)));
     let settled = |lane: &Lane| around.sent.get(lane).map_or(0, |it| it.settled);
     lanes.iter().map(|lane| CURSORS.put(&(lane.to, lane.from), &settled(lane))).collect()
 }

@@ -12,7 +12,7 @@ use crate::base::ids::RecordId;
 use crate::base::known_bugs::{KnownBug, planted};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::import::tell;
+use crate::command::import::post_change_event;
 use crate::command::people::ground::content;
 use crate::command::remember::misplaced_among;
 use crate::command::{Imported, Outcome};
@@ -104,7 +104,7 @@ pub(super) fn carry_out(
     let mut writes = erase(view, &purged)?;
     writes.extend(crate::command::pointers::note_purge(view, context.time, &purged)?);
     writes.extend(ledger::record(view, facts)?);
-    writes.extend(tell(view, event, &changes)?);
+    writes.extend(post_change_event(view, event, &changes)?);
     let (removed, unchanged) = (purged.len() as u32, (records.len() - purged.len()) as u32);
     Ok(Effects { writes, outcome: Outcome::Imported(Imported { removed, unchanged, ..Imported::default() }) })
 }

@@ -58,7 +58,7 @@ impl Override {
         at < self.expires
             && (self.by_document(query) || self.by_name_and_date(query))
             && !self.contradicts(query)
-            && !asks_by_own_number(lookout, query)
+            && !query_has_own_number(lookout, query)
             && self.check_distinct(lookout).is_ok()
     }
 
@@ -83,7 +83,7 @@ impl Override {
 
 /// Whether the query has a document, plate or registration that equals or resembles the lookout's. The hit is then more
 /// than a shared name.
-fn asks_by_own_number(lookout: &Lookout, query: &Query) -> bool {
+fn query_has_own_number(lookout: &Lookout, query: &Query) -> bool {
     let own = lookout.number_keys();
     query.numbers().into_iter().any(|(kind, number)| meets(&own, kind, number))
 }

@@ -21,7 +21,7 @@ fn wanted(dates: &[&str], documents: &[&str]) -> Lookout {
     lookout
 }
 
-fn asks(name: &str, date: &str, document: &str) -> Query {
+fn query_for(name: &str, date: &str, document: &str) -> Query {
     let text = |value: &str| (!value.is_empty()).then(|| value.to_string());
     let birth_date = text(date).map(|date| date.parse().expect("date"));
     Query { name: text(name), birth_date, document: text(document), limit: 10, ..Query::default() }
@@ -54,12 +54,13 @@ fn the_cleared_person_is_identified_by_document_or_by_name_and_date() {
         ("Ivan Petrov", "1985-06-07", "RU-1", false),
         ("Ivan Petrov", "1985-06-07", "8S-OO123", false),
     ] {
-        let query = asks(name, date, document);
+        let query = query_for(name, date, document);
         assert_eq!(told_apart().applies(&lookout, &query, BEFORE), applies, "{name} {date} {document}");
         assert!(!applies || may_be_told_apart(&query), "{name} {date} {document}");
         assert!(!told_apart().applies(&lookout, &query, UnixMillis(1_000_000)), "expired");
     }
-    let of = |nationality: &str| Query { nationality: Some(nationality.into()), ..asks("Ivan Petrov", "", "BG123456") };
+    let of =
+        |nationality: &str| Query { nationality: Some(nationality.into()), ..query_for("Ivan Petrov", "", "BG123456") };
     assert!(told_apart().applies(&lookout, &of("BGR"), BEFORE));
     assert!(!told_apart().applies(&lookout, &of("RUS"), BEFORE), "a number that another country gave");
 }
@@ -94,7 +95,7 @@ fn an_identifier_that_may_be_the_lookouts_does_not_distinguish() {
         let lookout = wanted(&["1950-03-04", own], &["RU 1"]);
         let found = told_apart().check_distinct(&lookout);
         assert_eq!(found.as_ref().err().map(|error| error.field.as_str()), may.then_some("birth_date"), "{own}");
-        let query = asks("", "", "BG123456");
+        let query = query_for("", "", "BG123456");
         assert_eq!(told_apart().applies(&lookout, &query, BEFORE), !may, "{own}: void as a whole");
     }
     let shared = wanted(&["1970-01-02"], &["RU 1", "bg.123.456"]);
@@ -105,7 +106,7 @@ fn an_identifier_that_may_be_the_lookouts_does_not_distinguish() {
 fn a_traveller_with_the_lookouts_plate_is_not_cleared() {
     let mut lookout = wanted(&["1970-01-02"], &[]);
     lookout.plates.push(Plate { number: "AB 12".into(), jurisdiction: None });
-    let with = |plate: &str| Query { plate: Some(plate.into()), ..asks("Ivan Petrov", "1985-06-07", "BG123456") };
+    let with = |plate: &str| Query { plate: Some(plate.into()), ..query_for("Ivan Petrov", "1985-06-07", "BG123456") };
     assert!(!told_apart().applies(&lookout, &with("ab12"), BEFORE));
     assert!(told_apart().applies(&lookout, &with("XY 99"), BEFORE));
 }
@@ -158,7 +159,7 @@ prop_compose! {
         date in prop::option::of(date()),
         document in prop::option::of(number()),
     ) -> Query {
-        asks(&name.unwrap_or_default(), &date.unwrap_or_default(), &document.unwrap_or_default())
+        query_for(&name.unwrap_or_default(), &date.unwrap_or_default(), &document.unwrap_or_default())
     }
 }
 
@@ -193,11 +194,11 @@ proptest! {
         prop_assume!(content.check_distinct(&lookout).is_ok() && content.expires > UnixMillis(0));
         let written = |number: &str| [number.to_string(), number.to_lowercase(), format!(" {number}-")][way].clone();
         for number in &content.documents {
-            let query = asks("Anybody Else", "", &written(number));
+            let query = query_for("Anybody Else", "", &written(number));
             prop_assert!(content.applies(&lookout, &query, UnixMillis(0)));
         }
         if let Some(date) = content.birth_date {
-            let query = asks(&content.name.to_uppercase(), &date.to_string(), "");
+            let query = query_for(&content.name.to_uppercase(), &date.to_string(), "");
             prop_assert!(content.applies(&lookout, &query, UnixMillis(0)));
         }
     }
@@ -243,7 +244,7 @@ fn without_approval_only_a_plainly_different_date_of_birth_is_cleared() {
         (&["1970-05-19", "1985"], "1985-06-07", false),
         (&[], "1985-06-07", false),
     ] {
-        let (lookout, query) = (wanted(listed, &[]), asks("Ivan Petrov", shown, "BG123456"));
+        let (lookout, query) = (wanted(listed, &[]), query_for("Ivan Petrov", shown, "BG123456"));
         assert_eq!(alone.applies(&lookout, &query, UnixMillis(1)), is_cleared, "{listed:?} {shown}");
         assert!(
             approved.applies(&lookout, &query, UnixMillis(1)) && alone.waits(&lookout) && !approved.waits(&lookout)

@@ -154,12 +154,12 @@ impl<'a> Planner<'a> {
             found.alive
                 && self.is_in(GroupId::Directory, *node)
                 && region.is_none_or(|region| found.site.region == *region)
-                && (self.is_in(group, *node) || self.has_room(*node, weight(self.situation, group)))
+                && (self.is_in(group, *node) || self.has_space_for(*node, weight(self.situation, group)))
         };
         self.cores().filter(|node| !besides.contains(node)).filter(is_usable).collect()
     }
 
-    fn has_room(&self, node: NodeId, bytes: u64) -> bool {
+    fn has_space_for(&self, node: NodeId, bytes: u64) -> bool {
         self.situation.room.get(&node).is_none_or(|room| *room >= bytes)
     }
 
@@ -391,7 +391,7 @@ impl<'a> Planner<'a> {
         }
         let founder = choose_founder(self.cluster, parent)?;
         match holders_for(self.cluster, &self.wish, GroupId::Records(*records_groups), [founder].into()) {
-            Ok(holders) if holders.iter().all(|node| self.has_room(*node, size / 2)) => {
+            Ok(holders) if holders.iter().all(|node| self.has_space_for(*node, size / 2)) => {
                 Some(Decision::Split { parent, founder, holders })
             }
             _ => wait("too few nodes have room for the new group"),

@@ -511,6 +511,13 @@ fn rules_do_not_use_the_first_storage_api_more_often() {
 }
 
 #[test]
+fn no_break_of_a_released_interface_is_excused() {
+    let lines = include_str!("../../../formats/exceptions.txt").lines();
+    let excused = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+    nowhere(excused.map(str::to_string).collect(), "add beside the released type instead; see CONTRIBUTING.md");
+}
+
+#[test]
 fn every_file_begins_with_a_module_comment() {
     let silent = sources().into_iter().filter(|source| !source.text.starts_with("//! "));
     nowhere(silent.map(|source| source.path).collect(), "files that do not begin with `//! `");

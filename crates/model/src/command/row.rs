@@ -4,11 +4,11 @@
 ///
 /// ```text
 /// number => Variant(Content) = rule,
-///     feature level, retry, disk, what is under the root key, unsigned or signed(act), [ways to a more lenient verdict];
+///     feature level, retry, disk, what is under the root key, unsigned or signed(act), [ways to more leniency];
 /// ```
 ///
-/// [`Spec`](super::spec::Spec) and [`Way`](super::leniency::Way) describe the second line. The four names before the enum
-/// are the variables of a row: the rule's arguments and the command's content.
+/// [`Spec`](super::spec::Spec) and [`Way`](super::leniency::Way) describe the second line. The four names before the
+/// enum are the variables of a row: the rule's arguments and the command's content.
 macro_rules! commands {
     (@act unsigned) => {
         None

@@ -1,7 +1,7 @@
 //! The kinds of record, and the one specification of each.
 //!
-//! Code that treats kinds differently reads a field of [`KindSpec`] or [`CaseSpec`] instead of listing kinds. Nothing
-//! has a default, so a new kind does not compile until every field is decided.
+//! Code that treats kinds differently reads a field of [`KindSpec`] or [`CaseSpec`] instead of listing kinds. The enum
+//! is released and cannot grow; new kinds go in `subkind.rs`.
 
 use crate::base::limits::TRAVELLERS_MAX;
 use crate::records::record::Dataset;

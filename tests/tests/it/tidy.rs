@@ -141,7 +141,8 @@ const STATICS: [(&str, &str); 8] = [
 ];
 
 /// Files whose decisions must be identical on every replica.
-const DECIDES: [&str; 3] = ["crates/model/src/command/", "crates/model/src/storage/", "raft/src/machine/"];
+const DECIDES: [&str; 4] =
+    ["crates/model/src/command/", "crates/model/src/storage/", "crates/model/src/compat/", "raft/src/machine/"];
 
 /// Documents that cite tests for their rows, and the minimum number of tests that each cites.
 const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
@@ -328,7 +329,7 @@ fn dependencies_between_folders_point_down_only() {
         let rank = |name: &str| layers.split(' ').position(|layer| layer == name.trim_end_matches(".rs"));
         for source in &sources {
             let Some(path) = source.path.strip_prefix(root) else { continue };
-            if ["lib.rs", "main.rs", "paths.rs"].contains(&path) {
+            if ["lib.rs", "main.rs", "paths.rs"].contains(&path) || path.starts_with("compat/") {
                 continue;
             }
             let own = rank(path.split('/').next().unwrap()).unwrap_or_else(|| panic!("{root}{path} is in no layer"));
@@ -337,8 +338,10 @@ fn dependencies_between_folders_point_down_only() {
                 for rest in line.split("crate::").skip(1).chain(line.split(&to_root).skip(1)) {
                     let name = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap();
                     let is_macro = rest[name.len()..].starts_with('!') || name == "rpcs";
+                    // A folder only re-exports from `compat`, or reads an old layout through it.
+                    let is_compat = name == "compat" && (line.starts_with("pub use ") || rest.contains("_v1::"));
                     checked += 1;
-                    if !is_macro && rank(name).is_none_or(|used| used > own) {
+                    if !is_macro && !is_compat && rank(name).is_none_or(|used| used > own) {
                         wrong.push(format!("{}:{at}: {}", source.path, line.trim()));
                     }
                 }
@@ -480,11 +483,38 @@ fn product_code_tests_for_features_instead_of_comparing_levels() {
     };
     assert!(names_a_level("level >= Level::LEAN") && !names_a_level("Level::told(1).has(Feature::Pipes)"));
     let mut found = Vec::new();
-    for source in sources().iter().filter(|source| source.path != "crates/model/src/command/spec.rs") {
+    let of_commands = ["released", "later", "spec"].map(|file| format!("crates/model/src/command/{file}.rs"));
+    for source in sources().iter().filter(|source| !of_commands.contains(&source.path)) {
         let lines = source.product().into_iter().filter(|(_, line)| names_a_level(line));
         found.extend(lines.map(|(at, line)| format!("{}:{at}: {}", source.path, line.trim())));
     }
     nowhere(found, "use `level.has(Feature::X)`; see `cluster/feature.rs`");
+}
+
+/// Released commands keep the first storage API, because callers of `decide` may implement `View` and match on `Write`.
+#[test]
+fn rules_do_not_use_the_first_storage_api_more_often() {
+    // Lower these when uses go. Never raise them.
+    const WRITES_MAX: usize = 179;
+    const READS_MAX: usize = 217;
+    let sources = sources();
+    let rules = sources.iter().filter(|source| source.path.starts_with("crates/model/src/command/"));
+    let lines = Vec::from_iter(rules.flat_map(Source::product));
+    let uses = |what: &str| -> usize {
+        let word = |c: char| c.is_alphanumeric() || c == '_';
+        let in_line = |line: &str| line.match_indices(what).filter(|(at, _)| !line[..*at].ends_with(word)).count();
+        lines.iter().map(|(_, line)| in_line(line)).sum()
+    };
+    let (writes, reads) = (uses("Write::"), uses("view.") - uses("view.state(") - uses("view.level("));
+    assert!((1..=WRITES_MAX).contains(&writes), "{writes} uses of `Write` variants; use `Table::put` or `delete`");
+    assert!((1..=READS_MAX).contains(&reads), "{reads} calls of `View` methods; use `Table::read` or `view.state()`");
+}
+
+#[test]
+fn no_break_of_a_released_interface_is_excused() {
+    let lines = include_str!("../../../formats/exceptions.txt").lines();
+    let excused = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+    nowhere(excused.map(str::to_string).collect(), "add beside the released type instead; see CONTRIBUTING.md");
 }
 
 #[test]

@@ -17,7 +17,7 @@ use crate::records::change::ChangeKind;
 use crate::records::life::notice::Review;
 use crate::records::record::RecordHeader;
 use crate::storage::Slotted;
-use crate::storage::tables::FIRST_REQUESTS;
+use crate::storage::tables::{FIRST_REQUESTS, RECORDS};
 use crate::storage::view::{Effects, Read, View, Write};
 
 /// The subject of a request to lift a document's report.
@@ -57,10 +57,10 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
             Loosening::Lift((it, _)) => update::change(view, context, envelope, it)?,
         };
         let takes_two = |header: &RecordHeader| !header.is_private();
-        match (alone, view.record(dataset, id)?) {
-            (Ok(done), Some(before)) if done.1.change.is_some() && takes_two(&before.header) => {
-                let asked = Asked { before: &before.header, change, may_approve: *may_approve };
-                asked.agree(view, context, envelope, done)
+        match (alone, RECORDS.read(view, &(dataset, Slotted(id)))?) {
+            (Ok((writes, changed)), Some(before)) if changed.change.is_some() && takes_two(&before.header) => {
+                let asked = AllowedRequest { before: &before.header, change, may_approve: *may_approve };
+                asked.agree(view, context, envelope, writes, changed)
             }
             (alone, _) => Ok(alone),
         }
@@ -68,13 +68,13 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
 }
 
 /// A request that its own rule allows.
-struct Asked<'a> {
+struct AllowedRequest<'a> {
     before: &'a RecordHeader,
     change: &'a Loosening,
     may_approve: bool,
 }
 
-impl Asked<'_> {
+impl AllowedRequest<'_> {
     /// The subject of the request, and a digest that changes when the request no longer means the same.
     fn identity(&self) -> Read<(Token, Token)> {
         Ok(match self.change {
@@ -92,7 +92,8 @@ impl Asked<'_> {
         view: &dyn View,
         context: Context,
         envelope: &Envelope,
-        (mut writes, changed): (Vec<Write>, Changed),
+        mut writes: Vec<Write>,
+        changed: Changed,
     ) -> Read<Decided> {
         let given = match stamp(context, envelope) {
             Ok(stamp) => stamp,
@@ -109,9 +110,9 @@ impl Asked<'_> {
         }
         let mut writes = match self.change {
             Loosening::Release(_) => {
-                notices::of_review(view, (context, envelope), self.before, Review::ReleaseRequested)?
+                notices::of_review(view, context, envelope, self.before, Review::ReleaseRequested)?
             }
-            Loosening::Lift(_) => notices::of_review(view, (context, envelope), self.before, Review::LiftRequested)?,
+            Loosening::Lift(_) => notices::of_review(view, context, envelope, self.before, Review::LiftRequested)?,
         };
         writes.push(FIRST_REQUESTS.put(&key, &Consent { content, given })?);
         Ok(Ok((writes, Changed { version: self.before.version, change: Some(ChangeKind::Submitted), ..changed })))

@@ -19,12 +19,12 @@ pub mod labels;
 pub mod life;
 pub mod link;
 pub mod lookout;
-mod lookout_v1;
 pub mod record;
-mod record_v1;
 pub mod report;
 pub mod retention;
 pub mod source;
 pub mod stay_limit;
 pub mod subject;
+#[doc(hidden)]
+pub mod subkind;
 pub mod travel_document;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use axum::http::{HeaderMap, HeaderValue};
 use model::base::ids::GroupId;
 use node_core::runtime::topology::NO_PORT;
-use node_core::services::screening::LOCAL_AGE_MAX;
+use node_core::services::shards::LOCAL_AGE_MAX;
 use proto::metadata;
 use raft::error::GroupError;
 use raft::groups::Groups;

@@ -15,11 +15,10 @@ use node_core::records::store::RecordStore;
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::runtime::topology::NO_PORT;
-use node_core::services::reading::{RecordReader, audit_reference};
+use node_core::services::reading::{RecordReader, audit_reference, require_visible_as};
 use node_core::services::requests::{Call, Requests};
 use node_core::services::self_test::SelfTest;
 use node_core::services::writing::operations::Operations;
-use node_core::services::writing::require_visible_as;
 use proto::v1 as message;
 use raft::groups::Groups;
 

@@ -12,9 +12,10 @@ use node_core::services::cases::summary::was_shown_here;
 use node_core::services::cases::visibility::SeenCase;
 use node_core::services::cases::write::optional_id;
 use node_core::services::primary::open_referrals::unchecked_partners;
+use node_core::services::reading::record_id;
 use node_core::services::requests::request_id;
+use node_core::services::writing::change_answer;
 use node_core::services::writing::handlers::Reply;
-use node_core::services::writing::{change_answer, record_id};
 use proto::convert::cases::reason;
 use proto::v1 as message;
 

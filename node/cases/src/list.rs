@@ -9,7 +9,7 @@ use node_core::gate::Admitted;
 use node_core::services::cases::page::Page;
 use node_core::services::cases::visibility::SeenCase;
 use node_core::services::cases::write::optional_id;
-use node_core::services::primary::crossings::{given, time};
+use node_core::services::requests::fields::{given, time};
 use node_core::services::writing::codes;
 use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;

@@ -14,10 +14,11 @@ use node_core::runtime::error::ApiError;
 use node_core::services::cases::stays::require_class;
 use node_core::services::cases::visibility::SeenCase;
 use node_core::services::cases::write::follow_up;
-use node_core::services::primary::lane::within;
+use node_core::services::reading::record_id;
+use node_core::services::requests::fields::within;
 use node_core::services::requests::request_id;
+use node_core::services::writing::change_answer;
 use node_core::services::writing::handlers::Reply;
-use node_core::services::writing::{change_answer, record_id};
 use proto::v1 as message;
 use proto::v1::case_step::Step as Asked;
 

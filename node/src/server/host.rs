@@ -22,7 +22,7 @@ use node_records::RecordIndexes;
 
 /// Every query that a peer may send.
 const QUERIES: &[&[Handler]] = &[
-    node_core::services::audit_log::reads::QUERIES,
+    node_core::services::shards::log_reads::QUERIES,
     node_core::services::take_back::QUERIES,
     node_core::cluster::scale::MOVE_QUERIES,
     node_core::cluster::scale::REMOVAL_QUERIES,

@@ -315,26 +315,33 @@ fn dependencies_between_our_crates_point_down_only() {
     }
 }
 
-/// The folders of a crate, each of which may use only those before it.
-const LAYERS: [(&str, &str); 2] = [
+/// The folders of a crate or module, each of which may use only those before it.
+const LAYERS: [(&str, &str); 3] = [
     ("crates/model/src/", "base crypto identity records screening access audit cluster keys storage command"),
     ("node/core/src/", "runtime keys audit gate records screening cluster backup config services"),
+    (
+        "node/core/src/services/",
+        "monitoring shards requests reading writing reference trust documents crossings cases manifests pointers stays \
+         images overrides verdict partners search offline audit_events primary screening audit_log self_test take_back \
+         parts wiring",
+    ),
 ];
 
 #[test]
 fn dependencies_between_folders_point_down_only() {
     let (sources, mut wrong, mut checked) = (sources(), Vec::new(), 0);
     for (root, layers) in LAYERS {
+        let module = format!("crate::{}", root.split_once("src/").unwrap().1.replace('/', "::"));
         let rank = |name: &str| layers.split(' ').position(|layer| layer == name.trim_end_matches(".rs"));
         for source in &sources {
             let Some(path) = source.path.strip_prefix(root) else { continue };
-            if ["lib.rs", "main.rs", "paths.rs"].contains(&path) {
+            if ["lib.rs", "main.rs", "mod.rs", "paths.rs"].contains(&path) {
                 continue;
             }
             let own = rank(path.split('/').next().unwrap()).unwrap_or_else(|| panic!("{root}{path} is in no layer"));
             let to_root = "super::".repeat(path.split('/').count() - usize::from(path.ends_with("mod.rs")));
             for (at, line) in source.product() {
-                for rest in line.split("crate::").skip(1).chain(line.split(&to_root).skip(1)) {
+                for rest in line.split(&module).skip(1).chain(line.split(&to_root).skip(1)) {
                     let name = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap();
                     let is_macro = rest[name.len()..].starts_with('!') || name == "rpcs";
                     checked += 1;

@@ -27,7 +27,7 @@ use node_core::gate::{Admitted, Gate};
 use node_core::records::{DATASET, Records, unopened};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::audit_log::visibility::AuditRedactor;
+use node_core::services::audit_events::visibility::AuditRedactor;
 use node_core::services::reading::{RecordReader, audit_reference, require_visible};
 use node_core::services::requests::terms::disclosure::{basis, yes};
 use node_core::services::requests::terms::number;

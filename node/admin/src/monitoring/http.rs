@@ -14,7 +14,7 @@ use model::audit::tiles::{Kind, Tile};
 use model::base::ids::GroupId;
 use model::base::time::UnixMillis;
 use node_core::runtime::vitals::Vitals;
-use node_core::services::audit_log::reads::{LogPublished, LogTile};
+use node_core::services::shards::log_reads::{LogPublished, LogTile};
 use proto::transport::{Listener, Stream};
 use raft::error::GroupError;
 use raft::group::Group;

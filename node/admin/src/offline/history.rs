@@ -6,7 +6,7 @@ use std::time::Duration;
 use model::base::ids::GroupId;
 use node_core::records::lane_queries::IslandBacklog;
 use node_core::runtime::error::ApiError;
-use node_core::services::audit_log::shown::AuditedAnswer;
+use node_core::services::audit_events::answer::AuditedAnswer;
 use node_core::services::offline::query_log;
 use raft::error::GroupError;
 use tokio::time::{Instant, timeout};

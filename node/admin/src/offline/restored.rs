@@ -15,7 +15,7 @@ use model::command::envelope::Caller;
 use model::command::{Command, Outcome};
 use model::storage::tables::{RESTORED_ANSWERS, UNJUDGED};
 use node_core::runtime::error::ApiError;
-use node_core::services::audit_log::reads::{LogPage, Order};
+use node_core::services::shards::log_reads::{LogPage, Order};
 use raft::group::Group;
 use raft::outbox::of_the_cluster;
 use tokio::time::Instant;

@@ -12,8 +12,8 @@ use model::storage::view::Timed;
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::SeenCase;
+use node_core::services::crossings::VisibleCrossing;
 use node_core::services::manifests::ManifestReader;
-use node_core::services::primary::crossings::VisibleCrossing;
 use proto::convert::cases::person_to;
 use proto::v1::TravelRecord;
 

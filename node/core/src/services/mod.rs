@@ -1,5 +1,6 @@
 //! The core services, and those that the back-office crates share. Each holds only what it needs; see `wiring`.
 
+pub mod audit_events;
 pub mod audit_log;
 pub mod cases;
 pub mod crossings;
@@ -23,6 +24,7 @@ pub mod shards;
 pub mod stays;
 pub mod take_back;
 pub mod trust;
+pub mod verdict;
 mod wiring;
 pub mod writing;
 

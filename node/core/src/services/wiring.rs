@@ -6,9 +6,8 @@ use futures_util::FutureExt;
 use model::command::envelope::Caller;
 use tokio_util::task::TaskTracker;
 
-use super::Parts;
+use crate::services::audit_events::visibility::AuditRedactor;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::visibility::AuditRedactor;
 use crate::services::cases::visibility::CaseReader;
 use crate::services::cases::write::CaseWriter;
 use crate::services::crossings::CrossingReader;
@@ -20,6 +19,7 @@ use crate::services::offline::OfflineDecisions;
 use crate::services::overrides::OverrideService;
 use crate::services::partners::consult::Consultations;
 use crate::services::partners::link::PartnerLinks;
+use crate::services::parts::Parts;
 use crate::services::pointers::Pointers;
 use crate::services::primary::PrimaryService;
 use crate::services::primary::dispose::Dispositions;

@@ -8,7 +8,7 @@ use node_core::gate::Admitted;
 use node_core::services::partners::consult::{Consultation, KEPT_MS, flags_of, no_query, term};
 use node_core::services::partners::directory::is_system;
 use node_core::services::partners::follow::{TICKET, Ticket};
-use node_core::services::search::verdict::PartyFindings;
+use node_core::services::verdict::PartyFindings;
 use node_core::services::writing::handlers::Reply;
 use prost::Message;
 use proto::convert::verdict::findings_from;

@@ -17,9 +17,9 @@ use model::screening::screen::Hit;
 use node_core::gate::Admitted;
 use node_core::records::{Heading, notices};
 use node_core::runtime::error::{ApiError, Result};
-use node_core::services::manifests::work::TURNS;
 use node_core::services::manifests::{APIS, Opened};
-use node_core::services::screening::results;
+use node_core::services::monitoring::manifests::TURNS;
+use node_core::services::search::messages::results;
 use tokio::time::Instant;
 
 use crate::manifests::restored::renumber;

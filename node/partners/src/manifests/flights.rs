@@ -13,7 +13,7 @@ use node_core::gate::Admitted;
 use node_core::records::RecordType;
 use node_core::services::cases::page::Page;
 use node_core::services::manifests::{Opened, is_operator, sees_results};
-use node_core::services::primary::crossings::{given, time};
+use node_core::services::requests::fields::{given, time};
 use node_core::services::writing::handlers::Reply;
 use prost::Message;
 use proto::convert::manifests::optional_code;

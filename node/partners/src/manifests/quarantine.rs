@@ -18,9 +18,9 @@ use node_core::records::entries::queues::{PIECE_BYTES, piece_keys, pieces, quara
 use node_core::records::entries::{Batch, Expect};
 use node_core::runtime::error::{ApiError, Result};
 use node_core::services::manifests::is_operator;
+use node_core::services::reading::record_id;
 use node_core::services::requests::page_size;
 use node_core::services::writing::handlers::Reply;
-use node_core::services::writing::record_id;
 use prost::Message;
 use proto::v1;
 

@@ -11,7 +11,7 @@ use model::cluster::slot_move::Claim;
 use node_core::gate::Admitted;
 use node_core::runtime::error::Result;
 use node_core::services::manifests::Reachable;
-use node_core::services::screening::LOCAL_AGE_MAX;
+use node_core::services::shards::LOCAL_AGE_MAX;
 use node_core::services::shards::reach::is_up;
 use raft::error::GroupError;
 use raft::group::Group;

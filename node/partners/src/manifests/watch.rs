@@ -16,7 +16,7 @@ use model::command::envelope::Caller;
 use model::screening::manifest::Listing;
 use node_core::runtime::error::Result;
 use node_core::services::manifests::APIS;
-use node_core::services::screening::LOCAL_AGE_MAX;
+use node_core::services::shards::LOCAL_AGE_MAX;
 use node_core::services::shards::reach::{is_up, out_of_reach};
 use raft::group::Group;
 use raft::routing::{Routing, Share};

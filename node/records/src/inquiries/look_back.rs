@@ -22,7 +22,7 @@ use node_core::gate::{Admitted, PRIMARY};
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
 use node_core::screening::question::ScreeningQuery;
-use node_core::services::audit_log::visibility::AUTOMATIC;
+use node_core::services::audit_events::visibility::AUTOMATIC;
 use node_core::services::primary::passages::Period;
 use node_core::services::reading::require_visible;
 use prometheus::IntGauge;

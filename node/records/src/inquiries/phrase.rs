@@ -21,7 +21,7 @@ use node_core::gate::Admitted;
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::{Rights, SeenCase};
-use node_core::services::primary::crossings::time;
+use node_core::services::requests::fields::time;
 use node_core::services::requests::{Call, TICK, tick_after};
 use node_core::services::writing::codes;
 use proto::v1 as message;

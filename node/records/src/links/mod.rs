@@ -24,11 +24,11 @@ use node_core::records::store::RecordStore;
 use node_core::records::{DATASET, Heading, Records};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::reading::{RecordReader, also_showing, audit_reference};
+use node_core::services::reading::{RecordReader, also_showing, audit_reference, require_visible_as};
 use node_core::services::requests::terms::number;
 use node_core::services::requests::{Call, Requests, request_id};
 use node_core::services::shards::Shards;
-use node_core::services::writing::{RecordWriter, change_answer, require_visible_as};
+use node_core::services::writing::{RecordWriter, change_answer};
 use proto::convert::links::{link_from, link_to};
 use proto::v1 as message;
 

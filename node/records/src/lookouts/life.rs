@@ -14,8 +14,9 @@ use node_core::audit::Released;
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
+use node_core::services::reading::record_id;
 use node_core::services::requests::{Call, request_id};
-use node_core::services::writing::{change_answer, codes, if_waiting, record_id};
+use node_core::services::writing::{change_answer, codes, if_waiting};
 use proto::v1 as message;
 
 use crate::lookouts::LookoutService;

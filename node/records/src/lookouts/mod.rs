@@ -22,11 +22,11 @@ use node_core::records::walk::Walk;
 use node_core::records::{DATASET, Records};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::reading::RecordReader;
+use node_core::services::reading::{RecordReader, record_id};
 use node_core::services::requests::terms::{first_name, number};
 use node_core::services::requests::{Call, Requests, page_size, request_id};
 use node_core::services::shards::Shards;
-use node_core::services::writing::{RecordWriter, change_answer, codes, present, record_id};
+use node_core::services::writing::{RecordWriter, change_answer, codes, present};
 use proto::convert::{lookout_from, unmask_lookout, warnings_to};
 use proto::v1 as message;
 

@@ -27,13 +27,12 @@ use node_core::runtime::error::ApiError;
 use node_core::services::requests::{Call, Requests, page_size};
 use node_core::services::shards::Shards;
 use node_core::services::writing::RecordWriter;
-use node_core::services::writing::require_visible_as;
 use proto::v1 as message;
 use raft::groups::Groups;
 
 use crate::subscriptions::SubscriptionService;
 use crate::subscriptions::hits::notice_of;
-use node_core::services::reading::result_of;
+use node_core::services::reading::{require_visible_as, result_of};
 
 /// Mailboxes in one query: full ones must fit a message.
 const MAILBOXES_AT_A_TIME: usize = 32;

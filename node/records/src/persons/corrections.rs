@@ -12,9 +12,10 @@ use model::records::record::{RecordHeader, RecordKind, RecordState};
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
 use node_core::runtime::error::Result;
+use node_core::services::reading::require_visible_as;
 use node_core::services::requests::request_id;
+use node_core::services::writing::codes;
 use node_core::services::writing::handlers::Reply;
-use node_core::services::writing::{codes, require_visible_as};
 use proto::v1 as message;
 
 use super::PersonService;

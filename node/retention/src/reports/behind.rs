@@ -14,8 +14,8 @@ use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::page::Page;
 use node_core::services::cases::visibility::SeenCase;
-use node_core::services::primary::crossings::given;
 use node_core::services::reading::audit_reference;
+use node_core::services::requests::fields::given;
 use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;
 

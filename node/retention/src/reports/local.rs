@@ -11,7 +11,7 @@ use model::records::case::Day;
 use model::records::report::{Counts, Grouping, Query, ReportKind, Sheet};
 use node_core::gate::Admitted;
 use node_core::services::cases::visibility::SeenCase;
-use node_core::services::primary::crossings::given;
+use node_core::services::requests::fields::given;
 use proto::v1 as message;
 
 const HOUR: &str = "hour";

@@ -13,7 +13,7 @@ use model::records::case::Day;
 use model::storage::tables::DATA_KEYS;
 use node_core::gate::Admitted;
 use node_core::records::survey::{START, Survey};
-use node_core::services::audit_log::reads::{LogPeriod, Order};
+use node_core::services::shards::log_reads::{LogPeriod, Order};
 use node_core::services::shards::logs::{Logs, MergedLeaf, Reading};
 
 use crate::retention::{Result, RetentionService};

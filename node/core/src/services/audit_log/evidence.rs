@@ -20,8 +20,8 @@ use model::screening::manifest::Passenger;
 
 use crate::records::near::Circle;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::is_automatic;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::visibility::is_automatic;
 
 /// Returns None if a read found damaged data, which a retry cannot fix. A missing key or an unreachable group stays an
 /// error.

@@ -28,11 +28,11 @@ use crate::audit::{Receipt, Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::near::{Circle, Circles};
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::evidence::Gatherer;
-use crate::services::audit_log::reads::{LogPeriod, Order};
-use crate::services::audit_log::visibility::Redaction;
 use crate::services::audit_log::withheld::UNDISCLOSED;
 use crate::services::audit_log::{AuditService, FINDINGS};
+use crate::services::shards::log_reads::{LogPeriod, Order};
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// Limits on the events and time of one call; the next call continues.

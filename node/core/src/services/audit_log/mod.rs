@@ -5,12 +5,10 @@ mod evidence;
 pub mod findings;
 pub mod prove;
 pub mod queue;
-pub mod reads;
 pub mod scan;
 pub mod search;
 pub mod shown;
 mod trail;
-pub mod visibility;
 mod withheld;
 
 use std::sync::Arc;
@@ -48,9 +46,8 @@ use crate::rpcs;
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::runtime::searches::Searches;
+use crate::services::audit_events::visibility::{AuditRedactor, Redaction};
 use crate::services::audit_log::prove::payload_of;
-use crate::services::audit_log::reads::{LogHasRecent, LogPublished, LogReceipt, LogSlice, LogTree, Tree};
-use crate::services::audit_log::visibility::{AuditRedactor, Redaction};
 use crate::services::offline::late_hits::Basis;
 use crate::services::primary::inspect::Inspector;
 use crate::services::reading::RecordReader;
@@ -58,6 +55,7 @@ use crate::services::requests::terms::number;
 use crate::services::requests::{Call, Requests, page_size};
 use crate::services::search::Searcher;
 use crate::services::shards::Shards;
+use crate::services::shards::log_reads::{LogHasRecent, LogPublished, LogReceipt, LogSlice, LogTree, Tree};
 use crate::services::writing::RecordWriter;
 
 /// Serves the audit log.

@@ -12,8 +12,8 @@ use raft::group::Group;
 use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::{LogLeaf, LogProof, LogProofs, LogReceipt, Proven};
 use crate::services::audit_log::{AuditService, PROVE, PROVE_ALL, read_receipt, wanted_year};
+use crate::services::shards::log_reads::{LogLeaf, LogProof, LogProofs, LogReceipt, Proven};
 
 /// The stored form of a leaf's payload; empty once it was destroyed.
 pub(super) fn payload_of(leaf: &StoredLeaf) -> Result<Vec<u8>, ApiError> {

@@ -19,13 +19,13 @@ use crate::gate::Admitted;
 use crate::records::entries::{Batch, Collection, Entry, Expect, Span};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::evidence::unless_damaged;
 use crate::services::audit_log::findings::is_shown;
-use crate::services::audit_log::reads::LogLeaf;
 use crate::services::audit_log::scan::stored_cursor;
-use crate::services::audit_log::visibility::Redaction;
 use crate::services::requests::{Call, page_size};
+use crate::services::shards::log_reads::LogLeaf;
 use crate::services::shards::logs::Logs;
 use crate::services::writing::handlers::Reply;
 

@@ -20,10 +20,10 @@ use tokio::time::Instant;
 use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::{LogFilter, LogPage, LogPeriod, Order};
-use crate::services::audit_log::visibility::Redaction;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::{AuditService, SEARCH};
 use crate::services::requests::page_size;
+use crate::services::shards::log_reads::{LogFilter, LogPage, LogPeriod, Order};
 
 /// Maximum leaves scanned per call. If they do not fill the page, the next call continues.
 pub(super) const LOOKED_AT_MAX: usize = 5_000;

@@ -8,105 +8,34 @@ use std::sync::Arc;
 use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::access::labels::Labels;
-use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef, Verdict};
+use model::audit::event::{EventKind, EventPayload, ResultRef, Verdict};
 use model::audit::leaf::Leaf;
 use model::base::ids::{Purpose, RecordId};
 use model::base::time::UnixMillis;
 use model::identity::licence;
 use model::records::record::{RecordKind, StoredRecord};
-use model::screening::policy::Policies;
 use model::screening::primary::Ground;
 use model::screening::screen::Hit;
 use prost::Message;
 use proto::convert::policies_to;
 use proto::v1 as message;
-use proto::wording::Reword;
-use search::sentence;
 
-use crate::audit::{Released, Unreleased, digest_of};
+use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
-use crate::screening::question::Rules;
 use crate::screening::replica::Again;
+use crate::services::audit_events::answer::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
 use crate::services::audit_log::{AuditService, SHOWN};
 use crate::services::reading::{audit_reference, require_visible};
 use crate::services::requests::terms::entities::asks_for_records;
 use crate::services::search::bands::more;
 use crate::services::search::input::QueryInput;
 use crate::services::search::screen_answer::{Screened, grounds_of, lacked_standing};
-use crate::services::search::verdict::Flags;
+use crate::services::verdict::Flags;
 
 /// Maximum hits, or classes of hits, for which both the full and the redacted form are tried.
 const TRIED_MAX: usize = 8;
-/// Purged and hidden records get the same message (R30).
-pub(crate) const NOT_THERE: &str = "a record that it showed is not there for you";
-
-/// Whether a rebuilt answer equals the original.
-pub enum Comparison {
-    Same,
-    Different(String),
-    /// The data to compare is missing or incomplete.
-    Not(String),
-}
-
-impl Comparison {
-    fn told(self) -> (String, String) {
-        let (compared, reason) = match self {
-            Self::Same => ("same", String::new()),
-            Self::Different(reason) => ("different", reason),
-            Self::Not(reason) => ("not-compared", reason),
-        };
-        (compared.to_string(), reason)
-    }
-}
-
-/// A rebuilt answer.
-pub struct RebuiltAnswer {
-    pub compared: Comparison,
-    pub screen: Option<message::ScreenResponse>,
-    pub inspection: Option<message::InspectResponse>,
-    pub record: Option<message::LookoutRecord>,
-    pub policies: Option<Policies>,
-    /// The event's results that the reader is shown.
-    pub results: Vec<ResultRef>,
-}
-
-impl RebuiltAnswer {
-    pub fn new(compared: Comparison) -> Self {
-        Self { compared, screen: None, inspection: None, record: None, policies: None, results: Vec::new() }
-    }
-
-    pub fn nothing(reason: impl Into<String>) -> Self {
-        Self::new(Comparison::Not(reason.into()))
-    }
-}
-
-/// The parts of an event that its answer is rebuilt from.
-pub struct AuditedAnswer<'a> {
-    pub header: &'a EventHeader,
-    pub payload: &'a EventPayload,
-}
-
-impl AuditedAnswer<'_> {
-    /// The rules that the original answer used.
-    pub fn rules(&self, policies: Policies, purpose: Purpose) -> Rules {
-        Rules { policies, purpose, list_size: self.payload.list_size.map(model::screening::calibration::ListSize) }
-    }
-
-    /// Whether an answer has the digest that the event holds. Earlier releases gave stored text as it is; the answer
-    /// is reworded unless it matches in that form.
-    pub fn is(&self, answer: &mut (impl Message + Reword)) -> bool {
-        self.has_digest(&answer.encode_to_vec()) || {
-            answer.reword();
-            self.has_digest(&answer.encode_to_vec())
-        }
-    }
-
-    fn has_digest(&self, body: &[u8]) -> bool {
-        self.payload.nonce.is_some_and(|nonce| Some(digest_of(nonce, body)) == self.header.answer)
-    }
-}
 
 impl AuditService {
     pub(super) async fn rebuild_answer(
@@ -137,7 +66,7 @@ impl AuditService {
         }
         let RebuiltAnswer { compared, screen, inspection, record, policies, results } = built;
         let inspection = inspection.as_ref().map(Message::encode_to_vec).unwrap_or_default();
-        let (compared, reason) = compared.told();
+        let (compared, reason) = compared.code_and_reason();
         let policies = policies.as_ref().map(policies_to);
         let body = message::ShownResponse {
             event: Some(event),
@@ -337,12 +266,6 @@ fn ways(
         each.iter().map(shown).collect()
     });
     std::iter::once(as_marked).chain(tried)
-}
-
-/// A hit on a primary lookout, redacted for a caller who may not see its record.
-pub(crate) fn on_primary(hit: Hit) -> Hit {
-    let hit = hit.on_primary();
-    Hit { sentence: sentence(&hit.evidence), ..hit }
 }
 
 /// Why a rebuilt answer with the same records differs from the original, as far as the event shows.

@@ -13,12 +13,12 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::rpcs;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::reads::{LogFilter, Order};
 use crate::services::audit_log::search::{LOOKED_AT_MAX, Wanted};
-use crate::services::audit_log::visibility::Redaction;
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, page_size};
+use crate::services::shards::log_reads::{LogFilter, Order};
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// The position in a log of which nothing has been read. Larger numbers are not exact in every JSON parser.

@@ -6,7 +6,7 @@ use model::base::time::UnixMillis;
 use proto::v1 as message;
 
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::visibility::Redaction;
+use crate::services::audit_events::visibility::Redaction;
 
 /// Replaces the rule of a finding about a hidden record. `self`, for example, would name the record's subject.
 pub(super) const UNDISCLOSED: &str = "undisclosed";

@@ -17,8 +17,8 @@ use proto::v1::case_details::Of;
 
 use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::CaseReader;
-use crate::services::primary::lane::within;
 use crate::services::reference::Codes;
+use crate::services::requests::fields::within;
 
 pub(crate) fn warning(field: &str, text: impl Into<String>) -> message::Warning {
     message::Warning { field: field.into(), text: text.into() }

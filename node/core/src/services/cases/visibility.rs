@@ -22,8 +22,8 @@ use crate::records::{DATASET, Records};
 use crate::runtime::decoded::Decoded;
 use crate::runtime::error::ApiError;
 use crate::services::documents::DocumentLookup;
+use crate::services::reading::require_visible_as;
 use crate::services::shards::Shards;
-use crate::services::writing::require_visible_as;
 
 /// Reads cases with the visibility of the caller.
 #[derive(Clone)]

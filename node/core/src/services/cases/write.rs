@@ -19,7 +19,7 @@ use crate::records::store::RecordStore;
 use crate::records::{Heading, Records};
 use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::CaseReader;
-use crate::services::primary::crossings::given;
+use crate::services::requests::fields::given;
 use crate::services::shards::Shards;
 use crate::services::writing::RecordWriter;
 

@@ -1,5 +1,7 @@
 //! Reads crossings with the visibility of the caller.
 
+pub(crate) mod sight;
+
 use std::sync::{Arc, LazyLock};
 
 use access::Object;
@@ -9,7 +11,7 @@ use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
 use model::base::time::UnixMillis;
 use model::records::correction::{Corrected, VERSIONS_MAX};
 use model::records::crossing::{Crossing, Wanted, Way};
-use model::records::record::{AccessLevel, RecordKind, RecordState, StoredRecord};
+use model::records::record::{AccessLevel, RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::storage::view::Timed;
 
 use crate::gate::{Admitted, Gate};
@@ -17,8 +19,14 @@ use crate::records::store::RecordStore;
 use crate::records::{CROSSINGS, Records};
 use crate::runtime::error::ApiError;
 use crate::services::documents::DocumentLookup;
-use crate::services::primary::crossings::VisibleCrossing;
-use crate::services::writing::require_visible_as;
+use crate::services::reading::require_visible_as;
+
+/// A crossing that the caller sees.
+pub struct VisibleCrossing {
+    pub header: RecordHeader,
+    pub crossing: Crossing,
+    pub stored: StoredRecord,
+}
 
 /// Maximum rows per read.
 const ROWS: usize = 100;

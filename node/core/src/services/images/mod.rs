@@ -32,25 +32,14 @@ use crate::records::{Heading, RecordType, Records, unopened};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::images::decoder::Decoder;
-use crate::services::reading::{RecordReader, also_showing};
+use crate::services::reading::{RecordReader, also_showing, require_visible_as};
+use crate::services::requests::image_need::function_for;
 use crate::services::requests::{Call, Requests, request_id};
 use crate::services::shards::Shards;
-use crate::services::writing::{RecordWriter, change_answer, require_visible_as};
+use crate::services::writing::{RecordWriter, change_answer};
 
 pub(super) fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
     text.parse().map_err(|_| Invalid::new(field, "expected 32 hexadecimal digits".into()))
-}
-
-/// The function that a call needs for the images of a kind of record.
-pub(super) fn function_for(call: Call, kind: RecordKind) -> Function {
-    match (call.kind == EventKind::ImageWrite, kind) {
-        (_, RecordKind::Redress) => Function::RedressCase,
-        (false, RecordKind::Crossing) => Function::QueryHistory,
-        (false, _) => Function::RecordView,
-        (true, RecordKind::Crossing) => Function::CrossingRecord,
-        (true, kind) if kind.is_case() => Function::CaseWrite,
-        (true, _) => Function::RecordUpdate,
-    }
 }
 
 /// A record that can have images, and the request as authorised for that record.

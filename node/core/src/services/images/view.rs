@@ -8,7 +8,8 @@ use proto::v1 as message;
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::images::{GET, ImageService, function_for};
+use crate::services::images::{GET, ImageService};
+use crate::services::requests::image_need::function_for;
 use crate::services::requests::terms::stated;
 
 /// A record whose images the caller may see.

@@ -1,7 +1,6 @@
 //! Reads flights and entries, and decides who sees how much of them.
 
 pub mod lane;
-pub mod work;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,11 +31,11 @@ use crate::runtime::error::{ApiError, Result};
 use crate::services::cases::visibility::CaseReader;
 use crate::services::cases::walk::CaseWalk;
 use crate::services::documents::DocumentLookup;
+use crate::services::reading::record_id;
 use crate::services::requests::Requests;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::out_of_reach;
 use crate::services::writing::handlers::Reply;
-use crate::services::writing::record_id;
 
 /// A decrypted record.
 pub struct Opened<T> {

@@ -1,6 +1,7 @@
 //! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
 
 mod cluster;
+pub mod manifests;
 mod record_index;
 mod scans;
 mod self_test;
@@ -24,7 +25,7 @@ use crate::records::notices;
 use crate::runtime::searches::Searches;
 use crate::runtime::vitals::Vitals;
 pub use crate::screening::index_metrics::SearchMetrics;
-use crate::services::manifests::work::ManifestWork;
+use crate::services::monitoring::manifests::ManifestWork;
 pub use cluster::ClusterMetrics;
 #[doc(hidden)]
 pub use record_index::RecordIndexMetrics;

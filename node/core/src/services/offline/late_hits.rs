@@ -14,7 +14,7 @@ use crate::gate::cut::Visibility;
 use crate::records::Records;
 use crate::records::entries::Collection;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::Logs;
 
 /// An older late hit is no longer counted or marked.

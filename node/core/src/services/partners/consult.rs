@@ -29,11 +29,11 @@ use crate::services::partners::link::PartnerLinks;
 use crate::services::partners::repeat::Unfinished;
 use crate::services::partners::result::Answers;
 use crate::services::partners::stored::{QUERY, Query, Recipient, TaskId, answer_key, folder, home, queue};
-use crate::services::primary::scans::add_chip_zones;
 use crate::services::requests::terms::AuditTerms;
-use crate::services::search::verdict::Flags;
+use crate::services::requests::terms::primary::add_chip_zones;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::is_up;
+use crate::services::verdict::Flags;
 use crate::services::writing::RecordWriter;
 
 /// A query that is sent once, however often it is requested.

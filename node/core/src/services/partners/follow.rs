@@ -14,7 +14,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::partners::consult::{Consultation, Consultations, flags_of, unchecked};
 use crate::services::partners::directory::is_system;
-use crate::services::search::verdict::{Flags, PartyFindings};
+use crate::services::verdict::{Flags, PartyFindings};
 
 /// The gap in every verdict for a system, once there are partners.
 pub(crate) const NOT_FOR_SYSTEMS: &str = "partners: only a certified user can ask them";

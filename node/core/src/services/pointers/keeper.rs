@@ -17,7 +17,7 @@ use super::{DEADLINE, Pointers, VALID_MS, pointers_of};
 use crate::records::Records;
 use crate::runtime::env::Work;
 use crate::runtime::error::{ApiError, Result};
-use crate::services::screening::LOCAL_AGE_MAX;
+use crate::services::shards::LOCAL_AGE_MAX;
 use crate::services::shards::reach::{is_up, out_of_reach};
 
 /// Pointers are used only above this many records groups. Querying fewer groups costs less than maintaining pointers.

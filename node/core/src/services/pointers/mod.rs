@@ -32,7 +32,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::records::{CROSSINGS, Records, batches};
 use crate::runtime::error::{ApiError, Result};
 use crate::services::manifests::ManifestReader;
-use crate::services::screening::LOCAL_AGE_MAX;
+use crate::services::shards::LOCAL_AGE_MAX;
 
 /// How long storing or removing some pointers may take.
 const DEADLINE: Duration = Duration::from_secs(3);

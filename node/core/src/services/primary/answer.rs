@@ -12,14 +12,15 @@ use proto::convert::warnings_to;
 use proto::v1 as message;
 use search::presented::{Presented, UNREADABLE_ZONE};
 
+use crate::services::crossings::VisibleCrossing;
 use crate::services::manifests::lane::ShownMeeting;
-use crate::services::primary::crossings::{VisibleCrossing, crossing_message};
+use crate::services::primary::crossings::crossing_message;
 use crate::services::primary::evidence::Evidence;
 use crate::services::primary::flags::manifest_instruction;
 use crate::services::primary::lane::Party;
-use crate::services::screening::check_message;
 use crate::services::search::bands::{Bands, more};
-use crate::services::search::verdict::{Flags, Instructions, PartyFindings};
+use crate::services::search::messages::check_message;
+use crate::services::verdict::{Flags, Instructions, PARTIAL, PartyFindings, UNKNOWN_STANDING};
 
 /// What was looked up about a traveller, or about the vehicle.
 #[derive(Default)]
@@ -55,8 +56,6 @@ pub(super) const ISSUER_CHECK: &str = "issuer_check";
 /// The term of an answer whose crossings or stays must be read again, with the same values.
 pub(super) const HISTORY_CHECK: &str = "history_check";
 pub(super) const WITH_ENHANCED: &str = "with-enhanced";
-pub(crate) const PARTIAL: &str = "part of the records did not answer in time";
-pub(crate) const UNKNOWN_STANDING: &str = "how the document stands is not known";
 const HISTORY: &str = "history";
 const NO_HISTORY: &str = "earlier crossings could not be read";
 

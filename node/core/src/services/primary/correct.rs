@@ -29,11 +29,12 @@ use crate::services::cases::stays::warning;
 use crate::services::primary::CORRECT;
 use crate::services::primary::correct_fields::{corrected_fields, traveller_of};
 use crate::services::primary::dispose::Dispositions;
+use crate::services::reading::record_id;
 use crate::services::reference::Codes;
 use crate::services::requests::request_id;
 use crate::services::stays::Occasion;
+use crate::services::writing::change_answer;
 use crate::services::writing::handlers::Reply;
-use crate::services::writing::{change_answer, record_id};
 
 /// A correction whose fields have been checked.
 struct Correction {

@@ -11,11 +11,11 @@ use model::records::crossing::{Crossing, DocumentUsed, is_enhanced};
 use proto::v1 as message;
 
 use crate::runtime::error::ApiError;
-use crate::services::primary::crossings::given;
 use crate::services::primary::dispose::Dispositions;
 use crate::services::primary::lane;
 use crate::services::primary::lane::Lane;
 use crate::services::reference::Codes;
+use crate::services::requests::fields::given;
 
 /// The names of the fields that a request corrects.
 pub(super) fn corrected_fields(it: &message::CorrectCrossingRequest) -> Vec<&'static str> {

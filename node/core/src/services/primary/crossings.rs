@@ -8,7 +8,7 @@ use model::base::ids::{PortId, RecordId, RequestId};
 use model::base::time::UnixMillis;
 use model::identity::ssn;
 use model::records::crossing::{Crossing, Wanted, Way};
-use model::records::record::{RecordHeader, Stamp, StoredRecord};
+use model::records::record::Stamp;
 use model::storage::view::Timed;
 use proto::convert::date_from;
 use proto::v1 as message;
@@ -17,26 +17,11 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
+use crate::services::crossings::VisibleCrossing;
 use crate::services::primary::{CROSSING_LIST, PrimaryService};
 use crate::services::reading::audit_reference;
+use crate::services::requests::fields::{given, time};
 use crate::services::requests::page_size;
-
-/// A crossing that the caller sees.
-pub struct VisibleCrossing {
-    pub header: RecordHeader,
-    pub crossing: Crossing,
-    pub stored: StoredRecord,
-}
-
-/// The trimmed text, unless it is empty.
-pub fn given(text: &str) -> Option<&str> {
-    Some(text.trim()).filter(|text| !text.is_empty())
-}
-
-/// Parses an optional time in a request.
-pub fn time(field: &str, text: &str) -> Result<Option<UnixMillis>, Invalid> {
-    given(text).map(|text| UnixMillis::read(field, text)).transpose()
-}
 
 /// The position at which crossings older than `time` begin.
 pub(super) fn before(time: UnixMillis) -> Timed {

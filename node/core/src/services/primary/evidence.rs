@@ -10,13 +10,12 @@ use model::screening::verdict::Flag;
 use prost::Message;
 use proto::v1 as message;
 
+use crate::services::audit_events::answer::HIDDEN_VISA;
 use crate::services::primary::answer::LookedUp;
 use crate::services::stays::{TravellerStay, shown_ids};
 
 /// An event row whose `hits` is at least this holds evidence. The excess is the member's position.
 const FIRST_ROW: usize = 1 << 20;
-/// Set in the `hits` of such a row if the visa's record was hidden from the officer.
-const HIDDEN_VISA: usize = 1 << 21;
 
 #[derive(Default)]
 pub struct Evidence {
@@ -67,11 +66,6 @@ impl Evidence {
         let (member, is_visa_hidden) = ((row.hits & !HIDDEN_VISA).checked_sub(FIRST_ROW)?, row.hits & HIDDEN_VISA != 0);
         Some((member, Self { chip, seals, visa, is_visa_hidden, stay, flags: BTreeSet::new() }))
     }
-}
-
-/// Whether an event's rows have a visa whose record was hidden from the officer.
-pub(crate) fn has_hidden_visa(rows: &[Inspected]) -> bool {
-    rows.iter().any(|row| row.hits & HIDDEN_VISA != 0)
 }
 
 /// The flags of a party's evidence, each with its traveller's position.

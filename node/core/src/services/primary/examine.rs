@@ -20,7 +20,8 @@ use crate::services::primary::evidence::Evidence;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::{Party, check_count};
 use crate::services::primary::recall::{EXAMINATION, Mark, Noted};
-use crate::services::primary::scans::{Scan, add_terms, has_unreadable_visa};
+use crate::services::primary::scans::{Scan, has_unreadable_visa};
+use crate::services::requests::terms::primary::add_terms;
 use crate::services::requests::terms::stated;
 
 const TRUST_STORE: &str = "trust_store_version";

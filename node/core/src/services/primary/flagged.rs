@@ -15,12 +15,12 @@ use crate::audit::Unreleased;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
 use crate::services::primary::FLAGGED;
 use crate::services::primary::dispose::Dispositions;
 use crate::services::primary::queries::{bytes_of, places_of};
 use crate::services::reading::audit_reference;
 use crate::services::requests::page_size;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::MergedLeaf;
 use crate::services::writing::handlers::Reply;
 

@@ -12,8 +12,8 @@ use crate::services::primary::answer::LookedUp;
 use crate::services::primary::history::{wanted, wanted_as_person};
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
-use crate::services::search::verdict::Flags;
 use crate::services::shards::reach::Reach;
+use crate::services::verdict::Flags;
 
 /// The port's newest undelivered referrals that an inspection looks at, and as many other decisions.
 const PENDING_MAX: usize = 256;

@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
@@ -11,7 +10,6 @@ use model::cluster::time::Hold;
 use model::identity::licence::LicenceKind;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
-use model::records::record::Dataset;
 use model::records::travel_document::ShownDocument;
 use model::screening::verdict::history_flags;
 use model::storage::pointers::Sight;
@@ -21,15 +19,16 @@ use search::presented::Presented;
 use tokio::time::{Instant, sleep_until};
 
 use crate::gate::Admitted;
-use crate::gate::cut::Visibility;
 use crate::records::CROSSINGS;
 use crate::records::lane_lists::{List, Listed, may_be_current};
 use crate::runtime::error::ApiError;
+use crate::services::crossings::VisibleCrossing;
+use crate::services::crossings::sight::{FILTER_TICK, has_dataset, sight_of};
 use crate::services::documents::IssuerRecords;
 use crate::services::manifests::lane::{Entries, FURTHER_READ, FURTHER_ROUNDS_MAX, name_gap};
 use crate::services::pointers::lists::Reading;
 use crate::services::primary::answer::LookedUp;
-use crate::services::primary::crossings::{VisibleCrossing, before};
+use crate::services::primary::crossings::before;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::requests::{TICK, tick_after};
@@ -38,8 +37,6 @@ use crate::services::stays::{AtTheLane, Occasion, StayRows, TravellerStay};
 
 /// The most records that a further round reads of a list.
 const FURTHER_MAX: usize = 160;
-/// The tick when groups must read each record to tell whether it is hidden: a commuter has thousands.
-pub(crate) const FILTER_TICK: Duration = Duration::from_millis(200);
 
 /// What the groups returned about a party.
 pub struct Round {
@@ -114,19 +111,6 @@ fn add_if_flagged(found: &mut Vec<VisibleCrossing>, others: &mut Vec<VisibleCros
     }
 }
 
-/// None if no crossing or document is hidden from a caller who has their datasets: all crossings are of level 1.
-pub(crate) fn sight_of(admitted: &Admitted, with_enhanced: bool) -> Option<Sight> {
-    let Visibility::Gated { grants, .. } = &admitted.visibility else { return None };
-    let labels = grants.labels();
-    let is_partial = !with_enhanced || !labels.contains(&Label::LevelOne);
-    is_partial.then(|| Sight { labels: labels.iter().map(Label::to_string).collect(), with_enhanced })
-}
-
-pub(crate) fn has_dataset(admitted: &Admitted, dataset: Dataset) -> bool {
-    let Visibility::Gated { grants, .. } = &admitted.visibility else { return true };
-    grants.datasets().contains(&Label::Dataset(dataset))
-}
-
 fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
     all.into_iter().filter_map(|it| it.documents.first()).map(|shown| shown.number.as_str()).collect()
 }
@@ -193,7 +177,15 @@ impl Inspector {
     ) -> Vec<TravellerStay> {
         let (mut all, mut places, mut checks) = (Vec::new(), Vec::new(), Vec::new());
         for ((input, found), rows) in party.travellers.iter().zip(members).zip(&round.stays) {
-            let traveller = AtTheLane { presented: &input.presented, found, rows, round, occasion };
+            let traveller = AtTheLane {
+                presented: &input.presented,
+                standing: found.standing.as_ref(),
+                crossings: found.crossings.as_deref().unwrap_or_default(),
+                rows,
+                reach: &round.reach,
+                documents: &round.documents,
+                occasion,
+            };
             let plain = self.stays.without_reading(admitted, traveller);
             if plain.is_none() {
                 places.push(all.len());

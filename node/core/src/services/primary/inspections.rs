@@ -15,10 +15,10 @@ use proto::v1 as message;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
-use crate::services::primary::crossings::VisibleCrossing;
+use crate::services::crossings::VisibleCrossing;
 use crate::services::primary::queries::{QueryHistory, record_of};
 use crate::services::search::screen_answer::grounds_of;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::MergedLeaf;
 
 /// Crossings per read.

@@ -12,9 +12,8 @@ use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
 
-use crate::runtime::error::ApiError;
-use crate::services::primary::crossings::given;
 use crate::services::primary::scans::AlsoShown;
+use crate::services::requests::fields::given;
 use crate::services::search::input::QueryInput;
 use crate::services::writing::codes;
 
@@ -69,14 +68,6 @@ pub(super) fn check_count(travellers: usize) -> Result<(), Invalid> {
         return Err(Invalid::new("travellers", reason));
     }
     Ok(())
-}
-
-/// Prefixes an error's field with the name of the enclosing field.
-pub fn within(error: ApiError, outer: &str) -> ApiError {
-    match error {
-        ApiError::Invalid(invalid) => invalid.within(outer).into(),
-        other => other,
-    }
 }
 
 /// Reads one traveller as of a time.

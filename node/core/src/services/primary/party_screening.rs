@@ -21,11 +21,11 @@ use crate::services::primary::evidence::evidence_flags;
 use crate::services::primary::flags::manifest_flags;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
-use crate::services::screening::GroupResults;
+use crate::services::search::GroupResults;
 use crate::services::search::input::Freshness;
-use crate::services::search::verdict::Instructions;
 use crate::services::shards::reach::LANE_WAIT;
 use crate::services::stays::Occasion;
+use crate::services::verdict::Instructions;
 
 /// What any lane would be told about a party, without the lookouts' instructions.
 pub struct ScreenedParty {

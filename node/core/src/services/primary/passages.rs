@@ -19,10 +19,11 @@ use proto::v1 as message;
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
-use crate::services::primary::crossings::{VisibleCrossing, given};
+use crate::services::crossings::VisibleCrossing;
 use crate::services::primary::lane;
 use crate::services::primary::queries::QueryHistory;
+use crate::services::requests::fields::given;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// A crossing or a primary query, as the caller sees it.

@@ -25,17 +25,17 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::Records;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
-use crate::services::audit_log::visibility::{AuditRedactor, Redaction};
+use crate::services::audit_events::visibility::{AuditRedactor, Redaction};
 use crate::services::crossings::CrossingReader;
 use crate::services::partners::consult::Consultation;
 use crate::services::primary::QUERY_HISTORY;
-use crate::services::primary::crossings::{given, time};
 use crate::services::reading::RecordReader;
+use crate::services::requests::fields::{given, time};
 use crate::services::requests::{Requests, page_size};
-use crate::services::search::verdict::{Flags, flag_of};
 use crate::services::shards::Shards;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{MergedLeaf, Reading};
+use crate::services::verdict::{Flags, flag_of};
 
 /// Search criteria, all of which must match.
 #[derive(Debug, Default)]

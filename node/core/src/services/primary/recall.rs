@@ -21,14 +21,14 @@ use search::presented::Presented;
 use crate::audit::is_in_reach;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::{LogPage, LogPeriod, Order};
-use crate::services::audit_log::shown::AuditedAnswer;
+use crate::services::audit_events::answer::AuditedAnswer;
 use crate::services::offline::query_log;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::primary::scans::AlsoShown;
-use crate::services::search::verdict::Flags;
+use crate::services::shards::log_reads::{LogPage, LogPeriod, Order};
 use crate::services::shards::reach::LANE_WAIT;
+use crate::services::verdict::Flags;
 
 /// The audit term by which an examination's event is found. Its value is the encounter.
 pub(super) const EXAMINATION: &str = "examination";

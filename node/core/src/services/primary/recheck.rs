@@ -9,11 +9,11 @@ use model::screening::verdict::{Flag, history_flags};
 
 use crate::gate::Recheck;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::shown::AuditedAnswer;
+use crate::services::audit_events::answer::AuditedAnswer;
 use crate::services::primary::answer::{HISTORY_CHECK, LookedUp, WITH_ENHANCED};
 use crate::services::primary::inspect::Inspector;
-use crate::services::search::verdict::Flags;
 use crate::services::stays::Occasion;
+use crate::services::verdict::Flags;
 
 /// The time limit for one party. A third of it may be spent waiting for other nodes.
 const DEADLINE: Duration = Duration::from_secs(30);

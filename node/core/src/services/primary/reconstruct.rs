@@ -14,7 +14,7 @@ use proto::v1 as message;
 use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, PRIMARY};
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::shown::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
+use crate::services::audit_events::answer::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
 use crate::services::documents::is_reported;
 use crate::services::primary::answer::{
     ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, WITH_ENHANCED, answer_of, lacked_history,
@@ -26,7 +26,7 @@ use crate::services::primary::queries::record_of;
 use crate::services::primary::scans::AlsoShown;
 use crate::services::reading::audit_reference;
 use crate::services::search::input::QueryInput;
-use crate::services::search::verdict::Flags;
+use crate::services::verdict::Flags;
 
 const INCOMPLETE: &str = "its event lacks part of the query or its lookups";
 const MEETING_PURGED: &str = "it showed a meeting on arrival, whose manifest entry has been purged";

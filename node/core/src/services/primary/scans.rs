@@ -12,10 +12,10 @@ use search::Tables;
 use search::presented::{Input, Presented};
 
 use crate::services::primary::authenticity::SEALS_MAX;
+use crate::services::requests::terms::primary::CHIP_ZONE;
 use crate::services::requests::terms::stated;
 use crate::services::stays::read_visa;
 
-const CHIP_ZONE: &str = "chip_mrz";
 const VISA: &str = "visa";
 const LEFT_OUT: &str = "scan_left_out";
 const SCANS: &str = "scans";
@@ -208,27 +208,12 @@ pub(super) fn visa_zone(seal: &SealReport) -> Option<String> {
     Some(format!("{first}\n{second:<<width$}", width = first.len()))
 }
 
-/// Adds the chip's zone of each traveller to the terms of a query to partners.
-pub(crate) fn add_chip_zones(terms: &mut Vec<Term>, zones: &[String]) {
-    for (place, zone) in (1_u16..).zip(zones) {
-        add_terms(terms, place, stated([(CHIP_ZONE, zone.clone())]));
-    }
-}
-
-/// Adds terms to those of the traveller at a position from 1. Redaction hides a document's terms by their traveller.
-pub(super) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
-    let place = place.to_string();
-    if let Some(start) = terms.iter().position(|term| term.field == TRAVELLER && term.value == place) {
-        let others = terms.split_off(start + 1);
-        terms.extend(own.into_iter().chain(others));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use emrtd::specimen::{Authority, ZONE};
 
     use super::*;
+    use crate::services::requests::terms::primary::add_terms;
 
     const BARCODE: &str =
         "@\n\x1e\rANSI 636045090001DL00310080DLDAQWDL7X1234\nDCSOAKES\nDACHARRIET\nDBB03141979\nDBA03142099\nDBC2\r";

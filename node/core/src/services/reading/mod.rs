@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use access::{Act, Object};
 use model::access::admit::{Hidden, Visible};
+use model::access::denial::Denial;
 use model::audit::event::{EventPayload, ResultRef};
 use model::audit::mentions;
 use model::base::error::Invalid;
@@ -24,7 +25,28 @@ use crate::records::{DATASET, RecordType, Records};
 use crate::runtime::error::ApiError;
 use crate::services::requests::{Call, Requests, page_size};
 use crate::services::shards::Shards;
-use crate::services::writing::{record_id, require_visible_as};
+
+pub fn record_id(text: &str) -> Result<RecordId, ApiError> {
+    Ok(text.parse::<RecordId>()?)
+}
+
+/// The record, if it has this kind and the caller sees it. Missing, hidden and wrong-kind records get the same error,
+/// before anything is proposed.
+pub fn require_visible_as(
+    visibility: &Visibility,
+    kind: RecordKind,
+    record: Option<StoredRecord>,
+) -> Result<Visible<StoredRecord>, ApiError> {
+    let record = record.ok_or(ApiError::NoRecord)?;
+    // Restricted to primary (R19). Only the audit log records why it reads as missing.
+    if (kind, record.header.kind) == (RecordKind::TravelDocument, RecordKind::EnhancedDocument) {
+        return Err(ApiError::Hidden(Denial::EnhancedDocument));
+    }
+    if record.header.kind != kind {
+        return Err(ApiError::NoRecord);
+    }
+    visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)
+}
 
 pub fn result_of(record: &Visible<StoredRecord>) -> ResultRef {
     let header = &record.get().header;

@@ -1,11 +1,11 @@
 //! The function that a call about images needs, which depends on the kind of their record.
 
+use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::records::image::may_have_images;
 use model::records::record::RecordKind;
 
 use crate::gate::{Admitted, Need};
-use crate::services::images::function_for;
 use crate::services::requests::{Call, Requests};
 
 impl Requests {
@@ -25,5 +25,17 @@ impl Requests {
         let mut functions =
             RecordKind::ALL.iter().filter(|kind| may_have_images(**kind)).map(|kind| function_for(call, *kind));
         functions.find(|function| self.gate.may_use(&signed_on, *function)).map_or(call.need, Need::Function)
+    }
+}
+
+/// The function that a call needs for the images of a kind of record.
+pub(crate) fn function_for(call: Call, kind: RecordKind) -> Function {
+    match (call.kind == EventKind::ImageWrite, kind) {
+        (_, RecordKind::Redress) => Function::RedressCase,
+        (false, RecordKind::Crossing) => Function::QueryHistory,
+        (false, _) => Function::RecordView,
+        (true, RecordKind::Crossing) => Function::CrossingRecord,
+        (true, kind) if kind.is_case() => Function::CaseWrite,
+        (true, _) => Function::RecordUpdate,
     }
 }

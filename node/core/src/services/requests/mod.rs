@@ -2,6 +2,7 @@
 
 pub(crate) mod clock_steps;
 pub mod disclosed;
+pub mod fields;
 pub mod image_need;
 mod large;
 mod rows;

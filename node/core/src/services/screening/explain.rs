@@ -17,8 +17,10 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::screening::question::ScreeningQuery;
 use crate::screening::replica::RecordExplained;
-use crate::services::screening::{EXPLAIN, GroupResults, ScreeningService, evidence_message, overridden_message};
+use crate::services::screening::{EXPLAIN, ScreeningService};
+use crate::services::search::GroupResults;
 use crate::services::search::input::QueryInput;
+use crate::services::search::messages::{evidence_message, overridden_message};
 
 /// A record's rank among the hits of an answer.
 struct Rank {

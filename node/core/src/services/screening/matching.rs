@@ -19,8 +19,10 @@ use crate::runtime::error::ApiError;
 use crate::screening::question::{Rules, ScreeningQuery};
 use crate::services::requests::Call;
 use crate::services::requests::terms::{AuditTerms, number, policies_text};
-use crate::services::screening::{GroupResults, ScreeningService, hit_message, results};
+use crate::services::screening::ScreeningService;
+use crate::services::search::GroupResults;
 use crate::services::search::input::QueryInput;
+use crate::services::search::messages::{hit_message, results};
 
 /// How long a node waits for its own directory replica to apply new policies.
 const OWN_COPY_WAIT: Duration = Duration::from_secs(2);

@@ -10,17 +10,13 @@ pub mod matching;
 pub mod particulars;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::beside::{Beside, Inspected};
-use model::audit::denied::Denied;
-use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
+use model::audit::event::{EventKind, EventPayload};
 use model::base::known_bugs::{KnownBug, planted};
-use model::identity::mrz::DocumentCheck;
-use model::screening::overrides::{Mark, MarkTold};
 use model::screening::primary::{of_document, of_hits};
-use model::screening::screen::{Evidence, Hit, Score, WordMet};
+use model::screening::screen::{Hit, Score};
 use prost::Message;
 use proto::v1 as message;
 use raft::groups::Groups;
@@ -46,35 +42,15 @@ use crate::services::requests::shown::Fetched;
 use crate::services::requests::terms::AuditTerms;
 use crate::services::requests::{Call, Requests};
 use crate::services::screening::batch::Answers;
-use crate::services::search::Searcher;
 use crate::services::search::bands::{more, only_possible};
 use crate::services::search::input::QueryInput;
+use crate::services::search::messages::results;
 use crate::services::search::screen_answer::{Screened, for_partners};
-use crate::services::search::verdict::PartyFindings;
+use crate::services::search::{GroupResults, Searcher};
 use crate::services::shards::Shards;
+use crate::services::verdict::PartyFindings;
 use crate::services::writing::RecordWriter;
 use crate::services::writing::operations::Operations;
-
-/// A replica that has not heard from its group for longer gives no local answer: it may have been removed. An island
-/// has its own limit.
-pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
-
-/// What all groups together answer.
-pub struct GroupResults {
-    /// For each query, in answer order: hits, then possible matches.
-    pub hits: Vec<Vec<Hit>>,
-    /// The queries, counted from 0, that had more hits than their limit; None if there are none.
-    pub shortened: Option<Vec<u16>>,
-    /// The same for possible matches.
-    pub more_possible: Option<Vec<u16>>,
-    pub positions: Vec<Position>,
-    /// Whether a group did not answer.
-    pub partial: bool,
-    /// The staleness of the oldest replica.
-    pub age: Duration,
-    /// The matches that were withheld, if they are to be audited.
-    pub denied: Option<Denied>,
-}
 
 /// Serves single queries, batches and whole entities.
 #[derive(Clone)]
@@ -249,67 +225,4 @@ fn as_it_is(
     _: &mut Fetched,
 ) -> Result<message::ScreenResponse, ApiError> {
     Ok(screen)
-}
-
-pub fn check_message(DocumentCheck { field, value, result, note }: DocumentCheck) -> message::DocumentCheck {
-    message::DocumentCheck { field: field.to_string(), value, result: result.to_string(), note }
-}
-
-/// What an event keeps of hits.
-pub fn results(hits: &[Hit]) -> Vec<ResultRef> {
-    let result = |hit: &Hit| ResultRef {
-        id: hit.id.0,
-        version: hit.version,
-        score: hit.score.parts(),
-        overridden: hit.overridden.is_some(),
-        minimal: hit.minimal,
-    };
-    hits.iter().map(result).collect()
-}
-
-pub fn hit_message(hit: Hit) -> message::Hit {
-    message::Hit {
-        id: hit.id.to_string(),
-        source: hit.source.unwrap_or_default(),
-        source_ref: hit.source_ref.unwrap_or_default(),
-        name: hit.name,
-        score: hit.score.fraction(),
-        action: hit.action.to_string(),
-        reason: hit.reason,
-        version: hit.version,
-        document_state: hit.document_state.map(|state| state.to_string()).unwrap_or_default(),
-        explanation: hit.evidence.into_iter().map(evidence_message).collect(),
-        sentence: hit.sentence,
-        overridden: hit.overridden.map(overridden_message),
-        overdue: hit.overdue,
-        off_primary: hit.off_primary,
-    }
-}
-
-fn overridden_message(mark: Mark) -> message::Overridden {
-    let (id, expires) = (mark.id.to_string(), mark.expires.rfc3339_seconds());
-    match mark.told {
-        None => message::Overridden { id, expires, ..Default::default() },
-        Some(MarkTold { reason, recorded_by, agency }) => {
-            let (recorded_by, agency) = (recorded_by.to_string(), agency.to_string());
-            message::Overridden { id, reason, recorded_by, expires, agency }
-        }
-    }
-}
-
-pub fn evidence_message(evidence: Evidence) -> message::Evidence {
-    message::Evidence {
-        field: evidence.field,
-        asked: evidence.asked,
-        found: evidence.found,
-        agreement: evidence.agreement.fraction(),
-        weight: f64::from(evidence.weight) / 1_000_000.0,
-        note: evidence.note,
-        words: evidence.words.into_iter().map(word_message).collect(),
-    }
-}
-
-fn word_message(word: WordMet) -> message::WordMet {
-    let WordMet { asked, found, how, edits, bits, swapped } = word;
-    message::WordMet { asked, found, how: how.to_string(), edits, bits, swapped }
 }

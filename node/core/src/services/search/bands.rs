@@ -7,7 +7,7 @@ use model::base::ids::RecordId;
 use model::screening::screen::Hit;
 use proto::v1 as message;
 
-use crate::services::screening::hit_message;
+use crate::services::search::messages::hit_message;
 
 /// The matches of one query, as an answer lists them.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 use model::audit::event::Term;
 use model::base::error::Invalid;
-use model::base::limits::{HITS_MAX, NUMBER_CHARS_MAX};
+use model::base::limits::HITS_MAX;
 use model::base::time::UnixMillis;
 use model::screening::screen::Score;
 use proto::v1 as message;
@@ -15,13 +15,6 @@ use crate::screening::question::{Rules, ScreeningQuery};
 use crate::services::requests::terms::entities::entity_of;
 use crate::services::requests::terms::particulars::particulars_of;
 use crate::services::requests::terms::query_from_terms;
-
-/// Normalises a redress number for storage. It clears nobody, so none is refused: an overlong one is visibly truncated.
-pub(crate) fn redress_number(quoted: &str) -> String {
-    let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
-    let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
-    model::identity::ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
-}
 
 /// How fresh an answer must be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,10 +2,10 @@
 
 pub mod bands;
 pub mod input;
+pub mod messages;
 pub mod other_world;
 pub mod reconstruct;
 pub mod screen_answer;
-pub mod verdict;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -20,6 +20,7 @@ use model::records::source::coverage::ListGap;
 use model::screening::calibration::ListSize;
 use model::screening::policy::Policies;
 use model::screening::primary::shorten_both;
+use model::screening::screen::Hit;
 use proto::entities::SHORT_ENTITY_NAMES;
 use proto::v1 as message;
 use raft::error::GroupError;
@@ -40,10 +41,27 @@ use crate::screening::question::{Rules, ScreeningQuery};
 use crate::screening::replica::{Doubt, GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
 use crate::services::requests::{DENIED_TICK, tick_after};
-use crate::services::screening::GroupResults;
 use crate::services::search::input::Freshness;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::Fresh;
+use crate::services::verdict::Instructions;
+
+/// What all groups together answer.
+pub struct GroupResults {
+    /// For each query, in answer order: hits, then possible matches.
+    pub hits: Vec<Vec<Hit>>,
+    /// The queries, counted from 0, that had more hits than their limit; None if there are none.
+    pub shortened: Option<Vec<u16>>,
+    /// The same for possible matches.
+    pub more_possible: Option<Vec<u16>>,
+    pub positions: Vec<Position>,
+    /// Whether a group did not answer.
+    pub partial: bool,
+    /// The staleness of the oldest replica.
+    pub age: Duration,
+    /// The matches that were withheld, if they are to be audited.
+    pub denied: Option<Denied>,
+}
 
 /// The longest that a local answer waits for a group before it is reported as incomplete. An entity with many names
 /// gets more time.
@@ -166,6 +184,11 @@ impl Searcher {
                 Some((_, replica)) => replica.require_trusted()?,
             }
         }
+    }
+
+    /// The instructions of hits, from the watch set.
+    pub fn instructions<'a>(&self, hits: impl IntoIterator<Item = &'a Hit>) -> Instructions {
+        Instructions::read(hits, |hit| self.records.open(&self.store.watched(hit.id, Some(hit.version)).ok()??).ok())
     }
 
     /// The `as_of` of an answer with these positions and this staleness.

@@ -27,7 +27,7 @@ use crate::screening::question::{Rules, ScreeningQuery};
 use crate::screening::replica::{Judge, Kept};
 use crate::services::search::input::QueryInput;
 use crate::services::search::screen_answer::Screened;
-use crate::services::search::verdict::{Flags, Instructions};
+use crate::services::verdict::{Flags, Instructions};
 
 /// Effectively no deadline.
 const PATIENCE: Duration = Duration::from_secs(3_600);

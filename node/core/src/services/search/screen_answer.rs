@@ -11,10 +11,9 @@ use search::presented::Presented;
 
 use crate::services::documents::is_reported;
 use crate::services::partners::follow::NOT_FOR_SYSTEMS;
-use crate::services::primary::answer::{PARTIAL, UNKNOWN_STANDING};
-use crate::services::screening::check_message;
 use crate::services::search::bands::Bands;
-use crate::services::search::verdict::{Flags, Instructions};
+use crate::services::search::messages::check_message;
+use crate::services::verdict::{Flags, Instructions, PARTIAL, UNKNOWN_STANDING};
 
 /// For a client that reads only `hits` and `unchecked`.
 const PARTNER_HIT: &str = "partners: there is a hit to review";

@@ -28,7 +28,7 @@ use crate::screening::replica::{Replica, ask_together};
 use crate::services::documents::is_reported;
 use crate::services::primary::answer::{LookedUp, answer_of};
 use crate::services::primary::lane::Party;
-use crate::services::search::verdict::{Flags, Instructions};
+use crate::services::verdict::{Flags, Instructions};
 
 /// The time limit of one search.
 const SEARCH_MAX: Duration = Duration::from_secs(4);

@@ -6,8 +6,7 @@ use raft::error::GroupError;
 use raft::group::Group;
 
 use crate::gate::Admitted;
-use crate::services::screening::LOCAL_AGE_MAX;
-use crate::services::shards::Shards;
+use crate::services::shards::{LOCAL_AGE_MAX, Shards};
 
 impl Shards {
     /// How old this node's copy of a group's watch set is, where a request may be answered from it.

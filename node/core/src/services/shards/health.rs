@@ -9,8 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::cluster::scale::Replicas;
 use crate::records::Records;
-use crate::services::screening::LOCAL_AGE_MAX;
-use crate::services::shards::Shards;
+use crate::services::shards::{LOCAL_AGE_MAX, Shards};
 
 /// Says whether this node can serve.
 #[derive(Clone)]

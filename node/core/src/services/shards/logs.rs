@@ -16,8 +16,8 @@ use raft::group::Group;
 use crate::audit::is_in_reach;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::{Indexed, Leaves, LogPage, LogPeriod, LogPublished, Order};
 use crate::services::shards::Shards;
+use crate::services::shards::log_reads::{Indexed, Leaves, LogPage, LogPeriod, LogPublished, Order};
 
 /// The first and the maximum page size of a scan.
 const ROWS_FIRST: usize = 32;

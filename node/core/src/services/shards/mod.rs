@@ -2,6 +2,7 @@
 
 pub mod copy_age;
 pub mod health;
+pub mod log_reads;
 pub mod logs;
 pub mod reach;
 
@@ -20,6 +21,10 @@ use crate::gate::Admitted;
 use crate::records::sharded::patience;
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
+
+/// A replica that has not heard from its group for longer gives no local answer: it may have been removed. An island
+/// has its own limit.
+pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// The polling interval for a slot that is moving between groups.
 pub(super) const LOOK: Duration = Duration::from_millis(10);

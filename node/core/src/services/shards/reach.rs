@@ -13,8 +13,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::screening::LOCAL_AGE_MAX;
-use crate::services::shards::Shards;
+use crate::services::shards::{LOCAL_AGE_MAX, Shards};
 
 /// How long a lane waits for other nodes, beyond what their distance explains.
 pub const LANE_WAIT: Duration = Duration::from_secs(1);

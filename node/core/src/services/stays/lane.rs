@@ -24,10 +24,10 @@ use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::records::lane_lists::{List, Listed};
 use crate::runtime::error::ApiError;
-use crate::services::documents::{Earlier, Held};
-use crate::services::primary::answer::LookedUp;
-use crate::services::primary::crossings::VisibleCrossing;
-use crate::services::primary::history::{Round, has_dataset};
+use crate::services::crossings::VisibleCrossing;
+use crate::services::crossings::sight::has_dataset;
+use crate::services::documents::{Earlier, Held, IssuerRecords};
+use crate::services::shards::reach::Reach;
 
 /// The I-94s of a traveller that the first round reads.
 const FIRST_READ: usize = 32;
@@ -78,9 +78,11 @@ pub fn shown_ids(visa: Option<&message::VisaStanding>, stay: Option<&message::St
 #[derive(Clone, Copy)]
 pub(crate) struct AtTheLane<'a> {
     pub presented: &'a Presented,
-    pub found: &'a LookedUp,
+    pub standing: Option<&'a message::DocumentStanding>,
+    pub crossings: &'a [VisibleCrossing],
     pub rows: &'a StayRows,
-    pub round: &'a Round,
+    pub reach: &'a Reach,
+    pub documents: &'a IssuerRecords,
     pub occasion: Occasion,
 }
 
@@ -88,17 +90,17 @@ impl<'a> AtTheLane<'a> {
     /// The visa beside the document, or else the document if the reader or its issuer says that it is a visa.
     fn visa(self) -> Option<&'a ShownDocument> {
         let (visa, own) = (TravelDocumentKind::Visa.code(), self.presented.documents.first());
-        let is_on_record = self.found.standing.as_ref().is_some_and(|it| it.kind == visa);
+        let is_on_record = self.standing.is_some_and(|it| it.kind == visa);
         self.rows.visa.as_ref().or(own.filter(|it| is_on_record || it.kind.as_deref() == Some(visa)))
     }
 
-    fn crossings(self) -> Vec<&'a VisibleCrossing> {
-        self.found.crossings.iter().flatten().chain(&self.rows.other_crossings).collect()
+    fn all_crossings(self) -> Vec<&'a VisibleCrossing> {
+        self.crossings.iter().chain(&self.rows.other_crossings).collect()
     }
 
     /// The class of each admission among the newest crossings.
     fn classes(self) -> Vec<&'a str> {
-        let entries = self.crossings().into_iter().map(|it| &it.crossing).filter(|it| is_entry(it));
+        let entries = self.all_crossings().into_iter().map(|it| &it.crossing).filter(|it| is_entry(it));
         entries.filter_map(|it| it.class_of_admission.as_deref()).collect()
     }
 }
@@ -163,21 +165,22 @@ impl StayReader {
     fn issued(
         &self,
         admitted: &Admitted,
-        round: &Round,
+        traveller: AtTheLane<'_>,
         shown: &ShownDocument,
     ) -> Result<Option<(Held, Option<StoredRecord>)>, ApiError> {
-        let earlier = Earlier { fresh: round.reach.fresh.as_ref(), read: &[] };
-        let known = self.documents.known_documents_after(&shown.number, Some(admitted), &round.documents, earlier)?;
+        let earlier = Earlier { fresh: traveller.reach.fresh.as_ref(), read: &[] };
+        let known =
+            self.documents.known_documents_after(&shown.number, Some(admitted), traveller.documents, earlier)?;
         let Some(held) = self.documents.visa_among(admitted, shown, &known)? else { return Ok(None) };
         let record = known.records.into_iter().find(|it| Some(it.header.id) == held.id);
         Ok(Some((held, record)))
     }
 
     async fn try_check(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> Result<TravellerStay, ApiError> {
-        let AtTheLane { presented, round, occasion, .. } = traveller;
+        let AtTheLane { presented, occasion, .. } = traveller;
         let (terms, shown) = (self.terms()?, traveller.visa());
         let clock = self.case_reader.port_zones()?.wall_clock(&admitted.caller.port, admitted.at);
-        let issued = shown.map(|shown| self.issued(admitted, round, shown));
+        let issued = shown.map(|shown| self.issued(admitted, traveller, shown));
         let (issuer, record) = match &issued {
             Some(Ok(Some((held, Some(record))))) => (Issuer::Visible(&held.document), Some(record)),
             Some(Ok(Some((held, None)))) => (Issuer::Hidden(&held.document), None),
@@ -232,12 +235,12 @@ impl StayReader {
         (terms, of_visa): (&Terms, &[&str]),
         (issuer, today): (Issuer<'_>, Day),
     ) -> Result<Gathered<'a>, ApiError> {
-        let mut gathered = Gathered::new(self, admitted, &traveller.round.reach, person_of(traveller.presented));
+        let mut gathered = Gathered::new(self, admitted, traveller.reach, person_of(traveller.presented));
         if traveller.rows.has_gap {
             gathered.mark_incomplete();
         }
         gathered.forget_restricted_document().await;
-        for seen in traveller.crossings() {
+        for seen in traveller.all_crossings() {
             gathered.add_crossing(seen);
         }
         if let Some(listed) = &traveller.rows.i94s {

@@ -11,9 +11,9 @@ use super::StayReader;
 use crate::gate::Admitted;
 use crate::records::lane_lists::List;
 use crate::runtime::error::ApiError;
+use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
-use crate::services::primary::history::{has_dataset, sight_of};
 use crate::services::shards::reach::{Reach, out_of_reach};
 
 /// The records of the first page. Each further page has twice as many, up to the largest.

@@ -17,8 +17,8 @@ use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
 use crate::services::cases::visibility::{Rights, SeenCase};
-use crate::services::primary::crossings::VisibleCrossing;
-use crate::services::primary::history::{FILTER_TICK, has_dataset, sight_of};
+use crate::services::crossings::VisibleCrossing;
+use crate::services::crossings::sight::{FILTER_TICK, has_dataset, sight_of};
 use crate::services::requests::{TICK, tick_after};
 use crate::services::shards::reach::Reach;
 

@@ -16,7 +16,7 @@ use crate::backup::plans_token;
 use crate::keys::Keys;
 use crate::records::open_event;
 use crate::runtime::error::{ApiError, Result};
-use crate::services::audit_log::reads::{LogPage, Order};
+use crate::services::shards::log_reads::{LogPage, Order};
 
 /// The newest events of restores that are read. A restore has one for each signer.
 const EVENTS_MAX: usize = 32;

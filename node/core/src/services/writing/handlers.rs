@@ -20,9 +20,9 @@ use crate::gate::Admitted;
 use crate::records::walk::Walk;
 use crate::records::{Heading, RecordType, Records};
 use crate::runtime::error::ApiError;
-use crate::services::reading::RecordReader;
+use crate::services::reading::{RecordReader, record_id};
 use crate::services::requests::Call;
-use crate::services::writing::{RecordWriter, change_answer, if_waiting, record_id};
+use crate::services::writing::{RecordWriter, change_answer, if_waiting};
 
 /// The result of a handler.
 pub type Reply<T> = Result<Released<T>, ApiError>;

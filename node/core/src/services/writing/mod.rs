@@ -9,8 +9,6 @@ pub mod propose;
 use std::sync::Arc;
 
 use access::{Act, Object};
-use model::access::admit::{Hidden, Visible};
-use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::labels;
 use model::access::labels::Labels;
@@ -32,12 +30,11 @@ use proto::v1 as message;
 use raft::groups::Groups;
 
 use crate::audit::{Pipeline, Released};
-use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, Gate};
 use crate::records::Records;
 use crate::records::entries::Entries;
 use crate::runtime::error::ApiError;
-use crate::services::reading::RecordReader;
+use crate::services::reading::{RecordReader, record_id};
 use crate::services::requests::{Call, request_id};
 use crate::services::shards::Shards;
 
@@ -46,30 +43,8 @@ pub fn writer(admitted: &Admitted, request: RequestId) -> Writer {
     Writer { user: caller.user.clone(), agency: caller.agency.clone(), written: request.time(), now: admitted.at }
 }
 
-pub fn record_id(text: &str) -> Result<RecordId, ApiError> {
-    Ok(text.parse::<RecordId>()?)
-}
-
 pub fn present<T>(field: &str, value: Option<T>) -> Result<T, ApiError> {
     value.ok_or_else(|| Invalid::new(field, "is missing".into()).into())
-}
-
-/// The record, if it has this kind and the caller sees it. Missing, hidden and wrong-kind records get the same error,
-/// before anything is proposed.
-pub fn require_visible_as(
-    visibility: &Visibility,
-    kind: RecordKind,
-    record: Option<StoredRecord>,
-) -> Result<Visible<StoredRecord>, ApiError> {
-    let record = record.ok_or(ApiError::NoRecord)?;
-    // Restricted to primary (R19). Only the audit log records why it reads as missing.
-    if (kind, record.header.kind) == (RecordKind::TravelDocument, RecordKind::EnhancedDocument) {
-        return Err(ApiError::Hidden(Denial::EnhancedDocument));
-    }
-    if record.header.kind != kind {
-        return Err(ApiError::NoRecord);
-    }
-    visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)
 }
 
 /// The error for a field with an unknown code.

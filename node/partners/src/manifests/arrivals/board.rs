@@ -9,7 +9,7 @@ use model::records::case::Day;
 use model::screening::manifest::{Count, Flight, Journey, Listing, Meeting, Passenger};
 use node_core::gate::Admitted;
 use node_core::runtime::error::Result;
-use node_core::services::primary::crossings::given;
+use node_core::services::requests::fields::given;
 use node_core::services::requests::page_size;
 use node_core::services::writing::handlers::Reply;
 use proto::v1;

@@ -19,7 +19,7 @@ use model::records::record::Dataset;
 use node_core::gate::Admitted;
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
-use node_core::services::audit_log::visibility::UNSAVED_LEVEL;
+use node_core::services::audit_events::visibility::UNSAVED_LEVEL;
 use node_core::services::requests::Call;
 use node_core::services::requests::terms::{number, stated};
 use proto::v1 as message;

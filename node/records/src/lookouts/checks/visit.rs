@@ -10,7 +10,7 @@ use model::records::case::secondary::LANE as SECONDARY;
 use model::records::crossing::Crossing;
 use model::screening::primary::VEHICLE;
 use model::screening::screen::Query;
-use node_core::services::primary::crossings::VisibleCrossing;
+use node_core::services::crossings::VisibleCrossing;
 use node_core::services::primary::inspections::PastInspection;
 use node_core::services::primary::lane::Party;
 use node_core::services::search::input::QueryInput;

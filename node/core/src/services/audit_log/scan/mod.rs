@@ -27,7 +27,7 @@ use crate::records::near::Prepared;
 use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::queue::{expiry, open, reviewed, scan_state};
-use crate::services::audit_log::reads::LogPeriod;
+use crate::services::shards::log_reads::LogPeriod;
 use crate::services::shards::logs::Logs;
 
 /// The pause once every event is scanned.

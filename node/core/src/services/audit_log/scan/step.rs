@@ -25,7 +25,7 @@ use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::evidence::{Evidence, Gatherer, unless_damaged};
 use crate::services::audit_log::findings::finding_message;
-use crate::services::audit_log::reads::Order;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// Limits on one step.

@@ -28,14 +28,17 @@ pub mod subscriptions;
 use model::access::session::LogOnPath;
 use model::audit::event::Term;
 use model::base::ids::to_hex;
-use model::base::limits::TERM_CHARS_MAX;
+use model::base::limits::{NUMBER_CHARS_MAX, TERM_CHARS_MAX};
 use model::identity::{licence, ssn};
 use prost::Message;
 use proto::v1;
 use sha2::{Digest, Sha256};
 
-use crate::services::search::input::redress_number;
-use crate::services::search::verdict::{FLAG, PARTNER_GAP};
+/// The audit term for a flag: its code and the traveller's position.
+pub(crate) const FLAG: &str = "flag";
+
+/// The audit term for a partner that was not checked.
+pub(crate) const PARTNER_GAP: &str = "partner_unchecked";
 
 /// A request whose terms are recorded in its audit event.
 pub trait AuditTerms {
@@ -184,6 +187,13 @@ impl AuditTerms for v1::ExplainRequest {
         let question = self.question.iter().flat_map(AuditTerms::terms);
         question.chain(stated([("record", self.record.clone())])).collect()
     }
+}
+
+/// Normalises a redress number for storage. It clears nobody, so none is refused: an overlong one is visibly truncated.
+pub(crate) fn redress_number(quoted: &str) -> String {
+    let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
+    let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
+    ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
 }
 
 #[cfg(test)]

@@ -5,8 +5,9 @@ use model::base::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
 use model::identity::{licence, ssn};
 use proto::v1;
 
-use crate::services::requests::terms::{AuditTerms, stated};
-use crate::services::search::input::redress_number;
+use crate::services::requests::terms::{AuditTerms, redress_number, stated};
+
+pub(crate) const CHIP_ZONE: &str = "chip_mrz";
 
 /// Maximum bytes of terms for a party. Every valid request fits. An oversized one is truncated, so that its refusal can
 /// be audited.
@@ -95,6 +96,22 @@ impl AuditTerms for v1::FindRequest {
             ("page_token", self.page_token.clone()),
         ]));
         terms
+    }
+}
+
+/// Adds the chip's zone of each traveller to the terms of a query to partners.
+pub(crate) fn add_chip_zones(terms: &mut Vec<Term>, zones: &[String]) {
+    for (place, zone) in (1_u16..).zip(zones) {
+        add_terms(terms, place, stated([(CHIP_ZONE, zone.clone())]));
+    }
+}
+
+/// Adds terms to those of the traveller at a position from 1. Redaction hides a document's terms by their traveller.
+pub(crate) fn add_terms(terms: &mut Vec<Term>, place: u16, own: Vec<Term>) {
+    let place = place.to_string();
+    if let Some(start) = terms.iter().position(|term| term.field == TRAVELLER && term.value == place) {
+        let others = terms.split_off(start + 1);
+        terms.extend(own.into_iter().chain(others));
     }
 }
 

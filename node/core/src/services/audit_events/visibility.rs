@@ -29,13 +29,13 @@ use crate::gate::{Admitted, Gate};
 use crate::records::DATASET;
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::answer::has_hidden_visa;
 use crate::services::crossings::CrossingReader;
+use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::documents::DocumentLookup;
 use crate::services::offline::late_hits::Basis;
-use crate::services::primary::evidence::has_hidden_visa;
-use crate::services::primary::history::{has_dataset, sight_of};
 use crate::services::reading::{RecordReader, audit_reference};
-use crate::services::search::verdict::flag_of;
+use crate::services::verdict::flag_of;
 
 /// Terms of a change that reveal neither a record's content nor who may see it.
 const HARMLESS: [&str; 4] = ["id", "lookout", "expected_version", "expires"];
@@ -96,7 +96,7 @@ fn shows_no_records(kind: Option<EventKind>) -> bool {
 }
 
 /// Whether an event is of an automatic look-back, whose user was told only times and ports.
-pub(super) fn is_automatic(header: &EventHeader, payload: &EventPayload) -> bool {
+pub(crate) fn is_automatic(header: &EventHeader, payload: &EventPayload) -> bool {
     header.kind() == Some(EventKind::LookBack) && payload.terms.iter().any(|term| term.field == AUTOMATIC)
 }
 
@@ -218,7 +218,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether the record that an event opened or wrote is hidden from the reader.
-    pub(super) async fn hides_subject(
+    pub(crate) async fn hides_subject(
         &mut self,
         header: &EventHeader,
         payload: &EventPayload,
@@ -233,7 +233,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether a payload has unsaved content for a lookout that is hidden from the reader, or may be once it is saved.
-    pub(super) async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+    pub(crate) async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
         let Some(level) = payload.terms.iter().find(|term| term.field == UNSAVED_LEVEL) else { return Ok(false) };
         let stored = payload.terms.iter().find(|term| term.field == "lookout");
         let stored: Option<RecordId> = stored.and_then(|term| term.value.parse().ok());
@@ -451,7 +451,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// A record, if its labels admit the reader.
-    pub(super) async fn visible(&self, id: RecordId) -> Result<Option<Visible<StoredRecord>>, ApiError> {
+    pub(crate) async fn visible(&self, id: RecordId) -> Result<Option<Visible<StoredRecord>>, ApiError> {
         let record = self.service.store.any(id, 0).await?;
         Ok(record.and_then(|record| self.visibility.admit(Hidden::new(record)).ok()))
     }

@@ -12,12 +12,12 @@ use model::screening::verdict::{Findings, Flag, instructions_of};
 use proto::convert::verdict::verdict_to;
 use proto::v1 as message;
 
-use crate::services::search::Searcher;
+use crate::services::requests::terms::{FLAG, PARTNER_GAP};
 
-/// The audit term for a flag: its code and the traveller's position.
-pub(crate) const FLAG: &str = "flag";
-/// The audit term for a partner that was not checked.
-pub(crate) const PARTNER_GAP: &str = "partner_unchecked";
+pub(crate) const PARTIAL: &str = "part of the records did not answer in time";
+
+pub(crate) const UNKNOWN_STANDING: &str = "how the document stands is not known";
+
 const UNREADABLE: &str = "its instructions could not be read; open the lookout";
 
 /// What is known about a party besides its lookouts and documents.
@@ -111,13 +111,6 @@ impl Instructions {
 fn instructs(hit: &Hit) -> bool {
     let is_weak = |cause: Cause| matches!(cause, Cause::Possible | Cause::Overridden);
     !hit.minimal && hit.source.is_none() && !of_hits(0, std::slice::from_ref(hit)).iter().all(|it| is_weak(it.cause))
-}
-
-impl Searcher {
-    /// The instructions of hits, from the watch set.
-    pub fn instructions<'a>(&self, hits: impl IntoIterator<Item = &'a Hit>) -> Instructions {
-        Instructions::read(hits, |hit| self.records.open(&self.store.watched(hit.id, Some(hit.version)).ok()??).ok())
-    }
 }
 
 #[cfg(test)]

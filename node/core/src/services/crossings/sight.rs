@@ -1,0 +1,26 @@
+//! Which crossings and documents the groups must filter out for a caller.
+
+use std::time::Duration;
+
+use model::records::labels::Label;
+use model::records::record::Dataset;
+use model::storage::pointers::Sight;
+
+use crate::gate::Admitted;
+use crate::gate::cut::Visibility;
+
+/// The tick when groups must read each record to tell whether it is hidden: a commuter has thousands.
+pub(crate) const FILTER_TICK: Duration = Duration::from_millis(200);
+
+/// None if no crossing or document is hidden from a caller who has their datasets: all crossings are of level 1.
+pub(crate) fn sight_of(admitted: &Admitted, with_enhanced: bool) -> Option<Sight> {
+    let Visibility::Gated { grants, .. } = &admitted.visibility else { return None };
+    let labels = grants.labels();
+    let is_partial = !with_enhanced || !labels.contains(&Label::LevelOne);
+    is_partial.then(|| Sight { labels: labels.iter().map(Label::to_string).collect(), with_enhanced })
+}
+
+pub(crate) fn has_dataset(admitted: &Admitted, dataset: Dataset) -> bool {
+    let Visibility::Gated { grants, .. } = &admitted.visibility else { return true };
+    grants.datasets().contains(&Label::Dataset(dataset))
+}

@@ -66,7 +66,7 @@ impl CaseService {
         warnings.extend(class_warning(&crossing));
         let entry =
             Entry { id: crossing_id, crossing: &crossing, at: decided, has_own_term: outcome.admit_until.is_some() };
-        let notes = Box::pin(self.inspector.stays.check_entry(admitted, entry, i94.as_mut())).await?;
+        let notes = Box::pin(self.stays.check_entry(admitted, entry, i94.as_mut())).await?;
         warnings.extend(notes.into_iter().map(|note| note.warning));
         let Some(i94) = i94 else { return Ok((drafts, warnings)) };
         let i94 = Case::new(i94_id, case.port.clone(), case.people.clone(), Details::I94(i94));

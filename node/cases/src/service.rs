@@ -18,6 +18,7 @@ use node_core::services::primary::inspect::Inspector;
 use node_core::services::requests::terms::{AuditTerms, number};
 use node_core::services::requests::{Call, Requests};
 use node_core::services::shards::Shards;
+use node_core::services::stays::StayReader;
 use node_core::services::writing::RecordWriter;
 use raft::groups::Groups;
 
@@ -45,6 +46,7 @@ pub struct CaseService {
     pub(crate) manifests: Arc<ManifestReader>,
     pub(crate) overrides: Arc<OverrideService>,
     pub(crate) inspector: Arc<Inspector>,
+    pub(crate) stays: Arc<StayReader>,
 }
 
 rpcs! { cases_server::Cases for CaseService, |service, admitted, call, it| {

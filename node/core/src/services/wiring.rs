@@ -22,9 +22,20 @@ use crate::services::partners::link::PartnerLinks;
 use crate::services::parts::Parts;
 use crate::services::pointers::Pointers;
 use crate::services::primary::PrimaryService;
+use crate::services::primary::against::RecentParties;
+use crate::services::primary::checks::Checks;
+use crate::services::primary::checks::chips::ChipCheck;
+use crate::services::primary::checks::documents::DocumentCheck;
+use crate::services::primary::checks::history::HistoryCheck;
+use crate::services::primary::checks::lookouts::LookoutCheck;
+use crate::services::primary::checks::manifests::ManifestCheck;
+use crate::services::primary::checks::partners::PartnerCheck;
+use crate::services::primary::checks::stays::StayCheck;
 use crate::services::primary::dispose::Dispositions;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::queries::QueryHistory;
+use crate::services::primary::reconstruct::InspectionRebuilder;
+use crate::services::primary::round::RoundReader;
 use crate::services::reading::RecordReader;
 use crate::services::reference::ReferenceService;
 use crate::services::requests::Requests;
@@ -64,6 +75,7 @@ pub struct Core {
     pub images: Arc<ImageService>,
     pub overrides: Arc<OverrideService>,
     pub reference: Arc<ReferenceService>,
+    pub stays: Arc<StayReader>,
     pub inspector: Arc<Inspector>,
     pub dispositions: Arc<Dispositions>,
     pub history: Arc<QueryHistory>,
@@ -247,31 +259,61 @@ impl Core {
             terms: Default::default(),
             visas: Default::default(),
         });
+        let rounds = Arc::new(RoundReader {
+            groups: parts.groups.clone(),
+            records: parts.records.clone(),
+            documents: documents.clone(),
+            crossings: crossings.clone(),
+            manifests: manifests.clone(),
+            stays: stays.clone(),
+            pointers: pointers.clone(),
+        });
+        let document_check =
+            Arc::new(DocumentCheck { lookup: documents.clone(), shards: shards.clone(), rounds: rounds.clone() });
+        let checks = Checks {
+            lookouts: LookoutCheck {
+                searcher: searcher.clone(),
+                requests: requests.clone(),
+                tables: parts.tables.clone(),
+                notices: parts.notices.clone(),
+                metrics: parts.metrics.clone(),
+            },
+            documents: document_check.clone(),
+            chips: ChipCheck {
+                trust: trust.clone(),
+                work: parts.work,
+                tables: parts.tables.clone(),
+                metrics: parts.metrics.clone(),
+                records: parts.records.clone(),
+                reader: reader.clone(),
+                pending: pending.clone(),
+                examinations: Default::default(),
+            },
+            stays: StayCheck { stays: stays.clone() },
+            history: HistoryCheck { gate: parts.gate.clone(), groups: parts.groups.clone(), pending: pending.clone() },
+            manifests: ManifestCheck { manifests: manifests.clone() },
+            partners: PartnerCheck { consultations: consultations.clone() },
+        };
         let inspector = Arc::new(Inspector {
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
-            records: parts.records.clone(),
-            store: parts.store.clone(),
-            metrics: parts.metrics.clone(),
             tables: parts.tables.clone(),
-            notices: parts.notices.clone(),
             shards: shards.clone(),
             requests: requests.clone(),
-            documents: documents.clone(),
-            consultations: consultations.clone(),
+            searcher: searcher.clone(),
+            rounds,
+            checks,
+            advice: Default::default(),
+            parties: RecentParties { case_writer: case_writer.clone(), newest: Default::default() },
+        });
+        let inspections = Arc::new(InspectionRebuilder {
+            store: parts.store.clone(),
+            tables: parts.tables.clone(),
+            shards: shards.clone(),
             searcher: searcher.clone(),
             crossings: crossings.clone(),
-            redactor: redactor.clone(),
-            case_writer: case_writer.clone(),
             manifests: manifests.clone(),
-            stays,
-            pending: pending.clone(),
-            advice: Arc::default(),
-            parties: Arc::default(),
-            examinations: Arc::default(),
-            trust: trust.clone(),
-            work: parts.work,
-            pointers,
+            redactor: redactor.clone(),
         });
         let dispositions = Arc::new(Dispositions {
             gate: parts.gate.clone(),
@@ -288,6 +330,8 @@ impl Core {
             case_writer: case_writer.clone(),
             pending: pending.clone(),
             inspector: inspector.clone(),
+            stays: stays.clone(),
+            pointers,
             reference: Arc::default(),
         });
         let history = Arc::new(QueryHistory {
@@ -336,7 +380,7 @@ impl Core {
             documents: documents.clone(),
             consultations: consultations.clone(),
             searcher: searcher.clone(),
-            inspector: inspector.clone(),
+            document_check,
             known_sources: Arc::default(),
         });
         let calibrator = Arc::new(Calibrator {
@@ -363,7 +407,7 @@ impl Core {
             reader: reader.clone(),
             searcher: searcher.clone(),
             redactor: redactor.clone(),
-            inspector: inspector.clone(),
+            inspections,
             entries: parts.entries.clone(),
             writer: writer.clone(),
         });
@@ -389,6 +433,7 @@ impl Core {
             images,
             overrides,
             reference,
+            stays,
             inspector,
             dispositions,
             history,

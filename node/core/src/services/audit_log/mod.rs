@@ -49,7 +49,7 @@ use crate::runtime::searches::Searches;
 use crate::services::audit_events::visibility::{AuditRedactor, Redaction};
 use crate::services::audit_log::prove::payload_of;
 use crate::services::offline::late_hits::Basis;
-use crate::services::primary::inspect::Inspector;
+use crate::services::primary::reconstruct::InspectionRebuilder;
 use crate::services::reading::RecordReader;
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, Requests, page_size};
@@ -74,7 +74,7 @@ pub struct AuditService {
     pub(crate) reader: Arc<RecordReader>,
     pub(crate) searcher: Arc<Searcher>,
     pub(crate) redactor: Arc<AuditRedactor>,
-    pub(crate) inspector: Arc<Inspector>,
+    pub(crate) inspections: Arc<InspectionRebuilder>,
     pub(crate) entries: Entries,
     pub(crate) writer: Arc<RecordWriter>,
 }

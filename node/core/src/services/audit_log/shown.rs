@@ -91,7 +91,7 @@ impl AuditService {
             }
             (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.rebuild_record(admitted, given).await,
             (Some(Verdict::Answered), Some(EventKind::Inspect)) => {
-                self.inspector.rebuild_inspection(admitted, given).await
+                self.inspections.rebuild_inspection(admitted, given).await
             }
             (Some(Verdict::Answered), _) => Ok(RebuiltAnswer::nothing("answers of this kind cannot be rebuilt")),
             _ => Ok(RebuiltAnswer::nothing("the request returned no answer")),
@@ -158,7 +158,7 @@ impl AuditService {
         let rules = given.rules(policies.clone(), purpose.clone());
         let question = input.question(at, &rules, &admitted.visibility, &self.tables).with_possible();
         let reported = match payload.inspected.iter().flatten().next() {
-            Some(kept) => match self.inspector.rebuild_document_status(admitted, kept).await? {
+            Some(kept) => match self.inspections.rebuild_document_status(admitted, kept).await? {
                 None => return Ok(RebuiltAnswer::nothing(NOT_THERE)),
                 standing => standing,
             },

@@ -22,6 +22,7 @@ use crate::services::documents::DocumentLookup;
 use crate::services::reading::require_visible_as;
 
 /// A crossing that the caller sees.
+#[derive(Clone)]
 pub struct VisibleCrossing {
     pub header: RecordHeader,
     pub crossing: Crossing,

@@ -24,6 +24,9 @@ pub(crate) const FURTHER_READ: usize = 160;
 /// The meetings that are shown for one traveller, who may be on several manifests.
 const MEETINGS_MAX: usize = 3;
 
+/// What an answer names as missing if entries could not be read.
+pub(crate) const SOME_ENTRIES: &str = "some manifest entries";
+
 /// The entries that may be a traveller's.
 pub struct Entries {
     pub records: Vec<StoredRecord>,
@@ -45,14 +48,8 @@ pub(crate) struct Announced {
     pub meetings: Vec<ShownMeeting>,
     /// The manifest entries that the other fields are derived from.
     pub records: Vec<StoredRecord>,
-}
-
-/// Adds the gap to what an answer names as missing.
-pub(crate) fn name_gap(missing: &mut Vec<String>) {
-    const GAP: &str = "some manifest entries";
-    if missing.iter().all(|it| it != GAP) {
-        missing.push(GAP.into());
-    }
+    /// Whether an entry could not be opened.
+    pub has_gap: bool,
 }
 
 fn person_of(presented: &Presented) -> Person {
@@ -72,8 +69,16 @@ fn person_of(presented: &Presented) -> Person {
     }
 }
 
+/// When and how a person travels.
+#[derive(Clone, Copy)]
+struct Trip<'a> {
+    at: UnixMillis,
+    mode: Mode,
+    conveyance: &'a str,
+}
+
 /// Sorts a person's entries by how well they fit a time, a mode and a conveyance, the best first.
-fn sort_by_fit(entries: &mut [Opened<Passenger>], (at, mode, conveyance): (UnixMillis, Mode, &str)) {
+fn sort_by_fit(entries: &mut [Opened<Passenger>], Trip { at, mode, conveyance }: Trip<'_>) {
     entries.sort_by_key(|Opened { header, body }| {
         let fit = (!body.journey.fits(mode, conveyance), !body.status.is_listed(), body.status == Status::Booked);
         (fit, body.journey.last_day().0.abs_diff(Day::of(at).0), header.created.at > at)
@@ -119,31 +124,32 @@ impl ManifestReader {
     fn entries_among(
         &self,
         admitted: &Admitted,
-        (person, entries): (&Person, &[StoredRecord]),
-        (at, mode, conveyance): (UnixMillis, Mode, &str),
+        person: &Person,
+        entries: &[StoredRecord],
+        trip: Trip<'_>,
     ) -> (Vec<Opened<Passenger>>, Option<ApiError>) {
         let (mut found, mut failure) = (Vec::new(), None);
-        for record in entries.iter().filter(|it| may_be_current(it.header.created.at, at)) {
+        for record in entries.iter().filter(|it| may_be_current(it.header.created.at, trip.at)) {
             match self.see_apis_record::<Passenger>(admitted, Some(record.clone())) {
                 Ok(seen) => found.extend(seen.filter(|entry| {
-                    entry.body.journey.is_current(entry.header.created.at, at)
+                    entry.body.journey.is_current(entry.header.created.at, trip.at)
                         && entry.body.traveller().people().iter().any(|it| person.is(it))
                 })),
                 Err(error) => failure = Some(error),
             }
         }
-        sort_by_fit(&mut found, (at, mode, conveyance));
+        sort_by_fit(&mut found, trip);
         (found, failure)
     }
 
-    /// Whether a traveller was announced, by the entries of [`Self::lane_list`] if they could be read. It never
-    /// fails: an entry that cannot be opened is named in `missing`.
+    /// Whether a traveller was announced, by the entries of [`Self::lane_list`] if they could be read. It never fails.
     pub(crate) fn match_manifest(
         &self,
         admitted: &Admitted,
-        (presented, entries): (&Presented, Option<&Entries>),
-        (mode, conveyance): (Mode, &str),
-        missing: &mut Vec<String>,
+        presented: &Presented,
+        entries: Option<&Entries>,
+        mode: Mode,
+        conveyance: &str,
     ) -> Announced {
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
         let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
@@ -153,11 +159,11 @@ impl ManifestReader {
         };
         let (own, failure) = match entries.is_empty() {
             true => (Vec::new(), None),
-            false => self.entries_among(admitted, (&person_of(presented), entries), (admitted.at, mode, conveyance)),
+            false => {
+                self.entries_among(admitted, &person_of(presented), entries, Trip { at: admitted.at, mode, conveyance })
+            }
         };
-        if failure.is_some() {
-            name_gap(missing);
-        }
+        let has_gap = failure.is_some();
         // Check every current entry: the meeting may be on the booking, or on a flight that the traveller has changed
         // from.
         let mut meetings = Vec::from_iter(own.iter().filter_map(meeting_instruction).take(MEETINGS_MAX));
@@ -165,8 +171,8 @@ impl ManifestReader {
             meetings.clear();
         }
         let Some(Opened { header, body: entry }) = own.into_iter().next() else {
-            let found = bare(if *is_complete && failure.is_none() { "not-listed" } else { "unknown" });
-            return Announced { found, ..Announced::default() };
+            let found = bare(if *is_complete && !has_gap { "not-listed" } else { "unknown" });
+            return Announced { found, has_gap, ..Announced::default() };
         };
         let is_shown = |id: RecordId| id == header.id || meetings.iter().any(|it| it.entry == id);
         let records = Vec::from_iter(entries.iter().filter(|it| is_shown(it.header.id)).cloned());
@@ -190,7 +196,7 @@ impl ManifestReader {
             status: entry.status.to_string(),
             result: if sees_results { entry.vetting.result().to_string() } else { String::new() },
         };
-        Announced { found: Some(found), meetings, records }
+        Announced { found: Some(found), meetings, records, has_gap }
     }
 
     /// The meeting in one version of an entry, under no access rule. None if that version is gone.
@@ -220,7 +226,8 @@ impl ManifestReader {
             }
             after = places.last().copied();
         }
-        let (own, failure) = self.entries_among(&reader, (&person, &entries), (at, crossing.mode, conveyance));
+        let (own, failure) =
+            self.entries_among(&reader, &person, &entries, Trip { at, mode: crossing.mode, conveyance });
         match own.first() {
             Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => {
                 Ok(Some(self.carrier_data(entry).await?))

@@ -8,8 +8,6 @@ use model::screening::primary::Advice;
 use model::screening::verdict::Flag;
 use proto::v1 as message;
 
-use crate::services::primary::inspect::Inspector;
-
 const ENCOUNTERS_MAX: usize = 8_192;
 
 /// For the party, and for each traveller in the order of the inspection.
@@ -20,6 +18,11 @@ type Given = (Advice, Vec<Advice>);
 pub struct RecentAdvice(Mutex<BTreeMap<RequestId, Given>>);
 
 impl RecentAdvice {
+    /// The final advice that this node gave for an encounter, if it still remembers.
+    pub(super) fn given(&self, encounter: RequestId) -> Option<Given> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&encounter).cloned()
+    }
+
     pub fn remember<'a>(
         &self,
         encounter: RequestId,
@@ -37,12 +40,5 @@ impl RecentAdvice {
         if all.len() > ENCOUNTERS_MAX {
             all.pop_first();
         }
-    }
-}
-
-impl Inspector {
-    /// The final advice that this node gave for an encounter, if it still remembers.
-    pub(super) fn advice_given(&self, encounter: RequestId) -> Option<Given> {
-        self.advice.0.lock().unwrap_or_else(PoisonError::into_inner).get(&encounter).cloned()
     }
 }

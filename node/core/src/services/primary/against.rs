@@ -2,7 +2,7 @@
 //! supervisor.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use model::access::function::Function;
 use model::audit::event::Term;
@@ -22,10 +22,10 @@ use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
 use crate::services::cases::stays::warning;
+use crate::services::cases::write::CaseWriter;
 use crate::services::offline::PendingKey;
-use crate::services::primary::dispose::Incomplete;
-use crate::services::primary::inspect::Inspector;
-use crate::services::primary::lane::field_of;
+use crate::services::primary::dispose::{Dispositions, Incomplete, Submitted};
+use crate::services::primary::lane::{Vehicle, field_of};
 use crate::services::shards::reach::LANE_WAIT;
 use crate::services::stays::Occasion;
 
@@ -35,20 +35,17 @@ const ADVICE_LASTS_MS: u64 = 15 * 60 * 1_000;
 
 /// The travellers of this node's newest encounters, so that their advice is applied to nobody else. Each traveller is a
 /// keyed digest of their details and their vehicle.
-#[derive(Default)]
-pub struct RecentParties(Mutex<BTreeMap<RequestId, Vec<Token>>>);
+pub struct RecentParties {
+    pub(crate) case_writer: Arc<CaseWriter>,
+    pub(crate) newest: Mutex<BTreeMap<RequestId, Vec<Token>>>,
+}
 
 impl RecentParties {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<RequestId, Vec<Token>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.newest.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
 
-/// A plate and a conveyance.
-type Vehicle<'a> = (&'a str, &'a str);
-
-impl Inspector {
-    fn digests(&self, travellers: &[message::Traveller], (plate, conveyance): Vehicle<'_>) -> Vec<Token> {
+    fn digests(&self, travellers: &[message::Traveller], Vehicle { plate, conveyance }: Vehicle<'_>) -> Vec<Token> {
         let digest = |traveller: &message::Traveller| {
             self.case_writer.request_digest(&message::InspectRequest {
                 travellers: vec![message::Traveller { redress_number: String::new(), ..traveller.clone() }],
@@ -61,19 +58,22 @@ impl Inspector {
     }
 
     /// Records which travellers an encounter is about.
-    pub(super) fn remember_party(&self, encounter: RequestId, request: &message::InspectRequest) {
-        let digests = self.digests(&request.travellers, (&request.plate, &request.conveyance));
-        let mut all = self.parties.lock();
+    pub(super) fn remember(&self, encounter: RequestId, request: &message::InspectRequest) {
+        let digests =
+            self.digests(&request.travellers, Vehicle { plate: &request.plate, conveyance: &request.conveyance });
+        let mut all = self.lock();
         all.insert(encounter, digests);
         if all.len() > PARTIES_MAX {
             all.pop_first();
         }
     }
+}
 
+impl Dispositions {
     /// The advice that this node gave about exactly these travellers, in any order.
     fn remembered_advice(&self, encounter: RequestId, travellers: &[Token]) -> Option<Vec<Advice>> {
-        let (_, given) = self.advice_given(encounter)?;
-        let all = self.parties.lock();
+        let (_, given) = self.inspector.advice.given(encounter)?;
+        let all = self.inspector.parties.lock();
         let inspected = all.get(&encounter)?;
         travellers.iter().map(|own| given.get(inspected.iter().position(|it| it == own)?).copied()).collect()
     }
@@ -86,7 +86,7 @@ impl Inspector {
         travellers: &[message::Traveller],
         vehicle: Vehicle<'_>,
     ) -> Result<Vec<Advice>, ApiError> {
-        let screening = Box::pin(self.screen_party(admitted, occasion, travellers, vehicle));
+        let screening = Box::pin(self.inspector.screen_party(admitted, occasion, travellers, vehicle));
         let screened = tokio::time::timeout((LANE_WAIT * 3 / 2).min(admitted.left()? / 2), screening).await;
         let screened = screened.ok().and_then(Result::ok).map(|party| party.travellers).unwrap_or_default();
         let advice = |place: usize| Advice::from_code(&screened.get(place)?.verdict.advice);
@@ -102,8 +102,9 @@ impl Inspector {
     pub(super) async fn compare_with_advice(
         &self,
         admitted: &Admitted,
-        (id, request, decision): (RequestId, &message::DisposeRequest, &LaneDecision),
-        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+        Submitted { id, request, incomplete }: Submitted<'_>,
+        decision: &LaneDecision,
+        warnings: &mut Vec<message::Warning>,
     ) -> Result<Vec<Term>, ApiError> {
         let Some((_, Crossing { encounter, direction, .. })) =
             decision.crossings.iter().find(|(_, it)| it.disposition != REFERRED)
@@ -111,8 +112,8 @@ impl Inspector {
             return Ok(Vec::new());
         };
         let travellers = Vec::from_iter(request.travellers.iter().map(|it| it.traveller.clone().unwrap_or_default()));
-        let vehicle = (request.plate.as_str(), request.conveyance.as_str());
-        let remembered = self.remembered_advice(*encounter, &self.digests(&travellers, vehicle));
+        let vehicle = Vehicle { plate: &request.plate, conveyance: &request.conveyance };
+        let remembered = self.remembered_advice(*encounter, &self.inspector.parties.digests(&travellers, vehicle));
         let advice = match remembered.filter(|_| admitted.at.since(encounter.time()) <= ADVICE_LASTS_MS) {
             Some(advice) => advice,
             None => {

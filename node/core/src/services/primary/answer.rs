@@ -1,5 +1,5 @@
 //! Builds an inspection's answer from the lookups for each traveller. It reads nothing, so the answer can be rebuilt
-//! from its event (`again.rs`).
+//! from its event (`reconstruct.rs`).
 
 use std::collections::BTreeSet;
 
@@ -14,9 +14,10 @@ use search::presented::{Presented, UNREADABLE_ZONE};
 
 use crate::services::crossings::VisibleCrossing;
 use crate::services::manifests::lane::ShownMeeting;
+use crate::services::primary::checks::manifests::manifest_instruction;
+use crate::services::primary::checks::report::{Gap, Report};
 use crate::services::primary::crossings::crossing_message;
 use crate::services::primary::evidence::Evidence;
-use crate::services::primary::flags::manifest_instruction;
 use crate::services::primary::lane::Party;
 use crate::services::search::bands::{Bands, more};
 use crate::services::search::messages::check_message;
@@ -66,6 +67,7 @@ pub struct Answer {
     pub terms: Vec<Term>,
     pub local: PartyFindings,
     pub vehicle: Option<Findings>,
+    pub flags: Flags,
 }
 
 /// What the members of a party add to its event and its answer.
@@ -87,14 +89,15 @@ pub(super) fn lacked_history(payload: &EventPayload, whom: u16) -> bool {
     payload.terms.iter().any(|term| term.field == UNCHECKED && term.value == line)
 }
 
-/// `looked_up` has each traveller, then the vehicle.
+/// The verdict and the answer that follow from the findings of all checks.
 pub(crate) fn answer_of(
     encounter: RequestId,
-    (party, looked_up): (&Party, Vec<LookedUp>),
-    (flags, instructions): (&Flags, &Instructions),
-    partial: bool,
+    party: &Party,
+    Report { members: looked_up, flags, gaps, .. }: Report,
+    instructions: &Instructions,
     payload: &EventPayload,
 ) -> Answer {
+    let partial = gaps.contains(&Gap::Lookouts);
     let mut notes = Notes { unchecked: Vec::from_iter(partial.then(|| PARTIAL.to_string())), ..Notes::default() };
     let mut whole = Findings::new([], notes.unchecked.clone(), !looked_up.is_empty());
     let (mut travellers, mut members) = (Vec::new(), Vec::new());
@@ -104,7 +107,7 @@ pub(crate) fn answer_of(
         let mut lines = Vec::from_iter(found.meetings.iter().map(|it| it.line.clone()));
         lines.extend(instructions.of(&found.hits));
         lines.extend(found.manifest.as_ref().and_then(manifest_instruction));
-        let (mut answer, mut findings) = notes.add((whom, &input.presented), found, more(payload, query), partial);
+        let (mut answer, mut findings) = notes.add(whom, &input.presented, found, more(payload, query), partial);
         findings.instructions = lines;
         let message::Verdict { advice, reason, referral, .. } = flags.verdict(&findings, |it| it == whom);
         (answer.refer, answer.reason, answer.referral) = (advice == Advice::Refer.code(), reason, referral);
@@ -149,7 +152,7 @@ pub(crate) fn answer_of(
         advice: verdict.advice.clone(),
         verdict: Some(verdict),
     };
-    Answer { body, terms, local, vehicle: of_vehicle }
+    Answer { body, terms, local, vehicle: of_vehicle, flags }
 }
 
 impl Notes {
@@ -157,7 +160,8 @@ impl Notes {
     /// findings.
     fn add(
         &mut self,
-        (whom, presented): (u16, &Presented),
+        whom: u16,
+        presented: &Presented,
         LookedUp { hits, standing, crossings, manifest, evidence, .. }: LookedUp,
         more: (bool, bool),
         is_partial: bool,
@@ -226,9 +230,10 @@ mod tests {
         for (partial, advice) in [(false, "go"), (true, "ask-again")] {
             let standing = Some(message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() });
             let found = vec![LookedUp { standing, crossings: Some(Vec::new()), ..LookedUp::default() }];
-            let known = (&Flags::default(), &Instructions::default());
+            let gaps = Vec::from_iter(partial.then_some(Gap::Lookouts));
+            let report = Report { members: found, gaps, ..Report::default() };
             let Answer { body: answer, terms, .. } =
-                answer_of(RequestId::default(), (&party, found), known, partial, &payload);
+                answer_of(RequestId::default(), &party, report, &Instructions::default(), &payload);
             assert_eq!((answer.advice.as_str(), terms.len()), (advice, usize::from(partial)));
             let lines = ["traveller 1: issuer record not checked", "history: records-1 could not be read"];
             assert_eq!(answer.unchecked[terms.len()..], lines);
@@ -243,9 +248,9 @@ mod tests {
         for (state, advice) in [("stolen", "refer"), ("valid", "ask-again")] {
             let standing = Some(message::DocumentStanding { state: state.into(), ..Default::default() });
             let found = vec![LookedUp { standing, crossings: None, ..LookedUp::default() }];
-            let known = (&Flags::default(), &Instructions::default());
+            let report = Report { members: found, ..Report::default() };
             let Answer { body: answer, terms, .. } =
-                answer_of(RequestId::default(), (&party, found), known, false, &EventPayload::default());
+                answer_of(RequestId::default(), &party, report, &Instructions::default(), &EventPayload::default());
             assert_eq!(answer.advice, advice);
             assert!(lacked_history(&EventPayload { terms, ..EventPayload::default() }, 1));
         }

@@ -26,9 +26,6 @@ pub const SEALS_MAX: usize = 4;
 const REASONS_MAX: usize = 8;
 const TEXT_CHARS_MAX: usize = 256;
 
-const NO_STORE: (&str, &str) = ("trust-store-unavailable", "The node cannot read its trust store");
-const FAILED: (&str, &str) = ("check-failed", "The node could not complete the check");
-
 /// What was found about one traveller's chip and seals.
 #[derive(Default)]
 pub struct Checked {
@@ -40,10 +37,16 @@ pub struct Checked {
 }
 
 impl Checked {
+    /// For a scan of which only the flags are still known.
+    pub(super) fn recalled(flags: Vec<Flag>) -> Self {
+        Self { flags, ..Self::default() }
+    }
+
     /// For a scan whose check failed.
     pub(super) fn failed(scan: &Scan) -> Self {
-        let chip = scan.has_chip().then(|| unread_chip(reason(FAILED)));
-        let seals = vec![unread_seal(reason(FAILED)); scan.read.seals.len().min(SEALS_MAX)];
+        let why = || reason("check-failed", "The node could not complete the check");
+        let chip = scan.has_chip().then(|| unread_chip(why()));
+        let seals = vec![unread_seal(why()); scan.read.seals.len().min(SEALS_MAX)];
         let flags = Vec::from_iter((chip.is_some() || !seals.is_empty()).then_some(Flag::ScanUnreadable));
         Self { chip, seals, flags, digests: Vec::new() }
     }
@@ -83,12 +86,12 @@ impl Verifier<'_> {
             checked.chip = Some(self.chip(store, scan, &shown.query, &mut checked.flags));
         }
         for seal in scan.read.seals.iter().take(SEALS_MAX) {
-            let check = self.seal(store, seal, (scan, &shown), &mut checked.flags);
+            let check = self.seal(store, seal, scan, &shown, &mut checked.flags);
             checked.seals.push(check);
         }
         if scan.read.seals.len() > SEALS_MAX {
             let text = format!("seals: has {} entries, only the first {SEALS_MAX} were checked", scan.read.seals.len());
-            checked.seals.push(unread_seal(reason(("too-large", &text))));
+            checked.seals.push(unread_seal(reason("too-large", &text)));
             checked.flags.push(Flag::ScanUnreadable);
         }
         checked
@@ -99,8 +102,9 @@ impl Verifier<'_> {
     }
 
     fn reasons(&self, reasons: &[Reason]) -> Vec<message::AuthenticityReason> {
-        let own = self.store.is_none().then(|| reason(NO_STORE));
-        own.into_iter().chain(reasons.iter().map(|it| reason((it.code, &it.text)))).take(REASONS_MAX).collect()
+        let own =
+            self.store.is_none().then(|| reason("trust-store-unavailable", "The node cannot read its trust store"));
+        own.into_iter().chain(reasons.iter().map(|it| reason(it.code, &it.text))).take(REASONS_MAX).collect()
     }
 
     fn chip(&self, store: &TrustStore, scan: &Scan, shown: &Query, flags: &mut Vec<Flag>) -> message::ChipCheck {
@@ -122,7 +126,7 @@ impl Verifier<'_> {
             }
             Err(error) => {
                 flags.push(Flag::ScanUnreadable);
-                (unread_chip(reason((error.code(), &error.to_string()))), ZoneMatch::NotCompared)
+                (unread_chip(reason(error.code(), &error.to_string())), ZoneMatch::NotCompared)
             }
         };
         if check.mrz.is_empty() {
@@ -159,14 +163,15 @@ impl Verifier<'_> {
         &self,
         store: &TrustStore,
         seal: &[u8],
-        (scan, shown): (&Scan, &Probe),
+        scan: &Scan,
+        shown: &Probe,
         flags: &mut Vec<Flag>,
     ) -> message::SealCheck {
         let report = match emrtd::verify_seal(store, seal, self.now()) {
             Ok(report) => report,
             Err(error) => {
                 flags.push(Flag::ScanUnreadable);
-                return unread_seal(reason((error.code(), &error.to_string())));
+                return unread_seal(reason(error.code(), &error.to_string()));
             }
         };
         // A visa's own zone does not have the number of the passport that its seal names.
@@ -248,7 +253,7 @@ fn shortened(text: &str) -> String {
     }
 }
 
-fn reason((code, text): (&str, &str)) -> message::AuthenticityReason {
+fn reason(code: &str, text: &str) -> message::AuthenticityReason {
     message::AuthenticityReason { code: code.into(), text: shortened(text) }
 }
 

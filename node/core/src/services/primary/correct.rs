@@ -29,6 +29,7 @@ use crate::services::cases::stays::warning;
 use crate::services::primary::CORRECT;
 use crate::services::primary::correct_fields::{corrected_fields, traveller_of};
 use crate::services::primary::dispose::Dispositions;
+use crate::services::primary::lane::Vehicle;
 use crate::services::reading::record_id;
 use crate::services::reference::Codes;
 use crate::services::requests::request_id;
@@ -93,7 +94,7 @@ impl Dispositions {
         if newest == header.version {
             (cases, warnings) = Box::pin(self.corrected_cases(admitted, &correction)).await?;
             advice = self.advice_against(admitted, &correction).await?;
-            let told = advice.filter(|_| self.inspector.is_told_advice(admitted));
+            let told = advice.filter(|_| self.is_told_advice(admitted));
             warnings.extend(
                 told.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
             );
@@ -168,9 +169,12 @@ impl Dispositions {
         if screened(before) == screened(after) {
             return Ok(None);
         }
-        let vehicle = (after.plate.as_deref().unwrap_or_default(), after.conveyance.as_deref().unwrap_or_default());
+        let vehicle = Vehicle {
+            plate: after.plate.as_deref().unwrap_or_default(),
+            conveyance: after.conveyance.as_deref().unwrap_or_default(),
+        };
         let occasion = Occasion { encounter: after.encounter, direction: after.direction };
-        let advice = self.inspector.screened_advice(admitted, occasion, &[traveller_of(after)], vehicle).await?;
+        let advice = self.screened_advice(admitted, occasion, &[traveller_of(after)], vehicle).await?;
         Ok(advice.into_iter().find(|advice| is_against(*advice, &after.disposition)))
     }
 
@@ -261,7 +265,7 @@ impl Dispositions {
                 at: arrived,
                 has_own_term: until.is_some(),
             };
-            let notes = Box::pin(self.inspector.stays.check_entry(admitted, entry, wanted.as_mut())).await?;
+            let notes = Box::pin(self.stays.check_entry(admitted, entry, wanted.as_mut())).await?;
             warnings.extend(notes.into_iter().map(|note| note.warning));
         }
         Ok(match (i94, wanted) {

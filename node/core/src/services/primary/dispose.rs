@@ -41,6 +41,7 @@ use crate::services::cases::visibility::CaseReader;
 use crate::services::cases::write::CaseWriter;
 use crate::services::crossings::CrossingReader;
 use crate::services::offline::OfflineDecisions;
+use crate::services::pointers::Pointers;
 use crate::services::primary::DISPOSE;
 use crate::services::primary::crossings::encounter_of;
 use crate::services::primary::inspect::Inspector;
@@ -53,7 +54,7 @@ use crate::services::requests::terms::redress_number;
 use crate::services::requests::{Requests, request_id};
 use crate::services::shards::Shards;
 use crate::services::shards::reach::LANE_WAIT;
-use crate::services::stays::{Entry, Note};
+use crate::services::stays::{Entry, Note, StayReader};
 use crate::services::writing::RecordWriter;
 
 /// An I-94 under a licence would not be found by the passport, and an overstay would go unseen.
@@ -65,6 +66,14 @@ const NEEDS_A_PASSPORT: &str = "an I-94 needs a passport, not a licence: check t
 pub enum Incomplete {
     Refuse,
     Warn,
+}
+
+/// A decision as the officer sent it.
+#[derive(Clone, Copy)]
+pub(super) struct Submitted<'a> {
+    pub id: RequestId,
+    pub request: &'a message::DisposeRequest,
+    pub incomplete: Incomplete,
 }
 
 /// What all travellers of one decision share.
@@ -94,6 +103,8 @@ pub struct Dispositions {
     pub(crate) case_writer: Arc<CaseWriter>,
     pub(crate) pending: Arc<OfflineDecisions>,
     pub(crate) inspector: Arc<Inspector>,
+    pub(crate) stays: Arc<StayReader>,
+    pub(crate) pointers: Arc<Pointers>,
     pub(crate) reference: Arc<SharedTables>,
 }
 
@@ -124,17 +135,11 @@ impl Dispositions {
         if planted(KnownBug::RetryCrossesAgain) {
             id = self.gate.request_id();
         }
-        let mut warnings = Vec::new();
-        let mut decision = self.prepare_disposition(admitted, id, &request, (incomplete, &mut warnings)).await?;
-        let compared = self.inspector.compare_with_advice(
-            admitted,
-            (id, &request, &decision.decision),
-            (incomplete, &mut warnings),
-        );
-        let marks = Box::pin(compared).await?;
+        let (submitted, mut warnings) = (Submitted { id, request: &request, incomplete }, Vec::new());
+        let mut decision = self.prepare_disposition(admitted, submitted, &mut warnings).await?;
+        let marks = Box::pin(self.compare_with_advice(admitted, submitted, &decision.decision, &mut warnings)).await?;
         // After the comparison, which recalls the visas of an inspection on another node.
-        Box::pin(self.check_entries(admitted, (id, &request), &mut decision.decision, (incomplete, &mut warnings)))
-            .await?;
+        Box::pin(self.check_entries(admitted, submitted, &mut decision.decision, &mut warnings)).await?;
         let flagged = (!marks.is_empty()).then(|| {
             let mut flagged = Box::new(admitted.clone());
             flagged.terms.extend(marks);
@@ -185,7 +190,7 @@ impl Dispositions {
     /// Lets the next lane find crossings without the delay of their pointers. If it fails, they follow within seconds.
     async fn show_at_once(&self, admitted: &Admitted, crossings: &[RecordId]) {
         let (_parked, wait) = (admitted.park(), LANE_WAIT.min(admitted.left().unwrap_or_default() / 2));
-        let stored = tokio::time::timeout(wait, self.inspector.pointers.store_now(crossings)).await;
+        let stored = tokio::time::timeout(wait, self.pointers.store_now(crossings)).await;
         if let Err(error) = stored.unwrap_or(Err(ApiError::Deadline)) {
             tracing::debug!(code = error.code(), "the pointers of a referral or refusal are stored later");
         }
@@ -195,9 +200,8 @@ impl Dispositions {
     async fn prepare_disposition(
         &self,
         admitted: &Admitted,
-        id: RequestId,
-        request: &message::DisposeRequest,
-        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+        Submitted { id, request, incomplete }: Submitted<'_>,
+        warnings: &mut Vec<message::Warning>,
     ) -> Result<AnnexedDecision, ApiError> {
         let together = SharedDecision {
             request: id,
@@ -292,9 +296,9 @@ impl Dispositions {
     async fn check_entries(
         &self,
         admitted: &Admitted,
-        (request_id, request): (RequestId, &message::DisposeRequest),
+        Submitted { id: request_id, request, incomplete }: Submitted<'_>,
         LaneDecision { crossings, cases, .. }: &mut LaneDecision,
-        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+        warnings: &mut Vec<message::Warning>,
     ) -> Result<(), ApiError> {
         let (mut i94s, mut checks) = (BTreeMap::new(), Vec::new());
         for (_, case) in cases {
@@ -305,19 +309,19 @@ impl Dispositions {
         for ((id, crossing), decided) in crossings.iter().zip(&request.travellers) {
             let has_own_term = given(&decided.admit_until).is_some();
             let entry = Entry { id: *id, crossing, at: admitted.at, has_own_term };
-            checks.push(self.inspector.stays.check_entry(admitted, entry, i94s.remove(&Some(*id))));
+            checks.push(self.stays.check_entry(admitted, entry, i94s.remove(&Some(*id))));
         }
         let checked = join_all(checks).await;
         for (place, notes) in checked.into_iter().enumerate() {
             let has_reason = crossings[place].1.comment.is_some();
             for Note { warning: own, needs_reason } in notes? {
-                if !self.inspector.is_told_advice(admitted) {
+                if !self.is_told_advice(admitted) {
                     continue;
                 }
                 let field = field_of(place);
                 let lacks_reason = needs_reason && incomplete == Incomplete::Refuse && !has_reason;
                 // The count may have changed since an earlier attempt was recorded.
-                if lacks_reason && !Box::pin(self.inspector.was_recorded(admitted, request_id)).await? {
+                if lacks_reason && !Box::pin(self.was_recorded(admitted, request_id)).await? {
                     let reason = format!("give a reason for this admission: {}", own.text);
                     return Err(Invalid::new(format!("{field}.comment"), reason).into());
                 }

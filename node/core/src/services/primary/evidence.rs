@@ -1,18 +1,13 @@
 //! What a traveller's chip, seals, visa and stays add to an answer, and how its audit event keeps that. None of it can be
 //! computed again: the scans are not stored, and the trust store and the stays change.
 
-use std::collections::BTreeSet;
-
 use model::audit::beside::Inspected;
 use model::base::ids::RecordId;
-use model::records::record::StoredRecord;
-use model::screening::verdict::Flag;
 use prost::Message;
 use proto::v1 as message;
 
 use crate::services::audit_events::answer::HIDDEN_VISA;
-use crate::services::primary::answer::LookedUp;
-use crate::services::stays::{TravellerStay, shown_ids};
+use crate::services::stays::shown_ids;
 
 /// An event row whose `hits` is at least this holds evidence. The excess is the member's position.
 const FIRST_ROW: usize = 1 << 20;
@@ -25,18 +20,9 @@ pub struct Evidence {
     /// Whether `visa` rests on a record that it does not name.
     pub is_visa_hidden: bool,
     pub stay: Option<message::StayStanding>,
-    /// An event keeps these among its terms.
-    pub flags: BTreeSet<Flag>,
 }
 
 impl Evidence {
-    /// Adds the visa and the stays, and returns their records.
-    pub(super) fn add_stay(&mut self, found: TravellerStay) -> Vec<StoredRecord> {
-        (self.visa, self.is_visa_hidden, self.stay) = (found.visa, found.is_visa_hidden, found.stay);
-        self.flags.extend(found.flags);
-        found.records
-    }
-
     /// The ids of the visa and the I-94s that are shown.
     pub(super) fn shown_ids(&self) -> Vec<RecordId> {
         shown_ids(self.visa.as_ref(), self.stay.as_ref())
@@ -44,7 +30,7 @@ impl Evidence {
 
     /// Its row in an event, unless there is nothing to keep.
     pub(super) fn kept(&self, member: usize) -> Option<Inspected> {
-        let Self { chip, seals, visa, is_visa_hidden, stay, flags: _ } = self;
+        let Self { chip, seals, visa, is_visa_hidden, stay } = self;
         if chip.is_none() && seals.is_empty() && visa.is_none() && stay.is_none() {
             return None;
         }
@@ -64,11 +50,6 @@ impl Evidence {
         let message::TravellerAnswer { chip, seals, visa, stay, .. } =
             message::TravellerAnswer::decode(row.standing.as_deref()?).ok()?;
         let (member, is_visa_hidden) = ((row.hits & !HIDDEN_VISA).checked_sub(FIRST_ROW)?, row.hits & HIDDEN_VISA != 0);
-        Some((member, Self { chip, seals, visa, is_visa_hidden, stay, flags: BTreeSet::new() }))
+        Some((member, Self { chip, seals, visa, is_visa_hidden, stay }))
     }
-}
-
-/// The flags of a party's evidence, each with its traveller's position.
-pub(super) fn evidence_flags(members: &[LookedUp]) -> impl Iterator<Item = (u16, Flag)> {
-    (1_u16..).zip(members).flat_map(|(place, found)| found.evidence.flags.iter().map(move |flag| (place, *flag)))
 }

@@ -94,6 +94,13 @@ pub(super) fn traveller(
     Ok(presented.into())
 }
 
+/// What a party travels in. Either may be empty.
+#[derive(Clone, Copy)]
+pub(super) struct Vehicle<'a> {
+    pub plate: &'a str,
+    pub conveyance: &'a str,
+}
+
 /// The travellers who cross together, and their vehicle.
 pub struct Party {
     pub travellers: Vec<QueryInput>,

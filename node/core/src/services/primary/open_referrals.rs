@@ -168,7 +168,7 @@ impl PrimaryService {
         let mut crossing = referral.crossing.clone().without_enhanced_document();
         if let Some(DocumentUsed { number, .. }) = &crossing.document
             && (ssn::guarded(number) != *number
-                || self.inspector.is_enhanced_within(reach, &IssuerRecords::new(), number).await.unwrap_or(true))
+                || self.inspector.rounds.is_enhanced_within(reach, &IssuerRecords::new(), number).await.unwrap_or(true))
         {
             crossing.document = None;
         }

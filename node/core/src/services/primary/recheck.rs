@@ -1,17 +1,25 @@
-//! Repeats the check of a party's crossings, visas and stays that a lane could not complete (decision 140).
+//! Repeats the checks that a lane could not complete (decision 140).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::audit::event::EventKind;
+use model::base::time::UnixMillis;
 use model::records::crossing::Direction;
-use model::screening::verdict::{Flag, history_flags};
+use model::screening::verdict::Flag;
 
 use crate::gate::Recheck;
+use crate::gate::cut::Visibility;
 use crate::runtime::error::ApiError;
 use crate::services::audit_events::answer::AuditedAnswer;
-use crate::services::primary::answer::{HISTORY_CHECK, LookedUp, WITH_ENHANCED};
+use crate::services::documents::is_reported;
+use crate::services::primary::answer::{HISTORY_CHECK, ISSUER_CHECK, ISSUER_UNCHECKED, WITH_ENHANCED};
+use crate::services::primary::checks::report::Gap;
+use crate::services::primary::checks::{Inspection, Stage};
 use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::Party;
+use crate::services::primary::reconstruct::standing_of;
+use crate::services::search::input::QueryInput;
 use crate::services::stays::Occasion;
 use crate::services::verdict::Flags;
 
@@ -42,45 +50,90 @@ impl AuditedAnswer<'_> {
 impl Inspector {
     /// The flags that an inspection would have had at its time, with all records of level 1, and did not have.
     pub async fn missed_history(&self, given: &AuditedAnswer<'_>) -> Result<MissedHistory, ApiError> {
-        let Some(party) = self.party_of_event(given) else { return Ok(MissedHistory::default()) };
+        let Some(party) = Party::of_event(given, &self.tables) else { return Ok(MissedHistory::default()) };
         let recheck = Recheck { sees_enhanced_documents: given.term(HISTORY_CHECK) == Some(WITH_ENHANCED) };
         let lane = &self.gate.admit_recheck(given.header, recheck, DEADLINE)?;
         let reach = self.shards.reach(lane, DEADLINE)?;
-        let (round, histories) = Box::pin(self.party_history_with(lane, reach, (&party, false), &party.visas)).await;
-        let (mut missed, mut members) = (MissedHistory { flags: Vec::new(), has_gap: histories.has_gap() }, Vec::new());
-        for (traveller, mut crossings) in party.travellers.iter().zip(histories.crossings) {
-            // By another node's clock, the decision on this encounter can be older than its inspection.
-            crossings.iter_mut().for_each(|all| all.retain(|seen| seen.crossing.encounter != lane.request));
-            let standing = self.document_status(lane, &round, &traveller.presented, &[]);
-            missed.has_gap |= standing.is_err();
-            members.push(LookedUp { standing: standing.ok().flatten(), crossings, ..LookedUp::default() });
-        }
+        let mut round = Box::pin(self.rounds.read(lane, reach, &party, false)).await;
+        // By another node's clock, the decision on this encounter can be older than its inspection.
+        round.crossings.iter_mut().flatten().for_each(|all| all.retain(|seen| seen.crossing.encounter != lane.request));
         let direction = given.term("direction").and_then(Direction::from_code).unwrap_or(Direction::Inbound);
-        let occasion = Occasion { encounter: lane.request, direction };
-        let stays = Box::pin(self.party_stays(lane, &round, (&party, &members), occasion)).await;
-        let told = Flags::from_terms(&given.payload.terms).raised;
-        for ((place, member), stay) in (0_u16..).zip(&members).zip(stays) {
-            let crossings = member.crossings.iter().flatten().map(|seen| (seen.header.created.at, &seen.crossing));
-            let crossings = Vec::from_iter(crossings);
-            let mut flags = history_flags(&crossings, self.history_time(lane.at, &crossings));
-            flags.extend(stay.flags.into_iter().filter(|flag| !(stay.is_visa_hidden && is_about_visa(*flag))));
-            missed.has_gap |= stay.has_failed;
-            let told = BTreeSet::from_iter(told.iter().filter(|(whom, _)| *whom == place + 1).map(|(_, flag)| *flag));
-            missed.flags.extend(flags.into_iter().filter(|flag| is_news(*flag, &told)).map(|flag| (place, flag)));
+        let inspection = Inspection {
+            admitted: lane,
+            stage: Stage::Recheck,
+            occasion: Occasion { encounter: lane.request, direction },
+            party: &party,
+            round: &round,
+            search: None,
+            scans: &[],
+        };
+        let (report, _) = Box::pin(self.checks.run(&inspection)).await;
+
+        let (told, mut flags) = (Flags::from_terms(&given.payload.terms).raised, Vec::new());
+        for &(whom, flag) in &report.flags.raised {
+            if !report.gaps.contains(&Gap::Flagged(flag)) && is_news(whom, flag, &told) {
+                flags.extend(whom.checked_sub(1).map(|place| (place, flag)));
+            }
         }
-        Ok(missed)
+        Ok(MissedHistory { flags, has_gap: report.needs_recheck() || report.gaps.contains(&Gap::Document) })
+    }
+
+    /// The queries of an inspection: each traveller, then the vehicle.
+    pub fn lane_queries_of(&self, given: &AuditedAnswer<'_>) -> Option<Vec<QueryInput>> {
+        let Party { travellers, vehicle, .. } = Party::of_event(given, &self.tables)?;
+        Some(travellers.into_iter().chain(vehicle).collect())
+    }
+
+    /// The travellers of an inspection whose document is now reported although the lane was not told, each with its
+    /// status. An issuer record that the lane could not read also counts if it had expired or names another holder.
+    pub async fn reported_since(
+        &self,
+        given: &AuditedAnswer<'_>,
+        visibility: &Visibility,
+    ) -> Result<Vec<(u16, String)>, ApiError> {
+        let Some((kept, Party { travellers, .. })) =
+            given.payload.inspected.as_ref().zip(Party::of_event(given, &self.tables))
+        else {
+            return Ok(Vec::new());
+        };
+        let mut reported = Vec::new();
+        let saw_enhanced = given.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
+        for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
+            let then = standing_of(kept)?.unwrap_or_default();
+            // For a document restricted to primary, reveal no more than that lane saw (R19).
+            let with_enhanced = saw_enhanced || !then.kind.is_empty();
+            if is_reported(&then) {
+                continue;
+            }
+            let mut finding = None;
+            for (index, shown) in traveller.presented.documents.iter().enumerate() {
+                let now = self
+                    .checks
+                    .documents
+                    .lookup
+                    .document_standing_now((visibility, with_enhanced), shown, UnixMillis(given.header.at_ms))
+                    .await?;
+                let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
+                if is_reported(&now) {
+                    finding = Some(now.state);
+                    break;
+                } else if was_unchecked && now.holder_differs {
+                    finding = Some("holder-mismatch".to_string());
+                } else if was_unchecked && now.state == "expired" && !traveller.presented.expired {
+                    finding = Some(now.state);
+                }
+            }
+            if model::base::known_bugs::injected("late-check-skips-lost-and-revoked") {
+                finding.take_if(|state| ["lost", "revoked"].contains(&state.as_str()));
+            }
+            reported.extend(finding.map(|state| (place, state)));
+        }
+        Ok(reported)
     }
 }
 
-fn is_about_visa(flag: Flag) -> bool {
-    flag.code().starts_with("visa-")
-}
-
-fn is_news(flag: Flag, told: &BTreeSet<Flag>) -> bool {
-    match flag {
-        Flag::StayUnchecked => false,
-        // A departure since has ended the overstay that the lane showed.
-        Flag::EarlierOverstay if told.contains(&Flag::OpenOverstay) => false,
-        _ => !told.contains(&flag),
-    }
+fn is_news(whom: u16, flag: Flag, told: &BTreeSet<(u16, Flag)>) -> bool {
+    // A departure since has ended the overstay that the lane showed.
+    let has_ended = flag == Flag::EarlierOverstay && told.contains(&(whom, Flag::OpenOverstay));
+    !has_ended && !told.contains(&(whom, flag))
 }

@@ -11,21 +11,22 @@ use model::screening::screen::Hit;
 use prost::Message;
 use proto::v1 as message;
 
-use crate::gate::cut::Visibility;
 use crate::gate::{Admitted, PRIMARY};
+use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
 use crate::services::audit_events::answer::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
-use crate::services::documents::is_reported;
-use crate::services::primary::answer::{
-    ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, WITH_ENHANCED, answer_of, lacked_history,
-};
+use crate::services::audit_events::visibility::AuditRedactor;
+use crate::services::crossings::CrossingReader;
+use crate::services::manifests::ManifestReader;
+use crate::services::primary::answer::{LookedUp, answer_of, lacked_history};
+use crate::services::primary::checks::report::{Gap, Report};
 use crate::services::primary::evidence::Evidence;
-use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::primary::queries::record_of;
 use crate::services::primary::scans::AlsoShown;
 use crate::services::reading::audit_reference;
-use crate::services::search::input::QueryInput;
+use crate::services::search::Searcher;
+use crate::services::shards::Shards;
 use crate::services::verdict::Flags;
 
 const INCOMPLETE: &str = "its event lacks part of the query or its lookups";
@@ -63,7 +64,37 @@ impl LookedUp {
     }
 }
 
-impl Inspector {
+impl Party {
+    /// The travellers and vehicle as they were read. None if a number was masked in the event.
+    pub(super) fn of_event(
+        AuditedAnswer { header, payload }: &AuditedAnswer<'_>,
+        tables: &search::Tables,
+    ) -> Option<Self> {
+        let (message::QueryRecord { mut travellers, plate, .. }, at) =
+            (record_of(header, payload), UnixMillis(header.at_ms));
+        travellers.iter_mut().for_each(|one| one.mrz = model::identity::licence::as_then_read(&one.mrz));
+        let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
+        let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
+        let is_masked = travellers.iter().any(|one| model::identity::ssn::is_masked(&one.document));
+        let request = message::InspectRequest { travellers, plate, rfid, conveyance, ..Default::default() };
+        let mut party = Self::read(&request, at, tables).ok().filter(|_| !is_masked)?;
+        party.also_screen(AlsoShown::from_terms(&payload.terms), at, tables);
+        Some(party)
+    }
+}
+
+/// Rebuilds the answers of inspections for auditors.
+pub struct InspectionRebuilder {
+    pub(crate) store: Arc<dyn RecordStore>,
+    pub(crate) tables: Arc<search::Tables>,
+    pub(crate) shards: Arc<Shards>,
+    pub(crate) searcher: Arc<Searcher>,
+    pub(crate) crossings: Arc<CrossingReader>,
+    pub(crate) manifests: Arc<ManifestReader>,
+    pub(crate) redactor: Arc<AuditRedactor>,
+}
+
+impl InspectionRebuilder {
     /// Rebuilds the whole answer or nothing, because a missing ground would change the advice.
     pub(crate) async fn rebuild_inspection(
         &self,
@@ -78,9 +109,11 @@ impl Inspector {
             return Ok(RebuiltAnswer::nothing(NOT_THERE));
         }
         let version = payload.policies.unwrap_or_default();
-        let (Some(party), Some(kept), Some(policies)) =
-            (self.party_of_event(given), &payload.inspected, self.searcher.policies_of_event(reader, version).await?)
-        else {
+        let (Some(party), Some(kept), Some(policies)) = (
+            Party::of_event(given, &self.tables),
+            &payload.inspected,
+            self.searcher.policies_of_event(reader, version).await?,
+        ) else {
             return Ok(RebuiltAnswer::nothing(INCOMPLETE));
         };
         let (kept, evidence) = Evidence::split(kept);
@@ -94,7 +127,7 @@ impl Inspector {
             let hits = self.searcher.recompute_hits(reader, question, &own).await?.hits;
             let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
             let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
-            let Some(mut of_one) = self.rebuild_lookups(reader, (kept, UnixMillis(header.at_ms)), hits).await? else {
+            let Some(mut of_one) = self.rebuild_lookups(reader, kept, UnixMillis(header.at_ms), hits).await? else {
                 return Ok(RebuiltAnswer::nothing(NOT_THERE));
             };
             of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
@@ -139,8 +172,9 @@ impl Inspector {
         let results = payload.results.iter().cloned().chain(told).collect();
         let partial = self.shards.was_partial(payload)?;
         let instructions = self.searcher.instructions(looked_up.iter().flat_map(|found| &found.hits));
-        let known = (&Flags::from_terms(&payload.terms), &instructions);
-        let mut answer = answer_of(RequestId(header.id), (&party, looked_up), known, partial, payload).body;
+        let gaps = Vec::from_iter(partial.then_some(Gap::Lookouts));
+        let report = Report { members: looked_up, flags: Flags::from_terms(&payload.terms), gaps, ..Report::default() };
+        let mut answer = answer_of(RequestId(header.id), &party, report, &instructions, payload).body;
         // Earlier releases answered without verdicts.
         let mut earlier = message::InspectResponse { verdict: None, ..answer.clone() };
         earlier.travellers.iter_mut().for_each(|traveller| traveller.verdict = None);
@@ -157,70 +191,6 @@ impl Inspector {
             results,
             ..RebuiltAnswer::new(compared)
         })
-    }
-
-    /// The queries of an inspection: each traveller, then the vehicle.
-    pub fn lane_queries_of(&self, given: &AuditedAnswer<'_>) -> Option<Vec<QueryInput>> {
-        let Party { travellers, vehicle, .. } = self.party_of_event(given)?;
-        Some(travellers.into_iter().chain(vehicle).collect())
-    }
-
-    /// The travellers of an inspection whose document is now reported although the lane was not told, each with its
-    /// status. An issuer record that the lane could not read also counts if it had expired or names another holder.
-    pub async fn reported_since(
-        &self,
-        given: &AuditedAnswer<'_>,
-        visibility: &Visibility,
-    ) -> Result<Vec<(u16, String)>, ApiError> {
-        let Some((kept, Party { travellers, .. })) = given.payload.inspected.as_ref().zip(self.party_of_event(given))
-        else {
-            return Ok(Vec::new());
-        };
-        let mut reported = Vec::new();
-        let saw_enhanced = given.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
-        for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
-            let then = standing_of(kept)?.unwrap_or_default();
-            // For a document restricted to primary, reveal no more than that lane saw (R19).
-            let with_enhanced = saw_enhanced || !then.kind.is_empty();
-            if is_reported(&then) {
-                continue;
-            }
-            let mut finding = None;
-            for (index, shown) in traveller.presented.documents.iter().enumerate() {
-                let now = self
-                    .documents
-                    .document_standing_now((visibility, with_enhanced), shown, UnixMillis(given.header.at_ms))
-                    .await?;
-                let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
-                if is_reported(&now) {
-                    finding = Some(now.state);
-                    break;
-                } else if was_unchecked && now.holder_differs {
-                    finding = Some("holder-mismatch".to_string());
-                } else if was_unchecked && now.state == "expired" && !traveller.presented.expired {
-                    finding = Some(now.state);
-                }
-            }
-            if model::base::known_bugs::injected("late-check-skips-lost-and-revoked") {
-                finding.take_if(|state| ["lost", "revoked"].contains(&state.as_str()));
-            }
-            reported.extend(finding.map(|state| (place, state)));
-        }
-        Ok(reported)
-    }
-
-    /// The travellers and vehicle as they were read. None if a number was masked in the event.
-    pub(super) fn party_of_event(&self, AuditedAnswer { header, payload }: &AuditedAnswer<'_>) -> Option<Party> {
-        let (message::QueryRecord { mut travellers, plate, .. }, at) =
-            (record_of(header, payload), UnixMillis(header.at_ms));
-        travellers.iter_mut().for_each(|one| one.mrz = model::identity::licence::as_then_read(&one.mrz));
-        let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
-        let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
-        let is_masked = travellers.iter().any(|one| model::identity::ssn::is_masked(&one.document));
-        let request = message::InspectRequest { travellers, plate, rfid, conveyance, ..Default::default() };
-        let mut party = Party::read(&request, at, &self.tables).ok().filter(|_| !is_masked)?;
-        party.also_screen(AlsoShown::from_terms(&payload.terms), at, &self.tables);
-        Some(party)
     }
 
     /// The document status that an event keeps, if there is one that the reader may see.
@@ -244,7 +214,8 @@ impl Inspector {
     async fn rebuild_lookups(
         &self,
         reader: &Admitted,
-        (kept, at): (&Inspected, UnixMillis),
+        kept: &Inspected,
+        at: UnixMillis,
         hits: Vec<Hit>,
     ) -> Result<Option<LookedUp>, ApiError> {
         let (standing, ids) = (self.rebuild_document_status(reader, kept).await?, &kept.crossings);
@@ -267,7 +238,7 @@ impl Inspector {
     }
 }
 
-fn standing_of(kept: &Inspected) -> Result<Option<message::DocumentStanding>, ApiError> {
+pub(super) fn standing_of(kept: &Inspected) -> Result<Option<message::DocumentStanding>, ApiError> {
     let standing = kept.standing.as_deref().map(message::DocumentStanding::decode).transpose();
     standing.map_err(|error| ApiError::Internal(format!("an event's document: {error}")))
 }

@@ -15,9 +15,10 @@ use proto::v1 as message;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::partners::encounter::PartnerFindings;
+use crate::services::primary::checks::chips::recall::Mark;
 use crate::services::primary::inspect::Inspector;
+use crate::services::primary::lane::Vehicle;
 use crate::services::primary::party_screening::ScreenedMember;
-use crate::services::primary::recall::Mark;
 use crate::services::stays::Occasion;
 
 const PARTNER_HIT: &str = "A partner has a matching record";
@@ -158,7 +159,7 @@ impl Inspector {
 
     /// What partners have answered about a party. With `ask`, those that failed or were never asked are asked.
     pub async fn partners_on(&self, admitted: &Admitted, party: &Referred, ask: bool) -> PartyFindings {
-        let found = Box::pin(self.consultations.partner_findings(
+        let found = Box::pin(self.checks.partners.consultations.partner_findings(
             admitted,
             party.encounter,
             &party.travellers,
@@ -170,11 +171,11 @@ impl Inspector {
 
     /// The lookouts and partners' answers on a party. A failure is marked in the findings.
     pub async fn screen_referred(&self, admitted: &Admitted, party: &Referred) -> PartyFindings {
-        let vehicle = (party.plate.as_str(), party.conveyance.as_str());
+        let vehicle = Vehicle { plate: &party.plate, conveyance: &party.conveyance };
         let occasion = Occasion { encounter: party.encounter, direction: party.direction };
         let Ok(screened) = Box::pin(self.screen_party(admitted, occasion, &party.travellers, vehicle)).await else {
             let mut findings = self.partners_on(admitted, party, false).await;
-            if self.mark_of(party.encounter) == Some(Mark::Referred) {
+            if self.checks.chips.mark_of(party.encounter) == Some(Mark::Referred) {
                 let codes = [Flag::ScanReferred.to_string()];
                 findings.travellers.iter_mut().for_each(|it| it.reason = with_scans(&it.reason, &codes));
             }

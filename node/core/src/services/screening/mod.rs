@@ -36,7 +36,7 @@ use crate::screening::question::Rules;
 use crate::services::documents::DocumentLookup;
 use crate::services::monitoring::Metrics;
 use crate::services::partners::consult::Consultations;
-use crate::services::primary::inspect::Inspector;
+use crate::services::primary::checks::documents::DocumentCheck;
 use crate::services::reading::RecordReader;
 use crate::services::requests::shown::Fetched;
 use crate::services::requests::terms::AuditTerms;
@@ -74,7 +74,7 @@ pub struct ScreeningService {
     pub(crate) documents: Arc<DocumentLookup>,
     pub(crate) consultations: Arc<Consultations>,
     pub(crate) searcher: Arc<Searcher>,
-    pub(crate) inspector: Arc<Inspector>,
+    pub(crate) document_check: Arc<DocumentCheck>,
     pub(crate) known_sources: Arc<known_sources::KnownSources>,
 }
 
@@ -162,7 +162,7 @@ impl ScreeningService {
         let requested = notices::requested(admitted, &hits, at_the_lane);
         let (mut standing, mut fetched, mut is_standing_unknown) = (reported, Fetched::new(), false);
         if standing.is_none() && !input.presented.documents.is_empty() {
-            (standing, fetched) = Box::pin(self.inspector.standing_for_query(admitted, input, &read)).await?;
+            (standing, fetched) = Box::pin(self.document_check.standing_for_query(admitted, input, &read)).await?;
             is_standing_unknown = standing.is_none();
             standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         }

@@ -27,8 +27,9 @@ use crate::screening::question::{Rules, ScreeningQuery};
 use crate::screening::replica::{Replica, ask_together};
 use crate::services::documents::is_reported;
 use crate::services::primary::answer::{LookedUp, answer_of};
+use crate::services::primary::checks::report::Report;
 use crate::services::primary::lane::Party;
-use crate::services::verdict::{Flags, Instructions};
+use crate::services::verdict::Instructions;
 
 /// The time limit of one search.
 const SEARCH_MAX: Duration = Duration::from_secs(4);
@@ -248,7 +249,7 @@ impl<'a> Lane<'a> {
 
 /// Whether a lane refers a party of one for what was found.
 fn refers(party: &Party, found: LookedUp) -> bool {
-    let (nothing_else, payload) = ((&Flags::default(), &Instructions::default()), EventPayload::default());
-    answer_of(RequestId::default(), (party, vec![found]), nothing_else, false, &payload).body.advice
+    let report = Report { members: vec![found], ..Report::default() };
+    answer_of(RequestId::default(), party, report, &Instructions::default(), &EventPayload::default()).body.advice
         == Advice::Refer.code()
 }

@@ -23,7 +23,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::audit_events::answer::AuditedAnswer;
 use crate::services::offline::query_log;
-use crate::services::primary::inspect::Inspector;
+use crate::services::primary::checks::chips::ChipCheck;
 use crate::services::primary::lane::Party;
 use crate::services::primary::scans::AlsoShown;
 use crate::services::shards::log_reads::{LogPage, LogPeriod, Order};
@@ -31,7 +31,7 @@ use crate::services::shards::reach::LANE_WAIT;
 use crate::services::verdict::Flags;
 
 /// The audit term by which an examination's event is found. Its value is the encounter.
-pub(super) const EXAMINATION: &str = "examination";
+pub(crate) const EXAMINATION: &str = "examination";
 
 const UNREAD: &str = "what the lane found about chips, seals and visas could not be read";
 const EXAMINATIONS_MAX: usize = 2_048;
@@ -42,7 +42,7 @@ const CLOCK_SLACK_MS: u64 = 60 * 60 * 1_000;
 
 /// What an encounter's id says about its scans.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mark {
+pub(crate) enum Mark {
     /// They added a doubt, a second identity or a visa.
     Noted = 1,
     /// A chip or a seal referred somebody.
@@ -51,7 +51,7 @@ pub(super) enum Mark {
 
 /// What the scans added for one traveller.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Noted {
+pub(crate) struct Noted {
     number: Option<String>,
     person: Option<(String, Option<BirthDate>)>,
     also_shown: AlsoShown,
@@ -91,7 +91,7 @@ impl RecentExaminations {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn remember(&self, encounter: RequestId, travellers: Vec<Noted>) {
+    pub(crate) fn remember(&self, encounter: RequestId, travellers: Vec<Noted>) {
         let mut all = self.lock();
         all.insert(encounter, travellers);
         if all.len() > EXAMINATIONS_MAX {
@@ -119,22 +119,22 @@ fn assigned(examined: &[Noted], mut now: Vec<Noted>) -> Vec<Noted> {
     now
 }
 
-impl Inspector {
+impl ChipCheck {
     /// An id with a mark that only the cluster can read.
-    pub(super) fn marked(&self, mut id: RequestId, mark: Mark) -> RequestId {
+    pub(crate) fn marked(&self, mut id: RequestId, mark: Mark) -> RequestId {
         let text = [&b"examination "[..], &[mark as u8], &id.0[..DRAWN_BYTES]].concat();
         let token = self.records.keys().ring().position(&text);
         id.0[DRAWN_BYTES..].copy_from_slice(&token.0[DRAWN_BYTES..]);
         id
     }
 
-    pub(super) fn mark_of(&self, encounter: RequestId) -> Option<Mark> {
+    pub(crate) fn mark_of(&self, encounter: RequestId) -> Option<Mark> {
         [Mark::Referred, Mark::Noted].into_iter().find(|mark| self.marked(encounter, *mark) == encounter)
     }
 
     /// Adds to a party's searches what it also showed at the lane, and returns each traveller's flags. If the event
     /// cannot be read, nobody is clear.
-    pub(super) async fn recall(&self, admitted: &Admitted, encounter: RequestId, party: &mut Party) -> Vec<Vec<Flag>> {
+    pub(crate) async fn recall(&self, admitted: &Admitted, encounter: RequestId, party: &mut Party) -> Vec<Vec<Flag>> {
         let Some(mark) = self.mark_of(encounter) else { return Vec::new() };
         let mut examined = self.examinations.lock().get(&encounter).cloned();
         if examined.is_none() {
@@ -193,12 +193,12 @@ impl Inspector {
         // Later events also have the token if somebody searched for the id.
         let page = LogPage { ways: vec![FoundBy::Token(token)], range, order: Order::OldestFirst, limit: 16 };
         for (index, stored) in query_log(log, is_alone, page).await?.rows {
-            let (leaf, Some(payload)) = self.redactor.reader.decrypt_event(index, &stored)? else { continue };
+            let (leaf, Some(payload)) = self.reader.decrypt_event(index, &stored)? else { continue };
             let header = &leaf.header;
             if (header.id, header.kind(), header.verdict())
                 == (encounter.0, Some(EventKind::Inspect), Some(Verdict::Answered))
             {
-                let party = self.party_of_event(&AuditedAnswer { header, payload: &payload });
+                let party = Party::of_event(&AuditedAnswer { header, payload: &payload }, &self.tables);
                 return Ok(party.map(|party| noted_in(party, &Flags::from_terms(&payload.terms))));
             }
         }

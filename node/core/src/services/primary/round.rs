@@ -2,38 +2,41 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use futures_util::future::join_all;
+use model::base::ids::RecordId;
 use model::base::limits::{CROSSINGS_AT_THE_LANE_MAX, LIST_LOOKED_AT_MAX};
 use model::base::time::UnixMillis;
 use model::cluster::time::Hold;
 use model::identity::licence::LicenceKind;
 use model::records::crossing::Wanted;
 use model::records::labels::Label;
-use model::records::travel_document::ShownDocument;
+use model::records::record::StoredRecord;
 use model::screening::verdict::history_flags;
 use model::storage::pointers::Sight;
 use model::storage::view::Timed;
+use raft::groups::Groups;
 use raft::routing::Share;
 use search::presented::Presented;
 use tokio::time::{Instant, sleep_until};
 
 use crate::gate::Admitted;
-use crate::records::CROSSINGS;
 use crate::records::lane_lists::{List, Listed, may_be_current};
+use crate::records::{CROSSINGS, Records};
 use crate::runtime::error::ApiError;
-use crate::services::crossings::VisibleCrossing;
 use crate::services::crossings::sight::{FILTER_TICK, has_dataset, sight_of};
-use crate::services::documents::IssuerRecords;
-use crate::services::manifests::lane::{Entries, FURTHER_READ, FURTHER_ROUNDS_MAX, name_gap};
+use crate::services::crossings::{CrossingReader, VisibleCrossing};
+use crate::services::documents::{DocumentLookup, IssuerRecords};
+use crate::services::manifests::ManifestReader;
+use crate::services::manifests::lane::{Entries, FURTHER_READ, FURTHER_ROUNDS_MAX, SOME_ENTRIES};
+use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
-use crate::services::primary::answer::LookedUp;
 use crate::services::primary::crossings::before;
-use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane::Party;
 use crate::services::requests::{TICK, tick_after};
 use crate::services::shards::reach::{Reach, out_of_reach};
-use crate::services::stays::{AtTheLane, Occasion, StayRows, TravellerStay};
+use crate::services::stays::{StayReader, StayRows};
 
 /// The most records that a further round reads of a list.
 const FURTHER_MAX: usize = 160;
@@ -47,19 +50,21 @@ pub struct Round {
     pub manifests: Vec<Option<Entries>>,
     /// One for each traveller.
     pub stays: Vec<StayRows>,
-}
-
-/// A party's history.
-pub struct Histories {
     /// For each traveller, then for the vehicle. None if it could not be read, and the lane must retry.
     pub crossings: Vec<Option<Vec<VisibleCrossing>>>,
     /// What the answer names as missing.
     pub missing: Vec<String>,
 }
 
-impl Histories {
+impl Round {
     pub fn has_gap(&self) -> bool {
         !self.missing.is_empty() || self.crossings.iter().any(Option::is_none)
+    }
+
+    /// The crossings and issuer records, which an answer may show.
+    pub(super) fn into_records(self) -> impl Iterator<Item = (RecordId, Option<StoredRecord>)> {
+        let crossings = self.crossings.into_iter().flatten().flatten().map(|seen| (seen.header.id, Some(seen.stored)));
+        crossings.chain(self.documents.into_records().map(|record| (record.header.id, Some(record))))
     }
 }
 
@@ -115,6 +120,13 @@ fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
     all.into_iter().filter_map(|it| it.documents.first()).map(|shown| shown.number.as_str()).collect()
 }
 
+/// How lists are read; see [`Reading`].
+struct Scope<'a> {
+    at: UnixMillis,
+    sight: Option<&'a Sight>,
+    asks_all: bool,
+}
+
 /// The caller who reads a party's crossings.
 #[derive(Clone, Copy)]
 struct Reader<'a> {
@@ -123,26 +135,44 @@ struct Reader<'a> {
     sight: Option<&'a Sight>,
 }
 
-impl Inspector {
-    /// The reference time for recent crossings. An unconfirmed clock jump must not make a refusal or referral look old.
-    pub(super) fn history_time<T>(&self, now: UnixMillis, crossings: &[T]) -> UnixMillis {
-        match (!crossings.is_empty()).then(|| self.groups.time_hold()) {
-            Some(Ok(Some(Hold::Unconfirmed(marked)))) => now.min(marked),
-            _ => now,
-        }
+/// The reference time for recent crossings. An unconfirmed clock jump must not make a refusal or referral look old.
+pub(super) fn history_time<T>(groups: &Groups, now: UnixMillis, crossings: &[T]) -> UnixMillis {
+    match (!crossings.is_empty()).then(|| groups.time_hold()) {
+        Some(Ok(Some(Hold::Unconfirmed(marked)))) => now.min(marked),
+        _ => now,
     }
+}
 
+/// Reads what all checks need of a party in one round to the groups.
+pub struct RoundReader {
+    pub(crate) groups: Groups,
+    pub(crate) records: Records,
+    pub(crate) documents: Arc<DocumentLookup>,
+    pub(crate) crossings: Arc<CrossingReader>,
+    pub(crate) manifests: Arc<ManifestReader>,
+    pub(crate) stays: Arc<StayReader>,
+    pub(crate) pointers: Arc<Pointers>,
+}
+
+impl RoundReader {
     /// The issuer records of documents outside an inspection.
-    pub(super) async fn fetch_round(&self, admitted: &Admitted, reach: Reach, all: Vec<&Presented>) -> Round {
+    pub(super) async fn read_documents(&self, admitted: &Admitted, reach: Reach, all: Vec<&Presented>) -> Round {
         let sight = (reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted)).then(Sight::default);
         let asks_all = sight.is_some() && !admitted.visibility.at_the_lane();
-        self.read_lists((admitted.at, sight.as_ref(), asks_all), reach, &mut Vec::new(), numbers_of(all)).await.0
+        self.read_lists(
+            Scope { at: admitted.at, sight: sight.as_ref(), asks_all },
+            reach,
+            &mut Vec::new(),
+            numbers_of(all),
+        )
+        .await
+        .0
     }
 
     /// Reads lists, and the issuer records with some numbers that this node may lack.
     async fn read_lists(
         &self,
-        (at, sight, asks_all): (UnixMillis, Option<&Sight>, bool),
+        Scope { at, sight, asks_all }: Scope<'_>,
         mut reach: Reach,
         lists: &mut Vec<List>,
         mut numbers: Vec<&str>,
@@ -164,52 +194,24 @@ impl Inspector {
             by_number: numbers.into_iter().zip(listed.drain(count..).map(|it| it.records)).collect(),
             may_lag: true,
         };
-        (Round { reach, documents, manifests: Vec::new(), stays: Vec::new() }, listed)
-    }
-
-    /// The visa and stays of each traveller. `members` must have their crossings and their document's status.
-    pub(super) async fn party_stays(
-        &self,
-        admitted: &Admitted,
-        round: &Round,
-        (party, members): (&Party, &[LookedUp]),
-        occasion: Occasion,
-    ) -> Vec<TravellerStay> {
-        let (mut all, mut places, mut checks) = (Vec::new(), Vec::new(), Vec::new());
-        for ((input, found), rows) in party.travellers.iter().zip(members).zip(&round.stays) {
-            let traveller = AtTheLane {
-                presented: &input.presented,
-                standing: found.standing.as_ref(),
-                crossings: found.crossings.as_deref().unwrap_or_default(),
-                rows,
-                reach: &round.reach,
-                documents: &round.documents,
-                occasion,
-            };
-            let plain = self.stays.without_reading(admitted, traveller);
-            if plain.is_none() {
-                places.push(all.len());
-                checks.push(Box::pin(self.stays.check(admitted, traveller)));
-            }
-            all.push(plain.unwrap_or_default());
-        }
-        for (place, checked) in places.into_iter().zip(join_all(checks).await) {
-            all[place] = checked;
-        }
-        all
+        (
+            Round {
+                reach,
+                documents,
+                manifests: Vec::new(),
+                stays: Vec::new(),
+                crossings: Vec::new(),
+                missing: Vec::new(),
+            },
+            listed,
+        )
     }
 
     /// The newest visible crossings of a party, whose travellers may each show a visa beside their document.
     ///
     /// Crossings that are hidden from the caller must not show in the time taken or in what is missing. So the groups
     /// filter records and pointers by the caller's sight, and the result is held until the next tick.
-    pub(super) async fn party_history_with(
-        &self,
-        admitted: &Admitted,
-        reach: Reach,
-        (party, with_manifests): (&Party, bool),
-        visas: &[Option<ShownDocument>],
-    ) -> (Round, Histories) {
+    pub(super) async fn read(&self, admitted: &Admitted, reach: Reach, party: &Party, with_manifests: bool) -> Round {
         let (begun, ring) = (Instant::now(), self.records.keys().ring());
         let with_enhanced = self.crossings.sees_enhanced_documents(admitted);
         let sight = sight_of(admitted, with_enhanced);
@@ -244,14 +246,15 @@ impl Inspector {
             let list = has_level.then(|| self.stays.lane_list(admitted, &input.presented)).flatten();
             has_stay_list.push(list.is_some());
             lists.extend(list);
-            stays.push(StayRows { visa: visas.get(place).cloned().flatten(), ..StayRows::default() });
+            stays.push(StayRows { visa: party.visas.get(place).cloned().flatten(), ..StayRows::default() });
         }
         let mut numbers = numbers_of(party.presented());
-        numbers.extend(visas.iter().flatten().map(|visa| visa.number.as_str()));
+        numbers.extend(party.visas.iter().flatten().map(|visa| visa.number.as_str()));
         // A recheck follows the delivery of decisions, whose pointers may not be stored yet.
         let asks_all = admitted.recheck.is_some();
-        let (mut round, mut listed) =
-            self.read_lists((admitted.at, sight.as_ref(), asks_all), reach, &mut lists, numbers).await;
+        let (mut round, mut listed) = self
+            .read_lists(Scope { at: admitted.at, sight: sight.as_ref(), asks_all }, reach, &mut lists, numbers)
+            .await;
         let mut i94s = listed.split_off(manifests).into_iter();
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
             rows.i94s = has_list.then(|| i94s.next()).flatten();
@@ -266,8 +269,7 @@ impl Inspector {
             // A slot that is between two groups was not read, even if the search has found it since.
             let (mut found, mut read) = (Vec::new(), reach.routing.whole().map_err(ApiError::from));
             if listed != Listed::default() {
-                read =
-                    read.and(Box::pin(self.visible_history(reader, &round, (wanted, list, listed), &mut found)).await);
+                read = read.and(Box::pin(self.visible_history(reader, &round, wanted, list, listed, &mut found)).await);
             }
             if let Some(person) = person
                 && let Some((list, listed)) = of_people.next()
@@ -275,8 +277,8 @@ impl Inspector {
             {
                 let mut others = Vec::new();
                 read =
-                    read.and(Box::pin(self.visible_history(reader, &round, (person, list, listed), &mut others)).await);
-                let now = self.history_time(admitted.at, &others);
+                    read.and(Box::pin(self.visible_history(reader, &round, person, list, listed, &mut others)).await);
+                let now = history_time(&self.groups, admitted.at, &others);
                 add_if_flagged(&mut found, &mut others, now);
                 if let Some(rows) = stays.get_mut(crossings.len()) {
                     rows.other_crossings = others;
@@ -293,9 +295,7 @@ impl Inspector {
         }
         // After the crossings, which must not lose their time to a long list of journeys.
         let entries = self.manifest_entries(reader, reach, &lists[histories..manifests], entries).await;
-        if entries.iter().any(|it| !it.is_complete) {
-            name_gap(&mut missing);
-        }
+        missing.extend(entries.iter().any(|it| !it.is_complete).then(|| SOME_ENTRIES.to_string()));
         let mut entries = entries.into_iter();
         round.manifests.extend(has_manifest_list.into_iter().map(|has_list| has_list.then(|| entries.next())?));
         round.stays = stays;
@@ -303,7 +303,7 @@ impl Inspector {
             let _parked = admitted.park();
             sleep_until(tick_after(begun, Instant::now(), tick)).await;
         }
-        (round, Histories { crossings, missing })
+        Round { crossings, missing, ..round }
     }
 
     /// Filters before the limit: if unrelated crossings fill the start of a list, it reads on.
@@ -311,7 +311,9 @@ impl Inspector {
         &self,
         reader: Reader<'_>,
         round: &Round,
-        (wanted, list, mut listed): (&Wanted, &List, Listed),
+        wanted: &Wanted,
+        list: &List,
+        mut listed: Listed,
         found: &mut Vec<VisibleCrossing>,
     ) -> Result<(), ApiError> {
         let Reader { admitted, with_enhanced, .. } = reader;
@@ -400,7 +402,7 @@ impl Inspector {
         reach.missing.first().map_or(Ok(listed.pop().unwrap_or_default()), |group| Err(out_of_reach(*group)))
     }
 
-    /// [`Self::is_primary_only`], asking other nodes only if the documents at hand cannot tell.
+    /// [`DocumentLookup::is_primary_only`], asking other nodes only if the documents at hand cannot tell.
     pub(super) async fn is_enhanced_within(
         &self,
         reach: &Reach,
@@ -415,8 +417,13 @@ impl Inspector {
             return reach.of_all(Box::pin(self.documents.is_primary_only(number))).await;
         }
         let (now, sight, mut lists) = (self.records.keys().now(), Sight::default(), Vec::new());
-        let (round, _) =
-            Box::pin(self.read_lists((now, Some(&sight), false), reach.clone(), &mut lists, vec![number])).await;
+        let (round, _) = Box::pin(self.read_lists(
+            Scope { at: now, sight: Some(&sight), asks_all: false },
+            reach.clone(),
+            &mut lists,
+            vec![number],
+        ))
+        .await;
         self.documents.known_documents(number, None, &round.documents)?.has_enhanced()
     }
 }

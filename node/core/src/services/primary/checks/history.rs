@@ -1,0 +1,84 @@
+//! Checks a party's earlier crossings for recent refusals and open referrals.
+
+use std::sync::Arc;
+
+use futures_util::future::join;
+use model::access::function::Function;
+use model::screening::primary::VEHICLE;
+use model::screening::verdict::history_flags;
+use raft::groups::Groups;
+
+use crate::gate::{Admitted, Gate};
+use crate::services::offline::{OfflineDecisions, Pending, PendingKey};
+use crate::services::primary::checks::report::{Finding, Gap, Report};
+use crate::services::primary::checks::{Check, Inspection, Stage};
+use crate::services::primary::round::{history_time, wanted, wanted_as_person};
+use crate::services::shards::reach::Reach;
+
+/// The port's newest undelivered referrals that an inspection looks at, and as many other decisions.
+const PENDING_MAX: usize = 256;
+
+/// Finds crossings and their flags.
+pub struct HistoryCheck {
+    pub(crate) gate: Arc<Gate>,
+    pub(crate) groups: Groups,
+    pub(crate) pending: Arc<OfflineDecisions>,
+}
+
+#[tonic::async_trait]
+impl Check for HistoryCheck {
+    async fn run(&self, inspection: &Inspection<'_>, _earlier: &Report) -> Vec<(u16, Finding)> {
+        let &Inspection { admitted, stage, occasion, party, round, .. } = inspection;
+        let is_recheck = matches!(stage, Stage::Recheck);
+        let pending = if is_recheck { Vec::new() } else { self.undelivered(admitted, &round.reach).await };
+
+        // An island shows no crossings, even from a whole replica.
+        let has_gap = round.has_gap() || (admitted.on_island && !is_recheck);
+        let gaps = round.missing.iter().cloned().map(Gap::Missing).chain(has_gap.then_some(Gap::History));
+        let mut findings = Vec::from_iter(gaps.map(|gap| (VEHICLE, Finding::Unchecked(gap))));
+        for (query, crossings) in round.crossings.iter().enumerate() {
+            findings.extend(crossings.clone().map(|crossings| (party.whom(query), Finding::Crossings(crossings))));
+        }
+        for ((whom, input), stored) in (1_u16..).zip(&party.travellers).zip(&round.crossings) {
+            let mut crossings = Vec::from_iter(stored.iter().flatten().map(|it| (it.header.created.at, &it.crossing)));
+            // The party's own referral is no earlier one.
+            let is_decided = crossings.iter().any(|(_, crossing)| crossing.encounter == occasion.encounter);
+            if is_decided && matches!(stage, Stage::Decision { .. }) {
+                continue;
+            }
+            let wanted = match pending.is_empty() {
+                true => Vec::new(),
+                false => {
+                    let both = [wanted(&input.presented)].into_iter().chain(wanted_as_person(&input.presented));
+                    Vec::from_iter(both.filter(|it| !it.ways().is_empty()))
+                }
+            };
+            for it in &pending {
+                let own = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
+                crossings.extend(own.map(|(_, crossing)| (it.decided.at, crossing)));
+            }
+            let flags = history_flags(&crossings, history_time(&self.groups, admitted.at, &crossings));
+            findings.extend(flags.into_iter().map(|flag| (whom, Finding::Flag(flag))));
+        }
+        findings
+    }
+}
+
+impl HistoryCheck {
+    /// While the port is offline or a group is down, its undelivered decisions count as history.
+    async fn undelivered(&self, admitted: &Admitted, reach: &Reach) -> Vec<Pending> {
+        let mut pending: Vec<Pending> = Vec::new();
+        if (admitted.on_island || !reach.missing.is_empty())
+            && self.gate.also_as(admitted, Function::CrossingRecord).is_some()
+        {
+            let newest = |refers| {
+                let key = PendingKey::Port { port: &admitted.caller.port, refers };
+                self.pending.pending_decisions((admitted, reach), key, PENDING_MAX)
+            };
+            let (referrals, others) = Box::pin(join(newest(true), newest(false))).await;
+            pending.extend([referrals, others].into_iter().flatten().flat_map(|(decisions, _)| decisions));
+            pending.retain(|it| it.header.agency == admitted.caller.agency.as_str());
+        }
+        pending
+    }
+}

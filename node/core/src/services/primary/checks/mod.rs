@@ -1,0 +1,96 @@
+//! An inspection is a list of checks. The same list runs at the lane, when the officer decides, and in a later recheck.
+
+pub mod chips;
+pub mod documents;
+pub mod history;
+pub mod lookouts;
+pub mod manifests;
+pub mod partners;
+pub mod report;
+pub mod stays;
+
+use std::sync::Arc;
+
+use model::audit::event::{EventHeader, EventKind};
+use model::records::crossing::Mode;
+use proto::v1 as message;
+
+use crate::gate::Admitted;
+use crate::services::primary::authenticity::Checked;
+use crate::services::primary::checks::report::{Finding, Report};
+use crate::services::primary::lane::Party;
+use crate::services::primary::round::Round;
+use crate::services::search::GroupResults;
+use crate::services::stays::Occasion;
+
+/// When a party is checked.
+#[derive(Clone, Copy)]
+pub enum Stage<'a> {
+    /// For the answer to a lane.
+    Lane { request: &'a message::InspectRequest, mode: Mode },
+    /// For a decision and its referral case. `caller` is admitted for that call, not as a lane.
+    Decision { request: &'a message::InspectRequest, caller: &'a Admitted },
+    /// Later, because the lane could not read everything.
+    Recheck,
+}
+
+/// A party, and the one round of reads about it.
+pub struct Inspection<'a> {
+    pub admitted: &'a Admitted,
+    pub stage: Stage<'a>,
+    pub occasion: Occasion,
+    pub party: &'a Party,
+    pub round: &'a Round,
+    /// None in a recheck.
+    pub search: Option<&'a GroupResults>,
+    /// One for each traveller, or empty if nothing was scanned.
+    pub scans: &'a [Checked],
+}
+
+/// One question about a party.
+#[tonic::async_trait]
+trait Check: Sync {
+    /// Returns each finding with the position of its traveller, from 1, or with `VEHICLE`. A check never fails, because
+    /// that would lose the findings of the others: it returns [`Finding::Unchecked`].
+    async fn run(&self, inspection: &Inspection<'_>, earlier: &Report) -> Vec<(u16, Finding)>;
+}
+
+/// Every check, each with its own dependencies.
+pub struct Checks {
+    pub(crate) lookouts: lookouts::LookoutCheck,
+    pub(crate) documents: Arc<documents::DocumentCheck>,
+    pub(crate) chips: chips::ChipCheck,
+    pub(crate) stays: stays::StayCheck,
+    pub(crate) history: history::HistoryCheck,
+    pub(crate) manifests: manifests::ManifestCheck,
+    pub(crate) partners: partners::PartnerCheck,
+}
+
+impl Checks {
+    /// Runs every check. It also returns the header for a lane's audit event, whose duration leaves out the waits for
+    /// undelivered decisions and for partners.
+    pub(super) async fn run(&self, inspection: &Inspection<'_>) -> (Report, EventHeader) {
+        // Without `..`, so that a check that is not listed does not compile.
+        let Self { lookouts, documents, chips, stays, history, manifests, partners } = self;
+        let mut before: [&dyn Check; 4] = [lookouts, &**documents, chips, stays];
+        let mut after: [&dyn Check; 3] = [history, manifests, partners];
+        // A decision reads undelivered decisions before stays, which may use up its time.
+        if matches!(inspection.stage, Stage::Decision { .. }) {
+            std::mem::swap(&mut before[3], &mut after[0]);
+        }
+        let mut report = Report::new(inspection.party);
+        run_each(&before, inspection, &mut report).await;
+        let header = inspection.admitted.event(EventKind::Inspect);
+        run_each(&after, inspection, &mut report).await;
+        (report, header)
+    }
+}
+
+async fn run_each(checks: &[&dyn Check], inspection: &Inspection<'_>, report: &mut Report) {
+    for check in checks {
+        let findings = check.run(inspection, report).await;
+        for (whom, finding) in findings {
+            report.add(whom, finding);
+        }
+    }
+}

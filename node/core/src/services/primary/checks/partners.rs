@@ -1,0 +1,58 @@
+//! Asks partners at the lane, and reads their answers again for a decision.
+
+use std::sync::Arc;
+
+use model::audit::event::EventKind;
+use model::screening::primary::VEHICLE;
+use proto::v1 as message;
+
+use crate::services::partners::consult::{Consultations, flag_of_hit, unchecked};
+use crate::services::primary::checks::report::{Finding, Gap, Report};
+use crate::services::primary::checks::{Check, Inspection, Stage};
+use crate::services::primary::lane::Party;
+use crate::services::verdict::Flags;
+
+/// Finds partners' hits, and the partners that did not answer.
+pub struct PartnerCheck {
+    pub(crate) consultations: Arc<Consultations>,
+}
+
+#[tonic::async_trait]
+impl Check for PartnerCheck {
+    async fn run(&self, inspection: &Inspection<'_>, _earlier: &Report) -> Vec<(u16, Finding)> {
+        let (mut flags, mut findings) = (Flags::default(), Vec::new());
+        match inspection.stage {
+            Stage::Lane { request, .. } => {
+                let (query, zones) = (partner_query(request), chip_zones(inspection.party));
+                let asked = (&query, zones.as_slice());
+                flags =
+                    Box::pin(self.consultations.partner_flags(inspection.admitted, asked, EventKind::Inspect)).await;
+            }
+            Stage::Decision { request, caller } => {
+                let (encounter, travellers) = (inspection.occasion.encounter, &request.travellers);
+                let answers =
+                    self.consultations.partner_findings(caller, encounter, travellers, &request.plate, false).await;
+                flags.raised.extend(answers.hits.iter().map(|(_, hit)| (hit.traveller as u16, flag_of_hit(hit))));
+                for (partner, status) in &answers.unchecked {
+                    flags.extend(unchecked(std::slice::from_ref(partner), status));
+                }
+                findings.push((VEHICLE, Finding::Partners(answers)));
+            }
+            Stage::Recheck => {}
+        }
+        findings.extend(flags.raised.into_iter().map(|(whom, flag)| (whom, Finding::Flag(flag))));
+        findings.extend(flags.partner_gaps.into_iter().map(|line| (VEHICLE, Finding::Unchecked(Gap::Partner(line)))));
+        findings
+    }
+}
+
+/// The part of a lane's request that partners are asked about.
+pub(crate) fn partner_query(request: &message::InspectRequest) -> message::AskPartnersRequest {
+    let (travellers, plate) = (request.travellers.clone(), request.plate.clone());
+    message::AskPartnersRequest { travellers, plate, ..Default::default() }
+}
+
+/// For each traveller, the chip's zone if it is not the printed one.
+pub(crate) fn chip_zones(party: &Party) -> Vec<String> {
+    party.also_shown.iter().map(|it| it.chip_zone.clone()).collect()
+}

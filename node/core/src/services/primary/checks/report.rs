@@ -1,0 +1,136 @@
+//! What checks find. The verdict, the audit event, the referral case and the recheck read only this.
+
+use model::records::record::StoredRecord;
+use model::screening::screen::Hit;
+use model::screening::verdict::Flag;
+use proto::v1 as message;
+
+use crate::services::crossings::VisibleCrossing;
+use crate::services::manifests::lane::ShownMeeting;
+use crate::services::partners::encounter::PartnerFindings;
+use crate::services::primary::answer::LookedUp;
+use crate::services::primary::lane::Party;
+use crate::services::requests::shown::Fetched;
+use crate::services::verdict::Flags;
+
+/// One result of a check, about a traveller or the vehicle.
+pub enum Finding {
+    /// Sets the verdict to at least [`Flag::state`].
+    Flag(Flag),
+    Unchecked(Gap),
+    /// A record that the answer shows, so that its release need not read it again.
+    Shown(Box<StoredRecord>),
+    Hits(Vec<Hit>),
+    /// A traveller who shows a document is not clear without this.
+    Document(message::DocumentStanding),
+    Scans {
+        chip: Option<message::ChipCheck>,
+        seals: Vec<message::SealCheck>,
+    },
+    Stay {
+        visa: Option<message::VisaStanding>,
+        is_visa_hidden: bool,
+        stay: Option<message::StayStanding>,
+    },
+    /// Nobody is clear without this, though the list may be empty.
+    Crossings(Vec<VisibleCrossing>),
+    Manifest {
+        entry: Option<message::ManifestMatch>,
+        meetings: Vec<ShownMeeting>,
+    },
+    /// The answers behind the partners' flags, for the referral case.
+    Partners(PartnerFindings),
+}
+
+/// What could not be checked.
+#[derive(PartialEq, Eq)]
+pub enum Gap {
+    /// The flag tells the officer, and prevents GO.
+    Flagged(Flag),
+    /// A group did not answer the search. Nobody is clear.
+    Lookouts,
+    /// Reading the document failed, so there is no [`Finding::Document`].
+    Document,
+    /// The document is not reported, but its issuer's record was out of reach. **Allows GO**, and is checked later.
+    IssuerRecord,
+    /// Some crossings or stays were not read. **Allows GO**, and causes a recheck.
+    History,
+    /// As [`Self::History`], and the answer names this group or list.
+    Missing(String),
+    /// The line about a partner that did not answer. A flag comes with it.
+    Partner(String),
+}
+
+/// The findings of all checks.
+#[derive(Default)]
+pub struct Report {
+    /// Each traveller, then the vehicle.
+    pub members: Vec<LookedUp>,
+    pub flags: Flags,
+    pub gaps: Vec<Gap>,
+    pub shown: Fetched,
+    pub partners: PartnerFindings,
+}
+
+impl Report {
+    pub(super) fn new(party: &Party) -> Self {
+        Self { members: party.all().map(|_| LookedUp::default()).collect(), ..Self::default() }
+    }
+
+    pub(super) fn add(&mut self, whom: u16, finding: Finding) {
+        match finding {
+            Finding::Flag(flag) => self.flags.raised.extend([(whom, flag)]),
+            Finding::Unchecked(gap) => {
+                match &gap {
+                    Gap::Flagged(flag) => self.flags.raised.extend([(whom, *flag)]),
+                    Gap::Partner(line) => self.flags.partner_gaps.push(line.clone()),
+                    Gap::Lookouts | Gap::Document | Gap::IssuerRecord | Gap::History | Gap::Missing(_) => {}
+                }
+                self.gaps.push(gap);
+            }
+            Finding::Shown(record) => self.shown.extend([(record.header.id, Some(*record))]),
+            Finding::Hits(hits) => self.member(whom).hits = hits,
+            Finding::Document(standing) => self.member(whom).standing = Some(standing),
+            Finding::Scans { chip, seals } => {
+                let evidence = &mut self.member(whom).evidence;
+                (evidence.chip, evidence.seals) = (chip, seals);
+            }
+            Finding::Stay { visa, is_visa_hidden, stay } => {
+                let evidence = &mut self.member(whom).evidence;
+                (evidence.visa, evidence.is_visa_hidden, evidence.stay) = (visa, is_visa_hidden, stay);
+            }
+            Finding::Crossings(crossings) => self.member(whom).crossings = Some(crossings),
+            Finding::Manifest { entry, meetings } => {
+                let member = self.member(whom);
+                (member.manifest, member.meetings) = (entry, meetings);
+            }
+            Finding::Partners(answers) => self.partners = answers,
+        }
+    }
+
+    /// The vehicle has position 0, and comes last.
+    fn member(&mut self, whom: u16) -> &mut LookedUp {
+        let at = usize::from(whom).checked_sub(1).unwrap_or_else(|| self.members.len() - 1);
+        &mut self.members[at]
+    }
+
+    /// What the answer names as missing.
+    pub fn missing(&self) -> Vec<&str> {
+        self.gaps
+            .iter()
+            .filter_map(|gap| if let Gap::Missing(name) = gap { Some(name.as_str()) } else { None })
+            .collect()
+    }
+
+    /// Whether the checks must be repeated when everything can be read.
+    pub fn needs_recheck(&self) -> bool {
+        self.gaps.iter().any(|gap| matches!(gap, Gap::History | Gap::Missing(_)))
+    }
+}
+
+impl Finding {
+    /// A flag, which is a gap if it is the check's flag for "could not check".
+    pub(super) fn of_flag(flag: Flag, unchecked: Flag) -> Self {
+        if flag == unchecked { Self::Unchecked(Gap::Flagged(flag)) } else { Self::Flag(flag) }
+    }
+}

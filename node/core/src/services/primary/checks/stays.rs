@@ -1,0 +1,63 @@
+//! Checks each traveller's visa, open stays, overstays and days left.
+
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use model::screening::verdict::Flag;
+
+use crate::services::primary::checks::report::{Finding, Gap, Report};
+use crate::services::primary::checks::{Check, Inspection, Stage};
+use crate::services::stays::{AtTheLane, StayReader, TravellerStay};
+
+/// It follows the document check, which tells whether the document itself is a visa.
+pub struct StayCheck {
+    pub(crate) stays: Arc<StayReader>,
+}
+
+#[tonic::async_trait]
+impl Check for StayCheck {
+    async fn run(&self, inspection: &Inspection<'_>, earlier: &Report) -> Vec<(u16, Finding)> {
+        let mut findings = Vec::new();
+        let all = self.each_traveller(inspection, earlier).await;
+        for (whom, TravellerStay { visa, is_visa_hidden, stay, mut flags, has_failed, records }) in (1_u16..).zip(all) {
+            // A late finding must not reveal a visa that the lane was not allowed to read.
+            if is_visa_hidden && matches!(inspection.stage, Stage::Recheck) {
+                flags.retain(|flag| !flag.code().starts_with("visa-"));
+            }
+            findings.push((whom, Finding::Stay { visa, is_visa_hidden, stay }));
+            findings.extend(flags.into_iter().map(|flag| (whom, Finding::of_flag(flag, Flag::StayUnchecked))));
+            findings.extend(has_failed.then_some((whom, Finding::Unchecked(Gap::History))));
+            findings.extend(records.into_iter().map(|record| (whom, Finding::Shown(Box::new(record)))));
+        }
+        findings
+    }
+}
+
+impl StayCheck {
+    /// Travellers for whom the round is not enough are read together.
+    async fn each_traveller(&self, inspection: &Inspection<'_>, earlier: &Report) -> Vec<TravellerStay> {
+        let &Inspection { admitted, occasion, party, round, .. } = inspection;
+        let (mut all, mut places, mut checks) = (Vec::new(), Vec::new(), Vec::new());
+        for (at, (input, rows)) in party.travellers.iter().zip(&round.stays).enumerate() {
+            let traveller = AtTheLane {
+                presented: &input.presented,
+                standing: earlier.members[at].standing.as_ref(),
+                crossings: round.crossings[at].as_deref().unwrap_or_default(),
+                rows,
+                reach: &round.reach,
+                documents: &round.documents,
+                occasion,
+            };
+            let plain = self.stays.without_reading(admitted, traveller);
+            if plain.is_none() {
+                places.push(at);
+                checks.push(Box::pin(self.stays.check(admitted, traveller)));
+            }
+            all.push(plain.unwrap_or_default());
+        }
+        for (place, checked) in places.into_iter().zip(join_all(checks).await) {
+            all[place] = checked;
+        }
+        all
+    }
+}

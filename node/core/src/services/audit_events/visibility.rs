@@ -313,7 +313,8 @@ impl<'a> Redaction<'a> {
         &mut self,
         record: RecordId,
         header: &EventHeader,
-        (index, stored): (u64, &StoredLeaf),
+        index: u64,
+        stored: &StoredLeaf,
     ) -> Result<bool, ApiError> {
         let service = self.service;
         let opened = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());

@@ -76,7 +76,8 @@ impl Evidence {
     pub fn findings(
         &self,
         watch: &mut Watch<'_>,
-        (circle, rules): (&Circle, &Rules),
+        circle: &Circle,
+        rules: &Rules,
         tables: &search::Tables,
     ) -> Vec<Finding> {
         let (least, with_colleagues) = (rules.least_of_all(), self.concerns_colleagues(rules));

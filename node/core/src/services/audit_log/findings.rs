@@ -292,7 +292,7 @@ impl MisuseScan<'_> {
                 return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
             }
             let is_due = from.get(log).is_some_and(|from| index >= *from);
-            self.event(&mut watch, &circle, (group, index, &stored), is_due).await?;
+            self.event(&mut watch, &circle, group, index, &stored, is_due).await?;
             has_got_on |= is_due;
         }
     }
@@ -302,7 +302,9 @@ impl MisuseScan<'_> {
         &mut self,
         watch: &mut Watch<'_>,
         circle: &Circle,
-        (group, index, stored): (GroupId, u64, &StoredLeaf),
+        group: GroupId,
+        index: u64,
+        stored: &StoredLeaf,
         is_due: bool,
     ) -> Result<(), ApiError> {
         let (wanted, mut evidence) = (self.wanted, self.gatherer.open(index, stored)?);
@@ -327,7 +329,7 @@ impl MisuseScan<'_> {
         } else {
             self.gatherer.add_subject(&mut evidence).await?;
         }
-        for finding in evidence.findings(watch, (circle, &wanted.rules), &self.service.tables) {
+        for finding in evidence.findings(watch, circle, &wanted.rules, &self.service.tables) {
             let mut finding = finding_message(group, finding);
             if wanted.is_built_in {
                 self.redaction.cut_finding(&mut finding, Some((&evidence.leaf.header, &evidence.payload))).await?;

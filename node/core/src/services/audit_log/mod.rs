@@ -228,7 +228,7 @@ impl AuditService {
         let mut redaction = self.redactor.redaction(admitted);
         let mut events = Vec::new();
         for (index, leaf) in &leaves {
-            events.push(self.event((group.id(), *index), leaf, &mut redaction).await?);
+            events.push(self.event(group.id(), *index, leaf, &mut redaction).await?);
         }
         let body = message::ReadAuditResponse { events, size, audit: None };
         let payload = redaction.payload();
@@ -238,7 +238,8 @@ impl AuditService {
     /// An event as an API message. Its payload is filtered to the records that the reader may see.
     async fn event(
         &self,
-        (group, index): (GroupId, u64),
+        group: GroupId,
+        index: u64,
         stored: &StoredLeaf,
         redaction: &mut Redaction<'_>,
     ) -> Result<message::AuditEvent, ApiError> {

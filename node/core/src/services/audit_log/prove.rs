@@ -31,7 +31,8 @@ impl AuditService {
         &self,
         admitted: &Admitted,
         group: &Group,
-        (receipt, index): (&str, Option<u64>),
+        receipt: &str,
+        index: Option<u64>,
     ) -> Result<(u64, StoredLeaf), ApiError> {
         let receipt = read_receipt(receipt)?;
         if receipt.is_some() == index.is_some() {
@@ -54,7 +55,7 @@ impl AuditService {
         request: message::ProveRequest,
     ) -> Result<Released<message::ProveResponse>, ApiError> {
         let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
-        let (index, leaf) = self.named_leaf(admitted, group, (&request.receipt, request.index)).await?;
+        let (index, leaf) = self.named_leaf(admitted, group, &request.receipt, request.index).await?;
         let (place, path, checkpoint) = group.query(&LogProof { index }).await?.ok_or_else(|| {
             let text = format!(
                 "leaf {index} is not in a signed checkpoint yet; retry shortly, as new events are signed \

@@ -81,7 +81,7 @@ impl AuditService {
         self.entries.catch_up(open(), admitted.left()?).await?;
         let (of, mut redaction) =
             (if request.reviewed { reviewed() } else { open() }, self.redactor.redaction(admitted));
-        let mut findings = self.known_findings(admitted, (of, request.page_token), size + 1, &mut redaction).await?;
+        let mut findings = self.known_findings(admitted, of, request.page_token, size + 1, &mut redaction).await?;
         let has_more = findings.len() > size;
         findings.truncate(size);
         let scanned_until = stored_cursor(&self.entries).await?.map(|it| it.complete_until.rfc3339_seconds());
@@ -108,7 +108,8 @@ impl AuditService {
     async fn known_findings(
         &self,
         admitted: &Admitted,
-        (of, mut after): (Collection, String),
+        of: Collection,
+        mut after: String,
         limit: usize,
         redaction: &mut Redaction<'_>,
     ) -> Result<Vec<message::QueuedFinding>, ApiError> {

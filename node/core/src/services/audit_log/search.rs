@@ -66,10 +66,10 @@ impl AuditService {
         let wanted = self.wanted(&request, &mut redaction).await?;
         group.linearize(admitted.left()?).await?;
         let from = request.from.unwrap_or(0);
-        let found = wanted.find(group, from, (limit, Instant::now() + admitted.left()? / 2), &mut redaction).await?;
+        let found = wanted.find(group, from, limit, Instant::now() + admitted.left()? / 2, &mut redaction).await?;
         let mut events = Vec::new();
         for (index, leaf) in &found.leaves {
-            events.push(self.event((group.id(), *index), leaf, &mut redaction).await?);
+            events.push(self.event(group.id(), *index, leaf, &mut redaction).await?);
         }
         let body = message::SearchAuditResponse { events, next: found.next, size: found.size, audit: None };
         let payload = redaction.payload();
@@ -146,7 +146,8 @@ impl Wanted {
         &self,
         group: &Group,
         from: u64,
-        (limit, stop): (usize, Instant),
+        limit: usize,
+        stop: Instant,
         redaction: &mut Redaction<'_>,
     ) -> Result<Found, ApiError> {
         // The log only grows, so later reads within the range agree with this one.
@@ -226,7 +227,7 @@ impl Wanted {
             return Ok(false);
         }
         if let Some(record) = self.record
-            && !redaction.finds_by(record, &header, (index, leaf)).await?
+            && !redaction.finds_by(record, &header, index, leaf).await?
         {
             return Ok(false);
         }

@@ -29,7 +29,7 @@ use crate::services::audit_events::answer::{AuditedAnswer, Comparison, NOT_THERE
 use crate::services::audit_log::{AuditService, SHOWN};
 use crate::services::reading::{audit_reference, require_visible};
 use crate::services::requests::terms::entities::asks_for_records;
-use crate::services::search::bands::more;
+use crate::services::search::bands::{More, more};
 use crate::services::search::input::QueryInput;
 use crate::services::search::screen_answer::{Screened, grounds_of, lacked_standing};
 use crate::services::verdict::Flags;
@@ -44,9 +44,9 @@ impl AuditService {
         request: message::ShownRequest,
     ) -> Result<Released<message::ShownResponse>, ApiError> {
         let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
-        let (index, stored) = self.named_leaf(admitted, group, (&request.receipt, request.index)).await?;
+        let (index, stored) = self.named_leaf(admitted, group, &request.receipt, request.index).await?;
         let mut redaction = self.redactor.redaction(admitted);
-        let event = self.event((group.id(), index), &stored, &mut redaction).await?;
+        let event = self.event(group.id(), index, &stored, &mut redaction).await?;
         let (Leaf { header, .. }, payload) = self.reader.decrypt_event(index, &stored)?;
         let destroyed = payload.is_none();
         let payload = payload.unwrap_or_default();
@@ -166,7 +166,7 @@ impl AuditService {
         };
         let Again { hits, labels } =
             self.searcher.recompute_hits(admitted, Arc::new(question), &payload.results).await?;
-        let more = if labels.len() == payload.results.len() { more(payload, 0) } else { (false, false) };
+        let more = if labels.len() == payload.results.len() { more(payload, 0) } else { More::default() };
         let at_the_lane = header.kind() == Some(EventKind::Query)
             && Need::Question.function(&purpose) == Some(Function::PrimaryQuery);
         let (grounds, mut redaction) = (grounds_of(&payload.terms), self.redactor.redaction(admitted));

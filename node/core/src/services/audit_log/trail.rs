@@ -109,7 +109,7 @@ impl AuditService {
             }
             let MergedLeaf { group, index, stored, .. } = leaf;
             bytes += stored.bytes.len() + stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
-            let event = self.event((group, index), &stored, &mut redaction).await?;
+            let event = self.event(group, index, &stored, &mut redaction).await?;
             if matches!(EventKind::from_code(&event.kind), Some(EventKind::Query | EventKind::BatchRow))
                 && self.lacked_a_group(index, &stored)?
             {

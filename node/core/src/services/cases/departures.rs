@@ -71,7 +71,7 @@ impl CaseWriter {
             let Some(newest) = newest.filter(|it| it.header.version > 1) else { continue };
             let now: Crossing = self.records.open_as(&newest)?;
             let now = Some(&now).filter(|_| newest.header.state == RecordState::Active);
-            self.reopen_stays(admitted, newest.header.created.at, (crossing, now)).await?;
+            self.reopen_stays(admitted, newest.header.created.at, crossing, now).await?;
         }
         Ok(())
     }
@@ -83,7 +83,8 @@ impl CaseWriter {
         &self,
         admitted: &Admitted,
         at: UnixMillis,
-        (wrong, right): (&Crossing, Option<&Crossing>),
+        wrong: &Crossing,
+        right: Option<&Crossing>,
     ) -> Result<(), ApiError> {
         let (zones, mut admitted) = (self.case_reader.port_zones()?, admitted.clone());
         admitted.terms.clear();

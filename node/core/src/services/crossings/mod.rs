@@ -52,7 +52,8 @@ impl CrossingReader {
     pub(super) async fn seen_crossing_at(
         &self,
         admitted: &Admitted,
-        (id, at): (RecordId, UnixMillis),
+        id: RecordId,
+        at: UnixMillis,
         with_enhanced: bool,
     ) -> Result<Option<VisibleCrossing>, ApiError> {
         let versions = self.store.history(CROSSINGS, id, 0, VERSIONS_MAX).await?.rows;

@@ -144,7 +144,7 @@ impl DocumentLookup {
         known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
         let opens = |header: &RecordHeader| self.gate.would_open(admitted, Object::of(header));
-        self.standing_among(shown, admitted.at, (&admitted.visibility, &opens), known)
+        self.standing_among(shown, admitted.at, &admitted.visibility, &opens, known)
     }
 
     /// The status of the first of these documents that is reported lost, stolen or revoked, as far as the caller may
@@ -167,7 +167,7 @@ impl DocumentLookup {
         for shown in documents {
             let Some(token) = self.document_number_token(&shown.number) else { continue };
             let routing = self.shards.routing()?;
-            let mut known = self.documents_with((token, &routing), None, &IssuerRecords::new(), Earlier::default())?;
+            let mut known = self.documents_with(token, &routing, None, &IssuerRecords::new(), Earlier::default())?;
             read.push(LocalDocuments { number: shown.number.clone(), token, routing, records: known.records.clone() });
             // A replica must answer as a mirror does (SameAnswer).
             if self.groups.layout()?.is_some() {
@@ -185,12 +185,13 @@ impl DocumentLookup {
     /// [`Self::document_standing`] for an answer that was given at a time, by what is known now.
     pub async fn document_standing_now(
         &self,
-        (visibility, with_enhanced): (&Visibility, bool),
+        visibility: &Visibility,
+        with_enhanced: bool,
         shown: &ShownDocument,
         at: UnixMillis,
     ) -> Result<message::DocumentStanding, ApiError> {
         let known = self.fetch_documents(&shown.number, None).await?;
-        self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
+        self.standing_among(shown, at, visibility, &|_| with_enhanced, &known)
     }
 
     /// The same for one of the numbers that [`Self::issuer_records`] has fetched.
@@ -202,7 +203,7 @@ impl DocumentLookup {
         fetched: &IssuerRecords,
     ) -> Result<message::DocumentStanding, ApiError> {
         let known = self.known_documents(&shown.number, None, fetched)?.strict();
-        self.standing_among(shown, at, (visibility, &|_| with_enhanced), &known)
+        self.standing_among(shown, at, visibility, &|_| with_enhanced, &known)
     }
 
     /// For the self-test: the status that a lane gets from this node's replicas, and the records that were found.
@@ -213,7 +214,7 @@ impl DocumentLookup {
         at: UnixMillis,
     ) -> Result<(message::DocumentStanding, Vec<StoredRecord>), ApiError> {
         let known = Documents { silent: None, ..self.known_documents(&shown.number, None, &IssuerRecords::new())? };
-        Ok((self.standing_among(shown, at, (visibility, &|_| true), &known)?, known.records))
+        Ok((self.standing_among(shown, at, visibility, &|_| true, &known)?, known.records))
     }
 
     /// None if the text cannot be a document number.
@@ -269,12 +270,13 @@ impl DocumentLookup {
     ) -> Result<Documents, ApiError> {
         let token = earlier.read.iter().find(|it| it.number == number).map(|it| it.token);
         let Some(token) = token.or_else(|| self.document_number_token(number)) else { return Ok(Documents::default()) };
-        self.documents_with((token, &self.shards.routing()?), fresh_for, fetched, earlier)
+        self.documents_with(token, &self.shards.routing()?, fresh_for, fetched, earlier)
     }
 
     fn documents_with(
         &self,
-        (token, routing): (Token, &Arc<Routing>),
+        token: Token,
+        routing: &Arc<Routing>,
         fresh_for: Option<&Admitted>,
         fetched: &IssuerRecords,
         earlier: Earlier<'_>,
@@ -328,7 +330,8 @@ impl DocumentLookup {
         &self,
         shown: &ShownDocument,
         at: UnixMillis,
-        (visibility, opens): (&Visibility, &Opens<'_>),
+        visibility: &Visibility,
+        opens: &Opens<'_>,
         known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
         let (mut held, mut silent) = (Vec::new(), known.silent.clone());

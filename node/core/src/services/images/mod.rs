@@ -199,14 +199,15 @@ impl ImageService {
         let own = request_id(&request.request_id)?;
         let (ref admitted, record) = self.pictured_to_change(admitted, &request.record).await?;
         let (image, _) = self.image_of(&record.header, &request.image).await?;
-        self.detach_from(admitted, (DETACH, own), &record, image).await
+        self.detach_from(admitted, DETACH, own, &record, image).await
     }
 
     /// Detaches an image or biometric reference from a record that the caller may change.
     pub(super) async fn detach_from(
         &self,
         admitted: &Admitted,
-        (call, own): (Call, RequestId),
+        call: Call,
+        own: RequestId,
         record: &StoredRecord,
         RecordHeader { id, state, dataset, .. }: RecordHeader,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {

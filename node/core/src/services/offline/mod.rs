@@ -103,11 +103,9 @@ impl OfflineDecisions {
         }
         // An earlier attempt that is not found here is recognised by the delivery.
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
-        let (mut earlier, _) = self.pending_decisions((admitted, &reach), PendingKey::Request(request), 1).await?;
+        let (mut earlier, _) = self.pending_decisions(admitted, &reach, PendingKey::Request(request), 1).await?;
         let earlier = earlier.pop().map(|it| it.decision);
-        if let Some(refusal) =
-            self.unusable_request(admitted, request, (&decision.decision, earlier.as_deref())).await?
-        {
+        if let Some(refusal) = self.unusable_request(admitted, request, &decision.decision, earlier.as_deref()).await? {
             (header.verdict, header.code) = (Verdict::Refused.number(), Some(refusal.code.code().into()));
             self.keep_decision_event(admitted, self.pipeline.draft(header, &admitted.payload())?).await?;
             return Err(refusal.into());
@@ -148,7 +146,8 @@ impl OfflineDecisions {
         &self,
         admitted: &Admitted,
         request: RequestId,
-        (decision, earlier): (&LaneDecision, Option<&LaneDecision>),
+        decision: &LaneDecision,
+        earlier: Option<&LaneDecision>,
     ) -> Result<Option<Refusal>, ApiError> {
         if earlier.is_none() && admitted.at.0.abs_diff(request.time().0) > REQUEST_ID_MEMORY_MS {
             let text = "the request id is more than 24 hours from this node's time, so it cannot be known whether it was applied";
@@ -174,7 +173,8 @@ impl OfflineDecisions {
     /// may be found twice.
     pub(super) async fn pending_decisions(
         &self,
-        (admitted, reach): (&Admitted, &Reach),
+        admitted: &Admitted,
+        reach: &Reach,
         key: PendingKey<'_>,
         limit: usize,
     ) -> Result<(Vec<Pending>, bool), ApiError> {

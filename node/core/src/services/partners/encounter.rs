@@ -52,6 +52,14 @@ impl PartnerFindings {
     }
 }
 
+/// Who reads partners' answers.
+#[derive(Clone, Copy)]
+struct Callers<'a> {
+    admitted: &'a Admitted,
+    /// Set if partners that have not answered are asked again.
+    asker: Option<&'a Admitted>,
+}
+
 impl Consultations {
     /// It never fails: what cannot be read is unchecked. With `ask`, a caller who may ask partners sends what they have
     /// not answered yet, and waits briefly.
@@ -75,7 +83,8 @@ impl Consultations {
             let time = admitted.left().unwrap_or_default() / 2;
             let until = Instant::now() + WAIT.min(time / 2);
             let asker = self.partner_asker(admitted).ok().filter(|_| ask);
-            let read = self.read_encounter((admitted, asker.as_ref()), (encounter, request), until, &mut found);
+            let read =
+                self.read_encounter(Callers { admitted, asker: asker.as_ref() }, encounter, request, until, &mut found);
             (!matches!(timeout(time, Box::pin(read)).await, Ok(Ok(())))).then_some(status::FAILED)
         };
         gap.iter().for_each(|status| names.iter().for_each(|name| found.add_gap(name, status)));
@@ -84,14 +93,15 @@ impl Consultations {
 
     async fn read_encounter(
         &self,
-        callers: (&Admitted, Option<&Admitted>),
-        (encounter, request): (RequestId, message::AskPartnersRequest),
+        callers: Callers<'_>,
+        encounter: RequestId,
+        request: message::AskPartnersRequest,
         until: Instant,
         found: &mut PartnerFindings,
     ) -> Result<(), ApiError> {
         let at_the_lane = Consultation::of_encounter(encounter, "", request.clone());
-        self.entries.catch_up(folder(at_the_lane.id), callers.0.left()?).await?;
-        let (own, mut rest) = (self.subject_digests(callers.0, &request), request);
+        self.entries.catch_up(folder(at_the_lane.id), callers.admitted.left()?).await?;
+        let (own, mut rest) = (self.subject_digests(callers.admitted, &request), request);
         let mut open = Vec::from_iter(own.iter().map(|it| it.traveller));
         if let Some(answers) = self.answers_if_asked(at_the_lane.id).await? {
             let asked = answers.query.digests;
@@ -121,7 +131,7 @@ impl Consultations {
 
     async fn add_answers(
         &self,
-        (admitted, asker): (&Admitted, Option<&Admitted>),
+        Callers { admitted, asker }: Callers<'_>,
         wanted: Consultation,
         until: Instant,
         found: &mut PartnerFindings,

@@ -63,7 +63,8 @@ impl Consultations {
     pub(crate) async fn partner_flags(
         &self,
         admitted: &Admitted,
-        (request, chip_zones): (&message::AskPartnersRequest, &[String]),
+        request: &message::AskPartnersRequest,
+        chip_zones: &[String],
         kind: EventKind,
     ) -> Flags {
         let names = self.partner_names();
@@ -115,8 +116,10 @@ impl Consultations {
         &self,
         admitted: &Admitted,
         as_of: &mut message::AsOf,
-        (request, chip_zones): (message::AskPartnersRequest, Vec<String>),
-        (local, flags): (&PartyFindings, &Flags),
+        request: message::AskPartnersRequest,
+        chip_zones: Vec<String>,
+        local: &PartyFindings,
+        flags: &Flags,
     ) {
         let Some(coverage) = as_of.partners.as_mut().filter(|_| flags.has(Flag::PartnerPending)) else { return };
         let mut own = flags.clone();

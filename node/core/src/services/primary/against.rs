@@ -159,7 +159,7 @@ impl Dispositions {
     async fn referrals_of(&self, admitted: &Admitted, encounter: RequestId) -> Result<Vec<Crossing>, ApiError> {
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
         let pending =
-            self.pending.pending_decisions((admitted, &reach), PendingKey::Encounter(encounter), PAGE_MAX).await;
+            self.pending.pending_decisions(admitted, &reach, PendingKey::Encounter(encounter), PAGE_MAX).await;
         let mut crossings = Vec::new();
         for pending in pending.map(|(all, _)| all).unwrap_or_default() {
             crossings.extend(pending.decision.crossings.iter().map(|(_, crossing)| crossing.clone()));
@@ -174,7 +174,7 @@ impl Dispositions {
     /// Whether this node can find a decision under a request id.
     pub(super) async fn was_recorded(&self, admitted: &Admitted, request: RequestId) -> Result<bool, ApiError> {
         let reach = self.shards.reach(admitted, LANE_WAIT)?;
-        let pending = self.pending.pending_decisions((admitted, &reach), PendingKey::Request(request), 1).await;
+        let pending = self.pending.pending_decisions(admitted, &reach, PendingKey::Request(request), 1).await;
         let stored = reach.of_all(self.store.get(CROSSINGS, RecordId::of_request(request)));
         Ok(pending.is_ok_and(|(all, _)| !all.is_empty()) || matches!(stored.await, Ok(Some(_))))
     }

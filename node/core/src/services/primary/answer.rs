@@ -19,7 +19,7 @@ use crate::services::primary::checks::report::{Gap, Report};
 use crate::services::primary::crossings::crossing_message;
 use crate::services::primary::evidence::Evidence;
 use crate::services::primary::lane::Party;
-use crate::services::search::bands::{Bands, more};
+use crate::services::search::bands::{Bands, More, more};
 use crate::services::search::messages::check_message;
 use crate::services::verdict::{Flags, Instructions, PARTIAL, PartyFindings, UNKNOWN_STANDING};
 
@@ -163,7 +163,7 @@ impl Notes {
         whom: u16,
         presented: &Presented,
         LookedUp { hits, standing, crossings, manifest, evidence, .. }: LookedUp,
-        more: (bool, bool),
+        more: More,
         is_partial: bool,
     ) -> (message::TravellerAnswer, Findings) {
         let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(whom, &hits)), presented.checklist.clone());

@@ -86,6 +86,6 @@ impl PrimaryService {
         if self.records.open_as::<Biometric>(&stored)?.crossing != crossing {
             return Err(ApiError::NoRecord);
         }
-        self.images.detach_from(admitted, (BIOMETRIC_REMOVE, own), &record, stored.header).await
+        self.images.detach_from(admitted, BIOMETRIC_REMOVE, own, &record, stored.header).await
     }
 }

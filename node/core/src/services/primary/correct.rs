@@ -98,7 +98,7 @@ impl Dispositions {
             warnings.extend(
                 told.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
             );
-            Box::pin(self.case_writer.reopen_stays(admitted, crossed, (before, right))).await?;
+            Box::pin(self.case_writer.reopen_stays(admitted, crossed, before, right)).await?;
         }
         marked.terms.push(ReviewMark::new(before.port.clone(), (id, header.version + 1), advice).term());
         self.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
@@ -152,7 +152,7 @@ impl Dispositions {
             return Err(invalid("id", "was corrected too often: void it, and record the crossing again"));
         }
         let after =
-            self.corrected((&before, base.header.created.at), request, &mut Codes::new(&self.groups, &self.gate))?;
+            self.corrected(&before, base.header.created.at, request, &mut Codes::new(&self.groups, &self.gate))?;
         if after == before && until.is_none() && !void {
             return Err(invalid("id", "nothing would change: give the fields that are wrong"));
         }
@@ -302,7 +302,7 @@ impl Dispositions {
     async fn finish_correction(&self, admitted: &Admitted, correction: &Correction) -> Result<(), ApiError> {
         let Correction { header, before, after, void, .. } = correction;
         self.case_writer
-            .reopen_stays(admitted, header.created.at, (before, Some(&after.crossing).filter(|_| !void)))
+            .reopen_stays(admitted, header.created.at, before, Some(&after.crossing).filter(|_| !void))
             .await?;
         if before.lane != LANE {
             return Ok(());

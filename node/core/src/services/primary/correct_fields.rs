@@ -57,11 +57,12 @@ impl Dispositions {
     /// The crossing, which took place at a time, with the fields of a request.
     pub(super) fn corrected(
         &self,
-        (before, at): (&Crossing, UnixMillis),
+        before: &Crossing,
+        at: UnixMillis,
         request: &message::CorrectCrossingRequest,
         codes: &mut Codes<'_>,
     ) -> Result<Crossing, ApiError> {
-        let mut after = self.with_identity((before, at), request)?;
+        let mut after = self.with_identity(before, at, request)?;
         let [direction, mode] = [(&request.direction, before.direction.code()), (&request.mode, before.mode.code())]
             .map(|(new, old)| new.as_deref().and_then(given).unwrap_or(old));
         let lane = Lane::read(&before.lane, direction, mode)?;
@@ -108,7 +109,8 @@ impl Dispositions {
     /// Parses the corrected details as a lane does. The other details stay exactly as they are.
     fn with_identity(
         &self,
-        (before, at): (&Crossing, UnixMillis),
+        before: &Crossing,
+        at: UnixMillis,
         message::CorrectCrossingRequest { name, birth_date, nationality, document, .. }: &message::CorrectCrossingRequest,
     ) -> Result<Crossing, ApiError> {
         let (mut after, mut traveller) = (before.clone(), traveller_of(before));

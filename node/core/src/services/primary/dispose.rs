@@ -218,9 +218,10 @@ impl Dispositions {
         let mut codes = Codes::new(&self.groups, &self.gate).sharing(&self.reference);
         for (place, decided) in (0_u16..).zip(&request.travellers) {
             let field = field_of(place.into());
-            let crossing = self.decided(&together, (place, decided), &mut codes).and_then(|mut crossing| {
-                let at = (RecordId::of_request_at(id, place), admitted.at);
-                let (i94, own) = self.entry(&mut codes, (&mut crossing, &decided.admit_until), at, incomplete)?;
+            let crossing = self.decided(&together, place, decided, &mut codes).and_then(|mut crossing| {
+                let own_id = RecordId::of_request_at(id, place);
+                let (i94, own) =
+                    self.entry(&mut codes, &mut crossing, &decided.admit_until, own_id, admitted.at, incomplete)?;
                 if incomplete == Incomplete::Refuse && i94.is_some() && shows_a_licence(decided) {
                     return Err(Invalid::new("mrz", NEEDS_A_PASSPORT.into()).into());
                 }
@@ -242,7 +243,7 @@ impl Dispositions {
         };
         for ((place, crossing), decided) in (0_u16..).zip(crossings).zip(&request.travellers) {
             let case = match has_cases {
-                true => Ok(Self::case_of_crossing((id, place), (&crossing, decided), stays[usize::from(place)].take())),
+                true => Ok(Self::case_of_crossing(id, place, &crossing, decided, stays[usize::from(place)].take())),
                 false if given(&decided.admit_until).is_none() => Ok(None),
                 false => {
                     Err(Invalid::new("admit_until", format!("needs feature level {}", Feature::Cases.level())).into())
@@ -277,8 +278,10 @@ impl Dispositions {
     fn entry(
         &self,
         codes: &mut Codes<'_>,
-        (crossing, admit_until): (&mut Crossing, &str),
-        (id, at): (RecordId, UnixMillis),
+        crossing: &mut Crossing,
+        admit_until: &str,
+        id: RecordId,
+        at: UnixMillis,
         incomplete: Incomplete,
     ) -> Result<(Option<I94>, Vec<message::Warning>), ApiError> {
         let (until, fault) = (AdmitUntil::read(admit_until)?, settle_class(crossing));
@@ -333,8 +336,10 @@ impl Dispositions {
 
     /// The case that a crossing calls for. It follows from the crossing, so the officer needs no further permission.
     fn case_of_crossing(
-        (request, place): (RequestId, u16),
-        (crossing, decided): (&Crossing, &message::Disposition),
+        request: RequestId,
+        place: u16,
+        crossing: &Crossing,
+        decided: &message::Disposition,
         i94: Option<I94>,
     ) -> Option<(RecordId, Case)> {
         let [crossing_id, id] = [place, place + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
@@ -394,7 +399,7 @@ impl Dispositions {
             plate: given(&past.plate),
             conveyance: given(&past.conveyance),
         };
-        Ok((at, self.decided(&together, (0, &past.decided.clone().unwrap_or_default()), codes)?))
+        Ok((at, self.decided(&together, 0, &past.decided.clone().unwrap_or_default(), codes)?))
     }
 
     /// One traveller's crossing. It does not depend on the current time, so a retry gives the same result: the
@@ -402,7 +407,8 @@ impl Dispositions {
     fn decided(
         &self,
         together: &SharedDecision<'_>,
-        (place, decided): (u16, &message::Disposition),
+        place: u16,
+        decided: &message::Disposition,
         codes: &mut Codes<'_>,
     ) -> Result<Crossing, ApiError> {
         let traveller = decided.traveller.clone().unwrap_or_default();

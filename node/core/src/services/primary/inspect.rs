@@ -138,8 +138,8 @@ impl Inspector {
         let Answer { body, terms, local, flags, .. } =
             answer_of(admitted.request, party, report, &instructions, &payload);
         payload.terms.extend(terms);
-        let asked = (partner_query(&request), chip_zones(party));
-        self.checks.partners.consultations.offer_follow(admitted, &mut as_of, asked, (&local, &flags));
+        let (query, zones) = (partner_query(&request), chip_zones(party));
+        self.checks.partners.consultations.offer_follow(admitted, &mut as_of, query, zones, &local, &flags);
         if let Some(verdict) = &body.verdict {
             self.advice.remember(admitted.request, verdict, body.travellers.iter().flat_map(|it| &it.verdict));
         }

@@ -113,7 +113,7 @@ impl PrimaryService {
             calls.push(reach.query(share, query));
         }
         let pending =
-            self.pending.pending_decisions((admitted, &reach), PendingKey::Port { port, refers: true }, LOOKED_AT_MAX);
+            self.pending.pending_decisions(admitted, &reach, PendingKey::Port { port, refers: true }, LOOKED_AT_MAX);
         let (pending, answers) = join(pending, join_all(calls)).await;
         let (pending, mut more) = pending?;
         for answer in answers {
@@ -150,7 +150,7 @@ impl PrimaryService {
         referral: &Crossing,
     ) -> Result<(Vec<RecordId>, bool), ApiError> {
         let key = PendingKey::Encounter(referral.encounter);
-        let (all, is_cut) = self.pending.pending_decisions((admitted, reach), key, PAGE_MAX).await?;
+        let (all, is_cut) = self.pending.pending_decisions(admitted, reach, key, PAGE_MAX).await?;
         let later = all
             .into_iter()
             .filter(|it| it.decided.at >= referred.created.at && it.header.agency == admitted.caller.agency.as_str());

@@ -197,7 +197,7 @@ impl QueryHistory {
                 return Ok(Page { queries, next: Some(places) });
             }
             looked_at += 1;
-            if let Some((encounter, query)) = self.query(index, &stored, (wanted, &terms), redaction).await?
+            if let Some((encounter, query)) = self.query(index, &stored, wanted, &terms, redaction).await?
                 && seen.insert(encounter)
             {
                 bytes += stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
@@ -214,7 +214,7 @@ impl QueryHistory {
         terms: &CrossingTerms,
         redaction: &mut Redaction<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
-        self.query(index, stored, (&Wanted::default(), terms), redaction).await
+        self.query(index, stored, &Wanted::default(), terms, redaction).await
     }
 
     /// An event as a query, if it is one that is wanted.
@@ -222,7 +222,8 @@ impl QueryHistory {
         &self,
         index: u64,
         stored: &StoredLeaf,
-        (wanted, terms): (&Wanted, &CrossingTerms),
+        wanted: &Wanted,
+        terms: &CrossingTerms,
         redaction: &mut Redaction<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
         let leaf = stored.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;

@@ -111,7 +111,7 @@ impl Inspector {
                     .checks
                     .documents
                     .lookup
-                    .document_standing_now((visibility, with_enhanced), shown, UnixMillis(given.header.at_ms))
+                    .document_standing_now(visibility, with_enhanced, shown, UnixMillis(given.header.at_ms))
                     .await?;
                 let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
                 if is_reported(&now) {

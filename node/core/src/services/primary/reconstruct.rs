@@ -224,9 +224,9 @@ impl InspectionRebuilder {
         for id in ids {
             let both = self
                 .crossings
-                .seen_crossing_at(reader, (*id, at), with_enhanced)
+                .seen_crossing_at(reader, *id, at, with_enhanced)
                 .await?
-                .zip(self.crossings.seen_crossing_at(reader, (*id, at), true).await?);
+                .zip(self.crossings.seen_crossing_at(reader, *id, at, true).await?);
             crossings.extend(both.filter(|(seen, whole)| seen.crossing == whole.crossing).map(|(seen, _)| seen));
         }
         Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp {

@@ -124,7 +124,7 @@ impl RecordReader {
         let parked = admitted.park();
         self.store.catch_up(None, admitted.left()?).await?;
         drop(parked);
-        let (records, next) = self.visible_page(after, (walk, size), admitted).await?;
+        let (records, next) = self.visible_page(after, walk, size, admitted).await?;
         Ok((records, next.map(|after| self.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
     }
 
@@ -133,7 +133,8 @@ impl RecordReader {
     async fn visible_page(
         &self,
         mut after: Option<RecordId>,
-        (walk, size): (&Walk, usize),
+        walk: &Walk,
+        size: usize,
         admitted: &Admitted,
     ) -> Result<(Vec<Visible<StoredRecord>>, Option<RecordId>), ApiError> {
         let mut shown: Vec<Visible<StoredRecord>> = Vec::new();

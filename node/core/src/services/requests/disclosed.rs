@@ -67,7 +67,7 @@ impl Requests {
         version: u64,
         fetched: &Fetched,
     ) -> Result<Option<DisclosedRecord>, ApiError> {
-        let found = self.record_of_answer((id, version), fetched).await?;
+        let found = self.record_of_answer(id, version, fetched).await?;
         let Some(record) = found.filter(|record| is_of_a_person(&record.header)) else { return Ok(None) };
         let Ok(record) = admitted.visibility.admit(Hidden::new(record)) else { return Ok(None) };
         Ok(Some(DisclosedRecord::new(&record.get().header, &self.records.display_name(record.get())?)))

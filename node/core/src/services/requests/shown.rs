@@ -22,7 +22,8 @@ impl Requests {
     /// A record that an answer shows. Another node is asked only if neither the request nor the watch set has it.
     pub(super) async fn record_of_answer(
         &self,
-        (id, version): (RecordId, u64),
+        id: RecordId,
+        version: u64,
         fetched: &Fetched,
     ) -> Result<Option<StoredRecord>, ApiError> {
         if let Some(record) = fetched.get(&id) {
@@ -46,10 +47,8 @@ impl Requests {
         }
         let shown: Vec<_> = payload.records().collect();
         for (id, _) in shown {
-            let restricted = self
-                .record_of_answer((id, 0), fetched)
-                .await?
-                .filter(|record| record.header.level == AccessLevel::Four);
+            let restricted =
+                self.record_of_answer(id, 0, fetched).await?.filter(|record| record.header.level == AccessLevel::Four);
             if restricted.is_some_and(|record| admitted.visibility.admit(Hidden::new(record)).is_ok()) {
                 return Err(ApiError::StepUpNeeded);
             }

@@ -167,7 +167,7 @@ impl ScreeningService {
             standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         }
         let flags = match &for_partners {
-            Some(request) => Box::pin(self.consultations.partner_flags(admitted, (request, &[]), kind)).await,
+            Some(request) => Box::pin(self.consultations.partner_flags(admitted, request, &[], kind)).await,
             None => self.consultations.partners_not_asked(admitted),
         };
         let screened = Screened {
@@ -182,12 +182,7 @@ impl ScreeningService {
         };
         if let Some(for_partners) = for_partners.filter(|_| kind == SCREEN.kind && as_of.partners.is_some()) {
             let local = PartyFindings { party: screened.findings(&hits), travellers: Vec::new() };
-            self.consultations.offer_follow(
-                admitted,
-                &mut as_of,
-                (for_partners, Vec::new()),
-                (&local, &screened.flags),
-            );
+            self.consultations.offer_follow(admitted, &mut as_of, for_partners, Vec::new(), &local, &screened.flags);
         }
         let (results, policies, reported) = (results(&hits), Some(policy_version), &screened.standing);
         let mut payload = EventPayload {

@@ -18,18 +18,25 @@ pub struct Bands {
     pub more_possible: bool,
 }
 
+/// Whether hits, and possible matches, were left out of an answer.
+#[derive(Clone, Copy, Default)]
+pub struct More {
+    pub hits: bool,
+    pub possible: bool,
+}
+
 impl Bands {
-    /// `more` says whether hits, and possible matches, were left out.
-    pub fn of(matches: Vec<Hit>, (more_hits, more_possible): (bool, bool)) -> Self {
+    pub fn of(matches: Vec<Hit>, more: More) -> Self {
         let (possible, hits): (Vec<Hit>, Vec<Hit>) = matches.into_iter().partition(Hit::is_possible);
         let [hits, possible] = [hits, possible].map(|band| band.into_iter().map(hit_message).collect());
-        Self { hits, possible, more_hits, more_possible }
+        Self { hits, possible, more_hits: more.hits, more_possible: more.possible }
     }
 }
 
 /// Whether hits, and possible matches, were left out for a query of an event.
-pub(crate) fn more(payload: &EventPayload, query: usize) -> (bool, bool) {
-    (payload.is_shortened(query), payload.more_possible.iter().flatten().any(|at| usize::from(*at) == query))
+pub(crate) fn more(payload: &EventPayload, query: usize) -> More {
+    let possible = payload.more_possible.iter().flatten().any(|at| usize::from(*at) == query);
+    More { hits: payload.is_shortened(query), possible }
 }
 
 /// The records that are a hit for none of an answer's queries.

@@ -120,7 +120,7 @@ impl Searcher {
             };
             let trusted = self.await_trusted(&routing, until - time / 2).await;
             let answers = self
-                .search_groups((admitted, &routing), asked, (freshness, fresh.take()), until)
+                .search_groups(admitted, &routing, asked, freshness, fresh.take(), until)
                 .instrument(debug_span!("search"))
                 .await?;
             // An answer must be determined by its log positions alone, so each slot is read from the group that owns it
@@ -208,9 +208,11 @@ impl Searcher {
     /// others' hits.
     async fn search_groups(
         &self,
-        (admitted, routing): (&Admitted, &Arc<Routing>),
+        admitted: &Admitted,
+        routing: &Arc<Routing>,
         asked: &Arc<Vec<ScreeningQuery>>,
-        (freshness, fresh): (Freshness, Option<&Fresh>),
+        freshness: Freshness,
+        fresh: Option<&Fresh>,
         until: Instant,
     ) -> Result<Vec<Result<(GroupHits, Duration), ApiError>>, ApiError> {
         let (mut answers, mut groups, mut age) = (Vec::new(), Vec::new(), Duration::ZERO);
@@ -237,7 +239,8 @@ impl Searcher {
             }
         };
         groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
-        let search_alone = |group| Box::pin(self.search_group(admitted, group, asked.clone(), until));
+        let search_alone =
+            |(replica, share)| Box::pin(self.search_group(admitted, replica, share, asked.clone(), until));
         let alone = join_all(Vec::from_iter(groups.into_iter().map(search_alone))).await;
         answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
         Ok(answers)
@@ -262,7 +265,8 @@ impl Searcher {
     async fn search_group(
         &self,
         admitted: &Admitted,
-        (replica, share): (Replica, Share),
+        replica: Replica,
+        share: Share,
         asked: Arc<Vec<ScreeningQuery>>,
         until: Instant,
     ) -> Result<GroupHits, ApiError> {

@@ -25,6 +25,7 @@ use crate::records::Records;
 use crate::runtime::error::ApiError;
 use crate::screening::question::{Rules, ScreeningQuery};
 use crate::screening::replica::{Judge, Kept};
+use crate::services::search::bands::More;
 use crate::services::search::input::QueryInput;
 use crate::services::search::screen_answer::Screened;
 use crate::services::verdict::{Flags, Instructions};
@@ -107,8 +108,8 @@ impl OtherWorld {
         let search = |question: &ScreeningQuery| -> Result<_, Unanswered> {
             let hits = self.judge.hits(given, question, Instant::now() + PATIENCE, Vec::new(), &looked_at);
             let mut hits = hits.map_err(|error| Unanswered(error.to_string()))??;
-            let more = model::screening::primary::shorten_both(&mut hits, question.limit);
-            Ok((hits, more))
+            let (more_hits, possible) = model::screening::primary::shorten_both(&mut hits, question.limit);
+            Ok((hits, More { hits: more_hits, possible }))
         };
         let (hits, more) = search(&question)?;
         let by_policy = input.by_policy(at, &rules, &Visibility::Ungated, tables).as_ref().map(search).transpose()?;

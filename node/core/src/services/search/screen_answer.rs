@@ -11,7 +11,7 @@ use search::presented::Presented;
 
 use crate::services::documents::is_reported;
 use crate::services::partners::follow::NOT_FOR_SYSTEMS;
-use crate::services::search::bands::Bands;
+use crate::services::search::bands::{Bands, More};
 use crate::services::search::messages::check_message;
 use crate::services::verdict::{Flags, Instructions, PARTIAL, UNKNOWN_STANDING};
 
@@ -73,8 +73,8 @@ impl Screened<'_> {
         findings
     }
 
-    /// The answer as its digest covers it. `more` says whether hits, and possible matches, were left out.
-    pub fn answer(&self, hits: Vec<Hit>, more: (bool, bool)) -> message::ScreenResponse {
+    /// The answer as its digest covers it.
+    pub fn answer(&self, hits: Vec<Hit>, more: More) -> message::ScreenResponse {
         let verdict = self.flags.verdict(&self.findings(&hits), |_| true);
         let mut unchecked = Vec::from_iter(self.presented.checklist.unchecked().map(|part| part.to_string()));
         // A system cannot ask partners, and its released clients treat `unchecked` as a fault of their input.

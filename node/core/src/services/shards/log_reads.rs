@@ -121,7 +121,7 @@ queries! {
     };
     /// Proves the receipts that are in a tree, without payloads, and as many of the indexes as fit a page.
     archived LogProofs { year: u16, size: u64, indexes: Vec<u64>, receipts: Vec<Hash> } -> Checked<Vec<Proven>> =
-        |state, _| proofs(state, (*year, *size), indexes, receipts);
+        |state, _| proofs(state, *year, *size, indexes, receipts);
 }
 
 fn rejected<T>(field: &str, reason: String) -> Result<Checked<T>> {
@@ -209,12 +209,7 @@ fn tree(state: State<'_>, year: Option<u16>, old: u64, asked: u64) -> Result<Che
     Ok(Ok(Tree { shard, size, root: root.unwrap_or_else(empty_root), consistency }))
 }
 
-fn proofs(
-    state: State<'_>,
-    (year, size): (u16, u64),
-    indexes: &[u64],
-    receipts: &[Hash],
-) -> Result<Checked<Vec<Proven>>> {
+fn proofs(state: State<'_>, year: u16, size: u64, indexes: &[u64], receipts: &[Hash]) -> Result<Checked<Vec<Proven>>> {
     let shards = state.shards()?;
     let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
     let has = shards.end(shard) - shard.first;

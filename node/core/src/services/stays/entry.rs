@@ -68,7 +68,7 @@ impl StayReader {
             }
         }
         if let Some(limit) = rules.stay_limit() {
-            let allowance = Box::pin(self.allowance_at(admitted, entry, (&terms, limit))).await?;
+            let allowance = Box::pin(self.allowance_at(admitted, entry, &terms, limit)).await?;
             notes.extend(limit_term(&allowance, i94, entry.has_own_term));
         }
         Ok(notes)
@@ -98,7 +98,8 @@ impl StayReader {
         &self,
         admitted: &Admitted,
         entry: Entry<'_>,
-        (terms, limit): (&Terms, StayLimit),
+        terms: &Terms,
+        limit: StayLimit,
     ) -> Result<Allowance, ApiError> {
         let today = self.case_reader.port_zones()?.day(&entry.crossing.port, entry.at);
         let reach = self.shards.reach(admitted, LANE_WAIT)?;

@@ -105,6 +105,15 @@ impl<'a> AtTheLane<'a> {
     }
 }
 
+/// The rules that a traveller's stays are counted by.
+#[derive(Clone, Copy)]
+struct Counting<'a> {
+    terms: &'a Terms,
+    /// The classes that the visa allows.
+    of_visa: &'a [&'a str],
+    today: Day,
+}
+
 fn incomplete() -> Option<message::StayStanding> {
     Some(message::StayStanding { incomplete: true, ..Default::default() })
 }
@@ -190,7 +199,8 @@ impl StayReader {
         let class = issuer.visible().and_then(|visa| visa.visa_class.as_deref());
         let of_visa = class.map(|class| terms.classes_of_visa(class)).unwrap_or_default();
 
-        let gathered = self.gather(admitted, traveller, (&terms, &of_visa), (issuer, Day::of(clock))).await?;
+        let counting = Counting { terms: &terms, of_visa: &of_visa, today: Day::of(clock) };
+        let gathered = self.gather(admitted, traveller, counting, issuer).await?;
         let is_complete = gathered.is_complete();
         let has_failed = gathered.has_failed() || matches!(issuer, Issuer::OutOfReach);
         let until = admitted.recheck.map_or(UnixMillis(u64::MAX), |_| admitted.at);
@@ -198,7 +208,7 @@ impl StayReader {
 
         let (mut checked, is_visitor) = (TravellerStay::default(), !is_citizen(presented));
         if is_visitor {
-            checked = stays_of(&travels, (&terms, &of_visa), (Day::of(clock), occasion.direction), is_complete);
+            checked = stays_of(&travels, counting, occasion.direction, is_complete);
         }
         // A namesake's or a hidden I-94 must not turn a gap amber.
         if shown.is_none() && records.is_empty() && checked.stay.as_ref().is_none_or(|it| it.allowances.is_empty()) {
@@ -207,7 +217,7 @@ impl StayReader {
         if let Some(shown) = shown {
             let is_needed = is_visitor && occasion.direction == Direction::Inbound;
             let visa = travels.check_visa(&terms, (shown, issuer), (clock, is_needed));
-            checked.visa = Some(visa_message((shown, issuer), record.map(|it| it.header.id), &visa));
+            checked.visa = Some(visa_message(shown, issuer, record.map(|it| it.header.id), &visa));
             checked.is_visa_hidden = matches!(issuer, Issuer::Hidden(_));
             checked.flags.extend(visa.flags);
         }
@@ -232,8 +242,8 @@ impl StayReader {
         &'a self,
         admitted: &'a Admitted,
         traveller: AtTheLane<'a>,
-        (terms, of_visa): (&Terms, &[&str]),
-        (issuer, today): (Issuer<'_>, Day),
+        Counting { terms, of_visa, today }: Counting<'_>,
+        issuer: Issuer<'_>,
     ) -> Result<Gathered<'a>, ApiError> {
         let mut gathered = Gathered::new(self, admitted, traveller.reach, person_of(traveller.presented));
         if traveller.rows.has_gap {
@@ -262,11 +272,11 @@ impl StayReader {
     }
 }
 
-/// A visitor's stays and their flags. `of_visa` has the classes that the visa allows.
+/// A visitor's stays and their flags.
 fn stays_of(
     travels: &Travels,
-    (terms, of_visa): (&Terms, &[&str]),
-    (today, direction): (Day, Direction),
+    Counting { terms, of_visa, today }: Counting<'_>,
+    direction: Direction,
     is_complete: bool,
 ) -> TravellerStay {
     let (open, overstays, mut flags) = (travels.open(), travels.overstays(), BTreeSet::new());
@@ -317,7 +327,8 @@ fn line(stay: &Stay) -> message::StayLine {
 }
 
 fn visa_message(
-    (shown, issuer): (&ShownDocument, Issuer<'_>),
+    shown: &ShownDocument,
+    issuer: Issuer<'_>,
     id: Option<RecordId>,
     checked: &VisaCheck,
 ) -> message::VisaStanding {

@@ -38,7 +38,8 @@ impl<'a> Pages<'a> {
         reader: &'a StayReader,
         admitted: &'a Admitted,
         reach: &Reach,
-        (dataset, tokens): (Dataset, Vec<Token>),
+        dataset: Dataset,
+        tokens: Vec<Token>,
     ) -> Self {
         Self {
             pointers: &reader.pointers,

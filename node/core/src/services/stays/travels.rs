@@ -136,7 +136,7 @@ impl<'a> Gathered<'a> {
         self.begun.get_or_insert_with(Instant::now);
         // A port's date can be a day ahead.
         let from = Day(since.0.saturating_sub(1)).start();
-        let read = reach.of_all(Box::pin(reader.crossings_of(admitted, reach, (&self.traveller, visa), from))).await;
+        let read = reach.of_all(Box::pin(reader.crossings_of(admitted, reach, &self.traveller, visa, from))).await;
         if let Some((crossings, is_all)) = self.keep(read) {
             self.is_complete &= is_all;
             self.passages.clear();
@@ -243,7 +243,7 @@ impl StayReader {
         reach: &Reach,
         person: &Person,
     ) -> Result<(Vec<StoredRecord>, bool), ApiError> {
-        let mut pages = Pages::new(self, admitted, reach, (Dataset::Niis, self.records.stay_tokens(person)));
+        let mut pages = Pages::new(self, admitted, reach, Dataset::Niis, self.records.stay_tokens(person));
         let mut found = Vec::new();
         while let Some(page) = pages.next_page().await? {
             found.extend(page);
@@ -261,12 +261,13 @@ impl StayReader {
         &self,
         admitted: &Admitted,
         reach: &Reach,
-        (person, visa): (&Person, Option<&str>),
+        person: &Person,
+        visa: Option<&str>,
         from: UnixMillis,
     ) -> Result<(Vec<VisibleCrossing>, bool), ApiError> {
         let mut ways = person.ways();
         ways.extend(visa.map(Way::document).unwrap_or_default());
-        let mut pages = Pages::new(self, admitted, reach, (CROSSINGS, self.crossing_tokens(&ways)));
+        let mut pages = Pages::new(self, admitted, reach, CROSSINGS, self.crossing_tokens(&ways));
         let mut found = Vec::new();
         while let Some(page) = pages.next_page().await? {
             for record in page {
@@ -291,7 +292,7 @@ impl StayReader {
     async fn with_departure(&self, admitted: &Admitted, reach: &Reach, seen: SeenCase) -> Result<SeenCase, ApiError> {
         let (Some(i94), [holder]) = (i94_of(&seen), &seen.case.people[..]) else { return Ok(seen) };
         let (from, tokens) = (i94.arrived.start().min(seen.header.created.at), self.crossing_tokens(&holder.ways()));
-        let mut pages = Pages::new(self, admitted, reach, (CROSSINGS, tokens)).with_hidden();
+        let mut pages = Pages::new(self, admitted, reach, CROSSINGS, tokens).with_hidden();
         let mut crossings = Vec::new();
         'pages: while let Some(page) = pages.next_page().await? {
             for record in page {

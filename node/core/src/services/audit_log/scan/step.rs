@@ -145,7 +145,7 @@ impl Scan {
             (step.circle, step.last, is_whole) = (own.unwrap_or_default(), None, false);
         }
         let mut watch = Watch::resume(rules, &step.circle.near, take(&mut watched.memory));
-        let findings = evidence.findings(&mut watch, (&step.circle, rules), &service.tables);
+        let findings = evidence.findings(&mut watch, &step.circle, rules, &service.tables);
         watched.memory = watch.into_memory();
         let mut findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(met.group, it)));
         findings.extend((!is_whole).then(|| unreadable(met, Some(&evidence.leaf), recorded)));

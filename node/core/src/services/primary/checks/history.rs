@@ -73,7 +73,7 @@ impl HistoryCheck {
         {
             let newest = |refers| {
                 let key = PendingKey::Port { port: &admitted.caller.port, refers };
-                self.pending.pending_decisions((admitted, reach), key, PENDING_MAX)
+                self.pending.pending_decisions(admitted, reach, key, PENDING_MAX)
             };
             let (referrals, others) = Box::pin(join(newest(true), newest(false))).await;
             pending.extend([referrals, others].into_iter().flatten().flat_map(|(decisions, _)| decisions));

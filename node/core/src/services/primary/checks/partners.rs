@@ -24,9 +24,9 @@ impl Check for PartnerCheck {
         match inspection.stage {
             Stage::Lane { request, .. } => {
                 let (query, zones) = (partner_query(request), chip_zones(inspection.party));
-                let asked = (&query, zones.as_slice());
                 flags =
-                    Box::pin(self.consultations.partner_flags(inspection.admitted, asked, EventKind::Inspect)).await;
+                    Box::pin(self.consultations.partner_flags(inspection.admitted, &query, &zones, EventKind::Inspect))
+                        .await;
             }
             Stage::Decision { request, caller } => {
                 let (encounter, travellers) = (inspection.occasion.encounter, &request.travellers);

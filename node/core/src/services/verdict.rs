@@ -16,7 +16,7 @@ use crate::services::requests::terms::{FLAG, PARTNER_GAP};
 
 pub(crate) const PARTIAL: &str = "part of the records did not answer in time";
 
-pub(crate) const UNKNOWN_STANDING: &str = "how the document stands is not known";
+pub(crate) const UNKNOWN_STATUS: &str = "how the document stands is not known";
 
 const UNREADABLE: &str = "its instructions could not be read; open the lookout";
 

@@ -61,8 +61,8 @@ pub struct Redaction<'a> {
     /// False for a record that is hidden or missing.
     seen: BTreeMap<RecordId, bool>,
     /// The records and lane checks whose content the reader was shown.
-    told: BTreeSet<RecordId>,
-    told_checks: BTreeSet<RequestId>,
+    shown: BTreeSet<RecordId>,
+    shown_checks: BTreeSet<RequestId>,
 }
 
 /// Hides from a reader of the audit log what the reader may not see.
@@ -120,8 +120,8 @@ impl<'a> Redaction<'a> {
             visibility: &reader.visibility,
             sees_enhanced,
             seen: BTreeMap::new(),
-            told: BTreeSet::new(),
-            told_checks: BTreeSet::new(),
+            shown: BTreeSet::new(),
+            shown_checks: BTreeSet::new(),
         }
     }
 
@@ -135,13 +135,13 @@ impl<'a> Redaction<'a> {
         payload.terms.retain(|term| term.field != model::audit::review::REVIEW);
         // Hide even the fact that something was denied.
         if let Some(denied) = payload.denied.take() {
-            let mut told = Vec::new();
+            let mut visible = Vec::new();
             for record in denied.records() {
                 if self.sees(record.id()).await? {
-                    told.push(record.clone());
+                    visible.push(record.clone());
                 }
             }
-            payload.denied = Some(Denied::of(told));
+            payload.denied = Some(Denied::of(visible));
         }
         let (kind, at) = (header.kind(), UnixMillis(header.at_ms));
         let named = named_record(header, payload);
@@ -161,24 +161,24 @@ impl<'a> Redaction<'a> {
                 if !shown {
                     payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
                 } else if says_something {
-                    self.told.extend(about);
+                    self.shown.extend(about);
                     // Such as the other crossings of a party, or a note.
                     for changed in &header.changes {
                         if self.sees(RecordId(changed.id)).await? {
-                            self.told.insert(RecordId(changed.id));
+                            self.shown.insert(RecordId(changed.id));
                         }
                     }
                 }
                 if kind == EventKind::Dispose {
-                    self.cut_documents(payload, at).await?;
+                    self.redact_documents(payload, at).await?;
                 }
             }
             Some(EventKind::Inspect) => {
-                self.told_checks.insert(RequestId(header.id));
-                self.cut_inspection(payload, at).await?;
+                self.shown_checks.insert(RequestId(header.id));
+                self.redact_inspection(payload, at).await?;
             }
             Some(EventKind::Query | EventKind::BatchRow) => payload.terms = self.visible_terms(&payload.terms).await?,
-            Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
+            Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.redact_documents(payload, at).await?,
             Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
             // A query that was compared with a hidden record reveals that record's subject.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
@@ -208,8 +208,8 @@ impl<'a> Redaction<'a> {
         if is_automatic(header, payload) && sees_named != Some(true) {
             (payload.results, payload.beside) = (Vec::new(), None);
         }
-        self.cut_beside(payload).await?;
-        self.cut_results(kind, sees_named, payload).await?;
+        self.redact_related(payload).await?;
+        self.redact_results(kind, sees_named, payload).await?;
         let shows_records = header.verdict() == Some(Verdict::Answered) && !shows_no_records(kind);
         if shows_records && (hides_unsaved || sees_named == Some(false)) {
             withhold_reason(payload);
@@ -250,7 +250,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Filters an answer's related records.
-    async fn cut_beside(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
+    async fn redact_related(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
         payload.inspected = None;
         let Some(beside) = payload.beside.take() else { return Ok(()) };
         let mut records = Vec::new();
@@ -264,7 +264,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Filters the records that an event found or showed. Results of a new event kind are treated as records.
-    async fn cut_results(
+    async fn redact_results(
         &mut self,
         kind: Option<EventKind>,
         sees_named: Option<bool>,
@@ -350,7 +350,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Removes an inspection's results from hidden records, and documents that are restricted to primary (R19).
-    async fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+    async fn redact_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         let mut terms = self.visible_terms(&payload.terms).await?;
         // These flags come from the crossings, visas, I-94s and manifest entries that the answer showed.
         let is_local =
@@ -368,11 +368,11 @@ impl<'a> Redaction<'a> {
             }
         }
         payload.terms = terms;
-        self.cut_documents(payload, at).await
+        self.redact_documents(payload, at).await
     }
 
     /// Removes documents that are restricted to primary inspection, and their results (R19).
-    async fn cut_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+    async fn redact_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         if self.sees_enhanced {
             return Ok(());
         }
@@ -417,7 +417,7 @@ impl<'a> Redaction<'a> {
         }
         let (leaf, Some(mut payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
         let at = UnixMillis(leaf.header.at_ms);
-        self.cut_documents(&mut payload, at).await?;
+        self.redact_documents(&mut payload, at).await?;
         let told = subjects(&payload, at);
         Ok(asked.iter().all(|subject| told.contains(subject)))
     }
@@ -426,8 +426,8 @@ impl<'a> Redaction<'a> {
     /// record finds this read.
     pub fn payload(&self) -> EventPayload {
         let mut payload = self.reader.payload();
-        payload.results = self.told.iter().map(|id| audit_reference(*id, 0)).collect();
-        payload.terms.extend(self.told_checks.iter().copied().map(mentions::query));
+        payload.results = self.shown.iter().map(|id| audit_reference(*id, 0)).collect();
+        payload.terms.extend(self.shown_checks.iter().copied().map(mentions::query));
         payload
     }
 

@@ -332,7 +332,7 @@ impl MisuseScan<'_> {
         for finding in evidence.findings(watch, circle, &wanted.rules, &self.service.tables) {
             let mut finding = finding_message(group, finding);
             if wanted.is_built_in {
-                self.redaction.cut_finding(&mut finding, Some((&evidence.leaf.header, &evidence.payload))).await?;
+                self.redaction.redact_finding(&mut finding, Some((&evidence.leaf.header, &evidence.payload))).await?;
             }
             // A search for one rule must not reveal which rule was withheld.
             let is_wanted = !wanted.is_filtered || finding.rule != UNDISCLOSED;

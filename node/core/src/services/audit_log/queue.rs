@@ -94,7 +94,7 @@ impl AuditService {
         if !request.count_only {
             let logs = self.shards.current_logs(admitted).await?;
             for queued in &mut findings {
-                self.cut_queued(admitted, queued, &logs, &mut redaction).await?;
+                self.redact_queued(admitted, queued, &logs, &mut redaction).await?;
             }
             (body.findings, body.behind) = (findings, logs.told_behind());
         }
@@ -149,7 +149,7 @@ impl AuditService {
         Ok(is_known.then_some(queued))
     }
 
-    async fn cut_queued(
+    async fn redact_queued(
         &self,
         admitted: &Admitted,
         queued: &mut message::QueuedFinding,
@@ -165,7 +165,7 @@ impl AuditService {
             stored.map(|it| unless_damaged(self.reader.decrypt_event(query.index, &it))).transpose()?.flatten();
         let event = opened.as_ref().and_then(|(leaf, payload)| Some((&leaf.header, payload.as_ref()?)));
         // The reviewer may have seen more, and quoted it.
-        if redaction.cut_finding(finding, event).await? && queued.reviewed_by != admitted.caller.user.as_str() {
+        if redaction.redact_finding(finding, event).await? && queued.reviewed_by != admitted.caller.user.as_str() {
             queued.note.clear();
         }
         Ok(())

@@ -31,7 +31,7 @@ use crate::services::reading::{audit_reference, require_visible};
 use crate::services::requests::terms::entities::asks_for_records;
 use crate::services::search::bands::{More, more};
 use crate::services::search::input::QueryInput;
-use crate::services::search::screen_answer::{Screened, grounds_of, lacked_standing};
+use crate::services::search::screen_answer::{Screened, grounds_of, lacked_document_status};
 use crate::services::verdict::Flags;
 
 /// Maximum hits, or classes of hits, for which both the full and the redacted form are tried.
@@ -182,7 +182,7 @@ impl AuditService {
             by_policy: input.threshold.map(|_| grounds.into_iter().filter(is_shown).collect()),
             presented: &input.presented,
             standing: reported.clone(),
-            is_standing_unknown: lacked_standing(&payload.terms),
+            is_standing_unknown: lacked_document_status(&payload.terms),
             flags: Flags::from_terms(&payload.terms),
             instructions: self.searcher.instructions(hits.iter().filter(|_| at_the_lane)),
             partial: self.shards.was_partial(payload)?,

@@ -24,7 +24,7 @@ impl Redaction<'_> {
 
     /// Removes what a finding says of anything hidden, and returns whether there was some. `event` is None if it cannot be
     /// read.
-    pub(super) async fn cut_finding(
+    pub(super) async fn redact_finding(
         &mut self,
         finding: &mut message::Finding,
         event: Option<(&EventHeader, &EventPayload)>,

@@ -41,6 +41,27 @@ pub struct ShownMeeting {
     pub line: String,
 }
 
+/// How a traveller stands on the manifests.
+#[derive(Clone, Copy)]
+pub(crate) enum MatchState {
+    Listed,
+    OtherJourney,
+    NotListed,
+    Unknown,
+}
+
+impl MatchState {
+    /// The `state` of a [`v1::ManifestMatch`].
+    pub(crate) fn code(self) -> &'static str {
+        match self {
+            Self::Listed => "listed",
+            Self::OtherJourney => "other-journey",
+            Self::NotListed => "not-listed",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
 /// What the manifests say about a traveller at a lane.
 #[derive(Default)]
 pub(crate) struct Announced {
@@ -152,9 +173,11 @@ impl ManifestReader {
         conveyance: &str,
     ) -> Announced {
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
-        let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
+        let bare = |state: MatchState| {
+            is_expected.then(|| v1::ManifestMatch { state: state.code().into(), ..Default::default() })
+        };
         let Some(Entries { records: entries, is_complete }) = entries else {
-            let found = bare("unknown").filter(|_| self.has_lane_manifests(admitted));
+            let found = bare(MatchState::Unknown).filter(|_| self.has_lane_manifests(admitted));
             return Announced { found, ..Announced::default() };
         };
         let (own, failure) = match entries.is_empty() {
@@ -171,15 +194,15 @@ impl ManifestReader {
             meetings.clear();
         }
         let Some(Opened { header, body: entry }) = own.into_iter().next() else {
-            let found = bare(if *is_complete && !has_gap { "not-listed" } else { "unknown" });
+            let found = bare(if *is_complete && !has_gap { MatchState::NotListed } else { MatchState::Unknown });
             return Announced { found, has_gap, ..Announced::default() };
         };
         let is_shown = |id: RecordId| id == header.id || meetings.iter().any(|it| it.entry == id);
         let records = Vec::from_iter(entries.iter().filter(|it| is_shown(it.header.id)).cloned());
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
-            (true, true) => "listed",
-            (true, false) => "other-journey",
-            (false, _) => "not-listed",
+            (true, true) => MatchState::Listed,
+            (true, false) => MatchState::OtherJourney,
+            (false, _) => MatchState::NotListed,
         };
         let decision = entry.vetting.decision.as_ref().filter(|_| self.as_lane_officer(admitted).is_some());
         let decided = |may_board| if may_board { Boarding::Board } else { Boarding::DoNotBoard };
@@ -189,7 +212,7 @@ impl ManifestReader {
             safety: safety.map(String::from).collect(),
             decision: decision.map(|it| decided(it.may_board).to_string()).unwrap_or_default(),
             decision_reason: decision.map(|it| it.reason.clone()).unwrap_or_default(),
-            state: state.into(),
+            state: state.code().into(),
             passenger: header.id.to_string(),
             flight: entry.flight.to_string(),
             number: entry.journey.number,

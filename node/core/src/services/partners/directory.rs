@@ -75,7 +75,7 @@ impl Consultations {
     }
 
     /// The request as one that asks partners, or the status that says why its caller cannot.
-    pub(super) fn partner_asker(&self, admitted: &Admitted) -> Result<Admitted, &'static str> {
+    pub(super) fn partner_caller(&self, admitted: &Admitted) -> Result<Admitted, &'static str> {
         if admitted.on_island {
             return Err(status::OFFLINE);
         }

@@ -57,7 +57,7 @@ impl PartnerFindings {
 struct Callers<'a> {
     admitted: &'a Admitted,
     /// Set if partners that have not answered are asked again.
-    asker: Option<&'a Admitted>,
+    requester: Option<&'a Admitted>,
 }
 
 impl Consultations {
@@ -82,9 +82,14 @@ impl Consultations {
         } else {
             let time = admitted.left().unwrap_or_default() / 2;
             let until = Instant::now() + WAIT.min(time / 2);
-            let asker = self.partner_asker(admitted).ok().filter(|_| ask);
-            let read =
-                self.read_encounter(Callers { admitted, asker: asker.as_ref() }, encounter, request, until, &mut found);
+            let requester = self.partner_caller(admitted).ok().filter(|_| ask);
+            let read = self.read_encounter(
+                Callers { admitted, requester: requester.as_ref() },
+                encounter,
+                request,
+                until,
+                &mut found,
+            );
             (!matches!(timeout(time, Box::pin(read)).await, Ok(Ok(())))).then_some(status::FAILED)
         };
         gap.iter().for_each(|status| names.iter().for_each(|name| found.add_gap(name, status)));
@@ -131,15 +136,15 @@ impl Consultations {
 
     async fn add_answers(
         &self,
-        Callers { admitted, asker }: Callers<'_>,
+        Callers { admitted, requester }: Callers<'_>,
         wanted: Consultation,
         until: Instant,
         found: &mut PartnerFindings,
         places: impl Fn(u32) -> Vec<u32>,
     ) -> Result<(), ApiError> {
         let wanted = Consultation { retry_ms: Some(RETRY_MS), ..wanted };
-        if let Some(asker) = asker
-            && self.consult(asker, &wanted).await.is_ok()
+        if let Some(requester) = requester
+            && self.consult(requester, &wanted).await.is_ok()
         {
             self.await_partners(admitted, wanted.id, until, |_| false).await?;
         }

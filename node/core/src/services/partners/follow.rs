@@ -71,8 +71,8 @@ impl Consultations {
         if names.is_empty() || !concerns_partners(request) {
             return Flags::default();
         }
-        let asker = match self.partner_asker(admitted) {
-            Ok(asker) => asker,
+        let requester = match self.partner_caller(admitted) {
+            Ok(requester) => requester,
             // A system does not learn which partners there are.
             Err(_) if is_system(admitted) => {
                 let mut flags = Flags::default();
@@ -92,15 +92,15 @@ impl Consultations {
         let left = admitted.left().unwrap_or_default();
         let until = Instant::now() + left.saturating_sub(AUDIT_TIME.max(left / 4));
         let answered = async {
-            self.take_over_answers(&asker, &wanted).await?;
-            self.consult(&asker, &wanted).await?;
+            self.take_over_answers(&requester, &wanted).await?;
+            self.consult(&requester, &wanted).await?;
             self.await_partners(admitted, wanted.id, until, |_| false).await
         };
         admitted.end_load_sample();
         match timeout_at(until + AUDIT_TIME / 4, Box::pin(answered)).await.unwrap_or(Err(ApiError::Deadline)) {
             Ok(result) => {
                 if result.pending && wanted.bulk.is_none() {
-                    self.note_unfinished(&asker, &wanted);
+                    self.note_unfinished(&requester, &wanted);
                 }
                 flags_of(&result)
             }

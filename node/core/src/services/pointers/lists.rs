@@ -103,7 +103,7 @@ fn merge(all: &mut [Listed], parts: Vec<Listed>) {
 /// A group's own part of each list.
 async fn ask(routing: &Routing, share: &Share, reading: &Reading<'_>, has_level: bool) -> Result<Vec<Listed>> {
     if !has_level {
-        return Box::pin(ask_older(routing, share, reading)).await;
+        return Box::pin(query_older_node(routing, share, reading)).await;
     }
     let query = LaneLists {
         lists: reading.lists.to_vec(),
@@ -190,7 +190,7 @@ async fn read_pointers(routing: &Routing, generation: u32, reading: &Reading<'_>
 }
 
 /// [`ask`] below feature level 14, in the queries that an older node knows.
-async fn ask_older(routing: &Routing, share: &Share, reading: &Reading<'_>) -> Result<Vec<Listed>> {
+async fn query_older_node(routing: &Routing, share: &Share, reading: &Reading<'_>) -> Result<Vec<Listed>> {
     let (mut rows, mut calls) = (PartyRows { histories: Vec::new(), numbers: Vec::new() }, Vec::new());
     for list in reading.lists {
         match list.dataset {

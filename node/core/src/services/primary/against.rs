@@ -94,7 +94,7 @@ impl Dispositions {
     }
 
     /// Whether the caller may learn the advice. Otherwise a decision would be a query that is not recorded as one.
-    pub(super) fn is_told_advice(&self, admitted: &Admitted) -> bool {
+    pub(super) fn may_learn_advice(&self, admitted: &Admitted) -> bool {
         self.gate.also_as(admitted, Function::PrimaryQuery).is_some()
     }
 
@@ -139,7 +139,7 @@ impl Dispositions {
         let mut marks = Vec::new();
         for (place, ((crossing_id, crossing), advice)) in against {
             marks.push(ReviewMark::new(crossing.port.clone(), (*crossing_id, 1), Some(advice)).term());
-            if crossing.comment.is_some() || !self.is_told_advice(admitted) {
+            if crossing.comment.is_some() || !self.may_learn_advice(admitted) {
                 continue;
             }
             let field = format!("{}.comment", field_of(place));

@@ -21,7 +21,7 @@ use crate::services::primary::evidence::Evidence;
 use crate::services::primary::lane::Party;
 use crate::services::search::bands::{Bands, More, more};
 use crate::services::search::messages::check_message;
-use crate::services::verdict::{Flags, Instructions, PARTIAL, PartyFindings, UNKNOWN_STANDING};
+use crate::services::verdict::{Flags, Instructions, PARTIAL, PartyFindings, UNKNOWN_STATUS};
 
 /// What was looked up about a traveller, or about the vehicle.
 #[derive(Default)]
@@ -174,7 +174,7 @@ impl Notes {
             }
             Some(standing) => grounds.extend(of_document(whom, &standing.state, standing.holder_differs)),
             None if presented.documents.is_empty() => {}
-            None => checklist.fail("document", UNKNOWN_STANDING),
+            None => checklist.fail("document", UNKNOWN_STATUS),
         }
         if crossings.is_none() {
             checklist.fail(HISTORY, NO_HISTORY);
@@ -184,7 +184,7 @@ impl Notes {
         }
         let gaps = Vec::from_iter(checklist.unchecked().map(|part| match part.reason.as_str() {
             // Digests of audited answers cover these two lines as they are.
-            UNKNOWN_STANDING | UNREADABLE_ZONE => format!("{}: {}", label(whom), part.reason),
+            UNKNOWN_STATUS | UNREADABLE_ZONE => format!("{}: {}", label(whom), part.reason),
             _ => format!("{}: {part}", label(whom)),
         }));
         let is_complete = advise(&BTreeSet::new(), &[checklist]).advice == Advice::Go;

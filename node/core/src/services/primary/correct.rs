@@ -94,7 +94,7 @@ impl Dispositions {
         if newest == header.version {
             (cases, warnings) = Box::pin(self.corrected_cases(admitted, &correction)).await?;
             advice = self.advice_against(admitted, &correction).await?;
-            let told = advice.filter(|_| self.is_told_advice(admitted));
+            let told = advice.filter(|_| self.may_learn_advice(admitted));
             warnings.extend(
                 told.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
             );

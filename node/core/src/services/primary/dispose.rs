@@ -318,7 +318,7 @@ impl Dispositions {
         for (place, notes) in checked.into_iter().enumerate() {
             let has_reason = crossings[place].1.comment.is_some();
             for Note { warning: own, needs_reason } in notes? {
-                if !self.is_told_advice(admitted) {
+                if !self.may_learn_advice(admitted) {
                     continue;
                 }
                 let field = field_of(place);

@@ -69,9 +69,9 @@ impl Inspector {
         };
         let (report, _) = Box::pin(self.checks.run(&inspection)).await;
 
-        let (told, mut flags) = (Flags::from_terms(&given.payload.terms).raised, Vec::new());
+        let (shown, mut flags) = (Flags::from_terms(&given.payload.terms).raised, Vec::new());
         for &(whom, flag) in &report.flags.raised {
-            if !report.gaps.contains(&Gap::Flagged(flag)) && is_news(whom, flag, &told) {
+            if !report.gaps.contains(&Gap::Flagged(flag)) && is_news(whom, flag, &shown) {
                 flags.extend(whom.checked_sub(1).map(|place| (place, flag)));
             }
         }
@@ -132,8 +132,8 @@ impl Inspector {
     }
 }
 
-fn is_news(whom: u16, flag: Flag, told: &BTreeSet<(u16, Flag)>) -> bool {
+fn is_news(whom: u16, flag: Flag, shown: &BTreeSet<(u16, Flag)>) -> bool {
     // A departure since has ended the overstay that the lane showed.
-    let has_ended = flag == Flag::EarlierOverstay && told.contains(&(whom, Flag::OpenOverstay));
-    !has_ended && !told.contains(&(whom, flag))
+    let has_ended = flag == Flag::EarlierOverstay && shown.contains(&(whom, Flag::OpenOverstay));
+    !has_ended && !shown.contains(&(whom, flag))
 }

@@ -168,8 +168,8 @@ impl InspectionRebuilder {
                 return Ok(RebuiltAnswer::nothing(NOT_THERE));
             }
         }
-        let told = looked_up.iter().flat_map(LookedUp::shown_ids).map(|id| audit_reference(id, 0));
-        let results = payload.results.iter().cloned().chain(told).collect();
+        let related = looked_up.iter().flat_map(LookedUp::shown_ids).map(|id| audit_reference(id, 0));
+        let results = payload.results.iter().cloned().chain(related).collect();
         let partial = self.shards.was_partial(payload)?;
         let instructions = self.searcher.instructions(looked_up.iter().flat_map(|found| &found.hits));
         let gaps = Vec::from_iter(partial.then_some(Gap::Lookouts));

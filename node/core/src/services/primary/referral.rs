@@ -116,7 +116,9 @@ impl PartyFindings {
             None => Some(&mut self.vehicle),
         };
         if let Some(concern) = concern.filter(|_| {
-            verdict.advice == Advice::Refer.code() || verdict.state == "compare" || !verdict.safety.is_empty()
+            verdict.advice == Advice::Refer.code()
+                || verdict.state == State::Compare.code()
+                || !verdict.safety.is_empty()
         }) {
             if !is_inherited {
                 concern.reason = verdict.reason;

@@ -162,7 +162,7 @@ impl ScreeningService {
         let requested = notices::requested(admitted, &hits, at_the_lane);
         let (mut standing, mut fetched, mut is_standing_unknown) = (reported, Fetched::new(), false);
         if standing.is_none() && !input.presented.documents.is_empty() {
-            (standing, fetched) = Box::pin(self.document_check.standing_for_query(admitted, input, &read)).await?;
+            (standing, fetched) = Box::pin(self.document_check.status_for_query(admitted, input, &read)).await?;
             is_standing_unknown = standing.is_none();
             standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         }

@@ -152,7 +152,8 @@ impl QueryInput {
         visibility: &Visibility,
         tables: &Tables,
     ) -> Option<ScreeningQuery> {
-        self.threshold.map(|_| self.question_from(None, at, rules, visibility, tables).with_possible().unexplained())
+        self.threshold
+            .map(|_| self.query_with_threshold(None, at, rules, visibility, tables).with_possible().unexplained())
     }
 
     /// The searches of a `screen`, followed by those of [`Self::by_policy`].
@@ -172,10 +173,10 @@ impl QueryInput {
 
     /// Prepares the searches for all its readings.
     pub fn question(&self, at: UnixMillis, rules: &Rules, visibility: &Visibility, tables: &Tables) -> ScreeningQuery {
-        self.question_from(self.threshold, at, rules, visibility, tables)
+        self.query_with_threshold(self.threshold, at, rules, visibility, tables)
     }
 
-    fn question_from(
+    fn query_with_threshold(
         &self,
         threshold: Option<Score>,
         at: UnixMillis,

@@ -13,7 +13,7 @@ use crate::services::documents::is_reported;
 use crate::services::partners::follow::NOT_FOR_SYSTEMS;
 use crate::services::search::bands::{Bands, More};
 use crate::services::search::messages::check_message;
-use crate::services::verdict::{Flags, Instructions, PARTIAL, UNKNOWN_STANDING};
+use crate::services::verdict::{Flags, Instructions, PARTIAL, UNKNOWN_STATUS};
 
 /// For a client that reads only `hits` and `unchecked`.
 const PARTNER_HIT: &str = "partners: there is a hit to review";
@@ -33,8 +33,8 @@ pub struct Screened<'a> {
 }
 
 /// Whether an event says that the document's status could not be read.
-pub(crate) fn lacked_standing(terms: &[Term]) -> bool {
-    terms.iter().any(|term| term.field == UNCHECKED && term.value == UNKNOWN_STANDING)
+pub(crate) fn lacked_document_status(terms: &[Term]) -> bool {
+    terms.iter().any(|term| term.field == UNCHECKED && term.value == UNKNOWN_STATUS)
 }
 
 /// The grounds that an event keeps.
@@ -54,8 +54,7 @@ pub(crate) fn for_partners(request: message::ScreenRequest) -> message::AskPartn
 impl Screened<'_> {
     /// What its audit event needs besides the query, the hits and the document.
     pub fn terms(&self) -> Vec<Term> {
-        let unknown =
-            self.is_standing_unknown.then(|| Term { field: UNCHECKED.into(), value: UNKNOWN_STANDING.into() });
+        let unknown = self.is_standing_unknown.then(|| Term { field: UNCHECKED.into(), value: UNKNOWN_STATUS.into() });
         let grounds = self.by_policy.iter().flatten().map(|it| Term { field: GROUND.into(), value: it.to_string() });
         grounds.chain(unknown).chain(self.flags.to_terms()).collect()
     }
@@ -66,7 +65,7 @@ impl Screened<'_> {
         let causes = of_lookouts.into_iter().chain(of_standing).map(|ground| ground.cause);
         let mut gaps = Vec::from_iter(self.partial.then(|| PARTIAL.to_string()));
         gaps.extend(self.presented.checklist.unchecked().map(|part| part.to_string()));
-        gaps.extend(self.is_standing_unknown.then(|| format!("document: {UNKNOWN_STANDING}")));
+        gaps.extend(self.is_standing_unknown.then(|| format!("document: {UNKNOWN_STATUS}")));
         let mut findings =
             Findings::new(causes.chain(self.presented.expired.then_some(Cause::DocumentExpired)), gaps, true);
         findings.instructions = self.instructions.of(hits);

@@ -58,7 +58,7 @@ impl DocumentCheck {
     /// The status of one query's document as a lane would see it, and its records. None in the same cases as for a
     /// lane, and also if the issuer's record is unreachable, because only a lane rechecks that later. The worst of
     /// several counts.
-    pub(crate) async fn standing_for_query(
+    pub(crate) async fn status_for_query(
         &self,
         admitted: &Admitted,
         input: &QueryInput,

@@ -9,7 +9,7 @@ use model::screening::verdict::Flag;
 use proto::v1 as message;
 
 use crate::services::manifests::ManifestReader;
-use crate::services::manifests::lane::{Announced, SOME_ENTRIES};
+use crate::services::manifests::lane::{Announced, MatchState, SOME_ENTRIES};
 use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::checks::{Check, Inspection, Stage};
 
@@ -37,7 +37,8 @@ impl Check for ManifestCheck {
                     self.manifests.match_manifest(admitted, &input.presented, entries.as_ref(), *mode, conveyance);
                 lacks_entries |= has_gap;
                 findings.extend(found.iter().flat_map(manifest_flags).map(|flag| (whom, Finding::Flag(flag))));
-                let is_other_journey = found.as_ref().is_some_and(|entry| entry.state == "other-journey");
+                let is_other_journey =
+                    found.as_ref().is_some_and(|entry| entry.state == MatchState::OtherJourney.code());
                 // A decision uses only the flags: its verdict has no instructions.
                 if matches!(stage, Stage::Lane { .. }) {
                     findings.push((whom, Finding::Manifest { entry: found, meetings }));
@@ -57,7 +58,7 @@ impl Check for ManifestCheck {
 
 /// An entry that was not cleared may rest on a lookout that has since been removed, so only an officer's denial refers.
 fn manifest_flags(entry: &message::ManifestMatch) -> Vec<Flag> {
-    let is_denied = entry.state == "listed" && entry.decision == entry.result;
+    let is_denied = entry.state == MatchState::Listed.code() && entry.decision == entry.result;
     let flag = match Boarding::from_code(&entry.result) {
         Some(Boarding::DoNotBoard) if is_denied => Flag::BoardingDenied,
         Some(Boarding::DoNotBoard | Boarding::Review) => Flag::ManifestAlert,

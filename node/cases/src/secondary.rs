@@ -59,7 +59,8 @@ impl CaseService {
             case.log.iter().rfind(|entry| entry.step == StepKind::Conclude).map_or(admitted.at, |it| it.stamp.at);
         let (mut i94, mut warnings) = self.case_reader.stay_of(
             &mut Codes::new(&self.groups, &self.gate),
-            (crossing_id, &crossing),
+            crossing_id,
+            &crossing,
             outcome.admit_until,
             decided,
         )?;

@@ -466,7 +466,7 @@ impl ClusterService {
 
     async fn list_keys(&self, admitted: &Admitted) -> Result<Released<message::KeysResponse>, ApiError> {
         let keys = self.keys(|_| true)?;
-        self.operations.note(LIST_KEYS, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(LIST_KEYS, admitted, Verdict::Answered, None).await?;
         Ok(keys)
     }
 }

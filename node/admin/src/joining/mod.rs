@@ -164,7 +164,7 @@ impl JoiningService {
         }
         let unused_tokens = self.unused_tokens(admitted).await?.len() as u32;
         let authority = self.authority().await?.map(message::JoinAuthority::from);
-        self.operations.note(LIST, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(LIST, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(message::JoinsResponse { nodes, unused_tokens, authority }))
     }
 
@@ -188,7 +188,7 @@ impl JoiningService {
             Ok::<_, ApiError>(())
         };
         match found.is_empty() {
-            true => self.operations.note(CANCEL, admitted, (Verdict::Unchanged, None)).await?,
+            true => self.operations.note(CANCEL, admitted, Verdict::Unchanged, None).await?,
             false => self.operations.administer(CANCEL, admitted, delete).await?,
         }
         Ok(Released::without_record_data(message::CancelJoinResponse { cancelled: found.len() as u32 }))
@@ -197,7 +197,7 @@ impl JoiningService {
     async fn name_authority(&self, admitted: &Admitted) -> Result<Released<message::JoinAuthority>, ApiError> {
         self.entries.catch_up(settings(), admitted.left()?).await?;
         let authority = self.authority().await?.map(message::JoinAuthority::from).unwrap_or_default();
-        self.operations.note(GET_AUTHORITY, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(GET_AUTHORITY, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(authority))
     }
 
@@ -217,7 +217,7 @@ impl JoiningService {
         let authority = Authority { address: request.address, ca_sha256: request.ca_sha256 };
         self.entries.catch_up(settings(), admitted.left()?).await?;
         if self.authority().await?.as_ref() == Some(&authority) {
-            self.operations.note(ANNOUNCE, admitted, (Verdict::Unchanged, None)).await?;
+            self.operations.note(ANNOUNCE, admitted, Verdict::Unchanged, None).await?;
         } else {
             let mut batch = Batch::default();
             batch.put_json(settings(), AUTHORITY, Expect::Any, &authority, None)?;
@@ -267,7 +267,7 @@ impl JoiningService {
             batch.put_json(settings(), LAST_NODE, Expect::unchanged(last.as_ref()), &joiner.node, None)?;
             self.operations.administer(REDEEM, &named, self.entries.write(batch, None, admitted.left()?)).await?;
         } else {
-            self.operations.note(REDEEM, &named, (Verdict::Unchanged, None)).await?;
+            self.operations.note(REDEEM, &named, Verdict::Unchanged, None).await?;
         }
         let status = self.groups.get(GroupId::Directory)?.status();
         let is_core = |node: &&NodeId| known.iter().any(|it| it.node == **node && it.port == NO_PORT);
@@ -310,7 +310,7 @@ impl JoiningService {
         if let Some(fault) = fault {
             return Err(Invalid::new("certificate", format!("is not renewed: {fault}")).into());
         }
-        self.operations.note(RENEW, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(RENEW, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(message::AllowRenewalResponse {}))
     }
 

@@ -136,11 +136,7 @@ impl IslandService {
         }
         let records = self
             .dispositions
-            .decision_records(
-                &pending.decision,
-                (&AgencyId::new(&pending.header.agency)?, pending.decided.at),
-                DEADLINE,
-            )
+            .decision_records(&pending.decision, &AgencyId::new(&pending.header.agency)?, pending.decided.at, DEADLINE)
             .await?;
         match self.deliver_records(node, &pending, first, records).await {
             Err(ApiError::Refused(refusal)) if refusal.code == RefusalCode::RequestIdReused => {

@@ -203,7 +203,7 @@ impl PlacementService {
         let (id, placement) = (admitted.request, choose(&survey.cluster, &wish, &removed)?);
         let planned = Applied { id, placement: placement.clone(), reached: false };
         if is_dry_run {
-            self.operations.note(call, admitted, (Verdict::Answered, None)).await?;
+            self.operations.note(call, admitted, Verdict::Answered, None).await?;
             return Ok(told(PLANNED, &survey, Some(&planned)));
         }
         let command = Command::PutPlacement(PutPlacement { id, follows: before.map(|it| it.id), placement });
@@ -255,7 +255,7 @@ impl PlacementService {
             abroad: group.founders.keys().filter(is_abroad).map(|node| node.0).collect(),
         };
         if plan {
-            self.operations.note(ADD_AUDIT_GROUP, admitted, (Verdict::Answered, None)).await?;
+            self.operations.note(ADD_AUDIT_GROUP, admitted, Verdict::Answered, None).await?;
         } else {
             let add = self.operations.order(admitted, Command::AddAuditGroup(AddAuditGroup { number, group }));
             self.operations.administer(ADD_AUDIT_GROUP, admitted, add).await?;

@@ -71,7 +71,7 @@ impl PlacementService {
         let applied = Applied { id: admitted.request, placement: plan.placement.clone(), reached: false };
         survey.layout = Some(plan.layout.clone().into());
         if is_dry_run {
-            self.operations.note(call, admitted, (Verdict::Answered, None)).await?;
+            self.operations.note(call, admitted, Verdict::Answered, None).await?;
             return Ok(told(PLANNED, &survey, Some(&applied)));
         }
         let store = async {

@@ -179,7 +179,7 @@ impl PlacementService {
         let rate = if request.rate == 0 { RATE_DEFAULT } else { request.rate };
         let order = Order { id: admitted.request, slots, to, rate, stopped: false, settled: false };
         if request.plan {
-            self.operations.note(MOVE, admitted, (Verdict::Answered, None)).await?;
+            self.operations.note(MOVE, admitted, Verdict::Answered, None).await?;
             return self.slots(Some(&order)).await;
         }
         self.operations

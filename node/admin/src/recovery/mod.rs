@@ -51,7 +51,7 @@ impl RecoveryService {
             Planned::Ready(plan) => (plan, String::new()),
             Planned::Waiting(progress) => (String::new(), progress),
         };
-        self.operations.note(PLAN, admitted, (Verdict::Unchanged, None)).await?;
+        self.operations.note(PLAN, admitted, Verdict::Unchanged, None).await?;
         Ok(Released::without_record_data(message::PlanRecoveryResponse { plan, progress }))
     }
 
@@ -63,7 +63,7 @@ impl RecoveryService {
         let signed = read_signed(&request.plan)?;
         let plan = signed.plan.clone();
         if self.recoverer.is_ordered(&plan).await? {
-            self.operations.note(APPLY, admitted, (Verdict::Unchanged, None)).await?;
+            self.operations.note(APPLY, admitted, Verdict::Unchanged, None).await?;
         } else {
             // The directory posts this event in the entry that orders the recovery.
             let note = signed.note().map_err(|error| Invalid::new("plan", error.to_string()))?;

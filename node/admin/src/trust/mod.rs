@@ -135,7 +135,7 @@ impl TrustService {
         files: Vec<message::TrustFile>,
     ) -> Reply<message::TrustImportResponse> {
         let plan = self.plan(admitted, files).await?;
-        self.operations.note(PREVIEW, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(PREVIEW, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(plan.report))
     }
 
@@ -147,7 +147,7 @@ impl TrustService {
         let id = request_id(&request.request_id)?;
         let Plan { mut report, batches } = self.plan(admitted, request.files).await?;
         if batches.is_empty() {
-            self.operations.note(IMPORT, admitted, (Verdict::Answered, None)).await?;
+            self.operations.note(IMPORT, admitted, Verdict::Answered, None).await?;
         }
         for additions in batches {
             let id = batch_id(id, &Vec::from_iter(additions.iter().map(|it| it.material.fingerprint())));
@@ -174,13 +174,13 @@ impl TrustService {
         }
         let page = move |contents: &Contents, now: i64| shown::page(contents, &state, (after, size), now);
         let page = self.with_current(admitted, page).await?;
-        self.operations.note(LIST, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(LIST, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(page))
     }
 
     async fn summarise(&self, admitted: &Admitted) -> Reply<message::TrustStatusResponse> {
         let status = self.with_current(admitted, shown::status).await?;
-        self.operations.note(STATUS, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(STATUS, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(status))
     }
 

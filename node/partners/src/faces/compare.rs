@@ -138,7 +138,7 @@ impl FaceService {
         batch.put(photographs(name), &key, Expect::Absent, sent.encode_to_vec(), due);
         let (mut audited, asked) = (admitted.renewed(admitted.left()?), request.encode_to_vec());
         audited.terms.push(term("sent_to", format!("{name} of {}", partner.partner)));
-        match self.writer.write_entries_audited(&audited, COMPARE.kind, (own, &asked), batch).await {
+        match self.writer.write_entries_audited(&audited, COMPARE.kind, own, &asked, batch).await {
             Ok(_) => {}
             Err(error) if is_full(&error) => return Ok(unavailable("busy", "too many comparisons are waiting")),
             Err(error) => return Err(error),

@@ -224,6 +224,6 @@ impl FaceService {
         let mut audited = link.admitted.clone();
         audited.terms.push(term("comparison", key));
         audited.terms.extend(terms_of(answer));
-        self.writer.write_entries_audited(&audited, ANSWER.kind, (own, &asked), batch).await
+        self.writer.write_entries_audited(&audited, ANSWER.kind, own, &asked, batch).await
     }
 }

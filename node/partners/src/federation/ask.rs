@@ -88,7 +88,7 @@ impl FederationService {
         let id = RecordId(request.0.0);
         query.user = admitted.caller.user.to_string();
         let (batch, audited) = self.consultations.queued(admitted, (id, None), query, partners, purpose).await?;
-        let changed = self.writer.write_entries_audited(&audited, event, request, batch).await?;
+        let changed = self.writer.write_entries_audited(&audited, event, request.0, request.1, batch).await?;
         Ok(Released::by_outbox(&Changed { id, version: 1, ..changed }, Vec::new()))
     }
 }

@@ -62,7 +62,7 @@ impl FederationService {
         let (mut batch, asked) = (Batch::default(), Confirmation { due_ms: due.0, answer: None });
         batch.put(folder(id), &confirmation_key(name, first), Expect::Absent, asked.encode_to_vec(), Some(expires));
         batch.put(queue(name), &task.id, Expect::Absent, task.encode_to_vec(), Some(expires));
-        match self.writer.write_entries_audited(admitted, CONFIRM.kind, (own, &request.encode_to_vec()), batch).await {
+        match self.writer.write_entries_audited(admitted, CONFIRM.kind, own, &request.encode_to_vec(), batch).await {
             Err(error) if is_conflict(&error) => Err(wrong_state("confirmation of this hit was already requested")),
             changed => Ok(Released::by_outbox(&Changed { id, version: 1, ..changed? }, Vec::new())),
         }

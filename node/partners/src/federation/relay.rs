@@ -136,7 +136,7 @@ impl FederationService {
         }
         batch.delete(queue(name), &task.key(), Expect::Any);
         let changed =
-            self.writer.write_entries_audited(admitted, ANSWER.kind, (own, &request.encode_to_vec()), batch).await?;
+            self.writer.write_entries_audited(admitted, ANSWER.kind, own, &request.encode_to_vec(), batch).await?;
         Ok(Released::by_outbox(&changed, Vec::new()))
     }
 }

@@ -89,8 +89,7 @@ impl InterfaceService {
             return Ok(());
         }
         let request = self.entries.new_id();
-        match Box::pin(self.writer.write_entries_audited(admitted, EventKind::DeadLetter, (request, &[]), batch)).await
-        {
+        match Box::pin(self.writer.write_entries_audited(admitted, EventKind::DeadLetter, request, &[], batch)).await {
             Err(error) if is_full(&error) => {
                 Err(wrong_state("the interface has no room for more dead letters: replay or discard some".into()))
             }

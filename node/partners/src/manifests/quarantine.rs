@@ -57,7 +57,7 @@ impl ManifestService {
             self.writer.write_entries(admitted, batch).await?;
         }
         listing.put(quarantine_index(), &message.id, Expect::Any, message.encode_to_vec(), expires);
-        self.writer.write_entries_audited(admitted, KIND, (admitted.request, message.id.as_bytes()), listing).await?;
+        self.writer.write_entries_audited(admitted, KIND, admitted.request, message.id.as_bytes(), listing).await?;
         self.metrics.manifests.quarantined.inc();
         Ok(message.id)
     }
@@ -99,7 +99,7 @@ impl ManifestService {
             batch.delete(pieces(&message.sender), &key, Expect::Any);
         }
         self.writer
-            .write_entries_audited(admitted, KIND, (admitted.request, message.id.as_bytes()), batch)
+            .write_entries_audited(admitted, KIND, admitted.request, message.id.as_bytes(), batch)
             .await
             .map(drop)
     }

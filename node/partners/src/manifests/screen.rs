@@ -272,7 +272,7 @@ impl ManifestScreening {
     ) -> Result<()> {
         let (mut standings, mut outcome) = (Vec::new(), Ok(()));
         for shown in documents {
-            let standing_at = |at| self.documents.document_standing_among((&round.visibility, true), shown, at, issued);
+            let standing_at = |at| self.documents.document_standing_among(&round.visibility, true, shown, at, issued);
             let mut standing = standing_at(round.admitted.at);
             // A visa need not be valid before the arrival.
             if standing.as_ref().is_ok_and(|it| it.state == VisaState::NotYetValid.code()) {

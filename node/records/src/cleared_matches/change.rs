@@ -64,7 +64,7 @@ impl ClearedMatchService {
         let (mut batch, expires) = (Batch::default(), Some(admitted.at.years_later(KEPT_YEARS)));
         batch.put_json(of, &found.key, Expect::unchanged(entry.as_ref()), &cleared, expires)?;
         let audited = naming(admitted, &found);
-        let changed = self.writer.write_entries_audited(&audited, CLEAR.kind, (own, &asked), batch).await?;
+        let changed = self.writer.write_entries_audited(&audited, CLEAR.kind, own, &asked, batch).await?;
         let mut warnings = Vec::new();
         if !cleared.applies(None, found.row.is_close_to(&lookout)) {
             warnings.push(message::Warning { field: "row".into(), text: NEEDS_SECOND.into() });
@@ -83,7 +83,7 @@ impl ClearedMatchService {
         self.reader.get_visible(admitted, found.lookout).await?;
         let (mut batch, audited) = (Batch::default(), naming(admitted, &found));
         batch.delete(collection(admitted), &found.key, Expect::Any);
-        let changed = self.writer.write_entries_audited(&audited, WITHDRAW.kind, (own, &asked), batch).await?;
+        let changed = self.writer.write_entries_audited(&audited, WITHDRAW.kind, own, &asked, batch).await?;
         Ok(answer(changed, Vec::new()))
     }
 }

@@ -165,7 +165,7 @@ impl DocumentService {
         request: message::CreateDocumentRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
-        self.record_handlers.handlers(CREATE, admitted).create(id, ("", Vec::new()), &document).await
+        self.record_handlers.handlers(CREATE, admitted).create(id, "", Vec::new(), &document).await
     }
 
     async fn update_document(
@@ -176,7 +176,7 @@ impl DocumentService {
         let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
         self.record_handlers
             .handlers(UPDATE, admitted)
-            .change_document(id, (&request.id, request.expected_version), &document)
+            .change_document(id, &request.id, request.expected_version, &document)
             .await
     }
 

@@ -167,7 +167,7 @@ impl LookoutService {
         request: message::RemoveLookoutRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let message::RemoveLookoutRequest { request_id, id, expected_version, .. } = &request;
-        self.writer.remove_record(admitted, REMOVE, RecordKind::Lookout, (request_id, id, *expected_version)).await
+        self.writer.remove_record(admitted, REMOVE, RecordKind::Lookout, request_id, id, *expected_version).await
     }
 
     async fn get(

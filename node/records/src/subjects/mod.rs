@@ -103,7 +103,7 @@ impl SubjectService {
         let subject = subject
             .and_then(|subject| check_narratives(&subject.narratives, &[], &admitted.caller.user).map(|()| subject))
             .map_err(|error| error.within("subject"))?;
-        self.record_handlers.handlers(CREATE, admitted).create(id, (&request.level, request.labels), &subject).await
+        self.record_handlers.handlers(CREATE, admitted).create(id, &request.level, request.labels, &subject).await
     }
 
     async fn update_subject(
@@ -128,7 +128,7 @@ impl SubjectService {
             }
             Ok(subject)
         };
-        self.record_handlers.handlers(UPDATE, admitted).change(id, (&request.id, request.expected_version), edit).await
+        self.record_handlers.handlers(UPDATE, admitted).change(id, &request.id, request.expected_version, edit).await
     }
 
     async fn remove_subject(
@@ -137,7 +137,7 @@ impl SubjectService {
         request: message::RemoveSubjectRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let message::RemoveSubjectRequest { request_id, id, expected_version } = &request;
-        self.writer.remove_record(admitted, REMOVE, RecordKind::Subject, (request_id, id, *expected_version)).await
+        self.writer.remove_record(admitted, REMOVE, RecordKind::Subject, request_id, id, *expected_version).await
     }
 
     async fn get_subject(
@@ -237,7 +237,7 @@ impl SubjectService {
             return Err(Invalid::new("id", reason).into());
         }
         let heading = Heading::beside(header, RecordId::of_note(id, own), RecordKind::Note);
-        self.record_handlers.handlers(NOTE, admitted).write(own, (heading, None), &note).await
+        self.record_handlers.handlers(NOTE, admitted).write(own, heading, None, &note).await
     }
 
     async fn list_notes(
@@ -257,6 +257,6 @@ impl SubjectService {
         admitted: &Admitted,
         request: message::SettleDiscrepancyRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        self.writer.remove_record(admitted, SETTLE, RecordKind::Note, (&request.request_id, &request.id, 0)).await
+        self.writer.remove_record(admitted, SETTLE, RecordKind::Note, &request.request_id, &request.id, 0).await
     }
 }

@@ -85,7 +85,7 @@ impl SubscriptionService {
         };
         let (mut batch, asked) = (Batch::default(), [address.key().into_bytes(), request.encode_to_vec()].concat());
         batch.put_json(address.heads(), &address.key(), Expect::Absent, &head, None)?;
-        let changed = self.writer.write_entries_audited(admitted, CREATE.kind, (own, &asked), batch).await?;
+        let changed = self.writer.write_entries_audited(admitted, CREATE.kind, own, &asked, batch).await?;
         Ok(Released::by_outbox(&Changed { id: address.id, ..changed }, Vec::new()))
     }
 
@@ -235,7 +235,7 @@ impl SubscriptionService {
                 }
                 Err(error) => return Err(error),
             };
-            match self.writer.write_entries_audited(admitted, call.kind, (own, &asked), batch).await {
+            match self.writer.write_entries_audited(admitted, call.kind, own, &asked, batch).await {
                 Err(error) if is_conflict(&error) && attempt < ATTEMPTS => attempt += 1,
                 written => return Ok(Changed { id: address.id, change: Some(ChangeKind::Updated), ..written? }),
             }

@@ -60,7 +60,8 @@ impl CaseReader {
     pub fn stay_of(
         &self,
         codes: &mut Codes<'_>,
-        (id, crossing): (RecordId, &Crossing),
+        id: RecordId,
+        crossing: &Crossing,
         until: Option<AdmitUntil>,
         at: UnixMillis,
     ) -> Result<(Option<I94>, Vec<message::Warning>), ApiError> {
@@ -103,7 +104,8 @@ impl CaseReader {
         outcome.class_of_admission.clone_from(&crossing.class_of_admission);
         self.stay_of(
             &mut Codes::new(&self.groups, &self.gate),
-            (inspection.crossing_id, &crossing),
+            inspection.crossing_id,
+            &crossing,
             outcome.admit_until,
             at,
         )

@@ -197,7 +197,8 @@ impl DocumentLookup {
     /// The same for one of the numbers that [`Self::issuer_records`] has fetched.
     pub fn document_standing_among(
         &self,
-        (visibility, with_enhanced): (&Visibility, bool),
+        visibility: &Visibility,
+        with_enhanced: bool,
         shown: &ShownDocument,
         at: UnixMillis,
         fetched: &IssuerRecords,

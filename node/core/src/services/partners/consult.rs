@@ -169,7 +169,7 @@ impl Consultations {
         asker.terms = terms;
         add_chip_zones(&mut asker.terms, &wanted.chip_zones);
         let (batch, audited) = self.queued(&asker, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
-        self.writer.write_entries_audited(&audited, kind, (self.gate.request_id(), &wanted.id.0), batch).await?;
+        self.writer.write_entries_audited(&audited, kind, self.gate.request_id(), &wanted.id.0, batch).await?;
         self.entries.catch_up(folder(wanted.id), asker.left()?).await?;
         Ok(earlier.is_none())
     }

@@ -69,7 +69,7 @@ impl PrimaryService {
             .into());
         }
         let heading = Heading::beside(&record.header, id, RecordKind::Biometric);
-        self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(own, (heading, None), &biometric).await
+        self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(own, heading, None, &biometric).await
     }
 
     pub(super) async fn withdraw_biometric(

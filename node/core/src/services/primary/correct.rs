@@ -254,7 +254,7 @@ impl Dispositions {
         let concluded = inspection.iter().flat_map(|(_, case)| &case.log).rfind(|it| it.step == StepKind::Conclude);
         let arrived = concluded.map_or(header.created.at, |entry| entry.stamp.at);
         let (mut wanted, own_warnings) =
-            self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), (header.id, after), *until, arrived)?;
+            self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), header.id, after, *until, arrived)?;
         // The same class keeps the term that an officer set or extended.
         let keeps_term = i94.is_some() && until.is_none() && before.class_of_admission == after.class_of_admission;
         if !keeps_term {

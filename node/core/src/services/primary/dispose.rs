@@ -156,8 +156,7 @@ impl Dispositions {
                 &Box::pin(self.pending.defer_decision(admitted, id, decision)).await?,
             )));
         }
-        let records =
-            self.decision_records(&decision, (&admitted.caller.agency, admitted.at), admitted.left()?).await?;
+        let records = self.decision_records(&decision, &admitted.caller.agency, admitted.at, admitted.left()?).await?;
         let event = self.writer.change_event(admitted, DISPOSE.kind, id)?;
         let (command, _) = connected(WriteRecords { records, content: decision.content, event });
         let outcome = match reach.within(Box::pin(self.writer.propose_about(first, admitted, id, command))).await {
@@ -290,7 +289,7 @@ impl Dispositions {
         }
         // If the class was dropped because the traveller is a citizen, drop its term too.
         let until = until.filter(|_| fault != Some(ClassFault::NotForCitizens));
-        let (i94, mut warnings) = self.case_reader.stay_of(codes, (id, &*crossing), until, at)?;
+        let (i94, mut warnings) = self.case_reader.stay_of(codes, id, &*crossing, until, at)?;
         warnings.extend(fault.map(|fault| warning("class_of_admission", fault.warning())));
         Ok((i94, warnings))
     }
@@ -362,7 +361,8 @@ impl Dispositions {
     pub async fn decision_records(
         &self,
         decision: &AnnexedDecision,
-        (owner, at): (&AgencyId, UnixMillis),
+        owner: &AgencyId,
+        at: UnixMillis,
         within: Duration,
     ) -> Result<Vec<(Draft, Option<u64>)>, ApiError> {
         let (records, mut drafts) = (&self.records, Vec::new());

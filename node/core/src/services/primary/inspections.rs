@@ -64,7 +64,8 @@ impl QueryHistory {
         &self,
         admitted: &Admitted,
         about: &BTreeSet<Subject>,
-        (from, limit): (UnixMillis, usize),
+        from: UnixMillis,
+        limit: usize,
     ) -> Result<PastInspections, ApiError> {
         // Without keys, the scan would read every event.
         if about.is_empty() {

@@ -134,7 +134,7 @@ impl ReferenceService {
             TableName::ALL.iter().map(table).collect::<raft::storage::Result<Vec<Table>>>()
         });
         let tables = read.await?.iter().map(table_to).collect();
-        self.operations.note(LIST, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(LIST, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(message::ListTablesResponse { tables }))
     }
 
@@ -154,7 +154,7 @@ impl ReferenceService {
         let prefix = prefix.trim().to_ascii_uppercase();
         let asked = table.entries.iter().filter(|entry| entry.code.to_ascii_uppercase().starts_with(&prefix));
         let entries = asked.map(entry_to).collect();
-        self.operations.note(GET, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(GET, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(message::ReferenceTable { entries, ..table_to(&table) }))
     }
 

@@ -54,7 +54,7 @@ impl ScreeningService {
         };
         let missing = || Invalid::new("version", format!("there are no policies of version {}", request.version));
         let found = found.ok_or_else(missing)?;
-        self.operations.note(GET, admitted, (Verdict::Answered, None)).await?;
+        self.operations.note(GET, admitted, Verdict::Answered, None).await?;
         Ok(released(&found))
     }
 

@@ -24,7 +24,8 @@ impl RecordWriter {
         &self,
         admitted: &Admitted,
         kind: EventKind,
-        (request, asked): (RequestId, &[u8]),
+        request: RequestId,
+        asked: &[u8],
         batch: Batch,
     ) -> Result<Changed, ApiError> {
         let (home, changes) = self.entries.seal(batch, admitted.left()?).await?;

@@ -54,12 +54,13 @@ impl Handlers<'_> {
     pub async fn create<T: RecordType>(
         self,
         request: RequestId,
-        (level, labels): (&str, Vec<String>),
+        level: &str,
+        labels: Vec<String>,
         body: &T,
     ) -> Reply<message::ChangeResponse> {
         let heading = Heading::new(RecordId::of_request(request), body, self.admitted.caller.agency.clone());
         let level = self.service.writer.may_create(self.admitted, heading.dataset, level, &labels)?;
-        self.write(request, (Heading { level, labels, ..heading }, None), body).await
+        self.write(request, Heading { level, labels, ..heading }, None, body).await
     }
 
     /// Replaces the body of a version. `edit` gets the newest header and that version's body; if there is no such
@@ -67,20 +68,22 @@ impl Handlers<'_> {
     pub async fn change<T: RecordType>(
         self,
         request: RequestId,
-        (id, expected_version): (&str, u64),
+        id: &str,
+        expected_version: u64,
         edit: impl FnOnce(&RecordHeader, Option<T>) -> Result<T, ApiError>,
     ) -> Reply<message::ChangeResponse> {
         let (newest, before) =
             self.service.writer.changing(self.admitted, T::KIND, record_id(id)?, expected_version).await?;
         let body = edit(&newest.header, before.map(|before| self.service.records.open_as(&before)).transpose()?)?;
-        self.write(request, (Heading::after(newest.header), Some(expected_version)), &body).await
+        self.write(request, Heading::after(newest.header), Some(expected_version), &body).await
     }
 
     /// Replaces a version of a travel document. Lifting its report takes two people.
     pub async fn change_document(
         self,
         request: RequestId,
-        (id, expected_version): (&str, u64),
+        id: &str,
+        expected_version: u64,
         after: &TravelDocument,
     ) -> Reply<message::ChangeResponse> {
         let (Self { service: RecordHandlers { records, writer, .. }, call, admitted }, id) = (self, record_id(id)?);
@@ -88,7 +91,7 @@ impl Handlers<'_> {
         let (heading, before) = (Heading::after(newest.header), before.map(|it| records.open_as(&it)).transpose()?);
         // A version that is missing here may exist by the time that the log decides.
         if before.is_some_and(|before| !Harm::to_document(&before, Some(after)).lifted) {
-            return self.write(request, (heading, Some(expected_version)), after).await;
+            return self.write(request, heading, Some(expected_version), after).await;
         }
         records.keys().ready_for(heading.dataset, admitted.left()?).await?;
         let unattributed = TravelDocument { status_since: None, reported_by: None, ..after.clone() };
@@ -107,7 +110,8 @@ impl Handlers<'_> {
     pub async fn write(
         self,
         request: RequestId,
-        (heading, after): (Heading, Option<u64>),
+        heading: Heading,
+        after: Option<u64>,
         body: &impl RecordType,
     ) -> Reply<message::ChangeResponse> {
         let (Self { service, call, admitted }, id) = (self, heading.id);

@@ -181,7 +181,9 @@ impl RecordWriter {
         admitted: &Admitted,
         call: Call,
         kind: RecordKind,
-        (request, id, expected_version): (&str, &str, u64),
+        request: &str,
+        id: &str,
+        expected_version: u64,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (request, id) = (request_id(request)?, record_id(id)?);
         let expected_version = (expected_version != 0).then_some(expected_version);

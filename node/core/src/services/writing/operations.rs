@@ -24,7 +24,8 @@ impl Operations {
         &self,
         call: Call,
         admitted: &Admitted,
-        (verdict, code): (Verdict, Option<&str>),
+        verdict: Verdict,
+        code: Option<&str>,
     ) -> Result<(), ApiError> {
         let mut header = admitted.event(call.kind);
         header.verdict = verdict.number();
@@ -41,7 +42,7 @@ impl Operations {
         admitted: &Admitted,
         act: impl Future<Output = Result<T, ApiError>>,
     ) -> Result<T, ApiError> {
-        self.note(call, admitted, (Verdict::Begun, None)).await?;
+        self.note(call, admitted, Verdict::Begun, None).await?;
         let done = act.await;
         let outcome = match &done {
             Ok(_) => Some((Verdict::Changed, None)),
@@ -50,10 +51,10 @@ impl Operations {
             Err(error) if error.is_refusal() => Some((Verdict::Refused, Some(error.code()))),
             Err(error) => Some((Verdict::Failed, Some(error.code()))),
         };
-        if let Some(outcome) = outcome {
+        if let Some((verdict, code)) = outcome {
             // The change stands even if this audit write fails, as it does on a node that has removed itself.
             let left = admitted.left().unwrap_or_default().min(REFUSAL_DEADLINE);
-            if !matches!(tokio::time::timeout(left, self.note(call, admitted, outcome)).await, Ok(Ok(()))) {
+            if !matches!(tokio::time::timeout(left, self.note(call, admitted, verdict, code)).await, Ok(Ok(()))) {
                 tracing::warn!(call = call.name, "timed out writing the outcome to the audit log");
             }
         }

@@ -53,7 +53,7 @@ pub(super) async fn visits(
         // R19 hides them from every function but the lane's. The gap does not depend on whether one was shown.
         gaps.add_if(!lookout.documents.is_empty() && !reader.visibility.is_ungated(), ENHANCED);
     }
-    let inspections = inquiries.history.inspections_about(reader, &about, (from, CANDIDATES_MAX)).await?;
+    let inspections = inquiries.history.inspections_about(reader, &about, from, CANDIDATES_MAX).await?;
     gaps.add_if(inspections.is_cut, OLDER);
     gaps.add_if(inspections.is_behind, NEWEST);
     // An inspection has all that the lane was given. A crossing is used instead if no inspection was found, or its

@@ -100,7 +100,7 @@ impl Search {
         };
         let (history, about) = (&self.inquiries.history, BTreeSet::from([Subject::Record(self.id)]));
         // The margin allows for the clocks of other nodes.
-        let found = history.inspections_about(historian, &about, (self.created.before(DAY_MS), CHECKS_MAX)).await?;
+        let found = history.inspections_about(historian, &about, self.created.before(DAY_MS), CHECKS_MAX).await?;
         gaps.add_if(found.is_cut, OLDER);
         gaps.add_if(found.is_behind, NEWEST);
         gaps.add_if(lacks_dataset(historian, CROSSINGS), NO_CROSSINGS);

@@ -1,6 +1,7 @@
 //! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
 
 mod cluster;
+#[doc(hidden)]
 pub mod manifests;
 mod record_index;
 mod scans;

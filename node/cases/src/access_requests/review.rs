@@ -13,9 +13,10 @@ use node_core::gate::Admitted;
 use node_core::records::entries::{Batch, Collection, Expect};
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::write::follow_up;
+use node_core::services::reading::record_id;
 use node_core::services::requests::request_id;
+use node_core::services::writing::codes;
 use node_core::services::writing::handlers::Reply;
-use node_core::services::writing::{codes, record_id};
 use prost::Message;
 use proto::convert::cases::{person_to, reason};
 use proto::v1 as message;
@@ -177,7 +178,7 @@ impl AccessService {
         let answer = Box::pin(cases.change_redress(admitted, change)).await?;
         let (mut batch, asked) = (Batch::default(), request.encode_to_vec());
         batch.put(collection(id), ENTRY, expect, choices.encode_to_vec(), Some(admitted.at.years_later(KEPT_YEARS)));
-        cases.writer.write_entries_audited(admitted, EventKind::CaseWrite, (follow_up(own, id), &asked), batch).await?;
+        cases.writer.write_entries_audited(admitted, EventKind::CaseWrite, follow_up(own, id), &asked, batch).await?;
         Ok(answer)
     }
 }

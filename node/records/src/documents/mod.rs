@@ -28,13 +28,13 @@ use node_core::records::{DATASET, Records};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
 use node_core::services::documents::DocumentLookup;
-use node_core::services::reading::RecordReader;
+use node_core::services::reading::{RecordReader, require_visible_as};
 use node_core::services::requests::terms::documents::{named, numbered, status};
 use node_core::services::requests::terms::number;
 use node_core::services::requests::{Call, Requests, request_id};
-use node_core::services::screening::check_message;
+use node_core::services::search::messages::check_message;
+use node_core::services::writing::codes;
 use node_core::services::writing::handlers::RecordHandlers;
-use node_core::services::writing::{codes, require_visible_as};
 use proto::convert::documents::travel_document_from;
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
@@ -165,7 +165,7 @@ impl DocumentService {
         request: message::CreateDocumentRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
-        self.record_handlers.handlers(CREATE, admitted).create(id, ("", Vec::new()), &document).await
+        self.record_handlers.handlers(CREATE, admitted).create(id, "", Vec::new(), &document).await
     }
 
     async fn update_document(
@@ -176,7 +176,7 @@ impl DocumentService {
         let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
         self.record_handlers
             .handlers(UPDATE, admitted)
-            .change_document(id, (&request.id, request.expected_version), &document)
+            .change_document(id, &request.id, request.expected_version, &document)
             .await
     }
 

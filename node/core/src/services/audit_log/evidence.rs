@@ -20,8 +20,8 @@ use model::screening::manifest::Passenger;
 
 use crate::records::near::Circle;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::is_automatic;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::visibility::is_automatic;
 
 /// Returns None if a read found damaged data, which a retry cannot fix. A missing key or an unreachable group stays an
 /// error.
@@ -76,7 +76,8 @@ impl Evidence {
     pub fn findings(
         &self,
         watch: &mut Watch<'_>,
-        (circle, rules): (&Circle, &Rules),
+        circle: &Circle,
+        rules: &Rules,
         tables: &search::Tables,
     ) -> Vec<Finding> {
         let (least, with_colleagues) = (rules.least_of_all(), self.concerns_colleagues(rules));

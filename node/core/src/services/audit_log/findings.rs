@@ -28,11 +28,11 @@ use crate::audit::{Receipt, Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::near::{Circle, Circles};
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::evidence::Gatherer;
-use crate::services::audit_log::reads::{LogPeriod, Order};
-use crate::services::audit_log::visibility::Redaction;
 use crate::services::audit_log::withheld::UNDISCLOSED;
 use crate::services::audit_log::{AuditService, FINDINGS};
+use crate::services::shards::log_reads::{LogPeriod, Order};
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// Limits on the events and time of one call; the next call continues.
@@ -292,7 +292,7 @@ impl MisuseScan<'_> {
                 return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
             }
             let is_due = from.get(log).is_some_and(|from| index >= *from);
-            self.event(&mut watch, &circle, (group, index, &stored), is_due).await?;
+            self.event(&mut watch, &circle, group, index, &stored, is_due).await?;
             has_got_on |= is_due;
         }
     }
@@ -302,7 +302,9 @@ impl MisuseScan<'_> {
         &mut self,
         watch: &mut Watch<'_>,
         circle: &Circle,
-        (group, index, stored): (GroupId, u64, &StoredLeaf),
+        group: GroupId,
+        index: u64,
+        stored: &StoredLeaf,
         is_due: bool,
     ) -> Result<(), ApiError> {
         let (wanted, mut evidence) = (self.wanted, self.gatherer.open(index, stored)?);
@@ -327,10 +329,10 @@ impl MisuseScan<'_> {
         } else {
             self.gatherer.add_subject(&mut evidence).await?;
         }
-        for finding in evidence.findings(watch, (circle, &wanted.rules), &self.service.tables) {
+        for finding in evidence.findings(watch, circle, &wanted.rules, &self.service.tables) {
             let mut finding = finding_message(group, finding);
             if wanted.is_built_in {
-                self.redaction.cut_finding(&mut finding, Some((&evidence.leaf.header, &evidence.payload))).await?;
+                self.redaction.redact_finding(&mut finding, Some((&evidence.leaf.header, &evidence.payload))).await?;
             }
             // A search for one rule must not reveal which rule was withheld.
             let is_wanted = !wanted.is_filtered || finding.rule != UNDISCLOSED;

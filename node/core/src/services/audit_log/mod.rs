@@ -5,12 +5,10 @@ mod evidence;
 pub mod findings;
 pub mod prove;
 pub mod queue;
-pub mod reads;
 pub mod scan;
 pub mod search;
 pub mod shown;
 mod trail;
-pub mod visibility;
 mod withheld;
 
 use std::sync::Arc;
@@ -48,16 +46,16 @@ use crate::rpcs;
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::runtime::searches::Searches;
+use crate::services::audit_events::visibility::{AuditRedactor, Redaction};
 use crate::services::audit_log::prove::payload_of;
-use crate::services::audit_log::reads::{LogHasRecent, LogPublished, LogReceipt, LogSlice, LogTree, Tree};
-use crate::services::audit_log::visibility::{AuditRedactor, Redaction};
 use crate::services::offline::late_hits::Basis;
-use crate::services::primary::inspect::Inspector;
+use crate::services::primary::reconstruct::InspectionRebuilder;
 use crate::services::reading::RecordReader;
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, Requests, page_size};
 use crate::services::search::Searcher;
 use crate::services::shards::Shards;
+use crate::services::shards::log_reads::{LogHasRecent, LogPublished, LogReceipt, LogSlice, LogTree, Tree};
 use crate::services::writing::RecordWriter;
 
 /// Serves the audit log.
@@ -76,7 +74,7 @@ pub struct AuditService {
     pub(crate) reader: Arc<RecordReader>,
     pub(crate) searcher: Arc<Searcher>,
     pub(crate) redactor: Arc<AuditRedactor>,
-    pub(crate) inspector: Arc<Inspector>,
+    pub(crate) inspections: Arc<InspectionRebuilder>,
     pub(crate) entries: Entries,
     pub(crate) writer: Arc<RecordWriter>,
 }
@@ -230,7 +228,7 @@ impl AuditService {
         let mut redaction = self.redactor.redaction(admitted);
         let mut events = Vec::new();
         for (index, leaf) in &leaves {
-            events.push(self.event((group.id(), *index), leaf, &mut redaction).await?);
+            events.push(self.event(group.id(), *index, leaf, &mut redaction).await?);
         }
         let body = message::ReadAuditResponse { events, size, audit: None };
         let payload = redaction.payload();
@@ -240,7 +238,8 @@ impl AuditService {
     /// An event as an API message. Its payload is filtered to the records that the reader may see.
     async fn event(
         &self,
-        (group, index): (GroupId, u64),
+        group: GroupId,
+        index: u64,
         stored: &StoredLeaf,
         redaction: &mut Redaction<'_>,
     ) -> Result<message::AuditEvent, ApiError> {

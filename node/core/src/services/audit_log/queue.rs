@@ -19,13 +19,13 @@ use crate::gate::Admitted;
 use crate::records::entries::{Batch, Collection, Entry, Expect, Span};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::evidence::unless_damaged;
 use crate::services::audit_log::findings::is_shown;
-use crate::services::audit_log::reads::LogLeaf;
 use crate::services::audit_log::scan::stored_cursor;
-use crate::services::audit_log::visibility::Redaction;
 use crate::services::requests::{Call, page_size};
+use crate::services::shards::log_reads::LogLeaf;
 use crate::services::shards::logs::Logs;
 use crate::services::writing::handlers::Reply;
 
@@ -81,7 +81,7 @@ impl AuditService {
         self.entries.catch_up(open(), admitted.left()?).await?;
         let (of, mut redaction) =
             (if request.reviewed { reviewed() } else { open() }, self.redactor.redaction(admitted));
-        let mut findings = self.known_findings(admitted, (of, request.page_token), size + 1, &mut redaction).await?;
+        let mut findings = self.known_findings(admitted, of, request.page_token, size + 1, &mut redaction).await?;
         let has_more = findings.len() > size;
         findings.truncate(size);
         let scanned_until = stored_cursor(&self.entries).await?.map(|it| it.complete_until.rfc3339_seconds());
@@ -94,7 +94,7 @@ impl AuditService {
         if !request.count_only {
             let logs = self.shards.current_logs(admitted).await?;
             for queued in &mut findings {
-                self.cut_queued(admitted, queued, &logs, &mut redaction).await?;
+                self.redact_queued(admitted, queued, &logs, &mut redaction).await?;
             }
             (body.findings, body.behind) = (findings, logs.told_behind());
         }
@@ -108,7 +108,8 @@ impl AuditService {
     async fn known_findings(
         &self,
         admitted: &Admitted,
-        (of, mut after): (Collection, String),
+        of: Collection,
+        mut after: String,
         limit: usize,
         redaction: &mut Redaction<'_>,
     ) -> Result<Vec<message::QueuedFinding>, ApiError> {
@@ -148,7 +149,7 @@ impl AuditService {
         Ok(is_known.then_some(queued))
     }
 
-    async fn cut_queued(
+    async fn redact_queued(
         &self,
         admitted: &Admitted,
         queued: &mut message::QueuedFinding,
@@ -164,7 +165,7 @@ impl AuditService {
             stored.map(|it| unless_damaged(self.reader.decrypt_event(query.index, &it))).transpose()?.flatten();
         let event = opened.as_ref().and_then(|(leaf, payload)| Some((&leaf.header, payload.as_ref()?)));
         // The reviewer may have seen more, and quoted it.
-        if redaction.cut_finding(finding, event).await? && queued.reviewed_by != admitted.caller.user.as_str() {
+        if redaction.redact_finding(finding, event).await? && queued.reviewed_by != admitted.caller.user.as_str() {
             queued.note.clear();
         }
         Ok(())

@@ -20,10 +20,10 @@ use tokio::time::Instant;
 use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::{LogFilter, LogPage, LogPeriod, Order};
-use crate::services::audit_log::visibility::Redaction;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::{AuditService, SEARCH};
 use crate::services::requests::page_size;
+use crate::services::shards::log_reads::{LogFilter, LogPage, LogPeriod, Order};
 
 /// Maximum leaves scanned per call. If they do not fill the page, the next call continues.
 pub(super) const LOOKED_AT_MAX: usize = 5_000;
@@ -66,10 +66,10 @@ impl AuditService {
         let wanted = self.wanted(&request, &mut redaction).await?;
         group.linearize(admitted.left()?).await?;
         let from = request.from.unwrap_or(0);
-        let found = wanted.find(group, from, (limit, Instant::now() + admitted.left()? / 2), &mut redaction).await?;
+        let found = wanted.find(group, from, limit, Instant::now() + admitted.left()? / 2, &mut redaction).await?;
         let mut events = Vec::new();
         for (index, leaf) in &found.leaves {
-            events.push(self.event((group.id(), *index), leaf, &mut redaction).await?);
+            events.push(self.event(group.id(), *index, leaf, &mut redaction).await?);
         }
         let body = message::SearchAuditResponse { events, next: found.next, size: found.size, audit: None };
         let payload = redaction.payload();
@@ -146,7 +146,8 @@ impl Wanted {
         &self,
         group: &Group,
         from: u64,
-        (limit, stop): (usize, Instant),
+        limit: usize,
+        stop: Instant,
         redaction: &mut Redaction<'_>,
     ) -> Result<Found, ApiError> {
         // The log only grows, so later reads within the range agree with this one.
@@ -226,7 +227,7 @@ impl Wanted {
             return Ok(false);
         }
         if let Some(record) = self.record
-            && !redaction.finds_by(record, &header, (index, leaf)).await?
+            && !redaction.finds_by(record, &header, index, leaf).await?
         {
             return Ok(false);
         }

@@ -13,12 +13,12 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::rpcs;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::reads::{LogFilter, Order};
 use crate::services::audit_log::search::{LOOKED_AT_MAX, Wanted};
-use crate::services::audit_log::visibility::Redaction;
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, page_size};
+use crate::services::shards::log_reads::{LogFilter, Order};
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// The position in a log of which nothing has been read. Larger numbers are not exact in every JSON parser.
@@ -109,7 +109,7 @@ impl AuditService {
             }
             let MergedLeaf { group, index, stored, .. } = leaf;
             bytes += stored.bytes.len() + stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
-            let event = self.event((group, index), &stored, &mut redaction).await?;
+            let event = self.event(group, index, &stored, &mut redaction).await?;
             if matches!(EventKind::from_code(&event.kind), Some(EventKind::Query | EventKind::BatchRow))
                 && self.lacked_a_group(index, &stored)?
             {

@@ -6,7 +6,7 @@ use model::base::time::UnixMillis;
 use proto::v1 as message;
 
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::visibility::Redaction;
+use crate::services::audit_events::visibility::Redaction;
 
 /// Replaces the rule of a finding about a hidden record. `self`, for example, would name the record's subject.
 pub(super) const UNDISCLOSED: &str = "undisclosed";
@@ -24,7 +24,7 @@ impl Redaction<'_> {
 
     /// Removes what a finding says of anything hidden, and returns whether there was some. `event` is None if it cannot be
     /// read.
-    pub(super) async fn cut_finding(
+    pub(super) async fn redact_finding(
         &mut self,
         finding: &mut message::Finding,
         event: Option<(&EventHeader, &EventPayload)>,

@@ -29,11 +29,11 @@ use crate::services::partners::link::PartnerLinks;
 use crate::services::partners::repeat::Unfinished;
 use crate::services::partners::result::Answers;
 use crate::services::partners::stored::{QUERY, Query, Recipient, TaskId, answer_key, folder, home, queue};
-use crate::services::primary::scans::add_chip_zones;
 use crate::services::requests::terms::AuditTerms;
-use crate::services::search::verdict::Flags;
+use crate::services::requests::terms::primary::add_chip_zones;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::is_up;
+use crate::services::verdict::Flags;
 use crate::services::writing::RecordWriter;
 
 /// A query that is sent once, however often it is requested.
@@ -169,7 +169,7 @@ impl Consultations {
         asker.terms = terms;
         add_chip_zones(&mut asker.terms, &wanted.chip_zones);
         let (batch, audited) = self.queued(&asker, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
-        self.writer.write_entries_audited(&audited, kind, (self.gate.request_id(), &wanted.id.0), batch).await?;
+        self.writer.write_entries_audited(&audited, kind, self.gate.request_id(), &wanted.id.0, batch).await?;
         self.entries.catch_up(folder(wanted.id), asker.left()?).await?;
         Ok(earlier.is_none())
     }

@@ -52,6 +52,14 @@ impl PartnerFindings {
     }
 }
 
+/// Who reads partners' answers.
+#[derive(Clone, Copy)]
+struct Callers<'a> {
+    admitted: &'a Admitted,
+    /// Set if partners that have not answered are asked again.
+    requester: Option<&'a Admitted>,
+}
+
 impl Consultations {
     /// It never fails: what cannot be read is unchecked. With `ask`, a caller who may ask partners sends what they have
     /// not answered yet, and waits briefly.
@@ -74,8 +82,14 @@ impl Consultations {
         } else {
             let time = admitted.left().unwrap_or_default() / 2;
             let until = Instant::now() + WAIT.min(time / 2);
-            let asker = self.partner_asker(admitted).ok().filter(|_| ask);
-            let read = self.read_encounter((admitted, asker.as_ref()), (encounter, request), until, &mut found);
+            let requester = self.partner_caller(admitted).ok().filter(|_| ask);
+            let read = self.read_encounter(
+                Callers { admitted, requester: requester.as_ref() },
+                encounter,
+                request,
+                until,
+                &mut found,
+            );
             (!matches!(timeout(time, Box::pin(read)).await, Ok(Ok(())))).then_some(status::FAILED)
         };
         gap.iter().for_each(|status| names.iter().for_each(|name| found.add_gap(name, status)));
@@ -84,14 +98,15 @@ impl Consultations {
 
     async fn read_encounter(
         &self,
-        callers: (&Admitted, Option<&Admitted>),
-        (encounter, request): (RequestId, message::AskPartnersRequest),
+        callers: Callers<'_>,
+        encounter: RequestId,
+        request: message::AskPartnersRequest,
         until: Instant,
         found: &mut PartnerFindings,
     ) -> Result<(), ApiError> {
         let at_the_lane = Consultation::of_encounter(encounter, "", request.clone());
-        self.entries.catch_up(folder(at_the_lane.id), callers.0.left()?).await?;
-        let (own, mut rest) = (self.subject_digests(callers.0, &request), request);
+        self.entries.catch_up(folder(at_the_lane.id), callers.admitted.left()?).await?;
+        let (own, mut rest) = (self.subject_digests(callers.admitted, &request), request);
         let mut open = Vec::from_iter(own.iter().map(|it| it.traveller));
         if let Some(answers) = self.answers_if_asked(at_the_lane.id).await? {
             let asked = answers.query.digests;
@@ -121,15 +136,15 @@ impl Consultations {
 
     async fn add_answers(
         &self,
-        (admitted, asker): (&Admitted, Option<&Admitted>),
+        Callers { admitted, requester }: Callers<'_>,
         wanted: Consultation,
         until: Instant,
         found: &mut PartnerFindings,
         places: impl Fn(u32) -> Vec<u32>,
     ) -> Result<(), ApiError> {
         let wanted = Consultation { retry_ms: Some(RETRY_MS), ..wanted };
-        if let Some(asker) = asker
-            && self.consult(asker, &wanted).await.is_ok()
+        if let Some(requester) = requester
+            && self.consult(requester, &wanted).await.is_ok()
         {
             self.await_partners(admitted, wanted.id, until, |_| false).await?;
         }

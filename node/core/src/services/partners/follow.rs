@@ -14,7 +14,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::partners::consult::{Consultation, Consultations, flags_of, unchecked};
 use crate::services::partners::directory::is_system;
-use crate::services::search::verdict::{Flags, PartyFindings};
+use crate::services::verdict::{Flags, PartyFindings};
 
 /// The gap in every verdict for a system, once there are partners.
 pub(crate) const NOT_FOR_SYSTEMS: &str = "partners: only a certified user can ask them";
@@ -63,15 +63,16 @@ impl Consultations {
     pub(crate) async fn partner_flags(
         &self,
         admitted: &Admitted,
-        (request, chip_zones): (&message::AskPartnersRequest, &[String]),
+        request: &message::AskPartnersRequest,
+        chip_zones: &[String],
         kind: EventKind,
     ) -> Flags {
         let names = self.partner_names();
         if names.is_empty() || !concerns_partners(request) {
             return Flags::default();
         }
-        let asker = match self.partner_asker(admitted) {
-            Ok(asker) => asker,
+        let requester = match self.partner_caller(admitted) {
+            Ok(requester) => requester,
             // A system does not learn which partners there are.
             Err(_) if is_system(admitted) => {
                 let mut flags = Flags::default();
@@ -91,15 +92,15 @@ impl Consultations {
         let left = admitted.left().unwrap_or_default();
         let until = Instant::now() + left.saturating_sub(AUDIT_TIME.max(left / 4));
         let answered = async {
-            self.take_over_answers(&asker, &wanted).await?;
-            self.consult(&asker, &wanted).await?;
+            self.take_over_answers(&requester, &wanted).await?;
+            self.consult(&requester, &wanted).await?;
             self.await_partners(admitted, wanted.id, until, |_| false).await
         };
         admitted.end_load_sample();
         match timeout_at(until + AUDIT_TIME / 4, Box::pin(answered)).await.unwrap_or(Err(ApiError::Deadline)) {
             Ok(result) => {
                 if result.pending && wanted.bulk.is_none() {
-                    self.note_unfinished(&asker, &wanted);
+                    self.note_unfinished(&requester, &wanted);
                 }
                 flags_of(&result)
             }
@@ -115,8 +116,10 @@ impl Consultations {
         &self,
         admitted: &Admitted,
         as_of: &mut message::AsOf,
-        (request, chip_zones): (message::AskPartnersRequest, Vec<String>),
-        (local, flags): (&PartyFindings, &Flags),
+        request: message::AskPartnersRequest,
+        chip_zones: Vec<String>,
+        local: &PartyFindings,
+        flags: &Flags,
     ) {
         let Some(coverage) = as_of.partners.as_mut().filter(|_| flags.has(Flag::PartnerPending)) else { return };
         let mut own = flags.clone();

@@ -69,7 +69,7 @@ impl PrimaryService {
             .into());
         }
         let heading = Heading::beside(&record.header, id, RecordKind::Biometric);
-        self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(own, (heading, None), &biometric).await
+        self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(own, heading, None, &biometric).await
     }
 
     pub(super) async fn withdraw_biometric(
@@ -86,6 +86,6 @@ impl PrimaryService {
         if self.records.open_as::<Biometric>(&stored)?.crossing != crossing {
             return Err(ApiError::NoRecord);
         }
-        self.images.detach_from(admitted, (BIOMETRIC_REMOVE, own), &record, stored.header).await
+        self.images.detach_from(admitted, BIOMETRIC_REMOVE, own, &record, stored.header).await
     }
 }

@@ -29,11 +29,13 @@ use crate::services::cases::stays::warning;
 use crate::services::primary::CORRECT;
 use crate::services::primary::correct_fields::{corrected_fields, traveller_of};
 use crate::services::primary::dispose::Dispositions;
+use crate::services::primary::lane::Vehicle;
+use crate::services::reading::record_id;
 use crate::services::reference::Codes;
 use crate::services::requests::request_id;
 use crate::services::stays::Occasion;
+use crate::services::writing::change_answer;
 use crate::services::writing::handlers::Reply;
-use crate::services::writing::{change_answer, record_id};
 
 /// A correction whose fields have been checked.
 struct Correction {
@@ -92,11 +94,11 @@ impl Dispositions {
         if newest == header.version {
             (cases, warnings) = Box::pin(self.corrected_cases(admitted, &correction)).await?;
             advice = self.advice_against(admitted, &correction).await?;
-            let told = advice.filter(|_| self.inspector.is_told_advice(admitted));
+            let told = advice.filter(|_| self.may_learn_advice(admitted));
             warnings.extend(
                 told.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
             );
-            Box::pin(self.case_writer.reopen_stays(admitted, crossed, (before, right))).await?;
+            Box::pin(self.case_writer.reopen_stays(admitted, crossed, before, right)).await?;
         }
         marked.terms.push(ReviewMark::new(before.port.clone(), (id, header.version + 1), advice).term());
         self.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
@@ -150,7 +152,7 @@ impl Dispositions {
             return Err(invalid("id", "was corrected too often: void it, and record the crossing again"));
         }
         let after =
-            self.corrected((&before, base.header.created.at), request, &mut Codes::new(&self.groups, &self.gate))?;
+            self.corrected(&before, base.header.created.at, request, &mut Codes::new(&self.groups, &self.gate))?;
         if after == before && until.is_none() && !void {
             return Err(invalid("id", "nothing would change: give the fields that are wrong"));
         }
@@ -167,9 +169,12 @@ impl Dispositions {
         if screened(before) == screened(after) {
             return Ok(None);
         }
-        let vehicle = (after.plate.as_deref().unwrap_or_default(), after.conveyance.as_deref().unwrap_or_default());
+        let vehicle = Vehicle {
+            plate: after.plate.as_deref().unwrap_or_default(),
+            conveyance: after.conveyance.as_deref().unwrap_or_default(),
+        };
         let occasion = Occasion { encounter: after.encounter, direction: after.direction };
-        let advice = self.inspector.screened_advice(admitted, occasion, &[traveller_of(after)], vehicle).await?;
+        let advice = self.screened_advice(admitted, occasion, &[traveller_of(after)], vehicle).await?;
         Ok(advice.into_iter().find(|advice| is_against(*advice, &after.disposition)))
     }
 
@@ -249,7 +254,7 @@ impl Dispositions {
         let concluded = inspection.iter().flat_map(|(_, case)| &case.log).rfind(|it| it.step == StepKind::Conclude);
         let arrived = concluded.map_or(header.created.at, |entry| entry.stamp.at);
         let (mut wanted, own_warnings) =
-            self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), (header.id, after), *until, arrived)?;
+            self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), header.id, after, *until, arrived)?;
         // The same class keeps the term that an officer set or extended.
         let keeps_term = i94.is_some() && until.is_none() && before.class_of_admission == after.class_of_admission;
         if !keeps_term {
@@ -260,7 +265,7 @@ impl Dispositions {
                 at: arrived,
                 has_own_term: until.is_some(),
             };
-            let notes = Box::pin(self.inspector.stays.check_entry(admitted, entry, wanted.as_mut())).await?;
+            let notes = Box::pin(self.stays.check_entry(admitted, entry, wanted.as_mut())).await?;
             warnings.extend(notes.into_iter().map(|note| note.warning));
         }
         Ok(match (i94, wanted) {
@@ -297,7 +302,7 @@ impl Dispositions {
     async fn finish_correction(&self, admitted: &Admitted, correction: &Correction) -> Result<(), ApiError> {
         let Correction { header, before, after, void, .. } = correction;
         self.case_writer
-            .reopen_stays(admitted, header.created.at, (before, Some(&after.crossing).filter(|_| !void)))
+            .reopen_stays(admitted, header.created.at, before, Some(&after.crossing).filter(|_| !void))
             .await?;
         if before.lane != LANE {
             return Ok(());

@@ -41,18 +41,20 @@ use crate::services::cases::visibility::CaseReader;
 use crate::services::cases::write::CaseWriter;
 use crate::services::crossings::CrossingReader;
 use crate::services::offline::OfflineDecisions;
+use crate::services::pointers::Pointers;
 use crate::services::primary::DISPOSE;
-use crate::services::primary::crossings::{encounter_of, given};
+use crate::services::primary::crossings::encounter_of;
 use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane;
-use crate::services::primary::lane::{Lane, check_count, check_typed, field_of, within};
+use crate::services::primary::lane::{Lane, check_count, check_typed, field_of};
 use crate::services::reading::RecordReader;
 use crate::services::reference::{Codes, SharedTables};
+use crate::services::requests::fields::{given, within};
+use crate::services::requests::terms::redress_number;
 use crate::services::requests::{Requests, request_id};
-use crate::services::search::input::redress_number;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::LANE_WAIT;
-use crate::services::stays::{Entry, Note};
+use crate::services::stays::{Entry, Note, StayReader};
 use crate::services::writing::RecordWriter;
 
 /// An I-94 under a licence would not be found by the passport, and an overstay would go unseen.
@@ -64,6 +66,14 @@ const NEEDS_A_PASSPORT: &str = "an I-94 needs a passport, not a licence: check t
 pub enum Incomplete {
     Refuse,
     Warn,
+}
+
+/// A decision as the officer sent it.
+#[derive(Clone, Copy)]
+pub(super) struct Submitted<'a> {
+    pub id: RequestId,
+    pub request: &'a message::DisposeRequest,
+    pub incomplete: Incomplete,
 }
 
 /// What all travellers of one decision share.
@@ -93,6 +103,8 @@ pub struct Dispositions {
     pub(crate) case_writer: Arc<CaseWriter>,
     pub(crate) pending: Arc<OfflineDecisions>,
     pub(crate) inspector: Arc<Inspector>,
+    pub(crate) stays: Arc<StayReader>,
+    pub(crate) pointers: Arc<Pointers>,
     pub(crate) reference: Arc<SharedTables>,
 }
 
@@ -123,17 +135,11 @@ impl Dispositions {
         if planted(KnownBug::RetryCrossesAgain) {
             id = self.gate.request_id();
         }
-        let mut warnings = Vec::new();
-        let mut decision = self.prepare_disposition(admitted, id, &request, (incomplete, &mut warnings)).await?;
-        let compared = self.inspector.compare_with_advice(
-            admitted,
-            (id, &request, &decision.decision),
-            (incomplete, &mut warnings),
-        );
-        let marks = Box::pin(compared).await?;
+        let (submitted, mut warnings) = (Submitted { id, request: &request, incomplete }, Vec::new());
+        let mut decision = self.prepare_disposition(admitted, submitted, &mut warnings).await?;
+        let marks = Box::pin(self.compare_with_advice(admitted, submitted, &decision.decision, &mut warnings)).await?;
         // After the comparison, which recalls the visas of an inspection on another node.
-        Box::pin(self.check_entries(admitted, (id, &request), &mut decision.decision, (incomplete, &mut warnings)))
-            .await?;
+        Box::pin(self.check_entries(admitted, submitted, &mut decision.decision, &mut warnings)).await?;
         let flagged = (!marks.is_empty()).then(|| {
             let mut flagged = Box::new(admitted.clone());
             flagged.terms.extend(marks);
@@ -150,8 +156,7 @@ impl Dispositions {
                 &Box::pin(self.pending.defer_decision(admitted, id, decision)).await?,
             )));
         }
-        let records =
-            self.decision_records(&decision, (&admitted.caller.agency, admitted.at), admitted.left()?).await?;
+        let records = self.decision_records(&decision, &admitted.caller.agency, admitted.at, admitted.left()?).await?;
         let event = self.writer.change_event(admitted, DISPOSE.kind, id)?;
         let (command, _) = connected(WriteRecords { records, content: decision.content, event });
         let outcome = match reach.within(Box::pin(self.writer.propose_about(first, admitted, id, command))).await {
@@ -184,7 +189,7 @@ impl Dispositions {
     /// Lets the next lane find crossings without the delay of their pointers. If it fails, they follow within seconds.
     async fn show_at_once(&self, admitted: &Admitted, crossings: &[RecordId]) {
         let (_parked, wait) = (admitted.park(), LANE_WAIT.min(admitted.left().unwrap_or_default() / 2));
-        let stored = tokio::time::timeout(wait, self.inspector.pointers.store_now(crossings)).await;
+        let stored = tokio::time::timeout(wait, self.pointers.store_now(crossings)).await;
         if let Err(error) = stored.unwrap_or(Err(ApiError::Deadline)) {
             tracing::debug!(code = error.code(), "the pointers of a referral or refusal are stored later");
         }
@@ -194,9 +199,8 @@ impl Dispositions {
     async fn prepare_disposition(
         &self,
         admitted: &Admitted,
-        id: RequestId,
-        request: &message::DisposeRequest,
-        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+        Submitted { id, request, incomplete }: Submitted<'_>,
+        warnings: &mut Vec<message::Warning>,
     ) -> Result<AnnexedDecision, ApiError> {
         let together = SharedDecision {
             request: id,
@@ -213,9 +217,10 @@ impl Dispositions {
         let mut codes = Codes::new(&self.groups, &self.gate).sharing(&self.reference);
         for (place, decided) in (0_u16..).zip(&request.travellers) {
             let field = field_of(place.into());
-            let crossing = self.decided(&together, (place, decided), &mut codes).and_then(|mut crossing| {
-                let at = (RecordId::of_request_at(id, place), admitted.at);
-                let (i94, own) = self.entry(&mut codes, (&mut crossing, &decided.admit_until), at, incomplete)?;
+            let crossing = self.decided(&together, place, decided, &mut codes).and_then(|mut crossing| {
+                let own_id = RecordId::of_request_at(id, place);
+                let (i94, own) =
+                    self.entry(&mut codes, &mut crossing, &decided.admit_until, own_id, admitted.at, incomplete)?;
                 if incomplete == Incomplete::Refuse && i94.is_some() && shows_a_licence(decided) {
                     return Err(Invalid::new("mrz", NEEDS_A_PASSPORT.into()).into());
                 }
@@ -237,7 +242,7 @@ impl Dispositions {
         };
         for ((place, crossing), decided) in (0_u16..).zip(crossings).zip(&request.travellers) {
             let case = match has_cases {
-                true => Ok(Self::case_of_crossing((id, place), (&crossing, decided), stays[usize::from(place)].take())),
+                true => Ok(Self::case_of_crossing(id, place, &crossing, decided, stays[usize::from(place)].take())),
                 false if given(&decided.admit_until).is_none() => Ok(None),
                 false => {
                     Err(Invalid::new("admit_until", format!("needs feature level {}", Feature::Cases.level())).into())
@@ -272,8 +277,10 @@ impl Dispositions {
     fn entry(
         &self,
         codes: &mut Codes<'_>,
-        (crossing, admit_until): (&mut Crossing, &str),
-        (id, at): (RecordId, UnixMillis),
+        crossing: &mut Crossing,
+        admit_until: &str,
+        id: RecordId,
+        at: UnixMillis,
         incomplete: Incomplete,
     ) -> Result<(Option<I94>, Vec<message::Warning>), ApiError> {
         let (until, fault) = (AdmitUntil::read(admit_until)?, settle_class(crossing));
@@ -282,7 +289,7 @@ impl Dispositions {
         }
         // If the class was dropped because the traveller is a citizen, drop its term too.
         let until = until.filter(|_| fault != Some(ClassFault::NotForCitizens));
-        let (i94, mut warnings) = self.case_reader.stay_of(codes, (id, &*crossing), until, at)?;
+        let (i94, mut warnings) = self.case_reader.stay_of(codes, id, &*crossing, until, at)?;
         warnings.extend(fault.map(|fault| warning("class_of_admission", fault.warning())));
         Ok((i94, warnings))
     }
@@ -291,9 +298,9 @@ impl Dispositions {
     async fn check_entries(
         &self,
         admitted: &Admitted,
-        (request_id, request): (RequestId, &message::DisposeRequest),
+        Submitted { id: request_id, request, incomplete }: Submitted<'_>,
         LaneDecision { crossings, cases, .. }: &mut LaneDecision,
-        (incomplete, warnings): (Incomplete, &mut Vec<message::Warning>),
+        warnings: &mut Vec<message::Warning>,
     ) -> Result<(), ApiError> {
         let (mut i94s, mut checks) = (BTreeMap::new(), Vec::new());
         for (_, case) in cases {
@@ -304,19 +311,19 @@ impl Dispositions {
         for ((id, crossing), decided) in crossings.iter().zip(&request.travellers) {
             let has_own_term = given(&decided.admit_until).is_some();
             let entry = Entry { id: *id, crossing, at: admitted.at, has_own_term };
-            checks.push(self.inspector.stays.check_entry(admitted, entry, i94s.remove(&Some(*id))));
+            checks.push(self.stays.check_entry(admitted, entry, i94s.remove(&Some(*id))));
         }
         let checked = join_all(checks).await;
         for (place, notes) in checked.into_iter().enumerate() {
             let has_reason = crossings[place].1.comment.is_some();
             for Note { warning: own, needs_reason } in notes? {
-                if !self.inspector.is_told_advice(admitted) {
+                if !self.may_learn_advice(admitted) {
                     continue;
                 }
                 let field = field_of(place);
                 let lacks_reason = needs_reason && incomplete == Incomplete::Refuse && !has_reason;
                 // The count may have changed since an earlier attempt was recorded.
-                if lacks_reason && !Box::pin(self.inspector.was_recorded(admitted, request_id)).await? {
+                if lacks_reason && !Box::pin(self.was_recorded(admitted, request_id)).await? {
                     let reason = format!("give a reason for this admission: {}", own.text);
                     return Err(Invalid::new(format!("{field}.comment"), reason).into());
                 }
@@ -328,8 +335,10 @@ impl Dispositions {
 
     /// The case that a crossing calls for. It follows from the crossing, so the officer needs no further permission.
     fn case_of_crossing(
-        (request, place): (RequestId, u16),
-        (crossing, decided): (&Crossing, &message::Disposition),
+        request: RequestId,
+        place: u16,
+        crossing: &Crossing,
+        decided: &message::Disposition,
         i94: Option<I94>,
     ) -> Option<(RecordId, Case)> {
         let [crossing_id, id] = [place, place + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
@@ -352,7 +361,8 @@ impl Dispositions {
     pub async fn decision_records(
         &self,
         decision: &AnnexedDecision,
-        (owner, at): (&AgencyId, UnixMillis),
+        owner: &AgencyId,
+        at: UnixMillis,
         within: Duration,
     ) -> Result<Vec<(Draft, Option<u64>)>, ApiError> {
         let (records, mut drafts) = (&self.records, Vec::new());
@@ -389,7 +399,7 @@ impl Dispositions {
             plate: given(&past.plate),
             conveyance: given(&past.conveyance),
         };
-        Ok((at, self.decided(&together, (0, &past.decided.clone().unwrap_or_default()), codes)?))
+        Ok((at, self.decided(&together, 0, &past.decided.clone().unwrap_or_default(), codes)?))
     }
 
     /// One traveller's crossing. It does not depend on the current time, so a retry gives the same result: the
@@ -397,7 +407,8 @@ impl Dispositions {
     fn decided(
         &self,
         together: &SharedDecision<'_>,
-        (place, decided): (u16, &message::Disposition),
+        place: u16,
+        decided: &message::Disposition,
         codes: &mut Codes<'_>,
     ) -> Result<Crossing, ApiError> {
         let traveller = decided.traveller.clone().unwrap_or_default();

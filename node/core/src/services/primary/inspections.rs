@@ -15,10 +15,10 @@ use proto::v1 as message;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
-use crate::services::primary::crossings::VisibleCrossing;
+use crate::services::crossings::VisibleCrossing;
 use crate::services::primary::queries::{QueryHistory, record_of};
 use crate::services::search::screen_answer::grounds_of;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::MergedLeaf;
 
 /// Crossings per read.
@@ -64,7 +64,8 @@ impl QueryHistory {
         &self,
         admitted: &Admitted,
         about: &BTreeSet<Subject>,
-        (from, limit): (UnixMillis, usize),
+        from: UnixMillis,
+        limit: usize,
     ) -> Result<PastInspections, ApiError> {
         // Without keys, the scan would read every event.
         if about.is_empty() {

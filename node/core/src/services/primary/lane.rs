@@ -12,9 +12,8 @@ use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
 
-use crate::runtime::error::ApiError;
-use crate::services::primary::crossings::given;
 use crate::services::primary::scans::AlsoShown;
+use crate::services::requests::fields::given;
 use crate::services::search::input::QueryInput;
 use crate::services::writing::codes;
 
@@ -71,14 +70,6 @@ pub(super) fn check_count(travellers: usize) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// Prefixes an error's field with the name of the enclosing field.
-pub fn within(error: ApiError, outer: &str) -> ApiError {
-    match error {
-        ApiError::Invalid(invalid) => invalid.within(outer).into(),
-        other => other,
-    }
-}
-
 /// Reads one traveller as of a time.
 pub(super) fn traveller(
     traveller: &message::Traveller,
@@ -101,6 +92,13 @@ pub(super) fn traveller(
     let mut presented = Presented::read(input, at, tables)?;
     presented.expect_person();
     Ok(presented.into())
+}
+
+/// What a party travels in. Either may be empty.
+#[derive(Clone, Copy)]
+pub(super) struct Vehicle<'a> {
+    pub plate: &'a str,
+    pub conveyance: &'a str,
 }
 
 /// The travellers who cross together, and their vehicle.

@@ -25,17 +25,17 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::Records;
 use crate::runtime::error::ApiError;
-use crate::services::audit_log::reads::Order;
-use crate::services::audit_log::visibility::{AuditRedactor, Redaction};
+use crate::services::audit_events::visibility::{AuditRedactor, Redaction};
 use crate::services::crossings::CrossingReader;
 use crate::services::partners::consult::Consultation;
 use crate::services::primary::QUERY_HISTORY;
-use crate::services::primary::crossings::{given, time};
 use crate::services::reading::RecordReader;
+use crate::services::requests::fields::{given, time};
 use crate::services::requests::{Requests, page_size};
-use crate::services::search::verdict::{Flags, flag_of};
 use crate::services::shards::Shards;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{MergedLeaf, Reading};
+use crate::services::verdict::{Flags, flag_of};
 
 /// Search criteria, all of which must match.
 #[derive(Debug, Default)]
@@ -197,7 +197,7 @@ impl QueryHistory {
                 return Ok(Page { queries, next: Some(places) });
             }
             looked_at += 1;
-            if let Some((encounter, query)) = self.query(index, &stored, (wanted, &terms), redaction).await?
+            if let Some((encounter, query)) = self.query(index, &stored, wanted, &terms, redaction).await?
                 && seen.insert(encounter)
             {
                 bytes += stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
@@ -214,7 +214,7 @@ impl QueryHistory {
         terms: &CrossingTerms,
         redaction: &mut Redaction<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
-        self.query(index, stored, (&Wanted::default(), terms), redaction).await
+        self.query(index, stored, &Wanted::default(), terms, redaction).await
     }
 
     /// An event as a query, if it is one that is wanted.
@@ -222,7 +222,8 @@ impl QueryHistory {
         &self,
         index: u64,
         stored: &StoredLeaf,
-        (wanted, terms): (&Wanted, &CrossingTerms),
+        wanted: &Wanted,
+        terms: &CrossingTerms,
         redaction: &mut Redaction<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
         let leaf = stored.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use access::{Act, Object};
 use model::access::admit::{Hidden, Visible};
+use model::access::denial::Denial;
 use model::audit::event::{EventPayload, ResultRef};
 use model::audit::mentions;
 use model::base::error::Invalid;
@@ -24,7 +25,28 @@ use crate::records::{DATASET, RecordType, Records};
 use crate::runtime::error::ApiError;
 use crate::services::requests::{Call, Requests, page_size};
 use crate::services::shards::Shards;
-use crate::services::writing::{record_id, require_visible_as};
+
+pub fn record_id(text: &str) -> Result<RecordId, ApiError> {
+    Ok(text.parse::<RecordId>()?)
+}
+
+/// The record, if it has this kind and the caller sees it. Missing, hidden and wrong-kind records get the same error,
+/// before anything is proposed.
+pub fn require_visible_as(
+    visibility: &Visibility,
+    kind: RecordKind,
+    record: Option<StoredRecord>,
+) -> Result<Visible<StoredRecord>, ApiError> {
+    let record = record.ok_or(ApiError::NoRecord)?;
+    // Restricted to primary (R19). Only the audit log records why it reads as missing.
+    if (kind, record.header.kind) == (RecordKind::TravelDocument, RecordKind::EnhancedDocument) {
+        return Err(ApiError::Hidden(Denial::EnhancedDocument));
+    }
+    if record.header.kind != kind {
+        return Err(ApiError::NoRecord);
+    }
+    visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)
+}
 
 pub fn result_of(record: &Visible<StoredRecord>) -> ResultRef {
     let header = &record.get().header;
@@ -102,7 +124,7 @@ impl RecordReader {
         let parked = admitted.park();
         self.store.catch_up(None, admitted.left()?).await?;
         drop(parked);
-        let (records, next) = self.visible_page(after, (walk, size), admitted).await?;
+        let (records, next) = self.visible_page(after, walk, size, admitted).await?;
         Ok((records, next.map(|after| self.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
     }
 
@@ -111,7 +133,8 @@ impl RecordReader {
     async fn visible_page(
         &self,
         mut after: Option<RecordId>,
-        (walk, size): (&Walk, usize),
+        walk: &Walk,
+        size: usize,
         admitted: &Admitted,
     ) -> Result<(Vec<Visible<StoredRecord>>, Option<RecordId>), ApiError> {
         let mut shown: Vec<Visible<StoredRecord>> = Vec::new();

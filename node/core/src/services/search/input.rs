@@ -2,7 +2,7 @@
 
 use model::audit::event::Term;
 use model::base::error::Invalid;
-use model::base::limits::{HITS_MAX, NUMBER_CHARS_MAX};
+use model::base::limits::HITS_MAX;
 use model::base::time::UnixMillis;
 use model::screening::screen::Score;
 use proto::v1 as message;
@@ -15,13 +15,6 @@ use crate::screening::question::{Rules, ScreeningQuery};
 use crate::services::requests::terms::entities::entity_of;
 use crate::services::requests::terms::particulars::particulars_of;
 use crate::services::requests::terms::query_from_terms;
-
-/// Normalises a redress number for storage. It clears nobody, so none is refused: an overlong one is visibly truncated.
-pub(crate) fn redress_number(quoted: &str) -> String {
-    let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
-    let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
-    model::identity::ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
-}
 
 /// How fresh an answer must be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -159,7 +152,8 @@ impl QueryInput {
         visibility: &Visibility,
         tables: &Tables,
     ) -> Option<ScreeningQuery> {
-        self.threshold.map(|_| self.question_from(None, at, rules, visibility, tables).with_possible().unexplained())
+        self.threshold
+            .map(|_| self.query_with_threshold(None, at, rules, visibility, tables).with_possible().unexplained())
     }
 
     /// The searches of a `screen`, followed by those of [`Self::by_policy`].
@@ -179,10 +173,10 @@ impl QueryInput {
 
     /// Prepares the searches for all its readings.
     pub fn question(&self, at: UnixMillis, rules: &Rules, visibility: &Visibility, tables: &Tables) -> ScreeningQuery {
-        self.question_from(self.threshold, at, rules, visibility, tables)
+        self.query_with_threshold(self.threshold, at, rules, visibility, tables)
     }
 
-    fn question_from(
+    fn query_with_threshold(
         &self,
         threshold: Option<Score>,
         at: UnixMillis,

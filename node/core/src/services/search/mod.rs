@@ -2,10 +2,10 @@
 
 pub mod bands;
 pub mod input;
+pub mod messages;
 pub mod other_world;
 pub mod reconstruct;
 pub mod screen_answer;
-pub mod verdict;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -20,6 +20,7 @@ use model::records::source::coverage::ListGap;
 use model::screening::calibration::ListSize;
 use model::screening::policy::Policies;
 use model::screening::primary::shorten_both;
+use model::screening::screen::Hit;
 use proto::entities::SHORT_ENTITY_NAMES;
 use proto::v1 as message;
 use raft::error::GroupError;
@@ -40,10 +41,27 @@ use crate::screening::question::{Rules, ScreeningQuery};
 use crate::screening::replica::{Doubt, GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
 use crate::services::requests::{DENIED_TICK, tick_after};
-use crate::services::screening::GroupResults;
 use crate::services::search::input::Freshness;
 use crate::services::shards::Shards;
 use crate::services::shards::reach::Fresh;
+use crate::services::verdict::Instructions;
+
+/// What all groups together answer.
+pub struct GroupResults {
+    /// For each query, in answer order: hits, then possible matches.
+    pub hits: Vec<Vec<Hit>>,
+    /// The queries, counted from 0, that had more hits than their limit; None if there are none.
+    pub shortened: Option<Vec<u16>>,
+    /// The same for possible matches.
+    pub more_possible: Option<Vec<u16>>,
+    pub positions: Vec<Position>,
+    /// Whether a group did not answer.
+    pub partial: bool,
+    /// The staleness of the oldest replica.
+    pub age: Duration,
+    /// The matches that were withheld, if they are to be audited.
+    pub denied: Option<Denied>,
+}
 
 /// The longest that a local answer waits for a group before it is reported as incomplete. An entity with many names
 /// gets more time.
@@ -102,7 +120,7 @@ impl Searcher {
             };
             let trusted = self.await_trusted(&routing, until - time / 2).await;
             let answers = self
-                .search_groups((admitted, &routing), asked, (freshness, fresh.take()), until)
+                .search_groups(admitted, &routing, asked, freshness, fresh.take(), until)
                 .instrument(debug_span!("search"))
                 .await?;
             // An answer must be determined by its log positions alone, so each slot is read from the group that owns it
@@ -168,6 +186,11 @@ impl Searcher {
         }
     }
 
+    /// The instructions of hits, from the watch set.
+    pub fn instructions<'a>(&self, hits: impl IntoIterator<Item = &'a Hit>) -> Instructions {
+        Instructions::read(hits, |hit| self.records.open(&self.store.watched(hit.id, Some(hit.version)).ok()??).ok())
+    }
+
     /// The `as_of` of an answer with these positions and this staleness.
     pub fn as_of(&self, admitted: &Admitted, positions: &[Position], age: Duration) -> message::AsOf {
         let time = admitted.at.before(age.as_millis() as u64).rfc3339_seconds();
@@ -185,9 +208,11 @@ impl Searcher {
     /// others' hits.
     async fn search_groups(
         &self,
-        (admitted, routing): (&Admitted, &Arc<Routing>),
+        admitted: &Admitted,
+        routing: &Arc<Routing>,
         asked: &Arc<Vec<ScreeningQuery>>,
-        (freshness, fresh): (Freshness, Option<&Fresh>),
+        freshness: Freshness,
+        fresh: Option<&Fresh>,
         until: Instant,
     ) -> Result<Vec<Result<(GroupHits, Duration), ApiError>>, ApiError> {
         let (mut answers, mut groups, mut age) = (Vec::new(), Vec::new(), Duration::ZERO);
@@ -214,7 +239,8 @@ impl Searcher {
             }
         };
         groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
-        let search_alone = |group| Box::pin(self.search_group(admitted, group, asked.clone(), until));
+        let search_alone =
+            |(replica, share)| Box::pin(self.search_group(admitted, replica, share, asked.clone(), until));
         let alone = join_all(Vec::from_iter(groups.into_iter().map(search_alone))).await;
         answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
         Ok(answers)
@@ -239,7 +265,8 @@ impl Searcher {
     async fn search_group(
         &self,
         admitted: &Admitted,
-        (replica, share): (Replica, Share),
+        replica: Replica,
+        share: Share,
         asked: Arc<Vec<ScreeningQuery>>,
         until: Instant,
     ) -> Result<GroupHits, ApiError> {

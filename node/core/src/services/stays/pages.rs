@@ -11,9 +11,9 @@ use super::StayReader;
 use crate::gate::Admitted;
 use crate::records::lane_lists::List;
 use crate::runtime::error::ApiError;
+use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::pointers::Pointers;
 use crate::services::pointers::lists::Reading;
-use crate::services::primary::history::{has_dataset, sight_of};
 use crate::services::shards::reach::{Reach, out_of_reach};
 
 /// The records of the first page. Each further page has twice as many, up to the largest.
@@ -38,7 +38,8 @@ impl<'a> Pages<'a> {
         reader: &'a StayReader,
         admitted: &'a Admitted,
         reach: &Reach,
-        (dataset, tokens): (Dataset, Vec<Token>),
+        dataset: Dataset,
+        tokens: Vec<Token>,
     ) -> Self {
         Self {
             pointers: &reader.pointers,

@@ -16,8 +16,8 @@ use node_core::gate::Admitted;
 use node_core::records::CROSSINGS;
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::visibility::SeenCase;
+use node_core::services::crossings::VisibleCrossing;
 use node_core::services::manifests::Opened;
-use node_core::services::primary::crossings::VisibleCrossing;
 use node_core::services::writing::handlers::Reply;
 use proto::convert::manifests::journey_to;
 use proto::v1 as message;
@@ -100,7 +100,7 @@ impl Search {
         };
         let (history, about) = (&self.inquiries.history, BTreeSet::from([Subject::Record(self.id)]));
         // The margin allows for the clocks of other nodes.
-        let found = history.inspections_about(historian, &about, (self.created.before(DAY_MS), CHECKS_MAX)).await?;
+        let found = history.inspections_about(historian, &about, self.created.before(DAY_MS), CHECKS_MAX).await?;
         gaps.add_if(found.is_cut, OLDER);
         gaps.add_if(found.is_behind, NEWEST);
         gaps.add_if(lacks_dataset(historian, CROSSINGS), NO_CROSSINGS);

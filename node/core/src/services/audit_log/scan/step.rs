@@ -25,7 +25,7 @@ use crate::runtime::error::ApiError;
 use crate::services::audit_log::AuditService;
 use crate::services::audit_log::evidence::{Evidence, Gatherer, unless_damaged};
 use crate::services::audit_log::findings::finding_message;
-use crate::services::audit_log::reads::Order;
+use crate::services::shards::log_reads::Order;
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// Limits on one step.
@@ -145,7 +145,7 @@ impl Scan {
             (step.circle, step.last, is_whole) = (own.unwrap_or_default(), None, false);
         }
         let mut watch = Watch::resume(rules, &step.circle.near, take(&mut watched.memory));
-        let findings = evidence.findings(&mut watch, (&step.circle, rules), &service.tables);
+        let findings = evidence.findings(&mut watch, &step.circle, rules, &service.tables);
         watched.memory = watch.into_memory();
         let mut findings = Vec::from_iter(findings.into_iter().map(|it| finding_message(met.group, it)));
         findings.extend((!is_whole).then(|| unreadable(met, Some(&evidence.leaf), recorded)));

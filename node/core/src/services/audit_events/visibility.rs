@@ -29,13 +29,13 @@ use crate::gate::{Admitted, Gate};
 use crate::records::DATASET;
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
+use crate::services::audit_events::answer::has_hidden_visa;
 use crate::services::crossings::CrossingReader;
+use crate::services::crossings::sight::{has_dataset, sight_of};
 use crate::services::documents::DocumentLookup;
 use crate::services::offline::late_hits::Basis;
-use crate::services::primary::evidence::has_hidden_visa;
-use crate::services::primary::history::{has_dataset, sight_of};
 use crate::services::reading::{RecordReader, audit_reference};
-use crate::services::search::verdict::flag_of;
+use crate::services::verdict::flag_of;
 
 /// Terms of a change that reveal neither a record's content nor who may see it.
 const HARMLESS: [&str; 4] = ["id", "lookout", "expected_version", "expires"];
@@ -61,8 +61,8 @@ pub struct Redaction<'a> {
     /// False for a record that is hidden or missing.
     seen: BTreeMap<RecordId, bool>,
     /// The records and lane checks whose content the reader was shown.
-    told: BTreeSet<RecordId>,
-    told_checks: BTreeSet<RequestId>,
+    shown: BTreeSet<RecordId>,
+    shown_checks: BTreeSet<RequestId>,
 }
 
 /// Hides from a reader of the audit log what the reader may not see.
@@ -96,7 +96,7 @@ fn shows_no_records(kind: Option<EventKind>) -> bool {
 }
 
 /// Whether an event is of an automatic look-back, whose user was told only times and ports.
-pub(super) fn is_automatic(header: &EventHeader, payload: &EventPayload) -> bool {
+pub(crate) fn is_automatic(header: &EventHeader, payload: &EventPayload) -> bool {
     header.kind() == Some(EventKind::LookBack) && payload.terms.iter().any(|term| term.field == AUTOMATIC)
 }
 
@@ -120,8 +120,8 @@ impl<'a> Redaction<'a> {
             visibility: &reader.visibility,
             sees_enhanced,
             seen: BTreeMap::new(),
-            told: BTreeSet::new(),
-            told_checks: BTreeSet::new(),
+            shown: BTreeSet::new(),
+            shown_checks: BTreeSet::new(),
         }
     }
 
@@ -135,13 +135,13 @@ impl<'a> Redaction<'a> {
         payload.terms.retain(|term| term.field != model::audit::review::REVIEW);
         // Hide even the fact that something was denied.
         if let Some(denied) = payload.denied.take() {
-            let mut told = Vec::new();
+            let mut visible = Vec::new();
             for record in denied.records() {
                 if self.sees(record.id()).await? {
-                    told.push(record.clone());
+                    visible.push(record.clone());
                 }
             }
-            payload.denied = Some(Denied::of(told));
+            payload.denied = Some(Denied::of(visible));
         }
         let (kind, at) = (header.kind(), UnixMillis(header.at_ms));
         let named = named_record(header, payload);
@@ -161,24 +161,24 @@ impl<'a> Redaction<'a> {
                 if !shown {
                     payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
                 } else if says_something {
-                    self.told.extend(about);
+                    self.shown.extend(about);
                     // Such as the other crossings of a party, or a note.
                     for changed in &header.changes {
                         if self.sees(RecordId(changed.id)).await? {
-                            self.told.insert(RecordId(changed.id));
+                            self.shown.insert(RecordId(changed.id));
                         }
                     }
                 }
                 if kind == EventKind::Dispose {
-                    self.cut_documents(payload, at).await?;
+                    self.redact_documents(payload, at).await?;
                 }
             }
             Some(EventKind::Inspect) => {
-                self.told_checks.insert(RequestId(header.id));
-                self.cut_inspection(payload, at).await?;
+                self.shown_checks.insert(RequestId(header.id));
+                self.redact_inspection(payload, at).await?;
             }
             Some(EventKind::Query | EventKind::BatchRow) => payload.terms = self.visible_terms(&payload.terms).await?,
-            Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
+            Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.redact_documents(payload, at).await?,
             Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
             // A query that was compared with a hidden record reveals that record's subject.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
@@ -208,8 +208,8 @@ impl<'a> Redaction<'a> {
         if is_automatic(header, payload) && sees_named != Some(true) {
             (payload.results, payload.beside) = (Vec::new(), None);
         }
-        self.cut_beside(payload).await?;
-        self.cut_results(kind, sees_named, payload).await?;
+        self.redact_related(payload).await?;
+        self.redact_results(kind, sees_named, payload).await?;
         let shows_records = header.verdict() == Some(Verdict::Answered) && !shows_no_records(kind);
         if shows_records && (hides_unsaved || sees_named == Some(false)) {
             withhold_reason(payload);
@@ -218,7 +218,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether the record that an event opened or wrote is hidden from the reader.
-    pub(super) async fn hides_subject(
+    pub(crate) async fn hides_subject(
         &mut self,
         header: &EventHeader,
         payload: &EventPayload,
@@ -233,7 +233,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether a payload has unsaved content for a lookout that is hidden from the reader, or may be once it is saved.
-    pub(super) async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+    pub(crate) async fn hides_unsaved(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
         let Some(level) = payload.terms.iter().find(|term| term.field == UNSAVED_LEVEL) else { return Ok(false) };
         let stored = payload.terms.iter().find(|term| term.field == "lookout");
         let stored: Option<RecordId> = stored.and_then(|term| term.value.parse().ok());
@@ -250,7 +250,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Filters an answer's related records.
-    async fn cut_beside(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
+    async fn redact_related(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
         payload.inspected = None;
         let Some(beside) = payload.beside.take() else { return Ok(()) };
         let mut records = Vec::new();
@@ -264,7 +264,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Filters the records that an event found or showed. Results of a new event kind are treated as records.
-    async fn cut_results(
+    async fn redact_results(
         &mut self,
         kind: Option<EventKind>,
         sees_named: Option<bool>,
@@ -313,7 +313,8 @@ impl<'a> Redaction<'a> {
         &mut self,
         record: RecordId,
         header: &EventHeader,
-        (index, stored): (u64, &StoredLeaf),
+        index: u64,
+        stored: &StoredLeaf,
     ) -> Result<bool, ApiError> {
         let service = self.service;
         let opened = || service.reader.decrypt_event(index, stored).map(|(_, payload)| payload.unwrap_or_default());
@@ -349,7 +350,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Removes an inspection's results from hidden records, and documents that are restricted to primary (R19).
-    async fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+    async fn redact_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         let mut terms = self.visible_terms(&payload.terms).await?;
         // These flags come from the crossings, visas, I-94s and manifest entries that the answer showed.
         let is_local =
@@ -367,11 +368,11 @@ impl<'a> Redaction<'a> {
             }
         }
         payload.terms = terms;
-        self.cut_documents(payload, at).await
+        self.redact_documents(payload, at).await
     }
 
     /// Removes documents that are restricted to primary inspection, and their results (R19).
-    async fn cut_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+    async fn redact_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         if self.sees_enhanced {
             return Ok(());
         }
@@ -416,7 +417,7 @@ impl<'a> Redaction<'a> {
         }
         let (leaf, Some(mut payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
         let at = UnixMillis(leaf.header.at_ms);
-        self.cut_documents(&mut payload, at).await?;
+        self.redact_documents(&mut payload, at).await?;
         let told = subjects(&payload, at);
         Ok(asked.iter().all(|subject| told.contains(subject)))
     }
@@ -425,8 +426,8 @@ impl<'a> Redaction<'a> {
     /// record finds this read.
     pub fn payload(&self) -> EventPayload {
         let mut payload = self.reader.payload();
-        payload.results = self.told.iter().map(|id| audit_reference(*id, 0)).collect();
-        payload.terms.extend(self.told_checks.iter().copied().map(mentions::query));
+        payload.results = self.shown.iter().map(|id| audit_reference(*id, 0)).collect();
+        payload.terms.extend(self.shown_checks.iter().copied().map(mentions::query));
         payload
     }
 
@@ -451,7 +452,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// A record, if its labels admit the reader.
-    pub(super) async fn visible(&self, id: RecordId) -> Result<Option<Visible<StoredRecord>>, ApiError> {
+    pub(crate) async fn visible(&self, id: RecordId) -> Result<Option<Visible<StoredRecord>>, ApiError> {
         let record = self.service.store.any(id, 0).await?;
         Ok(record.and_then(|record| self.visibility.admit(Hidden::new(record)).ok()))
     }

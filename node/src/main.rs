@@ -213,9 +213,9 @@ fn main() -> ExitCode {
         }
     };
     if let Some(plan) = &flags.restore {
-        let key = (arguments.key_file.as_path(), arguments.key_service.as_deref());
-        let node = (arguments.node_id, arguments.data_dir.as_path());
-        if let code @ 1.. = backup::command::before_start((plan.as_path(), &flags.restore_from[..]), key, node) {
+        let (key_file, key_service) = (&arguments.key_file, arguments.key_service.as_deref());
+        let (from, node_id, data_dir) = (&flags.restore_from, arguments.node_id, &arguments.data_dir);
+        if let code @ 1.. = backup::command::before_start(plan, from, key_file, key_service, node_id, data_dir) {
             return ExitCode::from(code);
         }
     }

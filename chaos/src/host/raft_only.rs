@@ -131,7 +131,7 @@ impl RaftNode {
         let info = ClusterInfo { cluster: people::CLUSTER, records_groups: 1, audit_groups: 1 };
         let me = NodeInfo { node: config.node, address, region: config.region.clone(), port: config.port.clone() };
         let held = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
-        tokio::spawn(node_core::cluster::bootstrap::run(groups.clone(), info, (me, held), None, Default::default()));
+        tokio::spawn(node_core::cluster::bootstrap::run(groups.clone(), info, me, held, None, Default::default()));
         tokio::spawn(serve(listener, groups.clone()));
         Ok(groups)
     }

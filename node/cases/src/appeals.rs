@@ -25,7 +25,7 @@ pub(crate) fn agency_name(admitted: &Admitted, case: &RecordHeader) -> String {
 }
 
 /// The agency's address in the port's row of the table, or else in the first row that has one, or else the port itself.
-pub(crate) fn where_to_appeal(ports: &Table, port: &PortId, (agency, name): (&AgencyId, &str)) -> String {
+pub(crate) fn where_to_appeal(ports: &Table, port: &PortId, agency: &AgencyId, name: &str) -> String {
     let field = format!("{APPEALS_FIELD}{agency}");
     let address_in = |entry: &Entry| {
         entry.fields.iter().find(|(it, _)| it.eq_ignore_ascii_case(&field)).map(|(_, address)| address.clone())

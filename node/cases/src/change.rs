@@ -112,8 +112,10 @@ impl CaseService {
     pub(crate) async fn take_step(
         &self,
         admitted: &Admitted,
-        (seen, file): (&SeenCase, CaseFile),
-        (asked, actor): (&message::CaseStep, &Actor),
+        seen: &SeenCase,
+        file: CaseFile,
+        asked: &message::CaseStep,
+        actor: &Actor,
         roster: &mut Roster,
     ) -> Result<CaseFile, ApiError> {
         let case = &file.case;
@@ -121,9 +123,7 @@ impl CaseService {
         let name = step.kind().field();
         self.check_codes(&mut step).map_err(|error| within(error, &name))?;
         self.case_reader.check_admission(case, &mut step, admitted.at).map_err(|error| within(error, &name))?;
-        self.check_named_record(admitted, (&seen.header, case), &mut step)
-            .await
-            .map_err(|error| within(error, &name))?;
+        self.check_named_record(admitted, &seen.header, case, &mut step).await.map_err(|error| within(error, &name))?;
         if let Step::Correct(people, _) = &mut step {
             // A document that is sent back as it was shown, perhaps masked or omitted, keeps its stored value.
             for ((new, shown), stored) in
@@ -153,7 +153,7 @@ impl CaseService {
         let screens = matches!(step, Step::Take(_) | Step::Correct(..));
         let mut file = file.after(step, actor)?;
         if screens && file.case.state == CaseState::InProgress {
-            self.screen_inspection(admitted, roster, (seen.header.id, &mut file)).await?;
+            self.screen_inspection(admitted, roster, seen.header.id, &mut file).await?;
         }
         Ok(file)
     }

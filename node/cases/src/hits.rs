@@ -2,7 +2,7 @@
 
 use model::access::function::Function;
 use model::base::error::{Invalid, Refusal, RefusalCode};
-use model::base::ids::{RecordId, RequestId, Token};
+use model::base::ids::RecordId;
 use model::cluster::feature::Feature;
 use model::records::case::{CaseFile, HitId, MatchVerdict};
 use node_core::gate::Admitted;
@@ -63,8 +63,10 @@ impl CaseService {
     pub(crate) async fn add_hits(
         &self,
         admitted: &Admitted,
-        (seen, is_newest): (&SeenCase, bool),
-        (body, named): (&mut message::CaseRecord, &mut Vec<RecordId>),
+        seen: &SeenCase,
+        is_newest: bool,
+        body: &mut message::CaseRecord,
+        named: &mut Vec<RecordId>,
     ) -> Result<(), ApiError> {
         let file = seen.file();
         let is_assigned = is_newest
@@ -157,8 +159,7 @@ impl CaseService {
         admitted: &Admitted,
         request: message::DecideHitRequest,
     ) -> Reply<message::ChangeResponse> {
-        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
-        Box::pin(self.decide_hit_as(Function::SecondaryInspect, admitted, key, request)).await
+        Box::pin(self.decide_hit_as(Function::SecondaryInspect, admitted, request)).await
     }
 
     pub(crate) async fn decide_escalated_hit(
@@ -166,17 +167,16 @@ impl CaseService {
         admitted: &Admitted,
         request: message::DecideHitRequest,
     ) -> Reply<message::ChangeResponse> {
-        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
-        Box::pin(self.decide_hit_as(Function::CaseApprove, admitted, key, request)).await
+        Box::pin(self.decide_hit_as(Function::CaseApprove, admitted, request)).await
     }
 
     async fn decide_hit_as(
         &self,
         function: Function,
         admitted: &Admitted,
-        key: (RequestId, Token),
         request: message::DecideHitRequest,
     ) -> Reply<message::ChangeResponse> {
+        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
         let (hit, why) = (hit_named(&request.lookout, request.partner_hit)?, reason("reason", &request.reason)?);
         let verdict = MatchVerdict::from_code(&request.verdict).unwrap_or(MatchVerdict::Undecided);
         let seen = self.case_reader.case_by_id(admitted, record_id(&request.id)?).await?;
@@ -200,7 +200,7 @@ impl CaseService {
             file.decide(hit, verdict, why, &actor(admitted, &seen, function))?;
             if has_vehicle_hit(&file) {
                 let mut companions = self.companions(admitted, &seen).await.members;
-                adopted = self.share_vehicle_verdicts((admitted, function), (&seen, &file), &mut companions).await?;
+                adopted = self.share_vehicle_verdicts(admitted, function, &seen, &file, &mut companions).await?;
             }
         }
         let draft = self.case_writer.file_draft(admitted, Heading::after(seen.header), &file).await?;

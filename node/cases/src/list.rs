@@ -75,6 +75,6 @@ impl CaseService {
             next_page_token: self.case_reader.timed_token(next)?,
             audit: None,
         };
-        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+        self.release_cases(admitted, &page.headers, Vec::new(), body).await
     }
 }

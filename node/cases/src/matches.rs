@@ -33,7 +33,8 @@ impl CaseService {
     pub(crate) async fn check_named_record(
         &self,
         admitted: &Admitted,
-        (own, case): (&RecordHeader, &Case),
+        own: &RecordHeader,
+        case: &Case,
         step: &mut Step,
     ) -> Result<(), ApiError> {
         let Some(id) = step.record() else { return Ok(()) };
@@ -85,10 +86,8 @@ impl CaseService {
         let worker = self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         self.may_work(&worker, &seen, function)?;
         let (second, mut file) = (follow_up(own, lookout), seen.file());
-        let (asked, id) = (
-            self.override_for(admitted, (second, lookout), &file.case, &request).await?,
-            OverrideId::of_request(second),
-        );
+        let (asked, id) =
+            (self.override_for(admitted, second, lookout, &file.case, &request).await?, OverrideId::of_request(second));
         if is_current(&seen, request.expected_version)? {
             if self.case_reader.override_in_force(admitted, file.case.match_mut(lookout)?).await?.is_some() {
                 return Err(Invalid::new("lookout", "already has an override from this case".into()).into());
@@ -119,7 +118,8 @@ impl CaseService {
     async fn override_for(
         &self,
         admitted: &Admitted,
-        (own, lookout): (RequestId, RecordId),
+        own: RequestId,
+        lookout: RecordId,
         case: &Case,
         request: &message::OverrideMatchRequest,
     ) -> Result<message::RecordOverrideRequest, ApiError> {

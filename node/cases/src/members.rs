@@ -125,13 +125,13 @@ impl CaseService {
         admitted: &Admitted,
         request: message::ChangePartyRequest,
     ) -> Reply<message::ChangeResponse> {
-        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
+        let (own, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
         if !(1..=TRAVELLERS_MAX).contains(&request.members.len()) {
             return Err(Invalid::new("members", format!("give 1 to {TRAVELLERS_MAX} inspections")).into());
         }
         let (mut changes, mut ids) = (Vec::<Change<'_>>::new(), BTreeSet::new());
         for (place, asked) in request.members.iter().enumerate() {
-            let change = self.begin_change(function, admitted, (asked, Some(place))).await;
+            let change = self.begin_change(function, admitted, asked, Some(place)).await;
             let change = change.map_err(|error| of_member(error, Some(place)))?;
             if !change.seen.travels_with(&changes.first().unwrap_or(&change).seen) || !ids.insert(change.seen.header.id)
             {
@@ -140,7 +140,7 @@ impl CaseService {
             }
             changes.push(change);
         }
-        Box::pin(self.apply_changes(function, admitted, key, changes)).await
+        Box::pin(self.apply_changes(function, admitted, own, content, changes)).await
     }
 
     pub(crate) async fn change_as(
@@ -149,18 +149,19 @@ impl CaseService {
         admitted: &Admitted,
         request: message::ChangeCaseRequest,
     ) -> Reply<message::ChangeResponse> {
-        let key = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
+        let (own, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
         let message::ChangeCaseRequest { id, expected_version, steps, .. } = request;
         let asked = message::MemberChange { id, expected_version, steps };
-        let change = self.begin_change(function, admitted, (&asked, None)).await?;
-        Box::pin(self.apply_changes(function, admitted, key, vec![change])).await
+        let change = self.begin_change(function, admitted, &asked, None).await?;
+        Box::pin(self.apply_changes(function, admitted, own, content, vec![change])).await
     }
 
     async fn begin_change<'a>(
         &self,
         function: Function,
         admitted: &Admitted,
-        (asked, place): (&'a message::MemberChange, Option<usize>),
+        asked: &'a message::MemberChange,
+        place: Option<usize>,
     ) -> Result<Change<'a>, ApiError> {
         if !(1..=STEPS_MAX).contains(&asked.steps.len()) {
             return Err(Invalid::new("steps", format!("give 1 to {STEPS_MAX} steps")).into());
@@ -177,7 +178,8 @@ impl CaseService {
         &self,
         function: Function,
         admitted: &Admitted,
-        (own, content): (RequestId, Token),
+        own: RequestId,
+        content: Token,
         changes: Vec<Change<'_>>,
     ) -> Reply<message::ChangeResponse> {
         let (first, mut companions) = (changes[0].seen.header.id, Vec::new());
@@ -187,11 +189,11 @@ impl CaseService {
         }
         let mut roster = Roster::of(changes.iter().map(|it| &it.seen).chain(&companions));
         let mut batches = batches(changes);
-        let mut warnings = self.check_partners((admitted, function), &mut roster, &mut batches).await?;
+        let mut warnings = self.check_partners(admitted, function, &mut roster, &mut batches).await?;
         for change in batches.iter_mut().flatten() {
             let (actor, steps) = (actor(admitted, &change.seen, function), &change.asked.steps);
             for (at, asked) in steps.iter().enumerate().filter(|_| change.is_current) {
-                let next = self.take_step(admitted, (&change.seen, change.file.clone()), (asked, &actor), &mut roster);
+                let next = self.take_step(admitted, &change.seen, change.file.clone(), asked, &actor, &mut roster);
                 let next = Box::pin(next).await;
                 // Callers of the call for one case get a warning at sign-off instead.
                 let next = next.and_then(|file| match asked.step {
@@ -209,8 +211,8 @@ impl CaseService {
                     self.records_of(admitted, own, change).await.map_err(|it| of_member(it, change.place))?;
                 records.extend(own_records);
                 warnings.extend(notes.into_iter().map(|it| change.warning(it)));
-                let changed = (&change.seen, &change.file);
-                records.extend(self.share_vehicle_verdicts((admitted, function), changed, &mut companions).await?);
+                let (seen, file) = (&change.seen, &change.file);
+                records.extend(self.share_vehicle_verdicts(admitted, function, seen, file, &mut companions).await?);
             }
             writes.push((if lead == first { own } else { follow_up(own, lead) }, records));
         }
@@ -231,7 +233,8 @@ impl CaseService {
     /// refuses the request, so that the caller sees it first.
     async fn check_partners(
         &self,
-        (admitted, function): (&Admitted, Function),
+        admitted: &Admitted,
+        function: Function,
         roster: &mut Roster,
         batches: &mut [Vec<Change<'_>>],
     ) -> Result<Vec<message::Warning>, ApiError> {
@@ -242,7 +245,7 @@ impl CaseService {
             }
             let header = change.seen.header.clone();
             let (has_new_hit, notes) =
-                self.read_partners_again(admitted, &mut *roster, (header.id, &mut change.file)).await?;
+                self.read_partners_again(admitted, &mut *roster, header.id, &mut change.file).await?;
             for text in notes {
                 warnings.push(change.warning(message::Warning { field: "partners".into(), text }));
             }
@@ -279,7 +282,7 @@ impl CaseService {
             }
             // An inspection does not close until the owners have their notices.
             self.notify_owners(admitted, case).await?;
-            (others, warnings) = self.outcome_records(admitted, request, (&seen.header, case)).await?;
+            (others, warnings) = self.outcome_records(admitted, request, &seen.header, case).await?;
         }
         let draft = self.case_writer.file_draft(admitted, Heading::after(seen.header.clone()), file).await?;
         let others = others.into_iter().map(|draft| (draft, None));
@@ -302,8 +305,10 @@ impl CaseService {
     /// The next versions of the companions that adopt a change's verdicts on the vehicle. They leave `companions`.
     pub(crate) async fn share_vehicle_verdicts(
         &self,
-        (admitted, function): (&Admitted, Function),
-        (seen, file): (&SeenCase, &CaseFile),
+        admitted: &Admitted,
+        function: Function,
+        seen: &SeenCase,
+        file: &CaseFile,
         companions: &mut Vec<SeenCase>,
     ) -> Result<Records, ApiError> {
         let (before, mut records) = (seen.file(), Vec::new());

@@ -110,7 +110,8 @@ impl CaseService {
         &self,
         admitted: &Admitted,
         seen: &SeenCase,
-        (body, named): (&mut message::CaseRecord, &mut Vec<RecordId>),
+        body: &mut message::CaseRecord,
+        named: &mut Vec<RecordId>,
     ) -> Result<Vec<RecordHeader>, ApiError> {
         let Companions { mut members, incomplete } = self.companions(admitted, seen).await;
         let headers = members.iter().map(|it| it.header.clone()).collect();

@@ -55,7 +55,7 @@ impl CaseService {
             parties.push(self.party_summary(admitted, &mut members).await?);
         }
         let body = message::ListPartiesResponse { parties, next_page_token, audit: None };
-        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+        self.release_cases(admitted, &page.headers, Vec::new(), body).await
     }
 
     async fn list_queue(
@@ -70,7 +70,7 @@ impl CaseService {
             cases.push(self.case_reader.case_summary(admitted, seen).await?);
         }
         let body = message::ListCasesResponse { cases, next_page_token, audit: None };
-        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+        self.release_cases(admitted, &page.headers, Vec::new(), body).await
     }
 
     /// A page, and the token of the next.

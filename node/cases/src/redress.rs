@@ -91,7 +91,7 @@ impl CaseService {
             since,
             audit: None,
         };
-        self.release_cases(admitted, (&shown, Vec::new()), body).await
+        self.release_cases(admitted, &shown, Vec::new(), body).await
     }
 
     pub(crate) async fn redress_letter(
@@ -109,7 +109,7 @@ impl CaseService {
         let ((subject, mut paragraphs), agency) = (letter(&case.number, redress), agency_name(admitted, &header));
         if redress.appeal_by().is_some() {
             // Insert after the right to appeal, which is the second-to-last paragraph.
-            let address = where_to_appeal(&ports(&self.groups)?, &case.port, (&header.owner, &agency));
+            let address = where_to_appeal(&ports(&self.groups)?, &case.port, &header.owner, &agency);
             paragraphs.insert(paragraphs.len().saturating_sub(1), address);
         }
         let body = message::RedressLetter {
@@ -121,6 +121,6 @@ impl CaseService {
             agency,
             audit: None,
         };
-        self.release_cases(admitted, (&[header], Vec::new()), body).await
+        self.release_cases(admitted, &[header], Vec::new(), body).await
     }
 }

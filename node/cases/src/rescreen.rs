@@ -73,9 +73,10 @@ impl CaseService {
         &self,
         admitted: &Admitted,
         roster: &mut Roster,
-        (id, file): (RecordId, &mut CaseFile),
+        id: RecordId,
+        file: &mut CaseFile,
     ) -> Result<(), ApiError> {
-        self.rescreen(admitted, (roster, Depth::Everything), (id, &mut *file)).await?;
+        self.rescreen(admitted, roster, Depth::Everything, id, &mut *file).await?;
         if !self.inspector.stores_annexes()? {
             file.annex = Annex::default();
         }
@@ -88,10 +89,11 @@ impl CaseService {
         &self,
         admitted: &Admitted,
         roster: &mut Roster,
-        (id, file): (RecordId, &mut CaseFile),
+        id: RecordId,
+        file: &mut CaseFile,
     ) -> Result<(bool, Vec<String>), ApiError> {
         let ask = file.annex.unchecked.as_ref().is_none_or(|gaps| !gaps.is_empty());
-        let has_new_hit = self.rescreen(admitted, (roster, Depth::Partners { ask }), (id, &mut *file)).await?;
+        let has_new_hit = self.rescreen(admitted, roster, Depth::Partners { ask }, id, &mut *file).await?;
         let (unchecked, mut notes) = (unchecked_partners(&file.annex), Vec::new());
         if !unchecked.is_empty() {
             notes.push(format!("not every partner has been checked ({})", unchecked.join(", ")));
@@ -109,8 +111,10 @@ impl CaseService {
     async fn rescreen(
         &self,
         admitted: &Admitted,
-        (roster, depth): (&mut Roster, Depth),
-        (id, file): (RecordId, &mut CaseFile),
+        roster: &mut Roster,
+        depth: Depth,
+        id: RecordId,
+        file: &mut CaseFile,
     ) -> Result<bool, ApiError> {
         let Some((party, own)) = roster.around(id, &file.case) else { return Ok(false) };
         let key = (party, depth);

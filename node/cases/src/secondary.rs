@@ -39,7 +39,8 @@ impl CaseService {
         &self,
         admitted: &Admitted,
         request: RequestId,
-        (header, case): (&RecordHeader, &Case),
+        header: &RecordHeader,
+        case: &Case,
     ) -> Result<(Vec<Draft>, Vec<message::Warning>), ApiError> {
         let (Details::Secondary(Secondary { crossing, outcome: Some(outcome), .. }), [person]) =
             (&case.details, &case.people[..])

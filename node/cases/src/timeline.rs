@@ -104,6 +104,6 @@ impl CaseService {
         }
         let next_page_token = self.case_reader.timed_token(next)?;
         let body = message::TimelineResponse { entries: page.rows, next_page_token, unchecked, audit: None };
-        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+        self.release_cases(admitted, &page.headers, Vec::new(), body).await
     }
 }

@@ -70,9 +70,9 @@ impl CaseService {
                 body.review_steps = self.steps_for(admitted, seen, Function::CaseApprove);
             }
             if seen.inspection().is_some() {
-                self.add_hits(admitted, (seen, with_steps), (&mut body, &mut named)).await?;
+                self.add_hits(admitted, seen, with_steps, &mut body, &mut named).await?;
                 if with_steps && is_at_hand(admitted, &seen.case) {
-                    shown.extend(Box::pin(self.add_party(admitted, seen, (&mut body, &mut named))).await?);
+                    shown.extend(Box::pin(self.add_party(admitted, seen, &mut body, &mut named)).await?);
                 }
             }
         }
@@ -84,14 +84,15 @@ impl CaseService {
         admitted.terms.extend(
             partners.map(|it| Term { field: "partner".into(), value: format!("{}: hit {}", it.partner, it.number) }),
         );
-        self.release_cases(&admitted, (&shown, named), body).await
+        self.release_cases(&admitted, &shown, named, body).await
     }
 
     /// Releases an answer that shows some records and names others.
     pub(crate) async fn release_cases<T: Answer>(
         &self,
         admitted: &Admitted,
-        (shown, named): (&[RecordHeader], Vec<RecordId>),
+        shown: &[RecordHeader],
+        named: Vec<RecordId>,
         body: T,
     ) -> Reply<T> {
         let results = shown.iter().map(|header| audit_reference(header.id, header.version)).collect();

@@ -249,7 +249,7 @@ impl Node {
         }
         tasks.spawn(metrics.vitals.clone().keep(groups.clone(), config.disk_reserve, stopping.clone()).boxed());
         if let Some(gauges) = env.gauges.clone() {
-            tasks.spawn(metrics.vitals.clone().keep_reading((gauges, env.work), stopping.clone()).boxed());
+            tasks.spawn(metrics.vitals.clone().keep_reading(gauges, env.work, stopping.clone()).boxed());
         }
         let started = Started {
             pipeline: pipeline.clone(),
@@ -378,15 +378,16 @@ impl Node {
         };
         tasks.spawn(index_keeper.keep(stopping.clone()).boxed());
         tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()).boxed());
-        let stores = (env.vault.clone(), options.recovery_stores.clone());
-        let recoverer = Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), stores, env.work);
+        let (vault, stores) = (env.vault.clone(), options.recovery_stores.clone());
+        let recoverer =
+            Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), vault, stores, env.work);
         tasks.spawn(recoverer.clone().keep(stopping.clone()).boxed());
         if options.counts_denials {
             keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
         }
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());
         keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
-        let gate = Gate::new((identity.cluster, config.node), env.clock.clone(), env.entropy.clone(), authority);
+        let gate = Gate::new(identity.cluster, config.node, env.clock.clone(), env.entropy.clone(), authority);
         let parts = Parts {
             admission,
             gate: Arc::new(gate.with_cuts(config.cuts.clone()).with_card_policies(config.card_policies.clone())),
@@ -443,9 +444,8 @@ impl Node {
             port: config.port.clone(),
         };
         let held = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
-        tasks
-            .spawn(bootstrap::run(groups.clone(), info, (me, held), config.ceremony.clone(), stopping.clone()).boxed());
-        tasks.spawn(level::keep(groups.clone(), (identity.clone(), env.storage.clone()), stopping.clone()).boxed());
+        tasks.spawn(bootstrap::run(groups.clone(), info, me, held, config.ceremony.clone(), stopping.clone()).boxed());
+        tasks.spawn(level::keep(groups.clone(), identity.clone(), env.storage.clone(), stopping.clone()).boxed());
         let unserved = Arc::new(OnceLock::new());
         let clock = env.clock.clone();
         tasks.spawn(serve(listener, routes, parts.clone(), health.clone(), clock, unserved.clone()).boxed());

@@ -29,7 +29,7 @@ impl EventBatch {
         self.events.len() + events <= AUDIT_BATCH_MAX && self.bytes + bytes <= COMMAND_BYTES_MAX / 2
     }
 
-    pub fn add(&mut self, mut events: Vec<EventDraft>, (bytes, time): (usize, UnixMillis), caller: Caller) {
+    pub fn add(&mut self, mut events: Vec<EventDraft>, bytes: usize, time: UnixMillis, caller: Caller) {
         self.callers.push((events.len(), caller));
         self.events.append(&mut events);
         self.bytes += bytes;

@@ -138,7 +138,7 @@ fn entries(group: GroupId, batch: Vec<Waiting>) -> Vec<(Proposal, Callers)> {
                 if !open.has_room(events.len(), bytes) {
                     entries.extend(close(std::mem::take(&mut open)));
                 }
-                open.add(events, (bytes, time), caller);
+                open.add(events, bytes, time, caller);
             }
         }
     }

@@ -133,7 +133,7 @@ impl Groups {
             // The inner error is the journal's, and must not count as damage to the state.
             let find = move || {
                 reader.read_watch(|state| {
-                    Ok(journal.find_erased((after, head), |key, row| watch::is_erased(state.0, key, row)))
+                    Ok(journal.find_erased(after, head, |key, row| watch::is_erased(state.0, key, row)))
                 })
             };
             let (examined, erased) = group.work(true, find).await??;

@@ -137,8 +137,9 @@ impl MirrorClient {
     }
 
     async fn follow(&self, source: &Peer, cores: &[Peer]) -> Result<Infallible, Status> {
-        let wish = (Audience { is_port: true, wants_all_documents: false }, self.port.clone());
-        let mut subscription = Subscription::open(&self.router, source, wish, self.heartbeat).await?;
+        let audience = Audience { is_port: true, wants_all_documents: false };
+        let mut subscription =
+            Subscription::open(&self.router, source, audience, self.port.clone(), self.heartbeat).await?;
         // By the group that is pulled. None is the registration.
         let (mut busy, mut calls) = (BTreeSet::new(), FuturesUnordered::<BoxFuture<'static, Option<GroupId>>>::new());
         let mut overdue = Instant::now() + DEADLINE;

@@ -300,7 +300,8 @@ impl DiskJournal {
     /// Examines some of the steps above `after`, up to `upto`. Returns the last that it examined, and the last with an erased row.
     pub fn find_erased(
         &self,
-        (after, upto): (u64, u64),
+        after: u64,
+        upto: u64,
         is_erased: impl Fn(&[u8], &[u8]) -> Result<bool>,
     ) -> Result<(Option<u64>, Option<u64>)> {
         let (mut examined, mut erased, mut read) = (None, None, 0);

@@ -129,7 +129,7 @@ fn it_is_trimmed_by_age_by_size_and_up_to_an_erased_row() {
     let (disk, journal, _) = filled();
     assert!(disk.trim(|_, time, _| time < UnixMillis(25)).expect("trims"));
     assert_eq!((since(&disk, &journal, 19), since(&disk, &journal, 20)), (None, Some((vec![30, 40], 40))));
-    assert_eq!(disk.find_erased((0, 40), |key, _| Ok(key == [30])).expect("reads"), (Some(40), Some(30)));
+    assert_eq!(disk.find_erased(0, 40, |key, _| Ok(key == [30])).expect("reads"), (Some(40), Some(30)));
     change(&disk, &journal, at(1, 50), 1_000);
     change(&disk, &journal, at(1, 60), 1_000);
     assert!(disk.trim(|_, _, bytes| bytes > 1_500).expect("trims"));

@@ -189,7 +189,7 @@ async fn receive(
     distances: Distances,
 ) -> Result<Infallible, Status> {
     let station = groups.router().presence().site.port.unwrap_or_default();
-    let mut subscription = Subscription::open(groups.router(), &peer, (audience, station), heartbeat).await?;
+    let mut subscription = Subscription::open(groups.router(), &peer, audience, station, heartbeat).await?;
     loop {
         for news in subscription.next().await? {
             if let Some(group) = groups.get(news.entry.group).ok().filter(|group| group.is_mirror()) {

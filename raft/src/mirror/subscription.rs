@@ -84,7 +84,8 @@ impl Subscription {
     pub async fn open(
         router: &Router,
         peer: &Peer,
-        (audience, station): (Audience, String),
+        audience: Audience,
+        station: String,
         heartbeat: Duration,
     ) -> Result<Self, Status> {
         let (Audience { is_port, wants_all_documents }, (stamps, due)) = (audience, mpsc::channel(1));

@@ -58,7 +58,8 @@ impl Router {
 /// Serves a connection after its opening. `has_heard` is set whenever the mirror sends something.
 pub(super) fn serve(
     peers: PeerService,
-    (stream, remote): (Box<dyn transport::Stream>, Remote),
+    stream: Box<dyn transport::Stream>,
+    remote: Remote,
     has_heard: Arc<AtomicBool>,
 ) -> BoxFuture<'static, io::Result<()>> {
     let (from, to) = tokio::io::split(stream);

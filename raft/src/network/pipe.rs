@@ -84,7 +84,7 @@ impl Pipe {
     /// The same on a connection of its own.
     pub fn open_direct(connecting: Connecting) -> Self {
         let ((unsent, calls), callers) = (mpsc::channel(UNSENT_MAX), Arc::<Callers>::default());
-        let stream = exchange_directly(connecting, (unsent.clone(), calls), callers.clone());
+        let stream = exchange_directly(connecting, unsent.clone(), calls, callers.clone());
         let stream = async move { stream.await.map_err(|error| Status::unavailable(error.to_string())) };
         Self::start(true, unsent, callers, Box::pin(stream))
     }
@@ -180,7 +180,8 @@ fn exchange(
 /// One task writes the calls and reads the replies.
 async fn exchange_directly(
     connecting: Connecting,
-    (pings, calls): (mpsc::Sender<peer::Call>, mpsc::Receiver<peer::Call>),
+    pings: mpsc::Sender<peer::Call>,
+    calls: mpsc::Receiver<peer::Call>,
     callers: Arc<Callers>,
 ) -> io::Result<()> {
     let (from, mut to) = tokio::io::split(connecting.await?);

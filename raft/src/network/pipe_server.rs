@@ -86,7 +86,7 @@ impl PipeService {
         let mut opening = [0; frames::OPENING.len()];
         stream.read_exact(&mut opening).await?;
         if opening == super::follow::OPENING {
-            let serving = super::follow::serve(self.peers.clone(), (stream.into_inner(), remote), has_heard);
+            let serving = super::follow::serve(self.peers.clone(), stream.into_inner(), remote, has_heard);
             return self.stopping.run_until_cancelled(serving).await.unwrap_or(Ok(()));
         }
         if opening != frames::OPENING {

@@ -187,7 +187,7 @@ impl Groups {
 mod tests {
     use super::*;
 
-    fn claim(generation: u32, (group, pointed): (u16, u64), needed: u64) -> Claim {
+    fn claim(generation: u32, group: u16, pointed: u64, needed: u64) -> Claim {
         let (pointed, needed) = ([(GroupId::Records(group), pointed)].into(), [(GroupId::Records(0), needed)].into());
         Claim { generation, pointed, needed }
     }
@@ -200,11 +200,11 @@ mod tests {
             claims.accept(|_, index| applied >= index);
             Vec::from_iter(claims.accepted.pointed.values().copied())
         };
-        assert!(step(claim(0, (1, 10), 5), 4).is_empty());
-        assert_eq!(step(claim(0, (1, 20), 9), 5), [10], "a later claim does not displace one that waits");
-        assert_eq!(step(claim(0, (2, 7), 1), 9), [20, 7]);
-        assert_eq!(step(claim(0, (1, 15), 1), 9), [20, 7], "a late claim takes nothing back");
-        assert_eq!(step(claim(2, (2, 3), 1), 9), [3]);
-        assert_eq!(step(claim(0, (1, 30), 1), 9), [3]);
+        assert!(step(claim(0, 1, 10, 5), 4).is_empty());
+        assert_eq!(step(claim(0, 1, 20, 9), 5), [10], "a later claim does not displace one that waits");
+        assert_eq!(step(claim(0, 2, 7, 1), 9), [20, 7]);
+        assert_eq!(step(claim(0, 1, 15, 1), 9), [20, 7], "a late claim takes nothing back");
+        assert_eq!(step(claim(2, 2, 3, 1), 9), [3]);
+        assert_eq!(step(claim(0, 1, 30, 1), 9), [3]);
     }
 }

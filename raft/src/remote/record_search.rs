@@ -19,6 +19,6 @@ impl Share {
                 Err(error) => tracing::debug!(group = %group.id(), %error, "the local record index did not answer"),
             }
         }
-        RemoteGroup::of(group).send((RECORD_SEARCH, true), search.to_vec(), slots).await
+        RemoteGroup::of(group).send(RECORD_SEARCH, true, search.to_vec(), slots).await
     }
 }

@@ -101,13 +101,14 @@ impl RemoteGroup {
 
     /// Runs a query on the nearest replica that answers. With `slots`, that replica must still have all of them.
     pub async fn query<Q: Query>(&self, query: &Q, slots: Option<SlotSet>) -> Result<Q::Output, GroupError> {
-        decode(self.0.id(), &self.send((Q::NAME, Q::IS_HEAVY), encode(self.0.id(), query)?, slots).await?)
+        decode(self.0.id(), &self.send(Q::NAME, Q::IS_HEAVY, encode(self.0.id(), query)?, slots).await?)
     }
 
     // Boxed and not generic, so that it is compiled once.
     pub(super) fn send(
         &self,
-        (name, is_bulk): (&'static str, bool),
+        name: &'static str,
+        is_bulk: bool,
         query: Vec<u8>,
         slots: Option<SlotSet>,
     ) -> BoxFuture<'_, Result<Vec<u8>, GroupError>> {

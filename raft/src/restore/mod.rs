@@ -244,15 +244,17 @@ impl Restoring {
             members.iter().map(|(node, address)| (node.0, address.clone())).collect();
         let members = Members { voters: vec![addresses.keys().copied().collect()], addresses };
         let of_groups = self.groups().map(|group| (group, members.clone())).collect();
-        self.begin_with(of_groups, Vec::new(), (time, events)).await
+        self.begin_with(of_groups, Vec::new(), time, events).await
     }
 
     /// The same under a layout, with the voters of its placement. The other members are learners of the directory.
     #[doc(hidden)]
     pub async fn begin_sharded(
         self,
-        (layout, applied): (&Layout, &Applied),
-        (time, events): (UnixMillis, Vec<EventDraft>),
+        layout: &Layout,
+        applied: &Applied,
+        time: UnixMillis,
+        events: Vec<EventDraft>,
     ) -> Result<()> {
         let mut of_groups = BTreeMap::new();
         for group in self.groups() {
@@ -263,7 +265,7 @@ impl Restoring {
             of_groups.insert(group, Members { voters: vec![voters.iter().map(|node| node.0).collect()], addresses });
         }
         let rows = vec![Op::Put(LAYOUT.key(&()), encoded(layout)?), Op::Put(PLACEMENT.key(&()), encoded(applied)?)];
-        self.begin_with(of_groups, rows, (time, events)).await
+        self.begin_with(of_groups, rows, time, events).await
     }
 
     /// `rows` are for the directory.
@@ -271,7 +273,8 @@ impl Restoring {
         self,
         mut members: BTreeMap<GroupId, Members>,
         mut rows: Vec<Op>,
-        (time, events): (UnixMillis, Vec<EventDraft>),
+        time: UnixMillis,
+        events: Vec<EventDraft>,
     ) -> Result<()> {
         let first = self.first_entry()?;
         for (group, mut machine) in self.groups {

@@ -10,7 +10,7 @@ use model::base::time::UnixMillis;
 use model::cluster::backup::sharded::{PlanText, split_file};
 use model::cluster::backup::{Plan, Wish};
 use model::cluster::placement::Site;
-use node::backup::{Archive, Found, Picks, carry_out, pick, rehearse, sharded};
+use node::backup::{Archive, Found, NodeRestore, Picks, pick, rehearse, restore_node, sharded};
 use raft::storage::Engine;
 use raft::storage::memory::MemoryEngine;
 
@@ -54,7 +54,7 @@ fn gather(vaults: &[Vault]) -> Done<Vec<Found>> {
 async fn plan(picks: &Picks, wish: Wish, sites: &BTreeMap<NodeId, Site>) -> Done<String> {
     let (trial, plan) = rehearse(Arc::new(MemoryEngine::default()), picks, wish, &unsaid).await?;
     let text = match sharded::placement_before(&trial)? {
-        Some(before) => sharded::plan_file((&trial, plan), (&before, sites), &keyring())?,
+        Some(before) => sharded::plan_file(&trial, plan, &before, sites, &keyring())?,
         None => serde_json::to_string_pretty(&plan)?,
     };
     Ok(text + "\n")
@@ -79,12 +79,20 @@ async fn apply(file: &str, picks: Picks) -> Done<Restored> {
     let ledgers = Vec::from_iter(found.iter().map(|found| &found.archive));
     for member in plan.wish.members.keys() {
         let disk = MemoryEngine::default();
-        let node = (Arc::new(disk.clone()) as Arc<dyn Engine>, *member);
+        let engine: Arc<dyn Engine> = Arc::new(disk.clone());
+        let restore = NodeRestore {
+            engine,
+            node: *member,
+            found: &found,
+            ledgers: &ledgers,
+            ring: &ring,
+            note: &note,
+            begins: &unsaid,
+        };
         if let Some(layout) = &layout {
-            let backups = (&found[..], &ledgers[..], &ring);
-            sharded::carry_out(node, backups, (&note, &plan, layout, repairs), &unsaid).await?;
+            sharded::restore_node(restore, &plan, layout, repairs).await?;
         } else {
-            carry_out(node, (&found[..], &ring), &note, &unsaid).await?;
+            restore_node(restore).await?;
         }
         disks.insert(member.0, disk);
     }

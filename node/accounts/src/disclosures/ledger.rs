@@ -139,7 +139,7 @@ impl DisclosureService {
                 && let Some(met) = reading.next().await?
             {
                 places.push(reading.places());
-                reads.push(self.disclosure((logs, around.as_slice()), wanted, met));
+                reads.push(self.disclosure(logs, around.as_slice(), wanted, met));
             }
             if reads.is_empty() {
                 return Ok((found, Vec::new()));
@@ -166,7 +166,8 @@ impl DisclosureService {
     /// A leaf's disclosure, if it is in the requested period and is the copy of its event that counts across all logs.
     async fn disclosure(
         &self,
-        (logs, around): (&Logs, &[Range<u64>]),
+        logs: &Logs,
+        around: &[Range<u64>],
         wanted: &Wanted,
         met: MergedLeaf,
     ) -> Result<Option<Found>, ApiError> {

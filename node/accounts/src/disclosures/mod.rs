@@ -304,7 +304,8 @@ impl DisclosureService {
         let reader = self.people.reader(call, admitted).await?;
         let (found, next) = self.people.seen_rows(
             admitted,
-            (after, page_size(request.page_size)?),
+            after,
+            page_size(request.page_size)?,
             |state, after, limit| state.disclosure_cases(after, limit),
             |case| case.id,
             |_| !reader.agency.external,

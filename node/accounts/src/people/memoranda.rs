@@ -97,7 +97,8 @@ impl AgreementService {
         let reader = self.people.reader(MEMORANDUM_LIST, admitted).await?;
         let (found, next) = self.people.seen_rows(
             admitted,
-            (after, size),
+            after,
+            size,
             |state, after, limit| state.memoranda(after, limit),
             |memorandum| memorandum.id.clone(),
             |memorandum| reader.viewer().sees_memorandum(memorandum, admitted.at),

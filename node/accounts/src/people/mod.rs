@@ -104,7 +104,8 @@ impl PeopleReader {
     pub(crate) fn seen_rows<T, K>(
         &self,
         admitted: &Admitted,
-        (mut after, size): (Option<K>, usize),
+        mut after: Option<K>,
+        size: usize,
         rows: impl Fn(State<'_>, Option<&K>, usize) -> raft::storage::Result<Page<T>>,
         key: impl Fn(&T) -> K,
         sees: impl Fn(&T) -> bool,

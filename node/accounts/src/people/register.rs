@@ -117,7 +117,8 @@ impl GovernanceService {
         };
         let (entries, next) = self.people.seen_rows(
             admitted,
-            (after, page_size(request.page_size)?),
+            after,
+            page_size(request.page_size)?,
             |state, after, limit| REGISTER.under(state.0, &(number,)).after(after.cloned()).page(limit),
             |entry| entry.item.key().row(),
             shows,

@@ -178,7 +178,8 @@ impl UserService {
         };
         let (mut profiles, next) = self.people.seen_rows(
             admitted,
-            (after, size),
+            after,
+            size,
             |state, after, limit| state.profiles(after, limit),
             |profile| profile.user.clone(),
             shows,

@@ -23,12 +23,7 @@ rpcs! { copies_server::Copies for PortalService, |service, admitted, call, it| {
 } }
 
 impl PortalService {
-    async fn copy(
-        &self,
-        (call, act): (Call, Act),
-        admitted: &Admitted,
-        ids: &[String],
-    ) -> Reply<message::CopyResponse> {
+    async fn copy(&self, call: Call, act: Act, admitted: &Admitted, ids: &[String]) -> Reply<message::CopyResponse> {
         let (ids, mut records) = (record_ids(ids)?, Vec::new());
         self.store.catch_up(None, admitted.left()?).await?;
         for id in ids {
@@ -50,10 +45,10 @@ impl PortalService {
     }
 
     async fn print(&self, admitted: &Admitted, request: message::CopyRequest) -> Reply<message::CopyResponse> {
-        self.copy((PRINT, Act::Print), admitted, &request.records).await
+        self.copy(PRINT, Act::Print, admitted, &request.records).await
     }
 
     async fn download(&self, admitted: &Admitted, request: message::CopyRequest) -> Reply<message::CopyResponse> {
-        self.copy((DOWNLOAD, Act::Read), admitted, &request.records).await
+        self.copy(DOWNLOAD, Act::Read, admitted, &request.records).await
     }
 }

@@ -87,10 +87,10 @@ rpcs! { proposals_server::Proposals for ProposalService, |service, admitted, cal
         => service.approve_proposal(admitted, it).await;
     reject as REJECT: change("proposal_reject", Need::Session),
         audit ["proposal" = it.id.clone(), "reason" = it.reason.clone()]
-        => service.close(REJECT, admitted, (&it.request_id, &it.id), Some(it.reason.as_str())).await;
+        => service.close(REJECT, admitted, &it.request_id, &it.id, Some(it.reason.as_str())).await;
     withdraw as WITHDRAW: change("proposal_withdraw", Need::Session),
         audit ["proposal" = it.id.clone()]
-        => service.close(WITHDRAW, admitted, (&it.request_id, &it.id), None).await;
+        => service.close(WITHDRAW, admitted, &it.request_id, &it.id, None).await;
     get as GET: view("proposal_get"),
         audit ["proposal" = it.id.clone()]
         => service.get_proposal(admitted, it).await;
@@ -215,7 +215,8 @@ impl ProposalService {
         &self,
         call: Call,
         admitted: &Admitted,
-        (request, id): (&str, &str),
+        request: &str,
+        id: &str,
         reason: Option<&str>,
     ) -> Reply<message::ChangeResponse> {
         let (id, functions) = (id.parse::<RecordId>()?, self.functions(admitted)?);

@@ -115,15 +115,15 @@ impl SessionService {
         let (handle, body) = self.new_session(admitted);
         // The directory has just verified a password, so it is reachable.
         if let Some(authority) = self.gate.authority().filter(|_| admitted.on_island && proven.is_none()) {
-            let shown = (digest_of(&handle), certificate, banner);
-            let (session, category) = authority.session_alone(&admitted.caller, shown, admitted.at)?;
+            let (session, category) =
+                authority.session_alone(&admitted.caller, digest_of(&handle), certificate, banner, admitted.at)?;
             let receipt = self.record_alone(admitted, LOG_ON, &session).await?;
             if !authority.alone().begin(session, category) {
                 return Err(ApiError::Overloaded { again: BUSY });
             }
             return Ok(Released::session_alone(&receipt, body));
         }
-        let session = self.session_command(admitted, id, (handle, path, certificate, banner))?;
+        let session = self.session_command(admitted, id, handle, path, certificate, banner)?;
         let command = match proven {
             None => Command::BeginSession(session),
             Some(proven) => Command::BeginPasswordSession(BeginPasswordSession { session, proven }),
@@ -148,7 +148,10 @@ impl SessionService {
         &self,
         admitted: &Admitted,
         id: RequestId,
-        (handle, path, certificate, banner): (Handle, LogOnPath, Hash, Hash),
+        handle: Handle,
+        path: LogOnPath,
+        certificate: Hash,
+        banner: Hash,
     ) -> Result<BeginSession, ApiError> {
         let (handle, mut event) = (digest_of(&handle), self.writer.change_event(admitted, LOG_ON.kind, id)?);
         // This is the first event of the new session.
@@ -262,7 +265,7 @@ impl SessionService {
             Some(By::Enrolment(secret)) => SetBy::Enrolment(proof(secret.trim().as_bytes())),
             Some(By::Factors(factors)) => SetBy::Factors(self.proven(SET_PASSWORD, admitted, factors).await?),
         };
-        let NewPassword { sealed, hash } = self.passwords.set((user, id), &password, admitted.left()?).await?;
+        let NewPassword { sealed, hash } = self.passwords.set(user, id, &password, admitted.left()?).await?;
         let (codes, authenticator) = match &by {
             SetBy::Factors(_) => (None, String::new()),
             SetBy::Enrolment(_) => {
@@ -331,7 +334,7 @@ impl SessionService {
         }
         let own = admitted.session().map(|session| session.handle);
         let handle = if request.all { None } else { Some(own.ok_or(ApiError::NoSession)?) };
-        self.end_sessions(admitted, (LOG_OFF, id), admitted.caller.user.clone(), handle).await
+        self.end_sessions(admitted, LOG_OFF, id, admitted.caller.user.clone(), handle).await
     }
 
     async fn end_others(
@@ -340,13 +343,14 @@ impl SessionService {
         request: message::EndSessionsRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let id = request_id(&request.request_id)?;
-        self.end_sessions(admitted, (END, id), UserId::new(&request.user)?, None).await
+        self.end_sessions(admitted, END, id, UserId::new(&request.user)?, None).await
     }
 
     async fn end_sessions(
         &self,
         admitted: &Admitted,
-        (call, id): (Call, model::base::ids::RequestId),
+        call: Call,
+        id: model::base::ids::RequestId,
         user: UserId,
         handle: Option<model::audit::merkle::Hash>,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {

@@ -62,7 +62,7 @@ impl SessionService {
         let (random, body) = self.new_session(admitted);
         let (id, handle) = session.unwrap_or((id, random));
         let body = message::LogOnResponse { session: to_hex(&handle), ..body };
-        let session = self.session_command(admitted, id, (handle, LogOnPath::SingleSignOn, portal, banner))?;
+        let session = self.session_command(admitted, id, handle, LogOnPath::SingleSignOn, portal, banner)?;
         let command = Command::BeginSingleSignOn(BeginSingleSignOn { session, authenticated });
         self.begin_session(admitted, id, command, body).await
     }

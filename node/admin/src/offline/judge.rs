@@ -277,11 +277,11 @@ impl IslandService {
         }
         let questions = Arc::new(questions);
         for share in routing.shares() {
-            self.judge_in((&routing, share), &mut cases, &questions, versions).await?;
+            self.judge_in(&routing, share, &mut cases, &questions, versions).await?;
         }
         if versions == Versions::SinceTheCopy {
             for group in removed.keys() {
-                self.judge_removed(&routing, (&removed, *group), &mut cases, &questions).await?;
+                self.judge_removed(&routing, &removed, *group, &mut cases, &questions).await?;
             }
         }
         let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_travellers(case)));
@@ -342,7 +342,8 @@ impl IslandService {
     /// since.
     async fn judge_in(
         &self,
-        (routing, share): (&Arc<Routing>, &Share),
+        routing: &Arc<Routing>,
+        share: &Share,
         cases: &mut [Case],
         questions: &Arc<Vec<ScreeningQuery>>,
         versions: Versions,
@@ -353,11 +354,11 @@ impl IslandService {
             if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
         let (replica, own, questions) = (self.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
         let until = Instant::now() + SEARCH_MAX;
-        let met = self.work.run(move || replica.met_since((&own.0, &own.1), &questions, oldest, until)).await;
+        let met = self.work.run(move || replica.met_since(&own.0, &own.1, &questions, oldest, until)).await;
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-            for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
+            for missed in self.missed_in(routing, id, case, of_case, judged_at)? {
                 case.note(missed);
             }
         }
@@ -367,7 +368,8 @@ impl IslandService {
     /// The matches in a group that an answer lacked, each with its query.
     fn missed_in(
         &self,
-        (routing, group): (&Routing, GroupId),
+        routing: &Routing,
+        group: GroupId,
         case: &Case,
         met: &[Vec<Lasted>],
         judged_at: u64,

@@ -55,7 +55,8 @@ impl IslandService {
     pub(super) async fn judge_removed(
         &self,
         routing: &Arc<Routing>,
-        (all, removed): (&Adoptions, GroupId),
+        all: &Adoptions,
+        removed: GroupId,
         cases: &mut [Case],
         questions: &Arc<Vec<ScreeningQuery>>,
     ) -> Result<(), ApiError> {

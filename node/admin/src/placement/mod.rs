@@ -197,7 +197,7 @@ impl PlacementService {
         let call = if is_dry_run { PLAN } else { APPLY };
         let proposal = self.proposed_placement(admitted, request, "remove").await?;
         if let Some(layout) = proposal.survey.layout.as_deref().cloned() {
-            return self.place_partially(call, admitted, proposal, (layout, false), is_dry_run).await;
+            return self.place_partially(call, admitted, proposal, layout, false, is_dry_run).await;
         }
         let Proposal { survey, wish, removed, before, repair, names_voters, .. } = proposal;
         let (id, placement) = (admitted.request, choose(&survey.cluster, &wish, &removed)?);

@@ -42,7 +42,7 @@ impl PlacementService {
                 return Err(Invalid::new("documents_at", format!("node {node} is not a member")).into());
             }
         }
-        self.place_partially(REBALANCE, admitted, proposal, (layout, names_settings), plan).await
+        self.place_partially(REBALANCE, admitted, proposal, layout, names_settings, plan).await
     }
 
     /// Stores the placement and the layout in one command. A request that names only ports or settings moves no replica.
@@ -51,7 +51,8 @@ impl PlacementService {
         call: Call,
         admitted: &Admitted,
         proposal: Proposal,
-        (layout, names_settings): (Layout, bool),
+        layout: Layout,
+        names_settings: bool,
         is_dry_run: bool,
     ) -> Result<Released<message::PlacementResponse>, ApiError> {
         let Proposal { mut survey, wish, removed, before, repair, names_voters, names_ports, concerns_cores } =

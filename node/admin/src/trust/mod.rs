@@ -172,7 +172,7 @@ impl TrustService {
         if !state.is_empty() && (state.len() != 2 || !state.bytes().all(|it| it.is_ascii_alphabetic())) {
             return Err(Invalid::new("state", "must be two letters, such as DE".into()).into());
         }
-        let page = move |contents: &Contents, now: i64| shown::page(contents, &state, (after, size), now);
+        let page = move |contents: &Contents, now: i64| shown::page(contents, &state, after, size, now);
         let page = self.with_current(admitted, page).await?;
         self.operations.note(LIST, admitted, (Verdict::Answered, None)).await?;
         Ok(Released::without_record_data(page))

@@ -70,7 +70,8 @@ fn row_to(contents: &Contents, row: &Row, now: i64) -> message::StoredTrustItem 
 pub(super) fn page(
     contents: &Contents,
     state: &str,
-    (after, size): (Option<Hash>, usize),
+    after: Option<Hash>,
+    size: usize,
     now: i64,
 ) -> message::ListTrustResponse {
     let is_wanted = |row: &&Row| Some(row.item.fingerprint) > after && (state.is_empty() || row.item.state == state);

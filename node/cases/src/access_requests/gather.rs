@@ -89,7 +89,7 @@ impl AccessService {
             let before = walk.after;
             let Some(row) = walk.next_row().await? else { break None };
             let one = match (row.dataset, &history, &advance) {
-                (Dataset::Bci, Some(history), _) => self.crossing(history, row.id, (&ports, &zones)).await?,
+                (Dataset::Bci, Some(history), _) => self.crossing(history, row.id, &ports, &zones).await?,
                 (Dataset::Apis, _, Some(advance)) => {
                     let record = walk.record(row).await?;
                     self.manifest_entry(advance, record, requester).await?
@@ -130,7 +130,8 @@ impl AccessService {
         &self,
         reader: &Admitted,
         id: RecordId,
-        (ports, zones): (&Table, &PortZones),
+        ports: &Table,
+        zones: &PortZones,
     ) -> Result<Option<Found>, ApiError> {
         let seen = self.cases.crossings.seen_crossing(reader, id, false).await?;
         let seen = seen.filter(|it| it.crossing.lane != LANE || it.crossing.disposition == REFERRED);

@@ -77,7 +77,7 @@ impl AccessService {
         let (choices, _) = self.stored_choices(admitted, header.id).await?;
         let (mut records, mut shown) = (Vec::new(), vec![header.clone()]);
         for (_, found) in page.found {
-            let key = self.key_of((header.id, requester), &found);
+            let key = self.key_of(header.id, requester, &found);
             let choice = choices.on(&key);
             let logged = choice.and_then(|it| case.log.get(it.logged as usize)).map(|entry| message::CaseLogEntry {
                 at: entry.stamp.at.rfc3339_seconds(),
@@ -104,7 +104,7 @@ impl AccessService {
             granted: redress.is_granted(),
             audit: None,
         };
-        self.cases.release_cases(admitted, (&shown, Vec::new()), body).await
+        self.cases.release_cases(admitted, &shown, Vec::new(), body).await
     }
 
     async fn bundle_records(
@@ -127,7 +127,7 @@ impl AccessService {
                 return Err(refusal("your account cannot search any travel records"));
             }
             for (place, found) in page.found {
-                match choices.on(&self.key_of((header.id, requester), &found)) {
+                match choices.on(&self.key_of(header.id, requester, &found)) {
                     None => {
                         return Err(refusal("some are new, changed or undecided: review them first, on every page"));
                     }
@@ -153,7 +153,7 @@ impl AccessService {
         let (agency, mut paragraphs) = (agency_name(admitted, &header), vec![ACCESS_NOTICE.to_owned()]);
         if let Some(day) = redress.appeal_by() {
             paragraphs.push(format!("You may appeal in writing. We must receive your appeal by {day}."));
-            paragraphs.push(where_to_appeal(&ports(&self.cases.groups)?, &case.port, (&header.owner, &agency)));
+            paragraphs.push(where_to_appeal(&ports(&self.cases.groups)?, &case.port, &header.owner, &agency));
         }
         let body = message::AccessBundle {
             date: Day::of(admitted.at).to_string(),
@@ -167,7 +167,7 @@ impl AccessService {
             audit: None,
             next_page_token: self.cases.case_reader.timed_token(next)?,
         };
-        self.cases.release_cases(admitted, (&shown, Vec::new()), body).await
+        self.cases.release_cases(admitted, &shown, Vec::new(), body).await
     }
 }
 

@@ -123,7 +123,7 @@ fn describe(request: &message::ReviewRecordsRequest) -> Result<(String, String),
 
 impl AccessService {
     /// It covers the requester too, so that correcting their identity undoes the releases.
-    pub(super) fn key_of(&self, (case, requester): (RecordId, &Person), found: &Found) -> Key {
+    pub(super) fn key_of(&self, case: RecordId, requester: &Person, found: &Found) -> Key {
         let ring = self.cases.records.keys().ring();
         let identity = |person: &Person| {
             message::CasePerson { address: String::new(), ..person_to(person) }.encode_length_delimited_to_vec()

@@ -24,7 +24,9 @@ use raft::storage::rocks::{Limits, RocksEngine};
 use serde_json::json;
 
 use super::audit_archive::{self, ArchiveFlags};
-use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, epoch_of, refuse_uncovered, rehearse_with};
+use super::restore::{
+    NO_SIGNERS, NodeRestore, can_be_approved, epoch_of, refuse_uncovered, rehearse_with, restore_node,
+};
 use super::take::Writer;
 use super::{Archive, BackupError, Directory, Found, Result, pick, places, refused, sharded};
 use crate::runtime::env::{SystemClock, Work};
@@ -222,9 +224,12 @@ pub fn asked(arguments: &[String]) -> Option<u8> {
 /// code, which is 0 if the node can start.
 #[doc(hidden)]
 pub fn before_start(
-    (plan, from): (&Path, &[PathBuf]),
-    (key_file, key_service): (&Path, Option<&Path>),
-    (node_id, data_dir): (u64, &Path),
+    plan: &Path,
+    from: &[PathBuf],
+    key_file: &Path,
+    key_service: Option<&Path>,
+    node_id: u64,
+    data_dir: &Path,
 ) -> u8 {
     let key = Key { key_file: key_file.into(), key_service: key_service.map(Path::to_path_buf) };
     exit_code_of(async {
@@ -293,7 +298,7 @@ async fn run(command: Command) -> Result<()> {
                 wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
             }
             let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
-            let rehearsed = rehearse_with(place.engine()?, (&picks, &Vec::from_iter(&archives)), wish, &begins).await;
+            let rehearsed = rehearse_with(place.engine()?, &picks, &Vec::from_iter(&archives), wish, &begins).await;
             let checked = objects.as_ref().zip(rehearsed.as_ref().ok());
             let report = checked.map(|(objects, (restoring, _))| audit_archive::check(objects, restoring));
             let sites = (!full_replication).then_some(&sites);
@@ -321,7 +326,7 @@ fn plan_file(
     }
     if let (Some(before), Some(sites), [archive, ..]) = (sharded::placement_before(restoring)?, sites, archives) {
         if plan.wish.members.len() >= before.placement.voters as usize {
-            return sharded::plan_file((restoring, plan), (&before, sites), &archive.ring);
+            return sharded::plan_file(restoring, plan, &before, sites, &archive.ring);
         }
         say(format!("note: the layout needs {} members, so every member gets every group", before.placement.voters));
     }
@@ -334,10 +339,12 @@ async fn apply(path: &Path, from: From, node_id: u64, data_dir: PathBuf) -> Resu
     let archives = from.archives().await?;
     let ledgers = Vec::from_iter(&archives);
     let (found, (place, _lock)) = (gather(&archives, None)?, Empty::for_restore(data_dir, epoch_of(&note))?);
-    let (node, backups) = ((place.engine()?, NodeId(node_id)), (&found[..], &ledgers[..], &ring));
+    let (engine, node) = (place.engine()?, NodeId(node_id));
+    let restore =
+        NodeRestore { engine, node, found: &found, ledgers: &ledgers, ring: &ring, note: &note, begins: &begins };
     let done = match &layout {
-        Some(layout) => sharded::carry_out(node, backups, (&note, &plan, layout, repairs.as_str()), &begins).await,
-        None => carry_out_with(node, backups, &note, &begins).await.map(|(_, epoch)| epoch),
+        Some(layout) => sharded::restore_node(restore, &plan, layout, &repairs).await,
+        None => restore_node(restore).await.map(|(_, epoch)| epoch),
     };
     let epoch = done.or_else(|error| place.clear().and(Err(error)))?;
     place.remove(RESTORING_FILE)?;

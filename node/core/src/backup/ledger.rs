@@ -59,7 +59,7 @@ impl Archive {
     }
 
     /// A group's entries after a number, up to the end of their file. Empty if there are none.
-    pub(super) fn ledger_after(&self, (cluster, group): (ClusterId, GroupId), after: u64) -> Result<Vec<LedgerEntry>> {
+    pub(super) fn ledger_after(&self, cluster: ClusterId, group: GroupId, after: u64) -> Result<Vec<LedgerEntry>> {
         let next = self.ledger_files()?.into_iter().find(|(of, last)| *of == group && *last > after);
         let Some(next) = next else { return Ok(Vec::new()) };
         let file = self.ledger_file(next, after)?;

@@ -7,6 +7,7 @@ mod audit_archive;
 mod chains;
 #[cfg(feature = "rocksdb")]
 pub mod command;
+mod compat;
 mod evidence;
 #[cfg(feature = "rocksdb")]
 pub mod inspect;
@@ -35,13 +36,14 @@ pub use crate::runtime::vault::Vault;
 #[cfg(feature = "rocksdb")]
 pub use crate::runtime::vault::{Directory, open, open_path};
 pub use archive::{Archive, Found};
+pub use compat::carry_out;
 #[doc(hidden)]
 pub use evidence::known;
 pub use keeper::{BackupMetrics, Backups, Keeper};
 #[doc(hidden)]
 pub use restore::plans_token;
 pub use restore::{NO_SIGNERS, barred_signers, can_be_approved};
-pub use restore::{Picks, carry_out, pick, rehearse};
+pub use restore::{NodeRestore, Picks, pick, rehearse, restore_node};
 
 /// How often a node backs up, and how much it keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

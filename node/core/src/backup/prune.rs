@@ -33,7 +33,7 @@ fn copies(kept: &[Manifest], group: GroupId) -> usize {
 
 impl Archive {
     /// Whether a backup is needed beside the newer ones that are kept.
-    fn is_needed(&self, (name, first): (&str, &Manifest), newer: &[Manifest], retention: &Retention) -> Result<bool> {
+    fn is_needed(&self, name: &str, first: &Manifest, newer: &[Manifest], retention: &Retention) -> Result<bool> {
         let Retention { keep, before, open, held, removed, elsewhere } = retention;
         let is_scarce = |group: &GroupId| held.contains(group) && copies(newer, *group) < *keep;
         if newer.is_empty() || open.contains(name) || first.time >= *before || first.groups.keys().any(is_scarce) {
@@ -70,7 +70,7 @@ impl Archive {
                 || copies(&kept, GroupId::Directory) < retention.keep
                 || kept.last().is_some_and(|newer| newer.time >= retention.before);
             match self.manifest(name, 0) {
-                Ok(Some((_, first))) => match self.is_needed((name, &first), &kept, retention)? {
+                Ok(Some((_, first))) => match self.is_needed(name, &first, &kept, retention)? {
                     true => kept.push(first),
                     false => self.remove(name)?,
                 },

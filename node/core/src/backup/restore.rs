@@ -152,13 +152,14 @@ pub async fn rehearse(
     begins: &dyn Fn(GroupId, &Found),
 ) -> Result<(Restoring, Plan)> {
     let ledgers: Vec<&Archive> = picks.values().map(|found| &found.archive).collect();
-    rehearse_with(engine, (picks, &ledgers), wish, begins).await
+    rehearse_with(engine, picks, &ledgers, wish, begins).await
 }
 
 /// Like `rehearse`, with the retention ledgers in these locations.
 pub(super) async fn rehearse_with(
     engine: Arc<dyn Engine>,
-    (picks, ledgers): (&Picks, &[&Archive]),
+    picks: &Picks,
+    ledgers: &[&Archive],
     wish: Wish,
     begins: &dyn Fn(GroupId, &Found),
 ) -> Result<(Restoring, Plan)> {
@@ -327,33 +328,35 @@ fn in_words(wish: &Wish, sources: &BTreeMap<GroupId, Source>, Losses { events, u
     sources.iter().map(of_group).chain(counted).chain([always]).collect()
 }
 
-/// Builds a new node in an empty engine from the plan in a signed note. Returns the plan and the new epoch.
-pub async fn carry_out(
-    (engine, node): (Arc<dyn Engine>, NodeId),
-    (found, ring): (&[Found], &Keyring),
-    note: &Note,
-    begins: &dyn Fn(GroupId, &Found),
-) -> Result<(Plan, Epoch)> {
-    let ledgers: Vec<&Archive> = found.iter().map(|found| &found.archive).collect();
-    carry_out_with((engine, node), (found, &ledgers, ring), note, begins).await
+/// What one node needs to restore itself.
+#[doc(hidden)]
+pub struct NodeRestore<'a> {
+    /// Must be empty.
+    pub engine: Arc<dyn Engine>,
+    pub node: NodeId,
+    pub found: &'a [Found],
+    /// The locations of the retention ledgers.
+    pub ledgers: &'a [&'a Archive],
+    pub ring: &'a Keyring,
+    /// The signed plan.
+    pub note: &'a Note,
+    /// Called before each group's backup is read.
+    pub begins: &'a dyn Fn(GroupId, &Found),
 }
 
-/// Like `carry_out`, with the retention ledgers in these locations.
-pub(super) async fn carry_out_with(
-    (engine, node): (Arc<dyn Engine>, NodeId),
-    (found, ledgers, ring): (&[Found], &[&Archive], &Keyring),
-    note: &Note,
-    begins: &dyn Fn(GroupId, &Found),
-) -> Result<(Plan, Epoch)> {
+/// Builds a new node from the plan in a signed note. Returns the plan and the new epoch.
+#[doc(hidden)]
+pub async fn restore_node(restore: NodeRestore<'_>) -> Result<(Plan, Epoch)> {
+    let NodeRestore { engine, node, found, ledgers, ring, note, begins } = restore;
     let plan: Plan =
         serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
     check_note(note, &plan, node)?;
     let (restoring, again) =
-        rehearse_with(engine.clone(), (&picks_of(found, &plan)?, ledgers), plan.wish.clone(), begins).await?;
+        rehearse_with(engine.clone(), &picks_of(found, &plan)?, ledgers, plan.wish.clone(), begins).await?;
     if again != plan {
         return Err(refused(MISMATCH));
     }
-    let (events, format) = (approval(&restoring, ring, (&plan, note))?, highest_level(&restoring)?);
+    let (events, format) = (approval(&restoring, ring, &plan, note)?, highest_level(&restoring)?);
     let (groups, epoch) = (restoring.groups().collect(), epoch_of(note));
     restoring.begin(&plan.wish.members, (plan.wish.planned, events)).await?;
     // Write this last, so that no node can start on an interrupted restore.
@@ -389,7 +392,7 @@ pub(super) fn highest_level(restoring: &Restoring) -> Result<Level> {
 }
 
 /// Checks the root keys and the signatures against the restored directory, and returns the new epoch's first events.
-pub(super) fn approval(restoring: &Restoring, ring: &Keyring, (plan, note): (&Plan, &Note)) -> Result<Vec<EventDraft>> {
+pub(super) fn approval(restoring: &Restoring, ring: &Keyring, plan: &Plan, note: &Note) -> Result<Vec<EventDraft>> {
     let (register, mut ring) = (restoring.read(GroupId::Directory, |state| state.root_register())?, ring.clone());
     register.fault(&ring.root_marks()).map_or(Ok(()), |fault| Err(refused(fault)))?;
     ring.put_in_force(register.in_force);
@@ -406,7 +409,7 @@ pub(super) fn approval(restoring: &Restoring, ring: &Keyring, (plan, note): (&Pl
     let tokens = Vec::from_iter(has_level.then(|| plans_token(&ring)));
     callers
         .iter()
-        .map(|caller| Ok(EventDraft { tokens: tokens.clone(), ..event(&ring, (plan, note), caller)? }))
+        .map(|caller| Ok(EventDraft { tokens: tokens.clone(), ..event(&ring, plan, note, caller)? }))
         .collect()
 }
 
@@ -447,7 +450,7 @@ fn approved_by(restoring: &Restoring, plan: &Plan, note: &Note) -> Result<Vec<Pr
 }
 
 /// It must be identical on every node, so it uses no randomness.
-fn event(ring: &Keyring, (plan, note): (&Plan, &Note), caller: &Caller) -> Result<EventDraft> {
+fn event(ring: &Keyring, plan: &Plan, note: &Note, caller: &Caller) -> Result<EventDraft> {
     let id = RequestId::new(plan.wish.planned, Digest::of(format!("{note}{}", caller.user).as_bytes()).sixteen());
     let header = EventHeader {
         verdict: Verdict::Changed.number(),

@@ -2,9 +2,7 @@
 //! (decision 106).
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use model::audit::note::Note;
 use model::base::ids::{Epoch, GroupId, NodeId};
 use model::cluster::backup::sharded::{Assignment, Before, PlanText, repairs_line};
 use model::cluster::backup::{Digest, Plan};
@@ -13,10 +11,9 @@ use model::keys::root_key::ROOT_KEY_FIRST;
 use model::keys::seal::{AES_256_GCM, Keyring, Scope, Sealed};
 use model::storage::tables::LAYOUT;
 use raft::restore::Restoring;
-use raft::storage::Engine;
 
 use super::restore::{MISMATCH, NO_LAYOUT, approval, check_note, epoch_of, highest_level, picks_of, refuse_old_ids};
-use super::{Archive, Found, Result, ledger, refused};
+use super::{NodeRestore, Result, ledger, refused};
 use crate::runtime::identity::Identity;
 
 /// With more, the plan file would be too large for `portcullis backup approve`.
@@ -36,8 +33,10 @@ pub fn placement_before(restoring: &Restoring) -> Result<Option<Before>> {
 
 /// The file of a plan that assigns the groups of its trial to the members.
 pub fn plan_file(
-    (restoring, mut plan): (&Restoring, Plan),
-    (before, sites): (&Before, &BTreeMap<NodeId, Site>),
+    restoring: &Restoring,
+    mut plan: Plan,
+    before: &Before,
+    sites: &BTreeMap<NodeId, Site>,
     ring: &Keyring,
 ) -> Result<String> {
     // They hold audit events, and a plan names no person and no record.
@@ -71,12 +70,8 @@ fn open_repairs(layout: &Assignment, line: &str, ring: &Keyring) -> Result<Vec<u
 }
 
 /// Builds a node's groups in an empty engine, and reads no other group's backup. Returns the new epoch.
-pub async fn carry_out(
-    (engine, node): (Arc<dyn Engine>, NodeId),
-    (found, ledgers, ring): (&[Found], &[&Archive], &Keyring),
-    (note, plan, layout, repairs): (&Note, &Plan, &Assignment, &str),
-    begins: &dyn Fn(GroupId, &Found),
-) -> Result<Epoch> {
+pub async fn restore_node(restore: NodeRestore<'_>, plan: &Plan, layout: &Assignment, repairs: &str) -> Result<Epoch> {
+    let NodeRestore { engine, node, found, ledgers, ring, note, begins } = restore;
     check_note(note, plan, node)?;
     layout.check(&plan.wish.members).map_err(refused)?;
     let (repairs, own) = (open_repairs(layout, repairs, ring)?, layout.groups_of(node));
@@ -99,7 +94,7 @@ pub async fn carry_out(
         }
         if group == GroupId::Directory {
             // Before the large groups are read, and before the repairs are trusted.
-            approval(&restoring, ring, (plan, note))?;
+            approval(&restoring, ring, plan, note)?;
             refuse_old_ids(&restoring.read(group, |state| state.nodes())?, &plan.wish)?;
         }
     }
@@ -107,9 +102,9 @@ pub async fn carry_out(
     if !restoring.replay_repairs(&repairs, &facts).await? {
         return Err(refused(MISMATCH));
     }
-    let (events, format) = (approval(&restoring, ring, (plan, note))?, highest_level(&restoring)?);
+    let (events, format) = (approval(&restoring, ring, plan, note)?, highest_level(&restoring)?);
     let (stored, applied) = layout.stored(&plan.wish);
-    restoring.begin_sharded((&stored, &applied), (plan.wish.planned, events)).await?;
+    restoring.begin_sharded(&stored, &applied, plan.wish.planned, events).await?;
     let groups = Vec::from_iter(layout.voters.keys().copied());
     // As on any node that only mirrors them, the other groups have empty stores.
     for group in groups.iter().filter(|group| !own.contains(group)) {

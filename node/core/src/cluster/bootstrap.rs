@@ -21,12 +21,13 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub async fn run(
     groups: Groups,
     info: ClusterInfo,
-    (me, held): (NodeInfo, HoldRootKeys),
+    me: NodeInfo,
+    held: HoldRootKeys,
     ceremony: Option<Ceremony>,
     stopping: CancellationToken,
 ) {
     loop {
-        match once(&groups, &info, (&me, &held), ceremony.as_ref()).await {
+        match once(&groups, &info, &me, &held, ceremony.as_ref()).await {
             Ok(true) => return,
             Ok(false) => {}
             Err(error) => tracing::debug!(%error, "the cluster is not set up yet"),
@@ -41,7 +42,8 @@ pub async fn run(
 async fn once(
     groups: &Groups,
     info: &ClusterInfo,
-    (me, held): (&NodeInfo, &HoldRootKeys),
+    me: &NodeInfo,
+    held: &HoldRootKeys,
     ceremony: Option<&Ceremony>,
 ) -> Result<bool, GroupError> {
     let directory = groups.get(GroupId::Directory)?;

@@ -24,7 +24,7 @@ const ASK_PORTS: Duration = Duration::from_secs(60);
 const DEADLINE: Duration = Duration::from_secs(3);
 
 /// Runs until everything is at the highest level that the node supports, or the node stops.
-pub async fn keep(groups: Groups, (mut identity, engine): (Identity, Arc<dyn Engine>), stopping: CancellationToken) {
+pub async fn keep(groups: Groups, mut identity: Identity, engine: Arc<dyn Engine>, stopping: CancellationToken) {
     let work = async {
         loop {
             match once(&groups, &mut identity, &*engine).await {

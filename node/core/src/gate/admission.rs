@@ -447,7 +447,7 @@ impl Summaries {
         let claimed = if matches!(who, Who::Terminal(_)) { " at a terminal, the first by this name" } else { "" };
         let text = format!("{} requests beyond the rate within {seconds} s{claimed}", excess.count);
         let payload = EventPayload { text: Some(text), ..EventPayload::default() };
-        self.record((EventKind::Excess, Some("slow-down")), &excess.caller, &payload).await
+        self.record(EventKind::Excess, Some("slow-down"), &excess.caller, &payload).await
     }
 
     async fn write_unidentified(&self, requests: &Unidentified) -> bool {
@@ -458,10 +458,10 @@ impl Summaries {
         let text = format!("{} requests named nobody whom the cluster knows", requests.values().sum::<u64>());
         let terms = requests.iter().map(term).collect();
         let payload = EventPayload { terms, text: Some(text), ..EventPayload::default() };
-        self.record((EventKind::Unidentified, None), &self.node, &payload).await
+        self.record(EventKind::Unidentified, None, &self.node, &payload).await
     }
 
-    async fn record(&self, (kind, code): (EventKind, Option<&str>), caller: &Caller, payload: &EventPayload) -> bool {
+    async fn record(&self, kind: EventKind, code: Option<&str>, caller: &Caller, payload: &EventPayload) -> bool {
         let now = self.clock.now();
         let request = RequestId::new(now, self.entropy.sixteen());
         let mut header = EventHeader::new(kind, request, caller, now);

@@ -21,7 +21,7 @@ fn asks(user: &str, purpose: &str) -> Admitted {
     ] {
         fields.insert(key, value.parse().expect("ASCII"));
     }
-    let gate = Gate::new((ClusterId([7; 16]), NodeId(1)), Arc::new(SystemClock), Arc::new(SystemEntropy), None);
+    let gate = Gate::new(ClusterId([7; 16]), NodeId(1), Arc::new(SystemClock), Arc::new(SystemEntropy), None);
     gate.admit(&fields, None).expect("whole")
 }
 

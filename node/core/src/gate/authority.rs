@@ -32,6 +32,7 @@ use raft::metrics::Registry;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::Admitted;
 use super::alone::OfflineSessions;
 use super::known::{Callers, Known, Unknown};
 use super::need::Need;
@@ -192,12 +193,13 @@ impl Authority {
     /// cases, once the caller is known. An island uses its replica, however stale, and its local sessions.
     pub async fn authorise(
         &self,
-        caller: &Caller,
-        (proof, handle, on_island, is_background): (&Proof, Option<&Handle>, bool, bool),
+        admitted: &Admitted,
         need: Need,
-        (now, left): (UnixMillis, Duration),
+        left: Duration,
         circumstances: &mut Option<Circumstances>,
     ) -> Result<Option<Authorised>, ApiError> {
+        let &Admitted { ref caller, ref proof, at: now, on_island, is_background, .. } = admitted;
+        let handle = admitted.handle.as_ref();
         if need == Need::Identity {
             return Ok(None);
         }
@@ -208,21 +210,19 @@ impl Authority {
         let needs_no_session = matches!(need, Need::Status | Need::WithoutSession(_));
         let now = if needs_no_session { self.directory.operator_time(now) } else { now };
         let (known, session) = match proof {
-            Proof::System { name, key } => {
-                (self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?, None)
-            }
+            Proof::System { name, key } => (self.system(caller, name, key.as_ref(), now)?, None),
             // Cluster status must be available when no session can begin, and before any account exists.
             Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
-            Proof::Person { .. } if needs_no_session => (self.person((&caller.agency, &caller.user), now)?, None),
+            Proof::Person { .. } if needs_no_session => (self.person(caller, now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
-                let mut session = self.session(caller, handle, (on_island, left)).await?;
+                let mut session = self.session(caller, handle, on_island, left).await?;
                 let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
                 // The user may have just re-authenticated, and this replica not applied it yet.
                 if !on_island && (is_locked || stepped_up(function, Some(&session), now).is_err()) {
                     Box::pin(self.directory.linearize(left)).await?;
-                    session = self.session(caller, handle, (on_island, left)).await?;
+                    session = self.session(caller, handle, on_island, left).await?;
                 }
-                let known = self.person((&caller.agency, &caller.user), now)?;
+                let known = self.person(caller, now)?;
                 self.good(&session, &known, *certificate, now)?;
                 if session.station != caller.port {
                     return Err(self.denied(vec![Denial::Station]));
@@ -269,7 +269,7 @@ impl Authority {
         }
         // The user may have just used a passkey, and this replica not applied it yet.
         Box::pin(self.directory.linearize(left)).await?;
-        let session = Box::pin(self.session(caller, handle, (false, left))).await?;
+        let session = Box::pin(self.session(caller, handle, false, left)).await?;
         if lacks(&session)? { Err(ApiError::PasskeyNeeded) } else { Ok(()) }
     }
 
@@ -283,8 +283,8 @@ impl Authority {
     ) -> Result<(Authorised, Circumstances), ApiError> {
         self.fresh()?;
         let known = match proof {
-            Proof::System { name, .. } => self.system((&caller.agency, &caller.user, name), None, now)?,
-            _ => self.person((&caller.agency, &caller.user), now)?,
+            Proof::System { name, .. } => self.system(caller, name, None, now)?,
+            _ => self.person(caller, now)?,
         };
         let (function, policies, proof) = (Some(function), self.policies()?, proof.clone());
         let authorised = Authorised { known, function, session: None, policies, proof, made_at: now, delegated: true };
@@ -299,10 +299,8 @@ impl Authority {
         let now = self.time(clock);
         self.fresh()?;
         let known = match &before.proof {
-            Proof::System { name, key } => self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?,
-            Proof::Person { .. } | Proof::Terminal { .. } | Proof::Portal { .. } => {
-                self.person((&caller.agency, &caller.user), now)?
-            }
+            Proof::System { name, key } => self.system(caller, name, key.as_ref(), now)?,
+            Proof::Person { .. } | Proof::Terminal { .. } | Proof::Portal { .. } => self.person(caller, now)?,
         };
         if let Some(session) = &before.session {
             self.good(session, &known, session.certificate, now)?;
@@ -325,7 +323,7 @@ impl Authority {
     ) -> Result<(), ApiError> {
         let Some(function) = authorised.function else { return Ok(()) };
         let dataset = object.as_ref().map(|object| object.labels.dataset);
-        let request = self.request(authorised, caller, (act, function), object, now);
+        let request = self.request(authorised, caller, act, function, object, now);
         let verdict = authorised.known.decide(&authorised.policies.1, request);
         let Verdict { allowed, codes, policies: _, errors } = &*verdict;
         if !errors.is_empty() {
@@ -367,7 +365,8 @@ impl Authority {
         &self,
         on: &Authorised,
         caller: &Caller,
-        (act, function): (Act, Function),
+        act: Act,
+        function: Function,
         object: Option<Object>,
         now: UnixMillis,
     ) -> Request {
@@ -393,20 +392,20 @@ impl Authority {
 
     /// The sampler that checks this caller's label decisions against the policies.
     pub fn second(&self, on: &Authorised, caller: &Caller, function: Function, at: UnixMillis) -> Second {
-        let asked = self.request(on, caller, (Act::Read, function), None, at);
+        let asked = self.request(on, caller, Act::Read, function, None, at);
         Second { bundle: on.policies.1.clone(), known: on.known.clone(), asked, looks: self.metrics.looks.clone() }
     }
 
     /// Whether a function would be allowed; nothing is counted.
     pub fn would_allow(&self, on: &Authorised, caller: &Caller, function: Function, now: UnixMillis) -> bool {
-        let request = self.request(on, caller, (Act::Use, function), None, now);
+        let request = self.request(on, caller, Act::Use, function, None, now);
         on.known.decide(&on.policies.1, request).allowed
     }
 
     /// Whether a record would be opened; nothing is counted.
     pub fn would_open(&self, on: &Authorised, caller: &Caller, object: Object, now: UnixMillis) -> bool {
         let Some(function) = on.function else { return false };
-        let request = self.request(on, caller, (Act::Read, function), Some(object), now);
+        let request = self.request(on, caller, Act::Read, function, Some(object), now);
         on.known.decide(&on.policies.1, request).allowed
     }
 
@@ -438,8 +437,10 @@ impl Authority {
         Ok(self.directory.read(|state| Ok(state.profiles(None, 1)?.rows.is_empty()))?)
     }
 
-    fn person(&self, who: (&AgencyId, &UserId), now: UnixMillis) -> Result<Arc<Known>, ApiError> {
-        self.callers.person(&self.directory, &self.built_in, who, now).map_err(|why| self.unknown(why))
+    fn person(&self, caller: &Caller, now: UnixMillis) -> Result<Arc<Known>, ApiError> {
+        self.callers
+            .person(&self.directory, &self.built_in, &caller.agency, &caller.user, now)
+            .map_err(|why| self.unknown(why))
     }
 
     /// The terms of an active API key.
@@ -452,15 +453,18 @@ impl Authority {
 
     fn system(
         &self,
-        who: (&AgencyId, &UserId, &str),
+        caller: &Caller,
+        certificate: &str,
         key: Option<&Hash>,
         now: UnixMillis,
     ) -> Result<Arc<Known>, ApiError> {
         key.map(|key| self.api_key(key, now)).transpose()?;
-        self.callers.system(&self.directory, &self.built_in, who, now).map_err(|why| match why {
-            Unknown::Nobody => self.denied(vec![Denial::SystemLink]),
-            other => self.unknown(other),
-        })
+        self.callers.system(&self.directory, &self.built_in, &caller.agency, &caller.user, certificate, now).map_err(
+            |why| match why {
+                Unknown::Nobody => self.denied(vec![Denial::SystemLink]),
+                other => self.unknown(other),
+            },
+        )
     }
 
     /// Keeps a port's copies of other stations' sessions current, until the node stops.
@@ -473,7 +477,8 @@ impl Authority {
         &self,
         caller: &Caller,
         handle: Option<&Handle>,
-        (on_island, left): (bool, Duration),
+        on_island: bool,
+        left: Duration,
     ) -> Result<Session, ApiError> {
         let digest = digest_of(handle.ok_or(ApiError::NoSession)?);
         let found = if on_island {
@@ -492,10 +497,12 @@ impl Authority {
     pub fn session_alone(
         &self,
         caller: &Caller,
-        (handle, certificate, banner): (Hash, Hash, Hash),
+        handle: Hash,
+        certificate: Hash,
+        banner: Hash,
         now: UnixMillis,
     ) -> Result<(Session, Category), ApiError> {
-        let known = self.person((&caller.agency, &caller.user), now)?;
+        let known = self.person(caller, now)?;
         let refused = |denial| self.denied(vec![denial]);
         standing(&known.principal, now).map_err(refused)?;
         may_begin(&known.principal, &caller.port, Some(banner), banner_digest()).map_err(refused)?;

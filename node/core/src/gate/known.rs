@@ -50,6 +50,15 @@ pub struct Known {
     made_at: UnixMillis,
 }
 
+/// The state of the directory that a [`Known`] is built from.
+struct Provenance {
+    powers: u64,
+    version: u64,
+    row: Vec<u8>,
+    directory_index: u64,
+    made_at: UnixMillis,
+}
+
 impl Known {
     /// The policies' decision on a request by this caller.
     pub fn decide(&self, bundle: &Bundle, request: Request) -> Arc<Verdict> {
@@ -119,7 +128,8 @@ impl Callers {
         &self,
         directory: &Group,
         bundle: &Bundle,
-        (agency, user): (&AgencyId, &UserId),
+        agency: &AgencyId,
+        user: &UserId,
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
         // Read it before the state, so that any later change shows as a new number.
@@ -149,7 +159,8 @@ impl Callers {
             Some(Err(known)) => Ok(known),
             Some(Ok((facts, small_team, profile, row, index))) => {
                 let epochs = epochs(&profile, &facts.agency);
-                self.keep(bundle, (facts, epochs, small_team), (powers, profile.version, row, index), now)
+                let read = Provenance { powers, version: profile.version, row, directory_index: index, made_at: now };
+                self.keep(bundle, facts, epochs, small_team, read)
             }
         }
     }
@@ -159,7 +170,9 @@ impl Callers {
         &self,
         directory: &Group,
         bundle: &Bundle,
-        (agency, system, certificate): (&AgencyId, &UserId, &str),
+        agency: &AgencyId,
+        system: &UserId,
+        certificate: &str,
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
         let powers = directory.machine().progress_now().powers;
@@ -178,7 +191,8 @@ impl Callers {
         })?;
         let (facts, index) = found.ok_or(Unknown::Nobody)?;
         let epochs = Epochs { user: 0, agency: facts.agency.epoch };
-        self.keep(bundle, (facts, epochs, false), (powers, 0, Vec::new(), index), now)
+        let read = Provenance { powers, version: 0, row: Vec::new(), directory_index: index, made_at: now };
+        self.keep(bundle, facts, epochs, false, read)
     }
 
     fn kept(&self, agency: &AgencyId, user: &UserId) -> Option<Arc<Known>> {
@@ -192,10 +206,12 @@ impl Callers {
     fn keep(
         &self,
         bundle: &Bundle,
-        (facts, epochs, small_team): (Facts, Epochs, bool),
-        (powers, version, row, directory_index): (u64, u64, Vec<u8>, u64),
-        made_at: UnixMillis,
+        facts: Facts,
+        epochs: Epochs,
+        small_team: bool,
+        read: Provenance,
     ) -> Result<Arc<Known>, Unknown> {
+        let Provenance { powers, version, row, directory_index, made_at } = read;
         let Facts { principal, agency, agreements, memoranda } = facts;
         // Inside the department no agreement is needed, and none distinguishes functions (R06).
         let agreements = if principal.agreement.is_some() { agreements } else { Vec::new() };

@@ -144,7 +144,8 @@ pub struct Admitted {
 
 impl Gate {
     pub fn new(
-        (cluster, node): (ClusterId, NodeId),
+        cluster: ClusterId,
+        node: NodeId,
         clock: Arc<dyn Clock>,
         entropy: Arc<dyn Entropy>,
         authority: Option<Arc<Authority>>,
@@ -330,10 +331,9 @@ impl Gate {
             return Err(ApiError::OtherTerminal { station: station.to_string() });
         }
         let Some(authority) = &self.authority else { return Ok(()) };
-        let (at, left) = (admitted.at, admitted.left()?);
-        let who = (&admitted.proof, admitted.handle.as_ref(), admitted.on_island, admitted.is_background);
+        let left = admitted.left()?;
         let mut circumstances = None;
-        let authorised = authority.authorise(&admitted.caller, who, need, (at, left), &mut circumstances).await;
+        let authorised = authority.authorise(admitted, need, left, &mut circumstances).await;
         admitted.circumstances = circumstances;
         admitted.authorised = authorised?;
         admitted.cut_by(authority);
@@ -577,7 +577,7 @@ mod tests {
     const CLUSTER: ClusterId = ClusterId([7; 16]);
 
     fn gate() -> Gate {
-        Gate::new((CLUSTER, NodeId(1)), Arc::new(SystemClock), Arc::new(SystemEntropy), None)
+        Gate::new(CLUSTER, NodeId(1), Arc::new(SystemClock), Arc::new(SystemEntropy), None)
     }
 
     fn shown(names: &[&str]) -> Remote {

@@ -295,7 +295,7 @@ impl Spending {
         let many = news.own;
         let room = allowance.allows(own.saturating_add(many), agency.saturating_add(news.agency));
         let waits = !room || ahead.saturating_add(many) > allowance.own / SHOWN_AHEAD_SHARE;
-        let counted = self.tell(charged, (news, allowance), event()?, waits)?;
+        let counted = self.tell(charged, news, allowance, event()?, waits)?;
         if !waits {
             return Ok(());
         }
@@ -350,7 +350,7 @@ impl Spending {
         // Show as many in full as fit, so that the quota is used up and raises its alert.
         let mut beyond = new.split_off(room.min(new.len()));
         let news = stands.news(new.iter().copied(), now);
-        if !news.marks.is_empty() && self.tell(charged, (news, allowance), event()?, false).is_err() {
+        if !news.marks.is_empty() && self.tell(charged, news, allowance, event()?, false).is_err() {
             beyond.append(&mut new);
         }
         if !beyond.is_empty() {
@@ -371,7 +371,8 @@ impl Spending {
     fn tell(
         &self,
         charged: &Charged<'_>,
-        (news, allowance): (News, Allowance),
+        news: News,
+        allowance: Allowance,
         event: EventDraft,
         waits: bool,
     ) -> Result<oneshot::Receiver<Counted>, ApiError> {

@@ -48,7 +48,7 @@ impl Keys {
                 return Err(unavailable(format!("the port's key {} was not stored in time", key.id)));
             }
             tracing::info!(key = key.id, bucket = %key.bucket, "storing an audit key from before the restore");
-            self.make_from(key.bucket, (newest, next), left).await?;
+            self.make_from(key.bucket, newest, next, left).await?;
         }
     }
 

@@ -225,14 +225,15 @@ impl Keys {
 
     /// Creates a bucket's key in place of `replaces`, unless another node already has, and loads it.
     async fn make(&self, bucket: Bucket, replaces: Option<u32>, within: Duration) -> Result<(), ApiError> {
-        self.make_from(bucket, (replaces, None), within).await
+        self.make_from(bucket, replaces, None, within).await
     }
 
     /// Like `make`, but uses the given key material, if any.
     async fn make_from(
         &self,
         bucket: Bucket,
-        (replaces, given): (Option<u32>, Option<&[u8; 32]>),
+        replaces: Option<u32>,
+        given: Option<&[u8; 32]>,
         within: Duration,
     ) -> Result<(), ApiError> {
         if self.ring().newest(bucket) != replaces {

@@ -125,7 +125,8 @@ impl Passwords {
     /// The hash of a new password, the same at each attempt of its request.
     pub async fn set(
         &self,
-        (user, request): (&UserId, RequestId),
+        user: &UserId,
+        request: RequestId,
         password: &Password,
         within: Duration,
     ) -> Result<NewPassword, ApiError> {
@@ -186,7 +187,7 @@ mod tests {
 
     async fn factors(of: &Passwords, user: &UserId, request: u8) -> (Factors, String) {
         let request = RequestId([request; 16]);
-        let set = of.set((user, request), &typed("teal umbrella quarrels"), LONG).await.expect("hashes");
+        let set = of.set(user, request, &typed("teal umbrella quarrels"), LONG).await.expect("hashes");
         let (_, codes) = of.new_codes(user, request).expect("draws");
         (Factors { password: set.sealed, codes, set: UnixMillis(0) }, set.hash)
     }

@@ -69,7 +69,7 @@ impl Keys {
                 pending.set(1);
                 let pass = tokio::select! {
                     () = stopping.cancelled() => return,
-                    pass = self.pass(directory, &group, (&register, &replaced)) => pass,
+                    pass = self.pass(directory, &group, &register, &replaced) => pass,
                 };
                 match pass {
                     // A call that encrypted under an old key cannot outlast the pause between two empty passes.
@@ -117,7 +117,8 @@ impl Keys {
         &self,
         directory: &Group,
         group: &Group,
-        (register, replaced): (&RootRegister, &BTreeSet<u32>),
+        register: &RootRegister,
+        replaced: &BTreeSet<u32>,
     ) -> Result<usize, GroupError> {
         // A new leader may not have applied all committed entries yet.
         group.linearize(DEADLINE).await?;

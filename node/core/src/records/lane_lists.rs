@@ -117,7 +117,7 @@ queries! {
         for list in lists {
             let mut found = Vec::new();
             for token in &list.tokens {
-                found.extend(first_pointers(state, (*generation, *token), list, (sight.as_ref(), *at))?);
+                found.extend(first_pointers(state, *generation, *token, list, sight.as_ref(), *at)?);
             }
             all.push(found);
         }
@@ -137,9 +137,11 @@ pub fn may_be_current(received: UnixMillis, at: UnixMillis) -> bool {
 /// Omits finished journeys, or a crew member's list would need another round for every few weeks of travel.
 fn first_pointers(
     state: State<'_>,
-    (generation, token): (u32, Token),
+    generation: u32,
+    token: Token,
     list: &List,
-    (sight, at): (Option<&Sight>, UnixMillis),
+    sight: Option<&Sight>,
+    at: UnixMillis,
 ) -> Result<Vec<Pointed>> {
     let wanted = list.limit.saturating_add(1);
     let read = if list.dataset == Dataset::Apis { wanted.max(JOURNEYS_MAX) } else { wanted };

@@ -142,7 +142,8 @@ impl Records {
         id: RecordId,
         lookout: &Lookout,
         owner: AgencyId,
-        (level, labels): (AccessLevel, Vec<String>),
+        level: AccessLevel,
+        labels: Vec<String>,
         source: Option<Source>,
     ) -> Result<Draft, ApiError> {
         let (kind, subject, dataset, expires) = (RecordKind::Lookout, lookout.subject, DATASET, None);
@@ -200,13 +201,14 @@ impl Records {
         crossing: &Crossing,
         owner: AgencyId,
     ) -> Result<Draft, ApiError> {
-        self.crossing_body_draft((at, id), crossing, owner, crossing)
+        self.crossing_body_draft(at, id, crossing, owner, crossing)
     }
 
     /// The same with `body` as its stored form.
     pub(crate) fn crossing_body_draft(
         &self,
-        (at, id): (UnixMillis, RecordId),
+        at: UnixMillis,
+        id: RecordId,
         crossing: &Crossing,
         owner: AgencyId,
         body: &impl Stored,

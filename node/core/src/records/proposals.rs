@@ -18,7 +18,7 @@ impl Records {
     /// New content for a lookout, with the same owner, visibility and source.
     pub fn redraft(&self, header: &RecordHeader, lookout: &Lookout) -> Result<Draft, ApiError> {
         let RecordHeader { id, owner, level, labels, source, .. } = header;
-        self.draft(*id, lookout, owner.clone(), (*level, labels.clone()), source.clone())
+        self.draft(*id, lookout, owner.clone(), *level, labels.clone(), source.clone())
     }
 
     /// A proposal as a command carries it. The lookouts' key must be ready, as for a draft.

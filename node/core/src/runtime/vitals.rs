@@ -98,7 +98,7 @@ impl Vitals {
     }
 
     /// Reads the gauges until the node stops. It is a separate task, because a hung device can block it.
-    pub async fn keep_reading(self, (gauges, work): (Arc<dyn Gauges>, Work), stopping: CancellationToken) {
+    pub async fn keep_reading(self, gauges: Arc<dyn Gauges>, work: Work, stopping: CancellationToken) {
         let read = async {
             loop {
                 let (gauges, before) = (gauges.clone(), self.0.accepted.load(Ordering::Relaxed));

@@ -228,11 +228,12 @@ impl ScreeningQuery {
         &self,
         search: &Search,
         list: Option<&SourceList>,
-        (lookout, record): (&Lookout, &PreparedRecord),
+        lookout: &Lookout,
+        record: &PreparedRecord,
         scored: &Scored,
         tables: &Tables,
     ) -> Grade {
-        self.grade_with(search, list, (lookout, scored), tables, |grader| grader.grade(lookout, record, scored))
+        self.grade_with(search, list, lookout, scored, tables, |grader| grader.grade(lookout, record, scored))
     }
 
     /// Like `grade`, with `by_default` applying the default policy.
@@ -240,7 +241,8 @@ impl ScreeningQuery {
         &self,
         search: &Search,
         list: Option<&SourceList>,
-        (lookout, scored): (&Lookout, &Scored),
+        lookout: &Lookout,
+        scored: &Scored,
         tables: &Tables,
         by_default: impl FnOnce(Grader<'_>) -> Grade,
     ) -> Grade {
@@ -288,12 +290,14 @@ impl ScreeningQuery {
     pub fn explain(
         &self,
         list: Option<&SourceList>,
-        held: (&Lookout, &PreparedRecord),
+        lookout: &Lookout,
+        record: &PreparedRecord,
         tables: &Tables,
     ) -> (Score, Explained) {
         let graded = self.searches.iter().filter(|search| self.is_judged_by(search, list)).map(|search| {
-            let scored = search::score(&search.query, &search.prepared, held.0, held.1, tables);
-            (search, self.threshold(search, list, held.0, &scored), self.grade(search, list, held, &scored, tables))
+            let scored = search::score(&search.query, &search.prepared, lookout, record, tables);
+            let threshold = self.threshold(search, list, lookout, &scored);
+            (search, threshold, self.grade(search, list, lookout, record, &scored, tables))
         });
         let best = graded.min_by_key(|(.., grade)| *grade != Grade::Hit);
         let (main, weighing) = self.beside(list);
@@ -302,7 +306,7 @@ impl ScreeningQuery {
         if let Some(particulars) = &self.particulars {
             prepared = prepared.with_particulars(particulars.clone());
         }
-        let mut explained = search::explain(&query, &prepared, held, weighing, tables);
+        let mut explained = search::explain(&query, &prepared, (lookout, record), weighing, tables);
         match best.map(|(.., grade)| grade) {
             Some(Grade::Possible(doubt)) => {
                 explained.outcome = Outcome::Possible;

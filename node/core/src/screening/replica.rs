@@ -171,7 +171,7 @@ impl Replica {
             };
             let list = record.header.source.as_ref().map(|source| &source.list);
             let (threshold, explained) =
-                question.explain(list, (&opened.lookout, &opened.prepared), &self.0.judge.tables);
+                question.explain(list, &opened.lookout, &opened.prepared, &self.0.judge.tables);
             Ok(Ok(RecordExplained {
                 group: share.id(),
                 version: record.header.version,

@@ -66,7 +66,7 @@ impl FaceService {
         self.links.catch_up_interfaces(admitted).await?;
         let partner = choose(self.face_partners()?, &request.partner)?;
         let answer = match &partner {
-            Some(partner) => Box::pin(self.ask_face_partner(admitted, partner, (own, &request), sent)).await?,
+            Some(partner) => Box::pin(self.ask_face_partner(admitted, partner, own, &request, sent)).await?,
             None => unavailable("no-partner", "no partner is set up to compare faces"),
         };
         let (partner, mut payload) = (partner.map(|it| it.name).unwrap_or_default(), admitted.payload());
@@ -114,7 +114,8 @@ impl FaceService {
         &self,
         admitted: &Admitted,
         partner: &Declaration,
-        (own, request): (RequestId, &message::CompareFacesRequest),
+        own: RequestId,
+        request: &message::CompareFacesRequest,
         sent: Photographs,
     ) -> Result<message::FaceAnswer, ApiError> {
         let (name, key, caller) = (&partner.name, own.to_string(), &admitted.caller);

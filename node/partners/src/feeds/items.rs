@@ -180,16 +180,16 @@ impl<'a> Items<'a> {
         keep(&mut data, &self.link.declaration.fields);
         let data = data.to_string();
         self.page.show(&self.service.records, record, data.len())?;
-        self.push(UPSERT, (record.header.id, &record.header.owner), revision, data);
+        self.push(UPSERT, record.header.id, &record.header.owner, revision, data);
         Ok(())
     }
 
     fn delete(&mut self, id: RecordId, owner: &AgencyId, revision: Revision) {
         self.page.withdraw(id, revision.number);
-        self.push(DELETE, (id, owner), revision, String::new());
+        self.push(DELETE, id, owner, revision, String::new());
     }
 
-    fn push(&mut self, operation: &str, (id, owner): (RecordId, &AgencyId), revision: Revision, data: String) {
+    fn push(&mut self, operation: &str, id: RecordId, owner: &AgencyId, revision: Revision, data: String) {
         let version = item_version(self.floor, revision.at, revision.number);
         self.items.push(v1::InterfaceItem {
             id: format!("{id}-{version}"),

@@ -59,7 +59,8 @@ impl InterfaceService {
     pub(super) fn inbound_case(
         &self,
         admitted: &Admitted,
-        (id, kind): (RecordId, ItemKind),
+        id: RecordId,
+        kind: ItemKind,
         message: &v1::CaseRecord,
         codes: &mut Codes<'_>,
     ) -> Result<Body> {

@@ -82,7 +82,8 @@ impl InterfaceService {
     pub(super) fn read_item(
         &self,
         link: &Link,
-        (data_type, kind): (DataType, ItemKind),
+        data_type: DataType,
+        kind: ItemKind,
         item: &v1::InterfaceItem,
         codes: &mut Codes<'_>,
     ) -> Result<Item> {
@@ -94,7 +95,7 @@ impl InterfaceService {
         );
         let (content, body) = match item.operation.as_str() {
             "delete" => (None, None),
-            _ => Some(self.read_item_data(&link.admitted, (id, data_type, kind), &item.data, codes)?).unzip(),
+            _ => Some(self.read_item_data(&link.admitted, id, data_type, kind, &item.data, codes)?).unzip(),
         };
         Ok(Item { id, kind, source, received: Received { version: item.version, content }, body })
     }
@@ -120,7 +121,9 @@ impl InterfaceService {
     fn read_item_data(
         &self,
         admitted: &Admitted,
-        (id, data_type, kind): (RecordId, DataType, ItemKind),
+        id: RecordId,
+        data_type: DataType,
+        kind: ItemKind,
         data: &str,
         codes: &mut Codes<'_>,
     ) -> Result<(Token, Body)> {
@@ -143,7 +146,7 @@ impl InterfaceService {
             }
             ItemKind::Secondary | ItemKind::Cmir | ItemKind::I94 => {
                 let message = stated(json::read(kind.message(), data)?);
-                (self.case_writer.request_digest(&message), self.inbound_case(admitted, (id, kind), &message, codes))
+                (self.case_writer.request_digest(&message), self.inbound_case(admitted, id, kind, &message, codes))
             }
             ItemKind::Moir | ItemKind::Manifest => {
                 return Err(Invalid::new("kind", format!("a {kind} cannot be received")).into());

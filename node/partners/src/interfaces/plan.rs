@@ -101,7 +101,7 @@ impl InterfaceService {
                 if let Some(active) = active {
                     harms = !weakening::split(&records.open(active)?, lookout).weakened.is_empty();
                 }
-                records.draft(id, lookout, owner, (link.declaration.level, Vec::new()), None)?
+                records.draft(id, lookout, owner, link.declaration.level, Vec::new(), None)?
             }
             Body::Document { document, has_status } => {
                 let mut document = (**document).clone();

@@ -95,10 +95,10 @@ impl InterfaceService {
                 Ok((_, ItemKind::Manifest)) => {
                     Box::pin(self.manifest_service.receive_manifest_item(link, &item)).await.map(Some)
                 }
-                Ok(class) => self
+                Ok((data_type, kind)) => self
                     .writer
                     .may_enter(&link.admitted, link.declaration.level)
-                    .and_then(|()| self.read_item(link, class, &item, &mut codes))
+                    .and_then(|()| self.read_item(link, data_type, kind, &item, &mut codes))
                     .map(|item| {
                         pending.push((at, item));
                         None

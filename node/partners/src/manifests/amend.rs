@@ -195,7 +195,7 @@ impl ManifestScreening {
             if flight == Flight::default() {
                 return Err(Invalid::new("id", "its flight has been purged".into()).into());
             }
-            let mut commit = self.settle_edits(admitted, (&mut flight, version), edits).await?;
+            let mut commit = self.settle_edits(admitted, &mut flight, version, edits).await?;
             let draft = self.records.encrypt(Heading::new(id, &flight, amendment.sender.clone()), &flight)?;
             let is_full = draft.sealed.ciphertext.len() > FLIGHT_BYTES_MAX
                 || flight.counts.get(Count::Entries) > FLIGHT_ENTRIES_MAX;
@@ -220,7 +220,8 @@ impl ManifestScreening {
     async fn settle_edits(
         &self,
         admitted: &Admitted,
-        (flight, version): (&mut Flight, u64),
+        flight: &mut Flight,
+        version: u64,
         edits: &[Edit],
     ) -> Result<Commit> {
         let (plan, mut commit, mut bytes) = (flight.plan(), Commit::default(), 0);

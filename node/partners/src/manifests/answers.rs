@@ -48,7 +48,8 @@ fn response(at: UnixMillis, id: [u8; 16]) -> Response {
 
 /// The answer to a message: its results, or why it was not accepted.
 pub(super) fn answer(
-    (received, sender): (&Received, &AgencyId),
+    received: &Received,
+    sender: &AgencyId,
     outcome: Result<&[v1::BoardingResult], &str>,
     id: RequestId,
 ) -> String {

@@ -63,8 +63,8 @@ impl ManifestService {
         if let Some(error) = errors.first().filter(|_| input.reports == 0 || !input.messages.is_empty()) {
             let mut unread = Received::default();
             unread.parties = input.parties.clone();
-            let about = (input.messages.last().unwrap_or(&unread), origin.sender);
-            response.cusres += &answer(about, Err(error.as_str()), self.gate.request_id());
+            let last = input.messages.last().unwrap_or(&unread);
+            response.cusres += &answer(last, origin.sender, Err(error.as_str()), self.gate.request_id());
         }
         errors.extend(input.rejections.iter().map(ToString::to_string));
         if let Some((first, others)) = errors.split_first() {
@@ -89,7 +89,7 @@ impl ManifestService {
             let is_upgraded =
                 self.groups.get(GroupId::Directory)?.read(|state| state.level())?.has(Feature::ReturnAddresses);
             let address = return_address(&received.parties, origin.sender);
-            let flight = |flight: &mut Flight| merge(flight, (received, &message), admitted.at, is_upgraded);
+            let flight = |flight: &mut Flight| merge(flight, received, &message, admitted.at, is_upgraded);
             let entry = |entry: &mut Passenger, is_new: bool| match received.manifest.message_type {
                 MessageType::Paxlst if is_upgraded => entry.add_return_address(&address),
                 MessageType::Pnrgov if is_upgraded && is_new => entry.expect_no_answer(),
@@ -103,7 +103,7 @@ impl ManifestService {
             response.receipts.push(receipt);
             results
         };
-        response.cusres += &answers::answer((received, origin.sender), Ok(&results[..]), self.gate.request_id());
+        response.cusres += &answers::answer(received, origin.sender, Ok(&results[..]), self.gate.request_id());
         Ok(())
     }
 }

@@ -116,12 +116,12 @@ impl ManifestScreening {
                 progress.owed = entries.iter().map(|entry| entry.header.id).collect();
             }
             let (service, kind, screened) = (self.clone(), visit.clone(), progress.version);
-            let due = self.work.run(move || service.entries_due(&admitted, (&flight, screened), &entries, &kind)).await;
+            let due = self.work.run(move || service.entries_due(&admitted, &flight, screened, &entries, &kind)).await;
             let due = due.unwrap_or_else(|| Err(ApiError::Internal("a comparison panicked".into())))?;
             // One traveller whose search never finishes must not keep those beside it unchecked.
             let screen = if matches!(visit, Visit::Retry) { Screen::AgainSeparately } else { Screen::Again };
-            let unsearched = self.screen_due(node, (id, sender), (due.standing, Screen::Again), progress).await?;
-            self.screen_due(node, (id, sender), (due.unchecked, screen), progress).await?;
+            let unsearched = self.screen_due(node, id, sender, due.standing, Screen::Again, progress).await?;
+            self.screen_due(node, id, sender, due.unchecked, screen, progress).await?;
             if unsearched.is_empty() {
                 progress.unsearched_since.take_if(|_| progress.owed.is_empty() || matches!(visit, Visit::Retry));
             } else if progress.unsearched_since.get_or_insert_with(Instant::now).elapsed() >= GRACE {
@@ -147,8 +147,10 @@ impl ManifestScreening {
     async fn screen_due(
         &self,
         node: &Caller,
-        (id, sender): (RecordId, &AgencyId),
-        (mut waiting, screen): (Vec<RecordId>, Screen),
+        id: RecordId,
+        sender: &AgencyId,
+        mut waiting: Vec<RecordId>,
+        screen: Screen,
         progress: &mut Progress,
     ) -> Result<Vec<RecordId>> {
         let mut unsearched = BTreeSet::new();
@@ -172,7 +174,8 @@ impl ManifestScreening {
     fn entries_due(
         &self,
         admitted: &Admitted,
-        (flight, screened): (&Flight, u64),
+        flight: &Flight,
+        screened: u64,
         entries: &[Opened<Passenger>],
         visit: &Visit,
     ) -> Result<Due> {

@@ -227,7 +227,7 @@ impl ManifestScreening {
                 self.note_expiry(&mut screened.screening, entry, &traveller);
                 let has_hits_noted = self.note_hits(&mut screened).is_ok();
                 let has_documents_noted = issued.as_ref().is_some_and(|issued| {
-                    self.note_documents(&mut screened.screening, round, (entry, &documents), issued).is_ok()
+                    self.note_documents(&mut screened.screening, round, entry, &documents, issued).is_ok()
                 });
                 screened.screening.is_complete = is_searched && has_hits_noted && has_documents_noted;
                 all.push(screened);
@@ -267,7 +267,8 @@ impl ManifestScreening {
         &self,
         screening: &mut Screening,
         round: &Round<'_>,
-        (entry, documents): (&Passenger, &[ShownDocument]),
+        entry: &Passenger,
+        documents: &[ShownDocument],
         issued: &IssuerRecords,
     ) -> Result<()> {
         let (mut standings, mut outcome) = (Vec::new(), Ok(()));

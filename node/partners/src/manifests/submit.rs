@@ -195,7 +195,7 @@ impl ManifestService {
             let done = self.vetting.amend_flight(admitted, amendment, ids).await?;
             let mut changed = done.restated || done.replanned;
             if done.replanned || message.refers_back() || merging.reaches_others {
-                changed |= self.settle_flight(admitted, (flight, origin.sender), &done.flight).await?;
+                changed |= self.settle_flight(admitted, flight, origin.sender, &done.flight).await?;
             }
             let results =
                 stated.iter().filter_map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?))).collect();
@@ -232,7 +232,8 @@ impl ManifestService {
     async fn settle_flight(
         &self,
         admitted: &Admitted,
-        (id, sender): (RecordId, &AgencyId),
+        id: RecordId,
+        sender: &AgencyId,
         flight: &Flight,
     ) -> Result<bool> {
         self.shards.fresh(admitted, id).await?;

@@ -38,12 +38,7 @@ pub(super) fn message_of(manifest: &Manifest, received: UnixMillis) -> Result<Me
 }
 
 /// Merges a message into its flight. Bookings are cancelled only if the cluster `is_upgraded` to feature level 12.
-pub(super) fn merge(
-    flight: &mut Flight,
-    (received, message): (&Received, &Message),
-    now: UnixMillis,
-    is_upgraded: bool,
-) {
+pub(super) fn merge(flight: &mut Flight, received: &Received, message: &Message, now: UnixMillis, is_upgraded: bool) {
     let manifest = &received.manifest;
     // Carriers raise the revision for one passenger's second submission, so absence from it means nothing.
     flight.merge_additions(message, now);
@@ -154,7 +149,7 @@ mod tests {
         let (mut flight, now) = (Flight::default(), UnixMillis(1_800_000_000_000));
         for input in inputs {
             let received = edifact::read_input(input.as_bytes()).expect("a message").messages.remove(0);
-            merge(&mut flight, (&received, &message_of(&received.manifest, now).expect("valid")), now, true);
+            merge(&mut flight, &received, &message_of(&received.manifest, now).expect("valid"), now, true);
         }
         flight.lacks_parts()
     }

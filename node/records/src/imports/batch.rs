@@ -93,7 +93,7 @@ impl ImportService {
         let seal = move |Listed { id, reference, body }| {
             let source = Some(Source { list: list.clone(), reference });
             match body {
-                Body::Lookout(lookout) => records.draft(id, &lookout, owner.clone(), (LEVEL, Vec::new()), source),
+                Body::Lookout(lookout) => records.draft(id, &lookout, owner.clone(), LEVEL, Vec::new(), source),
                 Body::Document(document) => {
                     records.encrypt(Heading { source, ..Heading::new(id, &*document, owner.clone()) }, &*document)
                 }

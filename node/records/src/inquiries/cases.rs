@@ -23,7 +23,8 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         question: &ScreeningQuery,
-        (kinds, from): (&[Kind], UnixMillis),
+        kinds: &[Kind],
+        from: UnixMillis,
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         if !kinds.iter().any(|kind| matches!(kind, Kind::Record(kind) if kind.is_case())) {
@@ -32,7 +33,7 @@ impl InquiryService {
         findings.has_all_groups()?;
         let (query, _) = question.beside(None);
         let prepared = PreparedQuery::new(&query, &self.tables);
-        let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.tables);
+        let alike = |person| Alike::of(&query, &prepared, &likeness(person), &self.tables);
         let mut found = BTreeSet::new();
         for key in keys(&question.query) {
             let (mut walk, mut candidates) = (self.case_reader.walk_cases(admitted, &[key], (Some(from), None)), 0);

@@ -78,7 +78,7 @@ impl InquiryService {
     ) -> Result<Released<message::FindResponse>, ApiError> {
         let page = self.page_of(request.page_size, &request.page_token)?;
         let findings = self.search(admitted, request).await?;
-        self.release_page((FIND, admitted), findings, page).await
+        self.release_page(FIND, admitted, findings, page).await
     }
 
     /// Everything that the caller may see and that matches, in no order. It is not yet audited.
@@ -116,19 +116,19 @@ impl InquiryService {
         let others = move |service: Self, admitted: Admitted| async move {
             for question in asked.iter() {
                 let (query, _) = question.beside(None);
-                let similar = service.similar_names(&admitted, &query, (&kinds, from), &mut findings).await?;
+                let similar = service.similar_names(&admitted, &query, &kinds, from, &mut findings).await?;
                 if kinds.contains(&Kind::Record(RecordKind::Subject))
                     || kinds.contains(&Kind::Record(RecordKind::TravelDocument))
                 {
-                    service.find_records(&admitted, question, (&kinds, &similar.records), &mut findings).await?;
+                    service.find_records(&admitted, question, &kinds, &similar.records, &mut findings).await?;
                 }
-                service.find_passages(&admitted, question, (&kinds, from), &mut findings).await?;
-                let searched = service.find_manifests(&admitted, question, (&kinds, from), &mut findings).await;
+                service.find_passages(&admitted, question, &kinds, from, &mut findings).await?;
+                let searched = service.find_manifests(&admitted, question, &kinds, from, &mut findings).await;
                 findings.unless_missing("manifests", searched)?;
-                let searched = service.find_cases(&admitted, question, (&kinds, from), &mut findings).await;
+                let searched = service.find_cases(&admitted, question, &kinds, from, &mut findings).await;
                 findings.unless_missing("cases", searched)?;
                 let prepared = service.prepared(question, &query);
-                let searched = service.find_similar(&admitted, (&query, &prepared), similar, &mut findings).await;
+                let searched = service.find_similar(&admitted, &query, &prepared, similar, &mut findings).await;
                 findings.unless_missing("crossings, manifests and cases with a similar name", searched)?;
             }
             findings.unchecked.extend((!partial && !findings.missing.is_empty()).then_some(PARTIAL));
@@ -153,7 +153,8 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         question: &ScreeningQuery,
-        (kinds, similar): (&[Kind], &[RecordId]),
+        kinds: &[Kind],
+        similar: &[RecordId],
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         let (query, _) = question.beside(None);
@@ -163,7 +164,7 @@ impl InquiryService {
                 RecordKind::Subject => self.records.open_as::<SubjectRecord>(record)?.likeness(),
                 _ => self.records.open_as::<TravelDocument>(record)?.likeness(),
             };
-            Ok::<_, ApiError>(Alike::of((&query, prepared.as_ref()), &whom, &self.tables))
+            Ok::<_, ApiError>(Alike::of(&query, prepared.as_ref(), &whom, &self.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
         let (mut ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
@@ -235,12 +236,13 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         question: &ScreeningQuery,
-        (kinds, from): (&[Kind], UnixMillis),
+        kinds: &[Kind],
+        from: UnixMillis,
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         let (query, _) = question.beside(None);
         let (prepared, whom) = (self.prepared(question, &query), question.query.likeness());
-        let alike = |who: &Query| Alike::of((&query, prepared.as_ref()), &who.likeness(), &self.tables);
+        let alike = |who: &Query| Alike::of(&query, prepared.as_ref(), &who.likeness(), &self.tables);
         let reader = self.gate.also_as(admitted, Function::QueryHistory);
         for kind in [Kind::Record(RecordKind::Crossing), Kind::Query].into_iter().filter(|kind| kinds.contains(kind)) {
             let Some(reader) = &reader else {

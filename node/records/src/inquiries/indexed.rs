@@ -41,7 +41,8 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         mut search: Search,
-        (what, gaps): (&str, &mut Vec<String>),
+        what: &str,
+        gaps: &mut Vec<String>,
     ) -> Result<Vec<Shortlist>, ApiError> {
         let mut lists = vec![Vec::new(); search.scopes.len()];
         let limits = Vec::from_iter(search.scopes.iter().map(|scope| scope.limit));

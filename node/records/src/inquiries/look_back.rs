@@ -108,7 +108,7 @@ impl InquiryService {
         ];
         let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
         let findings = Findings { rows, unchecked: unchecked.collect(), quoted, ..Findings::default() };
-        self.release_page((LOOK_BACK, admitted), findings, page).await
+        self.release_page(LOOK_BACK, admitted, findings, page).await
     }
 
     /// The encounters in a period that a lookout would have hit but did not, each with its crossing if any, and whether
@@ -143,8 +143,8 @@ impl InquiryService {
                 );
                 let search = question.searches.iter().find(|search| question.is_judged_by(search, list))?;
                 let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
-                let is_hit = question.grade(search, list, (&lookout, &prepared), &scored, tables) == Grade::Hit;
-                is_hit.then(|| Alike::of((&search.query, &search.prepared), &lookout, tables))?
+                let is_hit = question.grade(search, list, &lookout, &prepared, &scored, tables) == Grade::Hit;
+                is_hit.then(|| Alike::of(&search.query, &search.prepared, &lookout, tables))?
             });
             let best = answers.max_by_key(|alike| alike.score)?;
             Some(Alike { name: who.likeness().display_name().to_string(), ..best })
@@ -272,10 +272,7 @@ impl InquiryService {
         ];
         reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
         let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };
-        drop(
-            self.release_page((LOOK_BACK, &reader), findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None })
-                .await?,
-        );
+        drop(self.release_page(LOOK_BACK, &reader, findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None }).await?);
         self.notices.send(&writer.caller.user, met);
         Ok(())
     }

@@ -27,7 +27,8 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         question: &ScreeningQuery,
-        (kinds, from): (&[Kind], UnixMillis),
+        kinds: &[Kind],
+        from: UnixMillis,
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
         if !kinds.contains(&Kind::Record(RecordKind::Manifest)) {
@@ -41,7 +42,7 @@ impl InquiryService {
         findings.has_all_groups()?;
         let (query, _) = question.beside(None);
         let (prepared, mut found) = (PreparedQuery::new(&query, &self.tables), BTreeSet::new());
-        let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.tables);
+        let alike = |person| Alike::of(&query, &prepared, &likeness(person), &self.tables);
         for key in keys(&question.query) {
             let (mut walk, mut candidates) =
                 (self.case_reader.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);

@@ -100,7 +100,7 @@ pub(crate) struct Alike {
 
 impl Alike {
     /// None below the query's threshold.
-    fn of((query, prepared): (&Query, &PreparedQuery), whom: &Lookout, tables: &Tables) -> Option<Self> {
+    fn of(query: &Query, prepared: &PreparedQuery, whom: &Lookout, tables: &Tables) -> Option<Self> {
         let held = PreparedRecord::new(whom, tables);
         let Scored { score, mut evidence, name, .. } = score(query, prepared, whom, &held, tables);
         if score < query.threshold || score == Score::default() {
@@ -266,7 +266,8 @@ impl InquiryService {
 
     async fn release_page(
         &self,
-        (call, admitted): (Call, &Admitted),
+        call: Call,
+        admitted: &Admitted,
         findings: Findings,
         page: Page,
     ) -> Result<Released<message::FindResponse>, ApiError> {

@@ -89,7 +89,8 @@ impl InquiryService {
         &self,
         admitted: &Admitted,
         query: &Query,
-        (kinds, from): (&[Kind], UnixMillis),
+        kinds: &[Kind],
+        from: UnixMillis,
         findings: &mut Findings,
     ) -> Result<Similar, ApiError> {
         let mut similar = Similar::default();
@@ -97,7 +98,7 @@ impl InquiryService {
         let scopes = self.scopes(admitted, kinds, from);
         let hidden = Vec::from_iter(scopes.iter().map(|scope| scope.hidden));
         let search = self.search_for(name, &query.likeness(), scopes);
-        let lists = self.search_indexes(admitted, search, (WHAT, &mut findings.unchecked_input)).await?;
+        let lists = self.search_indexes(admitted, search, WHAT, &mut findings.unchecked_input).await?;
         for (Shortlist { ranked, is_cut }, is_hidden) in lists.into_iter().zip(hidden) {
             let lowest = ranked.last().map(|it| it.rank).filter(|_| is_cut && !is_hidden);
             similar.last.extend(ranked.iter().filter(|it| Some(it.rank) == lowest).map(|it| it.id));
@@ -115,7 +116,8 @@ impl InquiryService {
     pub(super) async fn find_similar(
         &self,
         admitted: &Admitted,
-        (query, prepared): (&Query, &PreparedQuery),
+        query: &Query,
+        prepared: &PreparedQuery,
         Similar { mut others, last, .. }: Similar,
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
@@ -124,7 +126,7 @@ impl InquiryService {
         if !others.is_empty() {
             findings.has_all_groups()?;
         }
-        let alike = |whom: &Lookout| Alike::of((query, prepared), whom, &self.tables);
+        let alike = |whom: &Lookout| Alike::of(query, prepared, whom, &self.tables);
         let [history, manifests] =
             [Function::QueryHistory, Function::ManifestView].map(|it| self.gate.also_as(admitted, it));
         for chunk in others.chunks(CHUNK) {
@@ -170,9 +172,7 @@ impl InquiryService {
         let (mut candidates, mut gaps, mut ids) = (Vec::new(), Vec::new(), BTreeSet::new());
         for name in whom.names.iter().take(NAMES_MAX) {
             let scopes = vec![scope(reader, vec![RecordKind::Crossing], from, CANDIDATES_MAX)];
-            for list in
-                self.search_indexes(reader, self.search_for(&name.full, whom, scopes), (WHAT, &mut gaps)).await?
-            {
+            for list in self.search_indexes(reader, self.search_for(&name.full, whom, scopes), WHAT, &mut gaps).await? {
                 gaps.extend(
                     list.is_cut.then(|| format!("crossings after the {CANDIDATES_MAX} with the closest names")),
                 );

@@ -133,7 +133,7 @@ impl InquiryService {
         let (search, begun) = (Search { scopes, ..search }, Instant::now());
         let work = move |service: Self, admitted: Admitted| async move {
             let rights = Rights::default();
-            for mut list in service.search_indexes(&admitted, search, (what, &mut findings.unchecked_input)).await? {
+            for mut list in service.search_indexes(&admitted, search, what, &mut findings.unchecked_input).await? {
                 if let Wanted::Address(address) = &wanted {
                     // The best come first, so nothing that was cut off ranks above the last.
                     list.is_cut &= list.ranked.last().is_some_and(|last| address.is_enough(last.rank));
@@ -157,7 +157,7 @@ impl InquiryService {
         let findings = self.aside(admitted, work).await?;
         // Part of the time was spent on hidden records.
         tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
-        self.release_page((FIND_PHRASE, admitted), findings, page).await
+        self.release_page(FIND_PHRASE, admitted, findings, page).await
     }
 
     /// The text of an inspection or a redress case is only for those of its agency who work on such cases.

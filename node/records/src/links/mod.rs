@@ -194,7 +194,7 @@ impl LinkService {
         while let Some(link) = self.store.next_link(record, after).await? {
             admitted.left()?;
             after = Some(link);
-            if let Some(to) = self.open_link(admitted, (record, link), opened).await? {
+            if let Some(to) = self.open_link(admitted, record, link, opened).await? {
                 return Ok(Some(Step { link, to }));
             }
         }
@@ -205,7 +205,8 @@ impl LinkService {
     async fn open_link(
         &self,
         admitted: &Admitted,
-        (record, link): (RecordId, RecordId),
+        record: RecordId,
+        link: RecordId,
         opened: &mut Opened,
     ) -> Result<Option<RecordId>, ApiError> {
         if let Some((_, known)) = opened.links.get(&link) {

@@ -102,7 +102,8 @@ impl LookoutService {
     /// Releases an answer that shows the edits of these versions of lookouts.
     async fn release_edits<T: Answer>(
         &self,
-        (admitted, call): (&Admitted, Call),
+        admitted: &Admitted,
+        call: Call,
         shown: Vec<(RecordId, u64)>,
         body: T,
     ) -> Result<Released<T>, ApiError> {
@@ -119,7 +120,7 @@ impl LookoutService {
         let record = self.reader.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?;
         let (edit, header) = (self.edit_message(admitted, &record).await?, &record.get().header);
         let shown = edit.iter().map(|_| (header.id, header.version)).collect();
-        self.release_edits((admitted, GET), shown, message::GetLookoutEditResponse { edit, audit: None }).await
+        self.release_edits(admitted, GET, shown, message::GetLookoutEditResponse { edit, audit: None }).await
     }
 
     async fn list_edits(
@@ -148,7 +149,7 @@ impl LookoutService {
         }
         let next_page_token = next.map(|id| self.records.place_token(&id.0)).transpose()?.unwrap_or_default();
         let body = message::ListLookoutEditsResponse { edits, next_page_token, audit: None };
-        self.release_edits((admitted, LIST), shown, body).await
+        self.release_edits(admitted, LIST, shown, body).await
     }
 
     async fn decide_edit(

@@ -70,7 +70,7 @@ impl LookoutService {
         let event = self.writer.change_event(admitted, EventKind::Advance, id)?;
         let advance = AdvanceLookout { dataset: DATASET, id: record, step, expected_version, by_the_operator, event };
         let command = match step {
-            Step::TakeOff => self.take_off_command(admitted, seen.get(), (advance, &request.reason)).await?,
+            Step::TakeOff => self.take_off_command(admitted, seen.get(), advance, &request.reason).await?,
             _ => Command::AdvanceLookout(advance),
         };
         let outcome = self.writer.propose_about(record, admitted, id, command).await?;

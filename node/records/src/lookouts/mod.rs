@@ -118,7 +118,7 @@ impl LookoutService {
         let (record, owner, labels) = (RecordId::of_request(id), admitted.caller.agency.clone(), request.labels);
         self.shards.refuse_group_down(admitted, record).await?;
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        let draft = self.records.draft(record, &lookout, owner, (level, labels), None)?;
+        let draft = self.records.draft(record, &lookout, owner, level, labels, None)?;
         let command = CreateRecord { draft, event: self.writer.change_event(admitted, CREATE.kind, id)? };
         let command = if request.draft { Command::DraftLookout(command) } else { Command::CreateRecord(command) };
         if planted(KnownBug::AnswerBeforeCommit) {
@@ -154,7 +154,7 @@ impl LookoutService {
         let mut warnings = warnings_to(lookout.warnings());
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
         let event = self.writer.change_event(admitted, UPDATE.kind, id)?;
-        let command = self.update_command((&seen, request.expected_version), &lookout, event).await?;
+        let command = self.update_command(&seen, request.expected_version, &lookout, event).await?;
         let outcome = self.writer.propose_about(record, admitted, id, command).await?;
         warnings.extend(Self::update_warning(&outcome, before.as_ref(), &lookout));
         self.inquiries.look_back_later(admitted, &outcome);

@@ -82,7 +82,8 @@ impl LookoutService {
     /// memory.
     pub(super) async fn update_command(
         &self,
-        (seen, expected_version): (&StoredRecord, u64),
+        seen: &StoredRecord,
+        expected_version: u64,
         lookout: &Lookout,
         event: EventDraft,
     ) -> Result<Command, ApiError> {
@@ -144,7 +145,8 @@ impl LookoutService {
         &self,
         admitted: &Admitted,
         seen: &StoredRecord,
-        (advance, reason): (AdvanceLookout, &str),
+        advance: AdvanceLookout,
+        reason: &str,
     ) -> Result<Command, ApiError> {
         let (header, reason) = (&seen.header, reason.trim());
         let is_current = advance.expected_version.is_none_or(|version| version == header.version);

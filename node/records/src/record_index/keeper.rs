@@ -183,7 +183,7 @@ impl Step {
             }
             let fence = FENCE.get(state.0, &())?.map_or(0, |fence| fence.purge);
             let purge = (fence, SCRUB_ORDER.get(state.0, &())?.unwrap_or(0));
-            Ok(Some((Pending::read(state, (&progress, origin), (self.slots, next_slot), STEP_BUDGET)?, purge)))
+            Ok(Some((Pending::read(state, &progress, origin, self.slots, next_slot, STEP_BUDGET)?, purge)))
         })?;
         let Some((pending, purge)) = read else { return Ok((Open { index, progress, next_slot }, false)) };
         let added = self.indexes.entries(&pending)?;

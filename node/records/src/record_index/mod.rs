@@ -68,7 +68,7 @@ impl RecordIndexes {
         let pending = match self.origin(group) {
             Err(error) => return Ok(Err(error)),
             Ok(_) if !state.level()?.has(Feature::ChangeLog) => None,
-            Ok(origin) => Some(Pending::read(state, (&progress, origin), (*slots, SlotId(0)), SEARCH_BUDGET)?),
+            Ok(origin) => Some(Pending::read(state, &progress, origin, *slots, SlotId(0), SEARCH_BUDGET)?),
         };
         Ok(self.answer(&snapshot, slots, pending, search))
     }

@@ -76,8 +76,10 @@ impl Pending {
     /// Reads what an index of these slots lacks, from the slot `first` round to the one before it.
     pub fn read(
         state: State<'_>,
-        (before, origin): (&Progress, Origin),
-        (slots, first): (SlotSet, SlotId),
+        before: &Progress,
+        origin: Origin,
+        slots: SlotSet,
+        first: SlotId,
         budget: usize,
     ) -> Result<Self> {
         let heads = BTreeMap::from_iter(CHANGE_HEADS.scan(state.0).rows(usize::MAX, |slot, head| (slot, head))?);
@@ -106,7 +108,7 @@ impl Pending {
         // After a crash the state replays its log, so it can be behind the index for a moment.
         while (at.scan.is_some() || at.sequence < head) && self.budget > 0 {
             match at.scan {
-                Some((dataset, after)) => at.scan = self.scan(state, (dataset, slot), after)?,
+                Some((dataset, after)) => at.scan = self.scan(state, dataset, slot, after)?,
                 None => match self.follow(state, slot, at.sequence, head)? {
                     Some(sequence) => at.sequence = sequence,
                     None => {
@@ -124,7 +126,8 @@ impl Pending {
     fn scan(
         &mut self,
         state: State<'_>,
-        (dataset, slot): (Dataset, SlotId),
+        dataset: Dataset,
+        slot: SlotId,
         after: Option<RecordId>,
     ) -> Result<Option<(Dataset, Option<RecordId>)>> {
         let page = state.slot_records((dataset, slot), after, PAGE)?;

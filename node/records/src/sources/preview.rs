@@ -83,7 +83,7 @@ impl SourceService {
         admitted.hold(&place);
         let step = async |admitted: &Admitted, request: message::PreviewRequest| {
             let (mut preview, mut payload) = (preview, admitted.payload());
-            let answer = self.preview_step((call, brings), admitted, &mut preview, request.step, &mut payload).await?;
+            let answer = self.preview_step(call, brings, admitted, &mut preview, request.step, &mut payload).await?;
             drop(next.send(preview));
             let mut header = admitted.event(call.kind);
             header.verdict = Verdict::Unchanged.number();
@@ -94,7 +94,8 @@ impl SourceService {
 
     async fn preview_step(
         &self,
-        (call, brings): (Call, ImportKind),
+        call: Call,
+        brings: ImportKind,
         admitted: &Admitted,
         state: &mut Option<Preview>,
         step: Option<Step>,

@@ -34,12 +34,13 @@ impl SubscriptionService {
     pub(super) async fn check_subscription_part(
         &self,
         owner: &Admitted,
-        (address, part): (Address, u32),
+        address: Address,
+        part: u32,
         scope: &Scope,
     ) -> Result<(), ApiError> {
         let place = self.searches.enter(DEADLINE).await?;
         let (service, caller, scope) = (self.clone(), owner.clone(), scope.clone());
-        let prepared = self.work.run(move || service.prepare_subscription_part(&caller, (address, part), &scope)).await;
+        let prepared = self.work.run(move || service.prepare_subscription_part(&caller, address, part, &scope)).await;
         drop(place);
         let mut outcome = Ok(());
         for query in prepared.ok_or_else(|| ApiError::Internal("preparing a query panicked".into()))?? {
@@ -56,7 +57,8 @@ impl SubscriptionService {
     fn prepare_subscription_part(
         &self,
         owner: &Admitted,
-        (address, part): (Address, u32),
+        address: Address,
+        part: u32,
         scope: &Scope,
     ) -> Result<Vec<Prepared>, ApiError> {
         let missing = || ApiError::Internal(format!("part {part} of subscription {} is missing", address.id));

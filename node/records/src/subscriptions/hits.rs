@@ -150,12 +150,12 @@ impl SubscriptionService {
         let (question, list) = (question.with_possible(), source.map(|it| &it.list));
         hit.withdrawn = question.searches.iter().filter(|it| question.is_judged_by(it, list)).all(|it| {
             let scored = search::score(&it.query, &it.prepared, &lookout, &prepared, tables);
-            question.grade(it, list, (&lookout, &prepared), &scored, tables) == Grade::Nothing
+            question.grade(it, list, &lookout, &prepared, &scored, tables) == Grade::Nothing
         });
         if hit.withdrawn {
             return Ok(());
         }
-        let (_, explained) = question.explain(list, (&lookout, &prepared), tables);
+        let (_, explained) = question.explain(list, &lookout, &prepared, tables);
         let presence = header.life.presence(admitted.at);
         hit.lookout = Some(message::Hit {
             id: hit.record.clone(),

@@ -225,7 +225,7 @@ impl SubscriptionService {
         let start = |scope| Pass { scope, begun: owner.at, gap, next: 0, failure: None };
         let Some(mut pass) = schedule.pass.take().or_else(|| schedule.pending.take().map(start)) else { return Ok(()) };
         loop {
-            if let Err(error) = self.check_subscription_part(&owner, (head.address, pass.next), &pass.scope).await {
+            if let Err(error) = self.check_subscription_part(&owner, head.address, pass.next, &pass.scope).await {
                 self.store.catch_up(None, DEADLINE).await.inspect_err(|error| schedule.note_outage(error))?;
                 pass.failure.get_or_insert(error);
             }

@@ -85,12 +85,12 @@ impl Run {
         }
         let (lane, now) = (lane_of(&seen).to_owned(), self.admitted.at);
         let SeenCase { header, case, result_only, .. } = seen;
-        let place = (header.created.at, lane.as_str());
+        let at = header.created.at;
         if result_only {
             self.notes.insert(RESULTS_ONLY.into());
         }
         match (self.sheet.query.kind, result_only) {
-            (ReportKind::Referrals, true) => self.add(place, |sheet| sheet.add_result(&header, &case)),
+            (ReportKind::Referrals, true) => self.add(at, &lane, |sheet| sheet.add_result(&header, &case)),
             (_, true) => {}
             (ReportKind::Lookouts | ReportKind::FalseMatches, false) => self.count_matches(&header, &case)?,
             (ReportKind::Overstays, false) => {
@@ -100,7 +100,7 @@ impl Run {
                     self.service.case_reader.port_zones()?.day(&case.port, self.admitted.at),
                 );
             }
-            (_, false) => self.add(place, |sheet| sheet.add_case(&header, &case, now)),
+            (_, false) => self.add(at, &lane, |sheet| sheet.add_case(&header, &case, now)),
         }
         Ok(())
     }

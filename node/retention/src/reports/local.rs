@@ -122,7 +122,7 @@ impl LocalRows {
         Self { period, sheets: BTreeMap::new() }
     }
 
-    pub fn sheet(&mut self, (at, lane): (UnixMillis, &str), query: &Query) -> &mut Sheet {
+    pub fn sheet(&mut self, at: UnixMillis, lane: &str, query: &Query) -> &mut Sheet {
         let key = if self.period.is_by_lane { lane.to_owned() } else { self.period.hour(at) };
         self.sheets.entry(key).or_insert_with(|| Sheet::new(query.clone()))
     }

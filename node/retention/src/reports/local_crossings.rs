@@ -37,7 +37,7 @@ impl Run {
             }
             for (quarter, count) in quarters {
                 let at = UnixMillis(quarter * QUARTER_MS);
-                self.add((at, ""), |sheet| sheet.add_crossings(header, crossing, Day::of(at), count));
+                self.add(at, "", |sheet| sheet.add_crossings(header, crossing, Day::of(at), count));
             }
             match rows.last() {
                 Some(last) if rows.len() == PAGE && last.at >= period.from => after = *last,
@@ -64,7 +64,7 @@ impl Run {
             let crossing: Crossing = service.records.open_as(&record)?;
             if self.sheet.wants(&crossing) {
                 let day = Day::of(row.at);
-                self.add((row.at, &crossing.lane), |sheet| sheet.add_crossings(&record.header, &crossing, day, 1));
+                self.add(row.at, &crossing.lane, |sheet| sheet.add_crossings(&record.header, &crossing, day, 1));
             }
         }
         Ok(())

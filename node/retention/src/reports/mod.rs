@@ -94,14 +94,15 @@ impl ReportService {
     ) -> Reply<message::ManagementReport> {
         let message::ManagementReportRequest { report, port, first_day, last_day, by, saved_as } = request;
         let query = Query::read(&report, &by, &port, (&first_day, &last_day), Day::of(admitted.at))?;
-        let (body, payload) = self.count_report(admitted, (query, None), &saved_as).await?;
+        let (body, payload) = self.count_report(admitted, query, None, &saved_as).await?;
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(GENERATE.kind), payload)).await
     }
 
     async fn count_report(
         &self,
         admitted: &Admitted,
-        (query, local): (Query, Option<LocalRows>),
+        query: Query,
+        local: Option<LocalRows>,
         saved_as: &str,
     ) -> Result<(message::ManagementReport, EventPayload), ApiError> {
         if !["", "csv", "xlsx"].contains(&saved_as) {
@@ -149,10 +150,10 @@ impl Run {
     }
 
     /// Counts something that happened at a time and lane.
-    fn add(&mut self, place: (UnixMillis, &str), count: impl Fn(&mut Sheet)) {
+    fn add(&mut self, at: UnixMillis, lane: &str, count: impl Fn(&mut Sheet)) {
         count(&mut self.sheet);
         if let Some(local) = &mut self.local {
-            count(local.sheet(place, &self.sheet.query));
+            count(local.sheet(at, lane, &self.sheet.query));
         }
     }
 

@@ -36,7 +36,7 @@ impl ReportService {
     ) -> Reply<message::LocalReport> {
         let (period, query) = LocalPeriod::read(&request, admitted, self.case_reader.port_zones()?)?;
         let rows = Some(LocalRows::new(period.clone()));
-        let (mut report, payload) = self.count_report(admitted, (query, rows), &request.saved_as).await?;
+        let (mut report, payload) = self.count_report(admitted, query, rows, &request.saved_as).await?;
         report.first_day = period.first.to_string();
         report.last_day = period.last.to_string();
         report.by = request.by.trim().to_owned();

@@ -57,7 +57,8 @@ impl RetentionService {
         admitted: &Admitted,
         request: &message::PreviewPurgeRequest,
         on: Day,
-        (body, results): (&mut message::PreviewPurgeResponse, &mut Vec<ResultRef>),
+        body: &mut message::PreviewPurgeResponse,
+        results: &mut Vec<ResultRef>,
     ) -> Result<()> {
         let (schedule, sight) = (self.current_schedule(admitted).await?, Sight::of(self, admitted));
         // If the schedule changed after the records were counted, the older version makes the order fail.
@@ -104,8 +105,10 @@ impl RetentionService {
         &self,
         admitted: &Admitted,
         request: &message::ListLegalHoldsRequest,
-        (only, wanted): (Option<UserId>, Option<MatterId>),
-        (body, results): (&mut message::ListLegalHoldsResponse, &mut Vec<ResultRef>),
+        only: Option<UserId>,
+        wanted: Option<MatterId>,
+        body: &mut message::ListLegalHoldsResponse,
+        results: &mut Vec<ResultRef>,
     ) -> Result<()> {
         let (size, sight, own) = (page_size(request.page_size)?, Sight::of(self, admitted), &admitted.caller.agency);
         let from = only.clone().or_else(|| self.account_cursor(&request.page_token));

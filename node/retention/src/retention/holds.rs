@@ -87,7 +87,7 @@ impl RetentionService {
             return self.writer.change_powers(CHANGE_HOLD, admitted, &asked.request_id, command).await;
         }
         if let Some((queue, key)) = Queue::parse(&asked.record)? {
-            return Box::pin(self.change_item_hold(admitted, (&queue, key.as_str()), matter, &asked)).await;
+            return Box::pin(self.change_item_hold(admitted, &queue, key.as_str(), matter, &asked)).await;
         }
         let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
@@ -110,7 +110,7 @@ impl RetentionService {
             false => self.record_holds(admitted, &request, wanted.clone()).await?,
         };
         if account.is_some() || (request.record.is_empty() && body.next_page_token.is_empty()) {
-            self.add_account_holds(admitted, &request, (account, wanted), (&mut body, &mut results)).await?;
+            self.add_account_holds(admitted, &request, account, wanted, &mut body, &mut results).await?;
         }
         self.release_retention(admitted, body, results).await
     }
@@ -127,7 +127,7 @@ impl RetentionService {
         let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
         let item = match item {
-            Some((queue, key)) => Some(self.item_entries(admitted, (&queue, key.as_str())).await?.0),
+            Some((queue, key)) => Some(self.item_entries(admitted, &queue, key.as_str()).await?.0),
             None => None,
         };
         let items =

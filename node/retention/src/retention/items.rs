@@ -21,7 +21,8 @@ impl RetentionService {
     pub(super) async fn item_entries(
         &self,
         admitted: &Admitted,
-        (queue, key): (&Queue, &str),
+        queue: &Queue,
+        key: &str,
     ) -> Result<(RecordId, Vec<EntryId>)> {
         if !Sight::of(self, admitted).sees_queues() {
             return Err(ApiError::NoRecord);
@@ -34,12 +35,13 @@ impl RetentionService {
     pub(super) async fn change_item_hold(
         &self,
         admitted: &Admitted,
-        item: (&Queue, &str),
+        queue: &Queue,
+        key: &str,
         matter: MatterId,
         asked: &message::ChangeLegalHoldRequest,
     ) -> Change {
         let request = request_id(&asked.request_id)?;
-        let (id, entries) = self.item_entries(admitted, item).await?;
+        let (id, entries) = self.item_entries(admitted, queue, key).await?;
         let event = self.writer.change_event(admitted, CHANGE_HOLD.kind, request)?;
         let command =
             Later::ChangeItemHold(Box::new(ChangeItemHold { entries, matter, release: asked.release, event }));

@@ -61,7 +61,7 @@ impl RetentionService {
             None => self.preview_records(admitted, &request, scope.clone()).await?,
         };
         if body.next_page_token.is_empty() && scope.includes(Class::Account) {
-            self.add_expired_accounts(admitted, &request, scope.on, (&mut body, &mut results)).await?;
+            self.add_expired_accounts(admitted, &request, scope.on, &mut body, &mut results).await?;
         }
         self.release_retention(admitted, body, results).await
     }

@@ -116,12 +116,12 @@ impl Memory {
     }
 
     /// Whether a range within one table is known to be empty in a view of this version.
-    pub fn is_empty(&self, (from, to): (&[u8], &[u8]), version: u64) -> bool {
+    pub fn is_empty(&self, from: &[u8], to: &[u8], version: u64) -> bool {
         let (Some(tag), Some((end, since))) = (from.first(), self.empty.get(from)) else { return false };
         end == to && (self.last_put[usize::from(*tag)]..=version).contains(since)
     }
 
-    pub fn note_empty(&mut self, (from, to): (&[u8], &[u8]), version: u64) {
+    pub fn note_empty(&mut self, from: &[u8], to: &[u8], version: u64) {
         if self.is_current(version) {
             if self.empty.len() >= EMPTY_RANGES_MAX {
                 self.empty.clear();
@@ -131,7 +131,7 @@ impl Memory {
     }
 
     /// What a filter says of a prefix, for a view of this version.
-    pub fn presence(&self, (filter, prefix): (usize, &[u8]), version: u64) -> Presence {
+    pub fn presence(&self, filter: usize, prefix: &[u8], version: u64) -> Presence {
         let filter = &self.filters[filter];
         match self.epoch {
             Some(epoch) if epoch <= version && !filter.covers(prefix) => Presence::NotYetKnown,
@@ -151,7 +151,7 @@ impl Memory {
     }
 
     /// Takes the keys that were read from there. `is_last`: the table ends with them.
-    pub fn take_step(&mut self, (filter, epoch): (usize, u64), keys: &[Vec<u8>], is_last: bool) {
+    pub fn take_step(&mut self, filter: usize, epoch: u64, keys: &[Vec<u8>], is_last: bool) {
         if self.epoch == Some(epoch) {
             self.filters[filter].advance(keys, is_last);
         }

@@ -112,7 +112,7 @@ impl<S: Store + ?Sized> CachedStore<S> {
             keys.push(key.to_vec());
             keys.len() < STEP_ROWS
         })?;
-        lock(&self.memory).take_step((filter, epoch), &keys, keys.len() < STEP_ROWS);
+        lock(&self.memory).take_step(filter, epoch, &keys, keys.len() < STEP_ROWS);
         Ok(())
     }
 }
@@ -158,9 +158,9 @@ impl<S: Store + ?Sized> Store for CachedStore<S> {
     }
 
     fn lacks(&self, prefix: &[u8]) -> bool {
-        self.scope.filter_for(prefix, prefix).is_some_and(|sought| {
+        self.scope.filter_for(prefix, prefix).is_some_and(|(filter, prefix)| {
             let memory = lock(&self.memory);
-            matches!(memory.presence(sought, memory.version()), Presence::Absent)
+            matches!(memory.presence(filter, prefix, memory.version()), Presence::Absent)
         })
     }
 
@@ -235,13 +235,14 @@ impl<S: Store + ?Sized> View<'_, S> {
     /// Runs a scan of a range unless the range is known to be empty.
     fn scan_with(
         &self,
-        (from, to): (&[u8], &[u8]),
+        from: &[u8],
+        to: &[u8],
         visit: &mut Visit<'_>,
         scan: impl FnOnce(&mut Visit<'_>) -> Result<()>,
     ) -> Result<()> {
         let CachedStore { scope, memory, .. } = self.cached;
         if let Some((filter, prefix)) = scope.filter_for(from, to) {
-            let presence = lock(memory).presence((filter, prefix), self.version);
+            let presence = lock(memory).presence(filter, prefix, self.version);
             match presence {
                 Presence::Absent => return Ok(()),
                 Presence::Possible => {}
@@ -251,7 +252,7 @@ impl<S: Store + ?Sized> View<'_, S> {
         if !scope.remembers(from, to) {
             return scan(visit);
         }
-        if lock(memory).is_empty((from, to), self.version) {
+        if lock(memory).is_empty(from, to, self.version) {
             return Ok(());
         }
         let mut is_empty = true;
@@ -260,7 +261,7 @@ impl<S: Store + ?Sized> View<'_, S> {
             visit(key, value)
         })?;
         if is_empty {
-            lock(memory).note_empty((from, to), self.version);
+            lock(memory).note_empty(from, to, self.version);
         }
         Ok(())
     }
@@ -282,17 +283,19 @@ impl<S: Store + ?Sized> Reader for View<'_, S> {
     }
 
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        self.scan_with((from, to), visit, |visit| self.rows.scan(from, to, visit))
+        self.scan_with(from, to, visit, |visit| self.rows.scan(from, to, visit))
     }
 
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        self.scan_with((from, to), visit, |visit| self.rows.scan_back(from, to, visit))
+        self.scan_with(from, to, visit, |visit| self.rows.scan_back(from, to, visit))
     }
 
     fn rules_out(&self, prefix: &[u8]) -> bool {
         let CachedStore { scope, memory, .. } = self.cached;
         let sought = scope.filter_for(prefix, prefix);
-        sought.is_some_and(|sought| matches!(lock(memory).presence(sought, self.version), Presence::Absent))
+        sought.is_some_and(|(filter, prefix)| {
+            matches!(lock(memory).presence(filter, prefix, self.version), Presence::Absent)
+        })
     }
 }
 

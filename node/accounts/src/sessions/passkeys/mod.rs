@@ -186,7 +186,7 @@ impl SessionService {
         let ceremony = Ceremony::new(admitted, &request.origin, Purpose::LogOn)?;
         let assertion = self.asserted(LOG_ON, admitted, &ceremony, request).await?;
         let (handle, body) = self.new_session(admitted);
-        let session = self.session_command(admitted, id, (handle, LogOnPath::Password, ceremony.portal, banner))?;
+        let session = self.session_command(admitted, id, handle, LogOnPath::Password, ceremony.portal, banner)?;
         let begin = command(UsePasskey::Begin(BeginPasskeySession { session, assertion }));
         self.begin_session(admitted, id, begin, body).await
     }

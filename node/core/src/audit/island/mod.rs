@@ -150,7 +150,7 @@ impl Island {
         let unusable = |error: &StorageError| tracing::error!(%error, "a spool cannot be used");
         let devices = devices.iter().filter_map(|device| device.log().inspect_err(unusable).ok()).collect();
         let router = ground.groups.router();
-        let spools = Spools::new((router.cluster(), router.me()), devices);
+        let spools = Spools::new(router.cluster(), router.me(), devices);
         spools.load(None).await;
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
         let ((is_open, spooled, successor, restored_to), started) = (Default::default(), Instant::now());

@@ -81,11 +81,7 @@ fn unencodable(error: CodecError) -> StorageError {
 }
 
 /// A device's events in a range of sequences. An unreadable event becomes a gap.
-fn scan(
-    device: &dyn Store,
-    (from, to): (u64, u64),
-    mut visit: impl FnMut(SpoolEntry, SpooledEvent, usize),
-) -> Result<()> {
+fn scan(device: &dyn Store, from: u64, to: u64, mut visit: impl FnMut(SpoolEntry, SpooledEvent, usize)) -> Result<()> {
     device.scan(&keys::spooled(from), &keys::spooled(to), &mut |_, value| {
         match codec::decode::<SpooledEvent>(value).and_then(|event| Ok((event.entry()?, event))) {
             Ok((entry, event)) => visit(entry, event, value.len()),
@@ -97,11 +93,11 @@ fn scan(
 
 impl Spools {
     /// Takes the devices that opened. Nothing is read before [`Self::load`].
-    pub fn new(owner: (ClusterId, NodeId), devices: Vec<Arc<dyn Store>>) -> Self {
-        let begin = Place::begin(owner.1);
+    pub fn new(cluster: ClusterId, node: NodeId, devices: Vec<Arc<dyn Store>>) -> Self {
+        let begin = Place::begin(node);
         let (closed, newest, marks) = (Some(Closed::NoSpool), UnixMillis(0), Vec::new());
         let standing = Mutex::new(Standing { closed, base: begin, tail: begin, newest, marks });
-        Self { owner, devices, standing, decisions: Mutex::default(), usable: Default::default() }
+        Self { owner: (cluster, node), devices, standing, decisions: Mutex::default(), usable: Default::default() }
     }
 
     pub fn standing(&self) -> MutexGuard<'_, Standing> {
@@ -117,7 +113,7 @@ impl Spools {
     pub async fn event(&self, sequence: u64) -> Result<Option<EventDraft>> {
         let (usable, mut found) = (self.usable.lock().await, None);
         for device in usable.iter() {
-            scan(&**device, (sequence, sequence + 1), |_, spooled, _| found = Some(spooled.event))?;
+            scan(&**device, sequence, sequence + 1, |_, spooled, _| found = Some(spooled.event))?;
         }
         Ok(found)
     }
@@ -131,7 +127,7 @@ impl Spools {
             return Err(StorageError::Broken { what: "reading a spool", place: "--spool-dir".into(), reason, remedy });
         }
         let (mut entries, mut newest) = (Vec::new(), UnixMillis(0));
-        scan(device, (0, u64::MAX), |entry, spooled, _| {
+        scan(device, 0, u64::MAX, |entry, spooled, _| {
             entries.push(entry);
             self.decisions().add(entry.before.sequence + 1, &spooled.event);
             newest = newest.max(UnixMillis(spooled.event.header.at_ms));
@@ -231,7 +227,7 @@ impl Spools {
         for from in (base.sequence + 1..=tail.sequence).step_by(AUDIT_BATCH_MAX) {
             let (to, mut found) = ((from + AUDIT_BATCH_MAX as u64).min(tail.sequence + 1), BTreeMap::new());
             for device in usable.iter() {
-                scan(&**device, (from, to), |entry, event, bytes| drop(found.insert(entry.place(), (event, bytes))))?;
+                scan(&**device, from, to, |entry, event, bytes| drop(found.insert(entry.place(), (event, bytes))))?;
             }
             let (mut events, mut last, mut all) = (Vec::new(), None::<Place>, 0);
             for (place, (event, bytes)) in found {

@@ -18,7 +18,7 @@ fn event(number: u8) -> EventDraft {
 }
 
 async fn loaded(engines: &[&MemoryEngine], tip: Option<Place>) -> Spools {
-    let spools = Spools::new(OWNER, engines.iter().map(|engine| engine.log().expect("opens")).collect());
+    let spools = Spools::new(OWNER.0, OWNER.1, engines.iter().map(|engine| engine.log().expect("opens")).collect());
     spools.load(tip).await;
     spools
 }
@@ -68,7 +68,7 @@ async fn two_new_devices_wait_for_the_audit_group_and_one_of_another_node_is_lef
     spools.load(Some(Place { sequence: 7, head: [7; 32] })).await;
     assert_eq!(spools.append(vec![event(1)]).await.expect("takes it")[0].sequence, 8);
 
-    let other = Spools::new((OWNER.0, NodeId(5)), [&first, &second].map(|it| it.log().expect("opens")).into());
+    let other = Spools::new(OWNER.0, NodeId(5), [&first, &second].map(|it| it.log().expect("opens")).into());
     other.load(Some(Place::begin(NodeId(5)))).await;
     assert_eq!(other.append(vec![event(2)]).await, Err(Closed::NoSpool));
     assert_eq!(held(&loaded(&[&first, &second], None).await).await, [1]);

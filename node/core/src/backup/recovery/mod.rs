@@ -72,7 +72,8 @@ impl Recoverer {
         groups: Groups,
         keys: Keys,
         replicas: Replicas,
-        (vault, given): (Option<Arc<dyn Vault>>, stores::Given),
+        vault: Option<Arc<dyn Vault>>,
+        given: stores::Given,
         work: Work,
     ) -> Arc<Self> {
         let (notes, search) = Default::default();

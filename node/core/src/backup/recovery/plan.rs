@@ -71,7 +71,7 @@ impl Wish {
 
 /// Refuses slots whose owner changed after the source was written. `holdings` has the group's slots according to the
 /// source.
-pub(super) fn refuse_moved(holdings: &Holdings, (group, last): (GroupId, u64), newest: &Moved) -> Result<()> {
+pub(super) fn refuse_moved(holdings: &Holdings, group: GroupId, last: u64, newest: &Moved) -> Result<()> {
     let (disputed, what) = (disputed_slots(holdings, (group, last), newest), "use a later backup, or a whole restore");
     match disputed.is_empty() {
         true => Ok(()),
@@ -187,7 +187,7 @@ impl Recoverer {
             true => self.ask(group, source.node, Request::Slots).await?,
             false => newest.clone(),
         };
-        refuse_moved(&self.holdings_with(group.id(), own)?, (group.id(), source.last.index), &newest)
+        refuse_moved(&self.holdings_with(group.id(), own)?, group.id(), source.last.index, &newest)
     }
 
     /// Slot ownership, with one group's state replaced by `moved`.

@@ -86,15 +86,15 @@ impl Recoverer {
             None => moved.clone(),
         };
         let holdings = self.holdings_with(id, moved)?;
-        refuse_moved(&holdings, (id, own.index), &newest)?;
+        refuse_moved(&holdings, id, own.index, &newest)?;
         let slots = owned(&holdings, id);
         if let Some((node, at)) = ahead.filter(|(_, at)| Some(*at) > done.carried && !injected("mirrors-not-carried")) {
             self.note(id, format!("copying the lookouts of entry {} from node {node}", at.index));
-            self.carry_over(group, (node, at), (reseed, slots)).await?;
+            self.carry_over(group, node, at, reseed, slots).await?;
             done.carried = Some(at);
         }
         if let Some(ledger) = &plan.ledger {
-            self.replay(group, (ledger, &survey), (reseed, slots)).await?;
+            self.replay(group, ledger, &survey, reseed, slots).await?;
         }
 
         let (around, start) = (self.surroundings(id, holdings, others).await?, (id, recovery.first));
@@ -124,8 +124,10 @@ impl Recoverer {
     async fn carry_over(
         &self,
         group: &Group,
-        (node, at): (NodeId, Mark),
-        (reseed, slots): (&Arc<Reseed>, SlotSet),
+        node: NodeId,
+        at: Mark,
+        reseed: &Arc<Reseed>,
+        slots: SlotSet,
     ) -> Result<()> {
         let mut next = Some(Vec::new());
         while let Some(from) = next {
@@ -145,8 +147,10 @@ impl Recoverer {
     async fn replay(
         &self,
         group: &Group,
-        (ledger, survey): (&Ledger, &Survey),
-        (reseed, slots): (&Arc<Reseed>, SlotSet),
+        ledger: &Ledger,
+        survey: &Survey,
+        reseed: &Arc<Reseed>,
+        slots: SlotSet,
     ) -> Result<()> {
         let (id, before) = (group.id(), reseed.read(|state| state.ledger_length())?);
         let mut readers = Vec::from_iter(survey.0.iter().filter(|(_, it)| !it.is_port).map(|(node, _)| (*node, None)));

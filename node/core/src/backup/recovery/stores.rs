@@ -81,7 +81,7 @@ fn ledger_length(archive: &Archive, group: GroupId) -> Result<u64> {
 }
 
 /// A backup as the source of a group, if it has one.
-fn source_in(found: &Found, group: GroupId, (node, place): (NodeId, &str)) -> Option<Source> {
+fn source_in(found: &Found, group: GroupId, node: NodeId, place: &str) -> Option<Source> {
     let chain = &found.chain;
     let (state, last, (manifest, newest)) = (chain.state(group)?, chain.parts(group).last()?.end, chain.last()?);
     Some(Source {
@@ -98,8 +98,11 @@ impl Findings {
     fn add(
         &mut self,
         archive: &Archive,
-        (cluster, epoch, group): (ClusterId, Epoch, GroupId),
-        (node, place): (NodeId, &str),
+        cluster: ClusterId,
+        epoch: Epoch,
+        group: GroupId,
+        node: NodeId,
+        place: &str,
     ) -> Result<()> {
         // The newest backup is not always the one that is being extended.
         let mut ranked = Vec::new();
@@ -118,7 +121,7 @@ impl Findings {
                 continue;
             }
             is_ours = true;
-            let Some(source) = source_in(&found, group, (node, place)) else { continue };
+            let Some(source) = source_in(&found, group, node, place) else { continue };
             if self.source.as_ref().is_none_or(|best| best.last < source.last) {
                 self.source = Some(source);
             }
@@ -156,7 +159,7 @@ impl Recoverer {
         self.beside(move || {
             let named = place.map(|place| locations.open(&place)).transpose()?.map(|vault| Archive { vault, ring });
             let Some(archive) = named.or(own) else { return Ok(Vec::new()) };
-            archive.ledger_after((cluster, group), after).map_err(unreadable)
+            archive.ledger_after(cluster, group, after).map_err(unreadable)
         })
         .await
     }
@@ -175,14 +178,14 @@ impl Recoverer {
 
     fn begin_search(&self, of: (GroupId, Vec<String>)) -> Search {
         let (router, ring, work, places) = (self.groups.router(), self.keys.ring(), self.work, of.1.clone());
-        let (wanted, me) = ((router.cluster(), router.epoch(), of.0), router.me());
+        let (cluster, epoch, group, me) = (router.cluster(), router.epoch(), of.0, router.me());
         let locations = self.locations.clone();
         let read = move || -> Result<Findings> {
             let mut findings = Findings::default();
             for named in &places {
                 for place in locations.stores_in(named)? {
                     let archive = Archive { vault: locations.open(&place)?, ring: ring.clone() };
-                    findings.add(&archive, wanted, (me, &place))?;
+                    findings.add(&archive, cluster, epoch, group, me, &place)?;
                 }
             }
             Ok(findings)

@@ -24,7 +24,8 @@ pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
 /// `leads` is by search.
 pub(super) fn denied(
     question: &ScreeningQuery,
-    (sources, views): (&[Source<'_>], &[Views]),
+    sources: &[Source<'_>],
+    views: &[Views],
     leads: &[Leads<'_>],
     until: Instant,
 ) -> storage::Result<Vec<DeniedRecord>> {
@@ -62,7 +63,7 @@ pub(super) fn denied(
                 let Some(withheld) = withheld else { continue };
                 // A record that cannot be decrypted would fail the answer of a caller who sees it.
                 let judged =
-                    withheld.for_the_audit(|record| source.judge.judge(&mut judging, (record, None), source.queued));
+                    withheld.for_the_audit(|record| source.judge.judge(&mut judging, record, None, source.queued));
                 if let Ok(Some(Judged { hit, .. })) = judged
                     && met.insert(hit.id)
                 {

@@ -197,7 +197,8 @@ impl Judge {
     pub(super) fn judge(
         &self,
         judging: &mut Judging<'_>,
-        (record, row): (&StoredRecord, Option<RowMatch<'_>>),
+        record: &StoredRecord,
+        row: Option<RowMatch<'_>>,
         queued: &[RecordId],
     ) -> Result<Option<Judged>, ApiError> {
         let Judging { question, search, place, scorer } = judging;
@@ -210,8 +211,7 @@ impl Judge {
         let is_queued = queued.binary_search(&header.id).is_ok();
         let (listed, mut scored) = self.score(record, row.filter(|_| !is_queued), scorer)?;
         let lookout = listed.lookout();
-        let grade =
-            question.grade_with(search, list, (lookout, &scored), &self.tables, |it| listed.grade(&it, &scored));
+        let grade = question.grade_with(search, list, lookout, &scored, &self.tables, |it| listed.grade(&it, &scored));
         match grade {
             Grade::Hit => {}
             // Ignore a weak match on a number that is only a guessed reading.

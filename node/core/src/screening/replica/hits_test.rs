@@ -267,7 +267,7 @@ impl Ask {
         let (question, (views, sources)) =
             (self.question(visibility.clone()), self.sources(judge, world, Some(index), queued));
         let leads = find_leads(&question, &views, far_off()).expect("answers");
-        Denied::of(denied(&question, (&sources, &views), &leads, far_off()).expect("reads"))
+        Denied::of(denied(&question, &sources, &views, &leads, far_off()).expect("reads"))
     }
 
     /// As in `Replica::ask`, a query without a name uses neither index nor feed.
@@ -334,8 +334,8 @@ fn stored(judge: &Judge, n: u8, content: &Content, marked: &Marked) -> StoredRec
     }));
     let list = SourceList::new("list").expect("a code");
     let source = content.listed.then(|| model::records::record::Source { list, reference: n.to_string() });
-    let by = (marked.level, marked.labels.clone());
-    let draft = judge.records.draft(id(n), &lookout, agency(marked.owner), by, source).expect("seals");
+    let (level, labels) = (marked.level, marked.labels.clone());
+    let draft = judge.records.draft(id(n), &lookout, agency(marked.owner), level, labels, source).expect("seals");
     StoredRecord::created(&draft, Stamp { by: user(marked.creator), at: NOW })
 }
 

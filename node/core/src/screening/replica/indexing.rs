@@ -178,7 +178,7 @@ impl Replica {
             changes.push(self.change(id, &record)?);
         }
         if group.leads() && !group.is_mirror() && due.purge == purged {
-            self.0.sharing.keep((covered, due.upto), &changes);
+            self.0.sharing.keep(covered, due.upto, &changes);
             self.0.stepped.send_replace(());
         }
         self.0.index.take_rows(changes, due.upto).map_err(failed)?;
@@ -204,7 +204,7 @@ impl Replica {
             // A purge waits until the index has reached the state.
             if due.trimmed <= covered
                 && due.purge == self.0.purged.load(Ordering::Acquire)
-                && let Some((rows, upto)) = self.0.sharing.rows_of(shared, (covered, due.applied), next_change)?
+                && let Some((rows, upto)) = self.0.sharing.rows_of(shared, covered, due.applied, next_change)?
             {
                 let more = state.feed(upto, STEP_CHANGES_MAX)?.len() >= STEP_CHANGES_MAX;
                 return Ok((Due { upto, more, ..due }, rows));

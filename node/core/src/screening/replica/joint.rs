@@ -114,7 +114,7 @@ impl Replica {
         for _ in 0..VIEW_ATTEMPTS {
             let views = Vec::from_iter(questions.iter().any(ScreeningQuery::has_name).then(|| self.views()));
             let pass = Pass { groups, questions, until, views, feed_max: usize::MAX };
-            let found = share.read_watch(|state| Failure::split(pass.run((&[0], &[state]), Vec::new())))??;
+            let found = share.read_watch(|state| Failure::split(pass.run(&[0], &[state], Vec::new())))??;
             if !found.positions.is_empty() {
                 return Ok(found);
             }
@@ -139,7 +139,7 @@ impl Pass<'_> {
             skipped[lead.group] = None;
         }
         let opened = Vec::from_iter((0..skipped.len()).filter(|group| skipped[*group].is_none()));
-        let mut found = self.with_states((&opened, &[]), ahead)?;
+        let mut found = self.with_states(&opened, &[], ahead)?;
         for (group, applied) in skipped.into_iter().enumerate() {
             let Some(applied) = applied else { continue };
             self.show_pending(group, 0);
@@ -155,10 +155,10 @@ impl Pass<'_> {
     }
 
     /// Opens the states of the remaining groups, one within the other, and runs.
-    fn with_states(&self, (groups, open): (&[usize], &[State<'_>]), ahead: Vec<Vec<Leads<'_>>>) -> Option<GroupHits> {
-        let Some(next) = groups.get(open.len()) else { return self.run((groups, open), ahead).ok() };
+    fn with_states(&self, groups: &[usize], open: &[State<'_>], ahead: Vec<Vec<Leads<'_>>>) -> Option<GroupHits> {
+        let Some(next) = groups.get(open.len()) else { return self.run(groups, open, ahead).ok() };
         let share = &self.groups[*next].1;
-        share.read_watch(|state| Ok(self.with_states((groups, &[open, &[state]].concat()), ahead))).ok()?
+        share.read_watch(|state| Ok(self.with_states(groups, &[open, &[state]].concat(), ahead))).ok()?
     }
 
     fn show_pending(&self, group: usize, count: usize) {
@@ -191,11 +191,7 @@ impl Pass<'_> {
     }
 
     /// Searches some groups, given in order with their states. `ahead` is empty, or has each query's leads in all groups.
-    fn run(
-        &self,
-        (groups, states): (&[usize], &[State<'_>]),
-        ahead: Vec<Vec<Leads<'_>>>,
-    ) -> Result<GroupHits, Failure> {
+    fn run(&self, groups: &[usize], states: &[State<'_>], ahead: Vec<Vec<Leads<'_>>>) -> Result<GroupHits, Failure> {
         let (mut found, mut ready, mut views) = (GroupHits::default(), Vec::new(), Vec::new());
         let (mut searched, mut ahead) = (Vec::new(), ahead.into_iter());
         for (&group, state) in groups.iter().zip(states) {
@@ -246,7 +242,7 @@ impl Pass<'_> {
         found.answered = (!left_out.is_empty()).then(Instant::now);
         for (question, leads) in left_out {
             let until = self.until.min(Instant::now() + SEARCH_MAX);
-            found.denied.extend(denied(question, (&sources, &views), &leads, until)?);
+            found.denied.extend(denied(question, &sources, &views, &leads, until)?);
         }
         Ok(found)
     }

@@ -33,7 +33,8 @@ impl Replica {
     /// is complete.
     pub fn met_since(
         &self,
-        (routing, share): (&Routing, &Share),
+        routing: &Routing,
+        share: &Share,
         questions: &[ScreeningQuery],
         copied: u64,
         until: Instant,

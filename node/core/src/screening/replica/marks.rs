@@ -19,7 +19,8 @@ impl Judge {
     pub(super) fn mark(
         &self,
         kept: &dyn Kept,
-        (question, query): (&ScreeningQuery, &Query),
+        question: &ScreeningQuery,
+        query: &Query,
         until: Instant,
         hits: &mut [Hit],
     ) -> storage::Result<Result<(), ApiError>> {
@@ -44,7 +45,7 @@ impl Judge {
                 Seen::Nothing => continue,
             };
             let told = !hit.minimal;
-            match marked.and_then(|opened| self.mark_of(&opened.lookout, there, (question, query), told)) {
+            match marked.and_then(|opened| self.mark_of(&opened.lookout, there, question, query, told)) {
                 Ok(mark) => hit.overridden = mark,
                 Err(error) => return Ok(Err(error)),
             }
@@ -57,7 +58,8 @@ impl Judge {
         &self,
         lookout: &Lookout,
         there: Vec<StoredOverride>,
-        (question, query): (&ScreeningQuery, &Query),
+        question: &ScreeningQuery,
+        query: &Query,
         told: bool,
     ) -> Result<Option<Mark>, ApiError> {
         for stored in there {

@@ -118,7 +118,7 @@ impl<'a> Selection<'a> {
             let Some(Reverse((_, place, at))) = scored.pop() else { return Ok(()) };
             let lead = leads[place].shown[at];
             if self.bar.admits(&lead) && !self.judged.contains(&(lead.group, lead.id)) {
-                let rows = self.rows(leads, (place, at), &mut names);
+                let rows = self.rows(leads, place, at, &mut names);
                 self.judge(lead.group, lead.id, rows)?;
             }
         }
@@ -128,7 +128,8 @@ impl<'a> Selection<'a> {
     fn rows<'l>(
         &mut self,
         leads: &[Leads<'l>],
-        (place, at): (usize, usize),
+        place: usize,
+        at: usize,
         names: &mut Names,
     ) -> Vec<(usize, Option<RowMatch<'l>>)> {
         let (Lead { group, id, .. }, calibration) = (leads[place].shown[at], self.question.calibration());
@@ -187,7 +188,7 @@ impl<'a> Selection<'a> {
         self.hidden += usize::from(matches!(seen, Seen::Nothing) && planted(KnownBug::HiddenTakesAPlace));
         for (place, mut row) in searches {
             let mut by_search =
-                |record: &StoredRecord| judge.judge(&mut self.searches[place], (record, row.take()), queued);
+                |record: &StoredRecord| judge.judge(&mut self.searches[place], record, row.take(), queued);
             let judged = match &seen {
                 Seen::Full(record) => by_search(record.get()),
                 Seen::Primary(record) => record.minimal(|record| {
@@ -204,7 +205,7 @@ impl<'a> Selection<'a> {
             };
             let Some(mut judged) = judged? else { continue };
             let query = &question.searches[place].probe.query;
-            judge.mark(*kept, (question, query), self.until, std::slice::from_mut(&mut judged.hit))??;
+            judge.mark(*kept, question, query, self.until, std::slice::from_mut(&mut judged.hit))??;
             // By score, not by rank: a caller may compare the score with a threshold of its own.
             let strength = |hit: &Hit| (priority(hit).0, Reverse(hit.score));
             best = best.filter(|best| strength(&best.hit) <= strength(&judged.hit)).or(Some(judged));

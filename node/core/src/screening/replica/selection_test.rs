@@ -28,8 +28,11 @@ impl Groups {
             let plain = stored(&judge, n, &content, &of_level(AccessLevel::One, &[]));
             let mut lookout = Lookout { action, ..judge.records.open(&plain).expect("opens") };
             lookout.documents.iter_mut().for_each(|it| it.state = is_stolen.then_some(DocumentState::Stolen));
-            let level = (if n % 7 == 0 { AccessLevel::Four } else { AccessLevel::One }, Vec::new());
-            let draft = judge.records.draft(id(n), &lookout, agency("CBP"), level, plain.header.source).expect("seals");
+            let level = if n % 7 == 0 { AccessLevel::Four } else { AccessLevel::One };
+            let draft = judge
+                .records
+                .draft(id(n), &lookout, agency("CBP"), level, Vec::new(), plain.header.source)
+                .expect("seals");
             let mut record = StoredRecord::created(&draft, plain.header.created);
             record.header.life.primary.as_mut().expect("a lookout").stage =
                 if is_off { Stage::Expired } else { Stage::Approved };

@@ -64,7 +64,7 @@ impl Sharing {
     }
 
     /// Keeps a step of the leader's indexer, unless it is too small to be asked for and continues no other.
-    pub fn keep(&self, (after, upto): (u64, u64), changes: &[RowChange]) {
+    pub fn keep(&self, after: u64, upto: u64, changes: &[RowChange]) {
         if changes.len() < CHANGES_MIN && self.kept().is_empty() {
             return;
         }
@@ -80,7 +80,8 @@ impl Sharing {
     pub fn rows_of(
         &self,
         steps: &[IndexStep],
-        (covered, applied): (u64, u64),
+        covered: u64,
+        applied: u64,
         next_change: impl Fn(u64) -> storage::Result<Option<u64>>,
     ) -> storage::Result<Option<(Vec<RowChange>, u64)>> {
         let (mut changes, mut upto) = (Vec::new(), covered);
@@ -170,7 +171,7 @@ mod tests {
         // Entry 6 changes nothing, and no step has entries 2 and 9.
         let next_change = |after: u64| Ok((after + 1..=12).find(|index| *index != 6));
         let used = |covered, applied| {
-            let found = sharing.rows_of(&steps, (covered, applied), next_change).expect("reads");
+            let found = sharing.rows_of(&steps, covered, applied, next_change).expect("reads");
             found.map(|(rows, upto)| (rows.len() / CHANGES_MIN, upto))
         };
         assert_eq!([used(2, 20), used(4, 7), used(5, 8), used(10, 12)], [(2, 8), (1, 5), (1, 8), (1, 12)].map(Some));
@@ -180,7 +181,7 @@ mod tests {
     #[test]
     fn a_purge_drops_the_kept_steps() {
         let sharing = Sharing::default();
-        sharing.keep((1, 2), &changes());
+        sharing.keep(1, 2, &changes());
         sharing.expire(false);
         assert_eq!(sharing.kept().len(), 1);
         sharing.expire(true);

@@ -123,7 +123,7 @@ impl Replica {
             }
             (rows, due.upto)
         } else {
-            match self.difference(next, (covered, reaches), stopping)? {
+            match self.difference(next, covered, reaches, stopping)? {
                 Difference::Rows(rows, upto) => (rows, upto),
                 Difference::Unknown => {
                     if let Some(upto) = self.rebuild(Some(next), stopping)? {
@@ -150,7 +150,8 @@ impl Replica {
     fn difference(
         &self,
         next: &NextCopy,
-        (covered, reaches): (u64, u64),
+        covered: u64,
+        reaches: u64,
         stopping: &CancellationToken,
     ) -> Result<Difference, ApiError> {
         if covered == 0 {

@@ -100,7 +100,7 @@ impl Dispositions {
         }
         marked.terms.push(ReviewMark::new(before.port.clone(), (id, header.version + 1), advice).term());
         self.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
-        let draft = self.records.crossing_body_draft((crossed, id), &after.crossing, header.owner.clone(), after)?;
+        let draft = self.records.crossing_body_draft(crossed, id, &after.crossing, header.owner.clone(), after)?;
         let command = Command::Later(Later::CorrectCrossing(CorrectCrossing {
             crossing: Draft { source: header.source.clone(), ..draft },
             expected_version: header.version,

@@ -84,7 +84,8 @@ impl Shown {
     /// An answer about a lookout, with its event.
     pub fn answer<T: Answer>(
         self,
-        (call, admitted): (Call, &Admitted),
+        call: Call,
+        admitted: &Admitted,
         lookout: Option<RecordId>,
         body: T,
     ) -> Unreleased<T> {

@@ -42,7 +42,8 @@ fn subjects(lookout: &Lookout) -> Vec<Subject> {
 pub(super) async fn visits(
     inquiries: &InquiryService,
     reader: &Admitted,
-    (id, versions): (Option<RecordId>, &[&Lookout]),
+    id: Option<RecordId>,
+    versions: &[&Lookout],
     from: UnixMillis,
     gaps: &mut Gaps,
 ) -> Result<Vec<Visit>, ApiError> {
@@ -66,7 +67,7 @@ pub(super) async fn visits(
         }
         visits.extend(party.into_iter().filter(|visit| !visit.is_empty()));
     }
-    let ids = crossing_ids(inquiries, reader, (versions, from), &inspected, gaps).await?;
+    let ids = crossing_ids(inquiries, reader, versions, from, &inspected, gaps).await?;
     let crossings = inquiries.history.crossings_by_id(reader, &ids).await?;
 
     for seen in crossings {
@@ -87,7 +88,8 @@ pub(super) async fn visits(
 async fn crossing_ids(
     inquiries: &InquiryService,
     reader: &Admitted,
-    (versions, from): (&[&Lookout], UnixMillis),
+    versions: &[&Lookout],
+    from: UnixMillis,
     except: &BTreeSet<RequestId>,
     gaps: &mut Gaps,
 ) -> Result<Vec<RecordId>, ApiError> {

@@ -68,9 +68,9 @@ fn traveller_of(person: Option<Person>, at: UnixMillis) -> message::LookoutTrave
 impl Search {
     async fn run(self, page: Page) -> Result<(message::LookoutEncountersResponse, Shown), ApiError> {
         let (mut gaps, mut shown, mut rows) = (Gaps::default(), Shown::default(), Vec::new());
-        let (inquiries, about) = (&self.inquiries, (self.id, &self.lookout));
+        let inquiries = &self.inquiries;
         let visits = self.visits(&mut gaps).await?;
-        for seen in listings::inspections(inquiries, &self.viewer, about, &mut gaps).await? {
+        for seen in listings::inspections(inquiries, &self.viewer, self.id, &self.lookout, &mut gaps).await? {
             if !seen.inspection().is_some_and(|it| visits.iter().any(|(visit, _)| visit.is_in(&it.crossing))) {
                 let place = position(0, seen.header.created.at, seen.header.id.0, 0);
                 rows.push((place, Source::Secondary(Box::new(seen))));
@@ -79,7 +79,7 @@ impl Search {
         for (visit, causes) in visits {
             rows.push((visit.position(0), Source::Lane(Box::new(visit), causes)));
         }
-        for (entry, causes) in listings::passengers(inquiries, &self.viewer, about, &mut gaps).await? {
+        for (entry, causes) in listings::passengers(inquiries, &self.viewer, self.id, &self.lookout, &mut gaps).await? {
             let place = position(0, entry.header.created.at, entry.header.id.0, 0);
             rows.push((place, Source::Manifest(Box::new(entry), causes)));
         }
@@ -189,6 +189,6 @@ impl LookoutService {
             Search { inquiries, viewer, historian, id, lookout, created }.run(page)
         };
         let (body, shown) = self.inquiries.aside(admitted, run).await?;
-        self.requests.release(admitted, shown.answer((ENCOUNTERS, admitted), Some(id), body)).await
+        self.requests.release(admitted, shown.answer(ENCOUNTERS, admitted, Some(id), body)).await
     }
 }

@@ -69,7 +69,7 @@ impl<'a> OnPrimary<'a> {
             return None;
         }
         let mut scored = score(&search.query, &search.prepared, lookout, prepared, tables);
-        let is_possible = match question.grade(search, self.list, (lookout, prepared), &scored, tables) {
+        let is_possible = match question.grade(search, self.list, lookout, prepared, &scored, tables) {
             Grade::Hit => false,
             Grade::Possible(doubt) if search.query.name.is_some() || search.probe.query == question.query => {
                 doubt.apply(&mut scored);

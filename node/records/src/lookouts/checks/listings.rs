@@ -37,7 +37,8 @@ fn keys(lookout: &Lookout) -> Vec<CaseKey> {
 pub(super) async fn inspections(
     inquiries: &InquiryService,
     viewer: &Admitted,
-    (id, lookout): (RecordId, &Lookout),
+    id: RecordId,
+    lookout: &Lookout,
     gaps: &mut Gaps,
 ) -> Result<Vec<SeenCase>, ApiError> {
     let keys = keys(lookout);
@@ -63,7 +64,8 @@ pub(super) async fn inspections(
 pub(super) async fn passengers(
     inquiries: &InquiryService,
     viewer: &Admitted,
-    (id, lookout): (RecordId, &Lookout),
+    id: RecordId,
+    lookout: &Lookout,
     gaps: &mut Gaps,
 ) -> Result<Vec<(Opened<Passenger>, BTreeSet<Cause>)>, ApiError> {
     let manifests = &inquiries.manifests;

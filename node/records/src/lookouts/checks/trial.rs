@@ -117,12 +117,13 @@ impl Change {
         self,
         inquiries: InquiryService,
         reader: Admitted,
-        (from, page): (UnixMillis, Page),
+        from: UnixMillis,
+        page: Page,
     ) -> Result<(message::LookoutTrialResponse, Shown), ApiError> {
         let (mut gaps, mut shown) = (Gaps::default(), Shown::default());
         let versions = Vec::from_iter(self.before.iter().chain(&self.after));
         let id = self.stored.as_ref().map(|header| header.id);
-        let visits = candidates::visits(&inquiries, &reader, (id, versions.as_slice()), from, &mut gaps).await?;
+        let visits = candidates::visits(&inquiries, &reader, id, versions.as_slice(), from, &mut gaps).await?;
         let mut body = message::LookoutTrialResponse {
             baseline: self.baseline.to_string(),
             version: self.stored.as_ref().map_or(0, |header| header.version),
@@ -185,9 +186,9 @@ impl LookoutService {
         // Counts that lack a records group would mislead, so the call fails without one.
         self.shards.current(admitted).await?;
         let (id, from) = (change.stored.as_ref().map(|it| it.id), admitted.at.before(u64::from(days) * DAY_MS));
-        let run = move |inquiries: InquiryService, reader: Admitted| change.run(inquiries, reader, (from, page));
+        let run = move |inquiries: InquiryService, reader: Admitted| change.run(inquiries, reader, from, page);
         let (body, shown) = self.inquiries.aside(admitted, run).await?;
-        self.requests.release(admitted, shown.answer((call, admitted), id, body)).await
+        self.requests.release(admitted, shown.answer(call, admitted, id, body)).await
     }
 
     async fn change_of_stored(

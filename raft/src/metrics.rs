@@ -7,7 +7,7 @@ use std::time::Duration;
 use prometheus::core::Collector;
 use prometheus::proto::MetricFamily;
 use prometheus::{
-    GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
+    Gauge, GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
 };
 
 use crate::group::{Group, Role, Status};
@@ -37,6 +37,42 @@ impl Registry {
         self.series.register(metric)
     }
 
+    /// Registers a metric and returns it. The methods below do so for the common kinds.
+    #[doc(hidden)]
+    pub fn add<M: Collector + Clone + 'static>(&self, metric: M) -> prometheus::Result<M> {
+        self.register(Box::new(metric.clone())).map(|()| metric)
+    }
+
+    #[doc(hidden)]
+    pub fn counter(&self, name: &str, help: &str) -> prometheus::Result<IntCounter> {
+        self.add(IntCounter::new(name, help)?)
+    }
+
+    #[doc(hidden)]
+    pub fn counter_vec(&self, name: &str, help: &str, labels: &[&str]) -> prometheus::Result<IntCounterVec> {
+        self.add(IntCounterVec::new(Opts::new(name, help), labels)?)
+    }
+
+    #[doc(hidden)]
+    pub fn gauge(&self, name: &str, help: &str) -> prometheus::Result<IntGauge> {
+        self.add(IntGauge::new(name, help)?)
+    }
+
+    #[doc(hidden)]
+    pub fn gauge_vec(&self, name: &str, help: &str, labels: &[&str]) -> prometheus::Result<IntGaugeVec> {
+        self.add(IntGaugeVec::new(Opts::new(name, help), labels)?)
+    }
+
+    #[doc(hidden)]
+    pub fn float_gauge(&self, name: &str, help: &str) -> prometheus::Result<Gauge> {
+        self.add(Gauge::new(name, help)?)
+    }
+
+    #[doc(hidden)]
+    pub fn histogram(&self, name: &str, help: &str, buckets: &[f64]) -> prometheus::Result<Histogram> {
+        self.add(Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets.to_vec()))?)
+    }
+
     /// The current values of the metrics that have series.
     pub fn gather(&self) -> Vec<MetricFamily> {
         self.series.gather()
@@ -62,21 +98,13 @@ pub struct LogMetrics {
 impl LogMetrics {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options = HistogramOpts::new("portcullis_log_sync_seconds", "Time of one fdatasync of the log.");
-        let metrics = Self {
-            seconds: Histogram::with_opts(options.buckets(SECONDS.to_vec()))?,
-            syncs: IntCounter::new("portcullis_log_syncs_total", "Syncs of the log.")?,
-            covered: IntCounter::new(
-                "portcullis_log_sync_waiters_total",
-                "Appends and votes that syncs made durable.",
-            )?,
-            queue: IntGauge::new("portcullis_log_sync_queue", "Appends and votes that wait for a sync.")?,
-        };
-        registry.register(Box::new(metrics.queue.clone()))?;
-        registry.register(Box::new(metrics.seconds.clone()))?;
-        registry.register(Box::new(metrics.syncs.clone()))?;
-        registry.register(Box::new(metrics.covered.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            seconds: registry.histogram("portcullis_log_sync_seconds", "Time of one fdatasync of the log.", SECONDS)?,
+            syncs: registry.counter("portcullis_log_syncs_total", "Syncs of the log.")?,
+            covered: registry
+                .counter("portcullis_log_sync_waiters_total", "Appends and votes that syncs made durable.")?,
+            queue: registry.gauge("portcullis_log_sync_queue", "Appends and votes that wait for a sync.")?,
+        })
     }
 
     /// Records a sync that made this many waiting writes durable.
@@ -96,13 +124,8 @@ pub struct PeerMetrics {
 impl PeerMetrics {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options = Opts::new(
-            "portcullis_peer_calls_total",
-            "Calls to other nodes: `append` (entries), `heartbeat`, `propose`, `read_index`, `vote` and others; `ok` or `failed`.",
-        );
-        let metrics = Self { calls: IntCounterVec::new(options, &["call", "outcome"])? };
-        registry.register(Box::new(metrics.calls.clone()))?;
-        Ok(metrics)
+        let help = "Calls to other nodes: `append` (entries), `heartbeat`, `propose`, `read_index`, `vote` and others; `ok` or `failed`.";
+        Ok(Self { calls: registry.counter_vec("portcullis_peer_calls_total", help, &["call", "outcome"])? })
     }
 
     /// Records a finished call.
@@ -143,83 +166,54 @@ pub struct GroupMetrics {
 
 impl GroupMetrics {
     /// Registers the metrics.
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str, labels: &[&str]| IntGaugeVec::new(Opts::new(name, help), labels);
-        let counter = |name: &str, help: &str| IntCounterVec::new(Opts::new(name, help), &["group"]);
-        let options = HistogramOpts::new("portcullis_group_apply_seconds", "Time to apply one batch of entries.");
-        let metrics = Self {
-            apply_seconds: HistogramVec::new(options.buckets(SECONDS.to_vec()), &["group"])?,
-            applied_entries: counter("portcullis_group_applied_entries_total", "Log entries applied.")?,
-            delivered: counter("portcullis_group_outbox_delivered_total", "Outbox messages delivered to their group.")?,
-            undelivered: counter(
-                "portcullis_group_outbox_failures_total",
-                "Deliveries that failed and are tried again.",
-            )?,
-            snapshots: counter("portcullis_group_snapshots_total", "Snapshots taken.")?,
-            repairs: IntCounterVec::new(
-                Opts::new(
-                    "portcullis_store_repairs_total",
-                    "Damaged stores that this node began to rebuild: `state`, `mirror` or `index`.",
-                ),
-                &["group", "store"],
-            )?,
-            unsigned: IntCounter::new(
-                "portcullis_signatures_refused_total",
-                "Privilege-granting entries rejected for lacking the grantor's signature; must stay 0.",
-            )?,
-            event_entries: IntCounter::new(
-                "portcullis_audit_entries_total",
-                "Log entries carrying response audit events, counted on the proposing node; sum over all nodes.",
-            )?,
-            leader: gauge("portcullis_group_leader", "1 if this node leads the group.", &["group"])?,
-            role: gauge("portcullis_group_role", "1 for this replica's role in the group.", &["group", "role"])?,
-            age: GaugeVec::new(
+        Ok(Self {
+            apply_seconds: registry.add(HistogramVec::new(
+                HistogramOpts::new("portcullis_group_apply_seconds", "Time to apply one batch of entries.")
+                    .buckets(SECONDS.to_vec()),
+                &["group"],
+            )?)?,
+            applied_entries: registry.counter_vec("portcullis_group_applied_entries_total",
+                "Log entries applied.", &["group"])?,
+            delivered: registry.counter_vec("portcullis_group_outbox_delivered_total",
+                "Outbox messages delivered to their group.", &["group"])?,
+            undelivered: registry.counter_vec("portcullis_group_outbox_failures_total",
+                "Deliveries that failed and are tried again.", &["group"])?,
+            snapshots: registry.counter_vec("portcullis_group_snapshots_total", "Snapshots taken.", &["group"])?,
+            repairs: registry.counter_vec("portcullis_store_repairs_total",
+                "Damaged stores that this node began to rebuild: `state`, `mirror` or `index`.", &["group", "store"])?,
+            unsigned: registry.counter("portcullis_signatures_refused_total",
+                "Privilege-granting entries rejected for lacking the grantor's signature; must stay 0.")?,
+            event_entries: registry.counter("portcullis_audit_entries_total",
+                "Log entries carrying response audit events, counted on the proposing node; sum over all nodes.")?,
+            leader: registry.gauge_vec("portcullis_group_leader", "1 if this node leads the group.", &["group"])?,
+            role: registry.gauge_vec("portcullis_group_role",
+                "1 for this replica's role in the group.", &["group", "role"])?,
+            age: registry.add(GaugeVec::new(
                 Opts::new(
                     "portcullis_group_copy_age_seconds",
                     "Upper bound on replica staleness; -1 if it has never been up to date.",
                 ),
                 &["group"],
-            )?,
-            proposals: gauge("portcullis_group_proposals", "Proposals pending on this node.", &["group"])?,
-            reads: gauge("portcullis_group_reads", "Linearizable reads waiting for leader confirmation.", &["group"])?,
-            outbox: gauge(
-                "portcullis_group_outbox_messages",
-                "Outbox messages pending on this leader, capped at 10,000.",
-                &["group"],
-            )?,
-            applied: gauge("portcullis_group_applied_index", "Last log entry applied.", &["group"])?,
-            last_log: gauge("portcullis_group_last_log_index", "Last log entry stored.", &["group"])?,
-            lag: gauge(
-                "portcullis_group_lag_entries",
-                "Entries committed in the cluster and not applied here.",
-                &["group"],
-            )?,
-            stored: gauge(
-                "portcullis_group_stored_bytes",
+            )?)?,
+            proposals: registry.gauge_vec("portcullis_group_proposals", "Proposals pending on this node.", &["group"])?,
+            reads: registry.gauge_vec("portcullis_group_reads",
+                "Linearizable reads waiting for leader confirmation.", &["group"])?,
+            outbox: registry.gauge_vec("portcullis_group_outbox_messages",
+                "Outbox messages pending on this leader, capped at 10,000.", &["group"])?,
+            applied: registry.gauge_vec("portcullis_group_applied_index", "Last log entry applied.", &["group"])?,
+            last_log: registry.gauge_vec("portcullis_group_last_log_index", "Last log entry stored.", &["group"])?,
+            lag: registry.gauge_vec("portcullis_group_lag_entries",
+                "Entries committed in the cluster and not applied here.", &["group"])?,
+            stored: registry.gauge_vec("portcullis_group_stored_bytes",
                 "Size of this node's replica or mirror of the group, without the log and the search index.",
-                &["group", "copy"],
-            )?,
-            has_replica: gauge("portcullis_group_has_replica", "1 for a replica, 0 for a mirror.", &["group"])?,
-            leader_known: gauge(
-                "portcullis_group_has_leader",
-                "1 if the group's leader is known and was in contact within 5 s.",
-                &["group"],
-            )?,
-        };
-        let gauges = [&metrics.leader, &metrics.role, &metrics.applied, &metrics.last_log, &metrics.lag];
-        let more = [&metrics.stored, &metrics.leader_known, &metrics.proposals, &metrics.reads, &metrics.outbox];
-        for vec in gauges.into_iter().chain(more).chain([&metrics.has_replica]) {
-            registry.register(Box::new(vec.clone()))?;
-        }
-        for vec in [&metrics.applied_entries, &metrics.delivered, &metrics.undelivered, &metrics.snapshots] {
-            registry.register(Box::new(vec.clone()))?;
-        }
-        registry.register(Box::new(metrics.repairs.clone()))?;
-        registry.register(Box::new(metrics.unsigned.clone()))?;
-        registry.register(Box::new(metrics.event_entries.clone()))?;
-        registry.register(Box::new(metrics.age.clone()))?;
-        registry.register(Box::new(metrics.apply_seconds.clone()))?;
-        Ok(metrics)
+                &["group", "copy"])?,
+            has_replica: registry.gauge_vec("portcullis_group_has_replica",
+                "1 for a replica, 0 for a mirror.", &["group"])?,
+            leader_known: registry.gauge_vec("portcullis_group_has_leader",
+                "1 if the group's leader is known and was in contact within 5 s.", &["group"])?,
+        })
     }
 
     /// A group's metrics for applied entries and apply time.

@@ -14,7 +14,7 @@ use model::base::known_bugs::{KnownBug, planted};
 use model::base::time::{Entropy, UnixMillis};
 use model::cluster::island::Mode;
 use model::crypto::sha::sha256;
-use prometheus::{Histogram, HistogramOpts, IntCounter, IntGauge};
+use prometheus::{Histogram, IntCounter, IntGauge};
 use raft::groups::Groups;
 use raft::metrics::{Registry, SECONDS};
 use tokio::time::Instant;
@@ -73,25 +73,16 @@ pub struct AuditMetrics {
 }
 
 impl AuditMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options = HistogramOpts::new(
-            "portcullis_audit_release_seconds",
-            "Time a response waits for its audit event to become durable.",
-        );
-        let metrics = Self {
-            queue: IntGauge::new("portcullis_audit_queue", "Events waiting to be appended to the audit log.")?,
-            events: IntCounter::new("portcullis_audit_events_total", "Response audit events made durable.")?,
-            diverted: IntCounter::new(
-                "portcullis_audit_diverted_total",
-                "Events sent to another audit group because this node's group was unavailable or refused them.",
-            )?,
-            seconds: Histogram::with_opts(options.buckets(SECONDS.to_vec()))?,
-        };
-        registry.register(Box::new(metrics.queue.clone()))?;
-        registry.register(Box::new(metrics.events.clone()))?;
-        registry.register(Box::new(metrics.diverted.clone()))?;
-        registry.register(Box::new(metrics.seconds.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            queue: registry.gauge("portcullis_audit_queue", "Events waiting to be appended to the audit log.")?,
+            events: registry.counter("portcullis_audit_events_total", "Response audit events made durable.")?,
+            diverted: registry.counter("portcullis_audit_diverted_total",
+                "Events sent to another audit group because this node's group was unavailable or refused them.")?,
+            seconds: registry.histogram("portcullis_audit_release_seconds",
+                "Time a response waits for its audit event to become durable.", SECONDS)?,
+        })
     }
 }
 

@@ -19,7 +19,7 @@ use model::audit::trust::{Trust, Witness};
 use model::audit::witness::AddCheckpoint;
 use model::command::Command;
 use model::command::publish::Publish;
-use prometheus::{IntCounterVec, IntGauge, IntGaugeVec, Opts};
+use prometheus::{IntCounterVec, IntGauge, IntGaugeVec};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::metrics::Registry;
@@ -59,27 +59,23 @@ struct GroupMetrics {
 }
 
 impl PublishMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str, labels: &[&str]| {
-            let gauge = IntGaugeVec::new(Opts::new(name, help), labels)?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
-        let published = "Tree size of the latest signed audit checkpoint on this node.";
-        let witnessed = "Tree size of the latest cosigned audit checkpoint on this node.";
-        let split = "1 if audit log replicas have no common history; the log then stops growing.";
-        let failed = "Checkpoints not signed or not cosigned, by reason.";
-        let unpublished = "1 for the reason checkpoint publication is blocked; reported by the audit leader.";
-        let away = "Witnesses that did not cosign when this leader last asked.";
-        let failed = IntCounterVec::new(Opts::new("portcullis_audit_publish_failures_total", failed), &["reason"])?;
-        registry.register(Box::new(failed.clone()))?;
         Ok(Self {
             archive: ArchiveMetrics::new(registry)?,
-            unpublished: gauge("portcullis_audit_unpublished", unpublished, &["group", "reason"])?,
-            away: gauge("portcullis_audit_witnesses_away", away, &["group"])?,
-            published: gauge("portcullis_audit_published_leaves", published, &["group"])?,
-            witnessed: gauge("portcullis_audit_witnessed_leaves", witnessed, &["group"])?,
-            split: gauge("portcullis_audit_split", split, &["group"])?,
-            failed,
+            unpublished: registry.gauge_vec("portcullis_audit_unpublished",
+                "1 for the reason checkpoint publication is blocked; reported by the audit leader.",
+                &["group", "reason"])?,
+            away: registry.gauge_vec("portcullis_audit_witnesses_away",
+                "Witnesses that did not cosign when this leader last asked.", &["group"])?,
+            published: registry.gauge_vec("portcullis_audit_published_leaves",
+                "Tree size of the latest signed audit checkpoint on this node.", &["group"])?,
+            witnessed: registry.gauge_vec("portcullis_audit_witnessed_leaves",
+                "Tree size of the latest cosigned audit checkpoint on this node.", &["group"])?,
+            split: registry.gauge_vec("portcullis_audit_split",
+                "1 if audit log replicas have no common history; the log then stops growing.", &["group"])?,
+            failed: registry.counter_vec("portcullis_audit_publish_failures_total",
+                "Checkpoints not signed or not cosigned, by reason.", &["reason"])?,
         })
     }
 

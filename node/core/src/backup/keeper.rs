@@ -40,24 +40,16 @@ pub struct BackupMetrics {
 }
 
 impl BackupMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> std::result::Result<Self, prometheus::Error> {
-        let metrics = Self {
-            begun: Gauge::new(
-                "portcullis_backup_base_timestamp_seconds",
-                "Start time of the latest state backup; 0 before the first.",
-            )?,
-            complete: Gauge::new(
-                "portcullis_backup_timestamp_seconds",
-                "Time up to which all acknowledged writes to this node's groups are backed up.",
-            )?,
-            failures: IntCounter::new("portcullis_backup_failures_total", "Failed backup attempts.")?,
-            written: IntCounter::new("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
-        };
-        registry.register(Box::new(metrics.begun.clone()))?;
-        registry.register(Box::new(metrics.complete.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        registry.register(Box::new(metrics.written.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            begun: registry.float_gauge("portcullis_backup_base_timestamp_seconds",
+                "Start time of the latest state backup; 0 before the first.")?,
+            complete: registry.float_gauge("portcullis_backup_timestamp_seconds",
+                "Time up to which all acknowledged writes to this node's groups are backed up.")?,
+            failures: registry.counter("portcullis_backup_failures_total", "Failed backup attempts.")?,
+            written: registry.counter("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
+        })
     }
 }
 

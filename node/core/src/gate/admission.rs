@@ -16,7 +16,7 @@ use model::base::limits::{
 };
 use model::base::time::{Clock, Entropy};
 use model::command::envelope::Caller;
-use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts};
+use prometheus::{IntCounter, IntCounterVec, IntGauge};
 use proto::transport::Remote;
 use raft::metrics::Registry;
 use tokio::sync::Semaphore;
@@ -70,31 +70,19 @@ pub struct AdmissionMetrics {
 }
 
 impl AdmissionMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let refused = Opts::new(
-            "portcullis_admission_refused_total",
-            "Requests rejected with a retry delay, by limit: user `rate`, `agency` rate, concurrency \
-             (`place`), `streams` or `passwords`.",
-        );
-        let metrics = Self {
+        Ok(Self {
             permits: PermitMetrics::new(registry)?,
-            refused: IntCounterVec::new(refused, &["priority", "why"])?,
-            paused: IntGauge::new("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
-            braked: IntCounter::new(
-                "portcullis_flood_pauses_total",
-                "Pauses in reading from clients that ignore rate limits.",
-            )?,
-            streams: IntGauge::new(
-                "portcullis_admission_streams",
-                "Open batch and import streams; at most 128, and 8 per user.",
-            )?,
-        };
-        for gauge in [&metrics.paused, &metrics.streams] {
-            registry.register(Box::new(gauge.clone()))?;
-        }
-        registry.register(Box::new(metrics.refused.clone()))?;
-        registry.register(Box::new(metrics.braked.clone()))?;
-        Ok(metrics)
+            refused: registry.counter_vec("portcullis_admission_refused_total",
+                "Requests rejected with a retry delay, by limit: user `rate`, `agency` rate, concurrency \
+             (`place`), `streams` or `passwords`.", &["priority", "why"])?,
+            paused: registry.gauge("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
+            braked: registry.counter("portcullis_flood_pauses_total",
+                "Pauses in reading from clients that ignore rate limits.")?,
+            streams: registry.gauge("portcullis_admission_streams",
+                "Open batch and import streams; at most 128, and 8 per user.")?,
+        })
     }
 }
 

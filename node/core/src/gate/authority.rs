@@ -25,7 +25,7 @@ use model::base::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
 use model::base::time::UnixMillis;
 use model::command::envelope::{Caller, Decision};
 use model::storage::tables::API_KEYS;
-use prometheus::{IntCounter, IntCounterVec, Opts};
+use prometheus::{IntCounter, IntCounterVec};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::metrics::Registry;
@@ -81,17 +81,15 @@ pub struct AccessMetrics {
 }
 
 impl AccessMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let denied = Opts::new("portcullis_denied_total", "Requests denied by access control, by rule code.");
-        let errors = "Requests denied because policy evaluation failed; indicates a policy or software bug.";
-        let metrics = Self {
-            denied: IntCounterVec::new(denied, &["code"])?,
-            errors: IntCounter::new("portcullis_policy_errors_total", errors)?,
+        Ok(Self {
+            denied: registry.counter_vec("portcullis_denied_total",
+                "Requests denied by access control, by rule code.", &["code"])?,
+            errors: registry.counter("portcullis_policy_errors_total",
+                "Requests denied because policy evaluation failed; indicates a policy or software bug.")?,
             looks: SecondLooks::new(registry)?,
-        };
-        registry.register(Box::new(metrics.denied.clone()))?;
-        registry.register(Box::new(metrics.errors.clone()))?;
-        Ok(metrics)
+        })
     }
 }
 

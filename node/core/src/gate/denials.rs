@@ -40,15 +40,13 @@ pub struct DenialMetrics {
 }
 
 impl DenialMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let lost = "Denials that did not reach the directory, and so did not count against their account.";
-        let metrics = Self {
-            waiting: IntGauge::new("portcullis_denials_queue", "Denials waiting to be recorded in the directory.")?,
-            lost: IntCounter::new("portcullis_denials_lost_total", lost)?,
-        };
-        registry.register(Box::new(metrics.waiting.clone()))?;
-        registry.register(Box::new(metrics.lost.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            waiting: registry.gauge("portcullis_denials_queue", "Denials waiting to be recorded in the directory.")?,
+            lost: registry.counter("portcullis_denials_lost_total",
+                "Denials that did not reach the directory, and so did not count against their account.")?,
+        })
     }
 }
 

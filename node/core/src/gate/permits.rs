@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use model::access::admission::{Entry, Limit, Line, Nanos, Priority};
-use prometheus::{Gauge, IntGauge, IntGaugeVec, Opts};
+use prometheus::{Gauge, IntGauge};
 use raft::metrics::Registry;
 use tokio::runtime::Handle;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
@@ -32,13 +32,13 @@ pub(super) struct PermitMetrics {
 }
 
 impl PermitMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let by_priority = |name: &str, help: &str| -> prometheus::Result<ByPriority> {
-            let gauges = IntGaugeVec::new(Opts::new(name, help), &["priority"])?;
-            registry.register(Box::new(gauges.clone()))?;
+            let gauges = registry.gauge_vec(name, help, &["priority"])?;
             Ok(Priority::ALL.map(|priority| gauges.with_label_values(&[priority.code()])))
         };
-        let metrics = Self {
+        Ok(Self {
             waiting: by_priority(
                 "portcullis_admission_waiting",
                 "Requests waiting for a concurrency permit; at most 1,024 per priority.",
@@ -48,18 +48,11 @@ impl PermitMetrics {
                 "portcullis_admission_parked",
                 "Requests that have released their permit while they wait for a quorum.",
             )?,
-            places: IntGauge::new(
-                "portcullis_admission_places",
-                "Current concurrency limit for queries, reads and batches.",
-            )?,
-            pause: Gauge::new(
-                "portcullis_admission_pause_seconds",
-                "Delay in seconds between subject queries, reads or batch rows to protect lane latency; at most 0.125.",
-            )?,
-        };
-        registry.register(Box::new(metrics.places.clone()))?;
-        registry.register(Box::new(metrics.pause.clone()))?;
-        Ok(metrics)
+            places: registry.gauge("portcullis_admission_places",
+                "Current concurrency limit for queries, reads and batches.")?,
+            pause: registry.float_gauge("portcullis_admission_pause_seconds",
+                "Delay in seconds between subject queries, reads or batch rows to protect lane latency; at most 0.125.")?,
+        })
     }
 }
 

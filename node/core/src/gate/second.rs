@@ -25,17 +25,15 @@ pub struct SecondLooks {
 }
 
 impl SecondLooks {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let taken = "Records checked against both labels and access policies.";
-        let differ = "Records on which labels and access policies disagreed; must stay 0.";
-        let metrics = Self {
+        Ok(Self {
             looks: Arc::default(),
-            taken: IntCounter::new("portcullis_second_looks_total", taken)?,
-            differ: IntCounter::new("portcullis_second_looks_differ_total", differ)?,
-        };
-        registry.register(Box::new(metrics.taken.clone()))?;
-        registry.register(Box::new(metrics.differ.clone()))?;
-        Ok(metrics)
+            taken: registry.counter("portcullis_second_looks_total",
+                "Records checked against both labels and access policies.")?,
+            differ: registry.counter("portcullis_second_looks_differ_total",
+                "Records on which labels and access policies disagreed; must stay 0.")?,
+        })
     }
 
     fn is_due(&self) -> bool {

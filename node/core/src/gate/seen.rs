@@ -28,8 +28,7 @@ pub struct Seen {
 
 impl Seen {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = IntGauge::new("portcullis_seen_queue", "Sessions with activity waiting to be recorded.")?;
-        registry.register(Box::new(gauge.clone()))?;
+        let gauge = registry.gauge("portcullis_seen_queue", "Sessions with activity waiting to be recorded.")?;
         Ok(Self { waiting: Arc::default(), gauge })
     }
 

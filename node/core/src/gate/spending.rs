@@ -23,7 +23,7 @@ use model::base::limits::{
 use model::base::time::UnixMillis;
 use model::command::people::shown::{RecordShown, Told};
 use model::command::{Command, Counted, Outcome};
-use prometheus::{IntCounterVec, IntGauge, Opts};
+use prometheus::{IntCounterVec, IntGauge};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::metrics::Registry;
@@ -70,21 +70,19 @@ pub struct SpendingMetrics {
 }
 
 impl SpendingMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let spent = "Daily record quotas exhausted on this node; each raises an alarm and an audit event.";
-        let refused = "Responses refused (`desk`), reduced (`lane`) or throttled (`vetting`) because a daily record quota \
-             was exhausted.";
-        let waiting = "Responses whose quota usage is waiting to be recorded in the directory.";
         let metrics = Self {
-            waiting: IntGauge::new("portcullis_shown_queue", waiting)?,
-            spent: IntCounterVec::new(Opts::new("portcullis_budgets_spent_total", spent), &["way"])?,
-            refused: IntCounterVec::new(Opts::new("portcullis_budget_refused_total", refused), &["way"])?,
+            waiting: registry.gauge("portcullis_shown_queue",
+                "Responses whose quota usage is waiting to be recorded in the directory.")?,
+            spent: registry.counter_vec("portcullis_budgets_spent_total",
+                "Daily record quotas exhausted on this node; each raises an alarm and an audit event.", &["way"])?,
+            refused: registry.counter_vec("portcullis_budget_refused_total",
+                "Responses refused (`desk`), reduced (`lane`) or throttled (`vetting`) because a daily record quota \
+             was exhausted.", &["way"])?,
         };
-        registry.register(Box::new(metrics.waiting.clone()))?;
         // Start at zero: monitoring misses the first increase of a counter that appears with it.
         Way::ALL.iter().for_each(|way| metrics.spent.with_label_values(&[way.code()]).reset());
-        registry.register(Box::new(metrics.spent.clone()))?;
-        registry.register(Box::new(metrics.refused.clone()))?;
         Ok(metrics)
     }
 

@@ -24,7 +24,7 @@ use model::keys::seal::{Keyring, Scope, SealError, Sealed};
 use model::records::case::Day;
 use model::records::record::Dataset;
 use model::records::retention::{Basis, Class};
-use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
+use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::metrics::Registry;
@@ -56,24 +56,19 @@ pub struct KeyMetrics {
 }
 
 impl KeyMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let under_root = "Events encrypted with the root key because their month had no data key yet.";
-        let resealed = Opts::new("portcullis_resealed_total", "Record bodies re-encrypted with a newer key.");
-        let pending = "1 while the group may hold data encrypted with rotated keys; reported by its leader.";
-        let failed = "Damaged record bodies that could not be decrypted for re-encryption.";
-        let metrics = Self {
-            known: IntGauge::new("portcullis_data_keys", "Data encryption keys unwrapped by this node.")?,
-            under_root: IntCounter::new("portcullis_events_under_root_key_total", under_root)?,
-            resealed: IntCounterVec::new(resealed, &["group"])?,
-            pending: IntGaugeVec::new(Opts::new("portcullis_reseal_pending", pending), &["group"])?,
-            failed: IntCounterVec::new(Opts::new("portcullis_reseal_failed_total", failed), &["group"])?,
-        };
-        registry.register(Box::new(metrics.known.clone()))?;
-        registry.register(Box::new(metrics.under_root.clone()))?;
-        registry.register(Box::new(metrics.resealed.clone()))?;
-        registry.register(Box::new(metrics.pending.clone()))?;
-        registry.register(Box::new(metrics.failed.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            known: registry.gauge("portcullis_data_keys", "Data encryption keys unwrapped by this node.")?,
+            under_root: registry.counter("portcullis_events_under_root_key_total",
+                "Events encrypted with the root key because their month had no data key yet.")?,
+            resealed: registry.counter_vec("portcullis_resealed_total",
+                "Record bodies re-encrypted with a newer key.", &["group"])?,
+            pending: registry.gauge_vec("portcullis_reseal_pending",
+                "1 while the group may hold data encrypted with rotated keys; reported by its leader.", &["group"])?,
+            failed: registry.counter_vec("portcullis_reseal_failed_total",
+                "Damaged record bodies that could not be decrypted for re-encryption.", &["group"])?,
+        })
     }
 }
 

@@ -42,8 +42,7 @@ pub struct Hashing {
 impl Hashing {
     /// Allows `places` concurrent hashes.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
-        let waiting = IntGauge::new("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
-        registry.register(Box::new(waiting.clone()))?;
+        let waiting = registry.gauge("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
         Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), waiting })
     }
 

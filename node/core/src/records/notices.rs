@@ -50,10 +50,10 @@ pub struct Notices {
 
 /// Registers the counter of lost notices.
 pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
-    let help = "Query notices not delivered to a lookout's creator, and failed look-backs for new lookouts.";
-    let lost = IntCounter::new("portcullis_notices_lost_total", help)?;
-    registry.register(Box::new(lost.clone()))?;
-    Ok(lost)
+    registry.counter(
+        "portcullis_notices_lost_total",
+        "Query notices not delivered to a lookout's creator, and failed look-backs for new lookouts.",
+    )
 }
 
 /// The hits whose owners asked for notices. An island's hits are notified when they are screened again.

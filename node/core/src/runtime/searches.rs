@@ -33,8 +33,7 @@ pub struct Searches {
 impl Searches {
     /// Allows `places` concurrent searches.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
-        let waiting = IntGauge::new("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
-        registry.register(Box::new(waiting.clone()))?;
+        let waiting = registry.gauge("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
         let [places, long] = [places, places / 2].map(|count| Arc::new(Semaphore::new(count.max(1))));
         Ok(Self { places, turnstile: Arc::default(), long, in_place: Arc::default(), waiting })
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::cluster::ailment::{Ailment, Ailments, Examination, Room, Signs, Use};
-use prometheus::{IntCounter, IntGauge, IntGaugeVec, Opts};
+use prometheus::{IntCounter, IntGauge, IntGaugeVec};
 use raft::group::Group;
 use raft::groups::Groups;
 use raft::metrics::Registry;
@@ -38,31 +38,22 @@ struct Inner {
 }
 
 impl Vitals {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str, label: &str| IntGaugeVec::new(Opts::new(name, help), &[label]);
-        let expiry = "Expiry time of this node's certificate; 0 without one.";
         let inner = Inner {
             room: Mutex::default(),
             certificate_fault: Mutex::default(),
             accepted: AtomicU64::new(0),
-            used: gauge(
-                "portcullis_resource_used",
-                "Resource usage: `disk` and `memory` in bytes, `descriptors` as a count.",
-                "resource",
-            )?,
-            limit: gauge("portcullis_resource_limit", "Capacity of each resource.", "resource")?,
-            ailing: gauge("portcullis_node_ailing", "1 for each health condition that degrades this node.", "ailment")?,
-            turned_away: IntCounter::new(
-                "portcullis_connections_refused_total",
-                "Connections closed because file descriptors were low.",
-            )?,
-            certificate: IntGauge::new("portcullis_certificate_expiry_timestamp_seconds", expiry)?,
+            used: registry.gauge_vec("portcullis_resource_used",
+                "Resource usage: `disk` and `memory` in bytes, `descriptors` as a count.", &["resource"])?,
+            limit: registry.gauge_vec("portcullis_resource_limit", "Capacity of each resource.", &["resource"])?,
+            ailing: registry.gauge_vec("portcullis_node_ailing",
+                "1 for each health condition that degrades this node.", &["ailment"])?,
+            turned_away: registry.counter("portcullis_connections_refused_total",
+                "Connections closed because file descriptors were low.")?,
+            certificate: registry.gauge("portcullis_certificate_expiry_timestamp_seconds",
+                "Expiry time of this node's certificate; 0 without one.")?,
         };
-        for vec in [&inner.used, &inner.limit, &inner.ailing] {
-            registry.register(Box::new(vec.clone()))?;
-        }
-        registry.register(Box::new(inner.turned_away.clone()))?;
-        registry.register(Box::new(inner.certificate.clone()))?;
         Ok(Self(Arc::new(inner)))
     }
 

@@ -1,7 +1,7 @@
 //! Metrics of the search indexes.
 
 use model::base::ids::GroupId;
-use prometheus::{Histogram, HistogramOpts, IntCounterVec, IntGaugeVec, Opts};
+use prometheus::{Histogram, IntCounterVec, IntGaugeVec};
 use raft::metrics::Registry;
 
 /// The work of one query. It counts only records that the caller may see, so that the metrics reveal no others.
@@ -24,33 +24,26 @@ pub struct SearchMetrics {
 }
 
 impl SearchMetrics {
+    #[rustfmt::skip]
     pub(crate) fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["group"]);
-        let indexed = Opts::new("portcullis_index_records_total", "Records written to the search index.");
-        let shared = Opts::new("portcullis_index_shared_records_total", "Indexed records that the leader prepared.");
-        let held = Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
         let buckets = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1_024.0, 4_096.0, 16_384.0];
-        let histogram =
-            |name: &str, help: &str| Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets.into()));
-        let metrics = Self {
-            candidates: histogram("portcullis_search_candidates", "Lookouts scored per query.")?,
-            fetched: histogram("portcullis_search_fetched", "Lookouts read from storage per query.")?,
-            covered: gauge("portcullis_index_covered_index", "Last log entry included in the search index.")?,
-            lag: gauge("portcullis_index_lag_entries", "Log entries applied and not indexed.")?,
-            pending: gauge("portcullis_index_pending_records", "Unindexed changes scanned by the last query.")?,
-            records: IntCounterVec::new(indexed, &["group"])?,
-            shared: IntCounterVec::new(shared, &["group"])?,
-            held: IntGaugeVec::new(held, &["group", "index"])?,
-        };
-        for vec in [&metrics.covered, &metrics.lag, &metrics.pending] {
-            registry.register(Box::new(vec.clone()))?;
-        }
-        registry.register(Box::new(metrics.records.clone()))?;
-        registry.register(Box::new(metrics.shared.clone()))?;
-        registry.register(Box::new(metrics.held.clone()))?;
-        registry.register(Box::new(metrics.candidates.clone()))?;
-        registry.register(Box::new(metrics.fetched.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            candidates: registry.histogram("portcullis_search_candidates", "Lookouts scored per query.", &buckets)?,
+            fetched: registry.histogram("portcullis_search_fetched",
+                "Lookouts read from storage per query.", &buckets)?,
+            covered: registry.gauge_vec("portcullis_index_covered_index",
+                "Last log entry included in the search index.", &["group"])?,
+            lag: registry.gauge_vec("portcullis_index_lag_entries",
+                "Log entries applied and not indexed.", &["group"])?,
+            pending: registry.gauge_vec("portcullis_index_pending_records",
+                "Unindexed changes scanned by the last query.", &["group"])?,
+            records: registry.counter_vec("portcullis_index_records_total",
+                "Records written to the search index.", &["group"])?,
+            shared: registry.counter_vec("portcullis_index_shared_records_total",
+                "Indexed records that the leader prepared.", &["group"])?,
+            held: registry.gauge_vec("portcullis_index_records",
+                "Records per search index; level 4 has a separate index.", &["group", "index"])?,
+        })
     }
 
     /// Records the work of one query.

@@ -1,6 +1,6 @@
 //! The metrics of the audit archive.
 
-use prometheus::{IntCounter, IntGauge, IntGaugeVec, Opts};
+use prometheus::{IntCounter, IntGauge, IntGaugeVec};
 use raft::metrics::Registry;
 
 #[derive(Clone)]
@@ -16,43 +16,24 @@ pub struct ArchiveMetrics {
 }
 
 impl ArchiveMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let by_group = |name: &str, help: &str| {
-            let gauge = IntGaugeVec::new(Opts::new(name, help), &["group"])?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
-        let gauge = |name: &str, help: &str| {
-            let gauge = IntGauge::new(name, help)?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
-        let counter = |name: &str, help: &str| {
-            let counter = IntCounter::new(name, help)?;
-            registry.register(Box::new(counter.clone())).map(|()| counter)
-        };
         Ok(Self {
-            leaves: by_group(
-                "portcullis_audit_archived_leaves",
-                "Events in fully archived years; reported by replicas.",
-            )?,
-            bytes: by_group("portcullis_audit_archived_bytes", "Size of the audit archive; reported by replicas.")?,
-            failures: counter("portcullis_audit_archive_failures_total", "Archive steps that failed.")?,
-            places: gauge(
-                "portcullis_audit_archive_places",
-                "Places of the audit archive on this node; archiving needs 2.",
-            )?,
-            checked: counter(
-                "portcullis_audit_archive_checked_total",
-                "Archived segments read by the scheduled check.",
-            )?,
-            repairs: counter("portcullis_audit_archive_repairs_total", "Archive objects copied from the other place.")?,
-            bad: gauge(
-                "portcullis_audit_archive_bad_segments",
-                "Archived segments that a place still lacks after the check; reported by leaders.",
-            )?,
-            lost: gauge(
-                "portcullis_audit_archive_lost_segments",
-                "Archived segments that no place has intact; reported by leaders.",
-            )?,
+            leaves: registry.gauge_vec("portcullis_audit_archived_leaves",
+                "Events in fully archived years; reported by replicas.", &["group"])?,
+            bytes: registry.gauge_vec("portcullis_audit_archived_bytes",
+                "Size of the audit archive; reported by replicas.", &["group"])?,
+            failures: registry.counter("portcullis_audit_archive_failures_total", "Archive steps that failed.")?,
+            places: registry.gauge("portcullis_audit_archive_places",
+                "Places of the audit archive on this node; archiving needs 2.")?,
+            checked: registry.counter("portcullis_audit_archive_checked_total",
+                "Archived segments read by the scheduled check.")?,
+            repairs: registry.counter("portcullis_audit_archive_repairs_total",
+                "Archive objects copied from the other place.")?,
+            bad: registry.gauge("portcullis_audit_archive_bad_segments",
+                "Archived segments that a place still lacks after the check; reported by leaders.")?,
+            lost: registry.gauge("portcullis_audit_archive_lost_segments",
+                "Archived segments that no place has intact; reported by leaders.")?,
         })
     }
 }

@@ -16,7 +16,7 @@ use model::command::growth::SplitGroup;
 use model::command::repair::Change;
 use model::command::scale::OrderMove;
 use model::storage::tables::REPAIR;
-use prometheus::{IntCounterVec, IntGauge, Opts};
+use prometheus::{IntCounterVec, IntGauge};
 use raft::group::Group;
 use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
@@ -57,17 +57,15 @@ pub struct RepairMetrics {
 
 impl RepairMetrics {
     /// Registers them.
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
-        let actions =
-            Opts::new("portcullis_repair_actions_total", "Automatic actions, counted by the directory's leader.");
         let metrics = Self {
-            actions: IntCounterVec::new(actions, &["action"])?,
-            dead: IntGauge::new("portcullis_repair_dead_nodes", "Members that have been silent for the grace period.")?,
-            paused: IntGauge::new("portcullis_repair_paused", "1 while an operator has paused automatic repair.")?,
+            actions: registry.counter_vec("portcullis_repair_actions_total",
+                "Automatic actions, counted by the directory's leader.", &["action"])?,
+            dead: registry.gauge("portcullis_repair_dead_nodes",
+                "Members that have been silent for the grace period.")?,
+            paused: registry.gauge("portcullis_repair_paused", "1 while an operator has paused automatic repair.")?,
         };
-        registry.register(Box::new(metrics.actions.clone()))?;
-        registry.register(Box::new(metrics.dead.clone()))?;
-        registry.register(Box::new(metrics.paused.clone()))?;
         // A rate cannot see the first increase of a series that starts above zero.
         for action in ACTIONS {
             metrics.actions.with_label_values(&[action]);

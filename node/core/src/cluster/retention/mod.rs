@@ -66,18 +66,13 @@ pub struct RetentionMetrics {
 impl RetentionMetrics {
     /// Registers them. None counts purged records, which would reveal those that a certificate hides.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
-        let metrics = Self {
-            pending: IntGauge::new("portcullis_retention_pending", "Purges and key destructions not yet finished.")?,
-            scanned: IntCounter::new(
-                "portcullis_retention_pages_total",
-                "Pages scanned by purges and key destructions.",
-            )?,
-            failures: IntCounter::new("portcullis_retention_failures_total", "Retention steps that will be retried.")?,
-        };
-        registry.register(Box::new(metrics.pending.clone()))?;
-        registry.register(Box::new(metrics.scanned.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            pending: registry.gauge("portcullis_retention_pending", "Purges and key destructions not yet finished.")?,
+            scanned: registry
+                .counter("portcullis_retention_pages_total", "Pages scanned by purges and key destructions.")?,
+            failures: registry
+                .counter("portcullis_retention_failures_total", "Retention steps that will be retried.")?,
+        })
     }
 }
 

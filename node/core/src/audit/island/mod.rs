@@ -71,17 +71,23 @@ pub struct IslandMetrics {
 }
 
 impl IslandMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         Ok(Self {
             alone: registry.gauge("portcullis_island_alone", "1 while a node with spools cannot reach a quorum.")?,
-            ready: registry.gauge("portcullis_island_ready", "1 while this node's spools and replica are ready for offline operation.")?,
-            superseded: registry.gauge("portcullis_island_superseded", "1 once this node has found a restored cluster, which it cannot join; replace the node.")?,
+            ready: registry.gauge("portcullis_island_ready",
+                "1 while this node's spools and replica are ready for offline operation.")?,
+            superseded: registry.gauge("portcullis_island_superseded",
+                "1 once this node has found a restored cluster, which it cannot join; replace the node.")?,
             spooled: registry.gauge("portcullis_island_spooled", "Spooled events not yet uploaded to the audit log.")?,
-            spool_limit: registry.gauge("portcullis_island_spool_limit", "Spooled event count at which offline service stops; 0 without spools.")?,
+            spool_limit: registry.gauge("portcullis_island_spool_limit",
+                "Spooled event count at which offline service stops; 0 without spools.")?,
             queue: registry.gauge("portcullis_island_queue", "Events waiting to be spooled; at most 8,192.")?,
             events: registry.counter("portcullis_island_events_total", "Events that were made durable in the spools.")?,
-            incidents: registry.counter("portcullis_island_incidents_total", "Gaps and forks in this node's uploaded spools; alert on any increase.")?,
-            late_hits: registry.counter("portcullis_late_hits_total", "Hits and other findings that lanes missed during an outage, as detected by this node; alert on any increase.")?,
+            incidents: registry.counter("portcullis_island_incidents_total",
+                "Gaps and forks in this node's uploaded spools; alert on any increase.")?,
+            late_hits: registry.counter("portcullis_late_hits_total",
+                "Hits and other findings that lanes missed during an outage, as detected by this node; alert on any increase.")?,
         })
     }
 }

@@ -9,6 +9,7 @@ pub mod backup;
 mod beat;
 #[doc(hidden)]
 pub mod clock;
+mod compat;
 pub mod error;
 pub mod group;
 pub mod groups;
@@ -20,7 +21,6 @@ mod mirror;
 pub mod network;
 pub mod outbox;
 pub mod readmission;
-mod released;
 pub mod remote;
 pub mod restore;
 pub mod routing;

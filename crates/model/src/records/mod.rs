@@ -28,3 +28,5 @@ pub mod source;
 pub mod stay_limit;
 pub mod subject;
 pub mod travel_document;
+#[doc(hidden)]
+pub mod work_topic;

@@ -38,9 +38,7 @@ use raft::groups::Groups;
 use crate::cluster::ClusterService;
 
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
-/// The state of a placement that is not applied.
-const PLANNED: &str = "planned";
-const UNDER_WAY: &str = "under-way";
+
 /// The maximum number of nodes that one placement adds, and that it removes.
 const CHANGED_MAX: usize = 64;
 /// How long the status waits for a group's leader before it answers without one.
@@ -204,12 +202,12 @@ impl PlacementService {
         let planned = Applied { id, placement: placement.clone(), reached: false };
         if is_dry_run {
             self.operations.note(call, admitted, (Verdict::Answered, None)).await?;
-            return Ok(told(PLANNED, &survey, Some(&planned)));
+            return Ok(placement_reply(PlacementState::Planned, &survey, Some(&planned)));
         }
         let command = Command::PutPlacement(PutPlacement { id, follows: before.map(|it| it.id), placement });
         let store = self.store_placement(admitted, command, names_voters && repair.is_some());
         self.operations.administer(call, admitted, store).await?;
-        Ok(told(UNDER_WAY, &survey, Some(&planned)))
+        Ok(placement_reply(PlacementState::UnderWay, &survey, Some(&planned)))
     }
 
     async fn plan_placement(
@@ -269,16 +267,18 @@ impl PlacementService {
         drop(directory.linearize(STATUS_WAIT).await);
         let applied = directory.read(|state| state.placement())?;
         let (state, survey) = match &applied {
-            Some(open) if !open.reached => (UNDER_WAY, Survey::towards(&self.groups, open, STATUS_WAIT).await?),
-            Some(_) => ("reached", Survey::of(&self.groups, &[], STATUS_WAIT).await?),
-            None => ("none", Survey::of(&self.groups, &[], STATUS_WAIT).await?),
+            Some(open) if !open.reached => {
+                (PlacementState::UnderWay, Survey::towards(&self.groups, open, STATUS_WAIT).await?)
+            }
+            Some(_) => (PlacementState::Reached, Survey::of(&self.groups, &[], STATUS_WAIT).await?),
+            None => (PlacementState::Absent, Survey::of(&self.groups, &[], STATUS_WAIT).await?),
         };
         let dead = self.repair_state()?.and_then(|repair| repair.dead_voter(&survey.cluster));
-        let Some((group, node)) = dead.filter(|_| state != UNDER_WAY) else {
-            return Ok(told(state, &survey, applied.as_ref()));
+        let Some((group, node)) = dead.filter(|_| state != PlacementState::UnderWay) else {
+            return Ok(placement_reply(state, &survey, applied.as_ref()));
         };
         let waits = format!("{group}: node {node} is dead, and has not been replaced");
-        let body = described("degraded", &survey, applied.as_ref());
+        let body = described(PlacementState::Degraded, &survey, applied.as_ref());
         Ok(Released::without_record_data(message::PlacementResponse { waits, ..body }))
     }
 }
@@ -313,13 +313,41 @@ fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>)
     Ok(Added { region, founders: members })
 }
 
-fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<message::PlacementResponse> {
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PlacementState {
+    /// No placement has been applied.
+    Absent,
+    /// The result of a dry run.
+    Planned,
+    UnderWay,
+    Reached,
+    /// A voter is dead, and has not been replaced.
+    Degraded,
+}
+
+impl PlacementState {
+    fn code(self) -> &'static str {
+        match self {
+            Self::Absent => "none",
+            Self::Planned => "planned",
+            Self::UnderWay => "under-way",
+            Self::Reached => "reached",
+            Self::Degraded => "degraded",
+        }
+    }
+}
+
+fn placement_reply(
+    state: PlacementState,
+    survey: &Survey,
+    applied: Option<&Applied>,
+) -> Released<message::PlacementResponse> {
     Released::without_record_data(described(state, survey, applied))
 }
 
-fn described(state: &str, survey: &Survey, applied: Option<&Applied>) -> message::PlacementResponse {
+fn described(state: PlacementState, survey: &Survey, applied: Option<&Applied>) -> message::PlacementResponse {
     let numbers = |nodes: &BTreeSet<NodeId>| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
-    let mut body = message::PlacementResponse { state: state.to_string(), ..Default::default() };
+    let mut body = message::PlacementResponse { state: state.code().into(), ..Default::default() };
     for (node, found) in survey.cluster.nodes.clone() {
         let (address, alive, port) = (found.address, found.alive, found.site.port.unwrap_or_default());
         body.nodes.push(message::PlacedNode {
@@ -342,7 +370,7 @@ fn described(state: &str, survey: &Survey, applied: Option<&Applied>) -> message
         });
     }
     if let Some(Applied { id, placement, .. }) = applied {
-        body.id = if state == PLANNED { String::new() } else { id.to_string() };
+        body.id = if state == PlacementState::Planned { String::new() } else { id.to_string() };
         body.voters = placement.wish.voters;
         body.audit_region = placement.wish.audit_region.clone().unwrap_or_default();
     }
@@ -362,7 +390,8 @@ fn described(state: &str, survey: &Survey, applied: Option<&Applied>) -> message
         };
         body.steps = steps.into_iter().map(step).collect();
         // No node builds a mirror for a mere plan.
-        let now = if state == PLANNED && survey.layout.is_some() { Next::Reached } else { survey.next(open) };
+        let now =
+            if state == PlacementState::Planned && survey.layout.is_some() { Next::Reached } else { survey.next(open) };
         if let (Next::Wait(group, why), _) | (_, Next::Wait(group, why)) = (now, end) {
             body.waits = format!("{group}: {why}");
         }

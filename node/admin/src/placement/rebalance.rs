@@ -18,7 +18,7 @@ use node_core::services::requests::Call;
 use proto::v1 as message;
 use raft::group::Step;
 
-use crate::placement::{PLANNED, PlacementService, Proposal, REBALANCE, UNDER_WAY, told};
+use crate::placement::{PlacementService, PlacementState, Proposal, REBALANCE, placement_reply};
 
 /// The deadline for a node to report what it holds.
 const PROBE: Duration = Duration::from_secs(1);
@@ -73,7 +73,7 @@ impl PlacementService {
         survey.layout = Some(plan.layout.clone().into());
         if is_dry_run {
             self.operations.note(call, admitted, (Verdict::Answered, None)).await?;
-            return Ok(told(PLANNED, &survey, Some(&applied)));
+            return Ok(placement_reply(PlacementState::Planned, &survey, Some(&applied)));
         }
         let store = async {
             // A node that is neither a port nor in the directory counts as removed.
@@ -85,7 +85,7 @@ impl PlacementService {
             self.store_placement(admitted, command, names_voters && repair.is_some()).await
         };
         self.operations.administer(call, admitted, store).await?;
-        Ok(told(UNDER_WAY, &survey, Some(&applied)))
+        Ok(placement_reply(PlacementState::UnderWay, &survey, Some(&applied)))
     }
 
     pub(super) async fn node_shares(&self) -> Result<Released<message::SharesResponse>, ApiError> {

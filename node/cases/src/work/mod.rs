@@ -18,6 +18,7 @@ use std::time::Duration;
 
 use model::audit::event::EventKind;
 use model::base::text::bounded;
+use model::records::work_topic::WorkTopic as Topic;
 use node_core::audit::{Released, Unreleased};
 use node_core::gate::{Admitted, Gate, Need};
 use node_core::rpcs;
@@ -29,7 +30,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Response, Status};
 
 pub(crate) use self::scan::Scanner;
-use self::topics::Topic;
+use self::topics::topics_named;
 use self::view::View;
 pub(crate) use self::waiters::Waiters;
 pub(crate) use self::watcher::Watcher;
@@ -91,7 +92,7 @@ impl WorkService {
         let _place = self.waiters.enter(&admitted.caller.user)?;
         let wait = Duration::from_millis(request.wait_ms.into()).min(WAIT_MAX);
         let until = Instant::now() + wait.min(admitted.left()?.saturating_sub(RESERVE));
-        let wanted = Topic::named(request.topics.iter().map(|it| it.name.as_str()).collect());
+        let wanted = topics_named(request.topics.iter().map(|it| it.name.as_str()).collect());
         let mut view = self.view(&admitted, &wanted).await?;
         let mut topics = view.topics();
         while is_known(&topics, &request.topics) {
@@ -119,7 +120,7 @@ impl WorkService {
         request: message::WorkSummaryRequest,
     ) -> Reply<message::WorkSummary> {
         bounded("topics", request.topics.len(), TOPICS_MAX)?;
-        let wanted = Topic::named(request.topics.iter().map(String::as_str).collect());
+        let wanted = topics_named(request.topics.iter().map(String::as_str).collect());
         let parked = admitted.park();
         let view = self.view(admitted, &wanted).await?;
         drop(parked);

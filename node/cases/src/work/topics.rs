@@ -10,6 +10,7 @@ use model::command::envelope::Caller;
 use model::records::case::CaseState;
 use model::records::labels::Labels;
 use model::records::life::Stage;
+use model::records::work_topic::WorkTopic as Topic;
 use node_core::gate::cut::Visibility;
 use node_core::gate::{Admitted, Gate};
 use node_core::services::manifests::is_operator;
@@ -20,71 +21,44 @@ use super::snapshot::{CHANGED_MS, Facts, Item, LANES_MS, LAPSING_MS, MINUTE_MS, 
 /// A redress case is due if it must be decided within this time.
 const REDRESS_DUE_MS: u64 = 7 * 24 * 60 * MINUTE_MS;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Topic {
-    Secondary,
-    SignOffs,
-    Escalations,
-    Alerts,
-    Drafts,
-    Reviews,
-    Approvals,
-    Lapsing,
-    Expiring,
-    Lookouts,
-    Imports,
-    Notices,
-    LateHits,
-    Redress,
-    RedressDue,
-    Flights,
-    Lanes,
+/// The topics with these names. Unknown ones are left out, so that a newer portal can use this node.
+pub(super) fn topics_named(names: BTreeSet<&str>) -> Vec<Topic> {
+    Topic::ALL.iter().copied().filter(|topic| names.contains(topic.code())).collect()
 }
 
-/// Each topic with its name, and the functions of which a caller needs one.
-const TOPICS: [(Topic, &str, &[Function]); 17] = [
-    (Topic::Secondary, "secondary", &[Function::SecondaryInspect, Function::CaseApprove]),
-    (Topic::SignOffs, "sign-offs", &[Function::CaseApprove]),
-    (Topic::Escalations, "escalations", &[Function::SecondaryInspect, Function::CaseApprove]),
-    (Topic::Alerts, "alerts", &[Function::SecondaryInspect, Function::CaseApprove]),
-    (Topic::Drafts, "drafts", &[Function::CaseWrite]),
-    (Topic::Reviews, "reviews", &[Function::CaseApprove]),
-    (Topic::Approvals, "approvals", &[Function::RecordList]),
-    (Topic::Lapsing, "lapsing", &[Function::RecordList]),
-    (Topic::Expiring, "expiring", &[Function::RecordList]),
-    (Topic::Lookouts, "lookouts", &[Function::RecordList]),
-    (Topic::Imports, "imports", &[Function::LookoutApprove]),
-    (Topic::Notices, "notices", &[Function::RecordList]),
-    (Topic::LateHits, "late-hits", &[Function::IslandAuthorise]),
-    (Topic::Redress, "redress", &[Function::RedressCase]),
-    (Topic::RedressDue, "redress-due", &[Function::RedressCase]),
-    (Topic::Flights, "flights", &[Function::ManifestView]),
-    (Topic::Lanes, "lanes", &[Function::QueryHistory]),
-];
-
-impl Topic {
-    /// The topics with these names. Unknown ones are left out, so that a newer portal can use this node.
-    pub fn named(names: BTreeSet<&str>) -> Vec<Self> {
-        TOPICS.iter().filter(|(_, name, _)| names.contains(name)).map(|(topic, ..)| *topic).collect()
-    }
-
-    /// A function that shows more of the topic.
-    fn further_function(self) -> Option<Function> {
-        match self {
-            Self::Escalations => Some(Function::NcicQuery),
-            Self::Approvals | Self::Lapsing | Self::Expiring => Some(Function::LookoutApprove),
-            Self::Notices => Some(Function::QueryHistory),
-            _ => None,
+/// The functions of which a caller needs one to follow the topic.
+fn required_functions(topic: Topic) -> &'static [Function] {
+    match topic {
+        Topic::Secondary | Topic::Escalations | Topic::Alerts => &[Function::SecondaryInspect, Function::CaseApprove],
+        Topic::SignOffs | Topic::Reviews => &[Function::CaseApprove],
+        Topic::Drafts => &[Function::CaseWrite],
+        Topic::Approvals | Topic::Lapsing | Topic::Expiring | Topic::Lookouts | Topic::Notices => {
+            &[Function::RecordList]
         }
+        Topic::Imports => &[Function::LookoutApprove],
+        Topic::LateHits => &[Function::IslandAuthorise],
+        Topic::Redress | Topic::RedressDue => &[Function::RedressCase],
+        Topic::Flights => &[Function::ManifestView],
+        Topic::Lanes => &[Function::QueryHistory],
     }
+}
 
-    /// The function that decides which of the lookouts behind the topic's hits a caller sees.
-    fn lookout_function(self) -> Option<Function> {
-        match self {
-            Self::Escalations => Some(Function::RecordView),
-            Self::Flights => Some(Function::PrimaryQuery),
-            _ => None,
-        }
+/// A function that shows more of the topic.
+fn further_function(topic: Topic) -> Option<Function> {
+    match topic {
+        Topic::Escalations => Some(Function::NcicQuery),
+        Topic::Approvals | Topic::Lapsing | Topic::Expiring => Some(Function::LookoutApprove),
+        Topic::Notices => Some(Function::QueryHistory),
+        _ => None,
+    }
+}
+
+/// The function that decides which of the lookouts behind the topic's hits a caller sees.
+fn lookout_function(topic: Topic) -> Option<Function> {
+    match topic {
+        Topic::Escalations => Some(Function::RecordView),
+        Topic::Flights => Some(Function::PrimaryQuery),
+        _ => None,
     }
 }
 
@@ -128,7 +102,6 @@ impl Tally {
 /// A caller who may follow a topic.
 pub(super) struct Viewer {
     pub topic: Topic,
-    pub name: &'static str,
     caller: Caller,
     /// In whole minutes, so that periods do not move with every call.
     now: UnixMillis,
@@ -141,7 +114,6 @@ pub(super) struct Viewer {
 impl Viewer {
     /// None if the caller may not follow the topic. That does not count as a denial.
     pub fn new(gate: &Gate, admitted: &Admitted, topic: Topic) -> Option<Self> {
-        let &(_, name, functions) = TOPICS.iter().find(|(it, ..)| *it == topic)?;
         // Boarding results can reveal a hidden lookout to other agencies.
         if topic == Topic::Flights && !is_operator(admitted) {
             return None;
@@ -153,12 +125,11 @@ impl Viewer {
         let visibility_of = |function: Function| gate.also_as(admitted, function).map(|it| it.visibility);
         Some(Self {
             topic,
-            name,
-            visibility: functions.iter().copied().find_map(visibility_of)?,
+            visibility: required_functions(topic).iter().copied().find_map(visibility_of)?,
             caller: admitted.caller.clone(),
             now: admitted.at.before(admitted.at.0 % MINUTE_MS),
-            has_further_function: topic.further_function().and_then(visibility_of).is_some(),
-            lookouts: topic.lookout_function().and_then(visibility_of),
+            has_further_function: further_function(topic).and_then(visibility_of).is_some(),
+            lookouts: lookout_function(topic).and_then(visibility_of),
         })
     }
 

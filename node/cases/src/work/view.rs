@@ -7,12 +7,13 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use model::base::ids::to_hex;
 use model::records::case::secondary::LANE as SECONDARY_LANE;
+use model::records::work_topic::WorkTopic as Topic;
 use node_core::gate::{Admitted, Gate};
 use proto::v1 as message;
 use tokio::sync::watch;
 
 use super::snapshot::{Facts, Snapshot, Source};
-use super::topics::{Tally, Topic, Viewer};
+use super::topics::{Tally, Viewer};
 use super::watcher::{Content, Watcher};
 
 const UNAVAILABLE: &str = "unavailable";
@@ -72,7 +73,7 @@ impl View {
     pub fn topics(&self) -> Vec<message::WorkTopic> {
         let ring = self.watcher.scanner.records.keys().ring();
         let topic = |viewer: &Viewer| {
-            let name = viewer.name.to_string();
+            let name = viewer.topic.code().to_string();
             let Some(Tally { mut content, count, .. }) = self.tally(viewer) else {
                 return message::WorkTopic { name, token: UNAVAILABLE.into(), count: 0, unavailable: true };
             };
@@ -88,7 +89,7 @@ impl View {
             let unavailable = tally.is_none();
             let Tally { count, due, .. } = tally.unwrap_or_default();
             let due_at = due.map(|due| due.rfc3339_seconds()).unwrap_or_default();
-            message::WorkCount { topic: viewer.name.into(), count, due_at, unavailable }
+            message::WorkCount { topic: viewer.topic.code().into(), count, due_at, unavailable }
         };
         self.viewers.iter().map(count).collect()
     }

@@ -88,7 +88,7 @@ impl PublishMetrics {
 }
 
 impl GroupMetrics {
-    fn holds_up(&self, reason: Option<&str>) {
+    fn set_blocked(&self, reason: Option<&str>) {
         for one in Unpublished::REASONS {
             self.unpublished.with_label_values(&[self.group.as_str(), one]).set(i64::from(reason == Some(one)));
         }
@@ -249,7 +249,7 @@ impl Publisher {
                 self.metrics.shows(&published);
             }
             if !self.group.leads() {
-                self.metrics.holds_up(None);
+                self.metrics.set_blocked(None);
                 self.metrics.away.set(0);
                 continue;
             }
@@ -258,7 +258,7 @@ impl Publisher {
                 round = self.round() => round,
             };
             let reason = round.as_ref().err().map(Unpublished::reason);
-            self.metrics.holds_up(reason);
+            self.metrics.set_blocked(reason);
             if let Err(error) = round {
                 self.metrics.failed.with_label_values(&[error.reason()]).inc();
                 // Log once, but count every time.

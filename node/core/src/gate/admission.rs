@@ -60,6 +60,28 @@ impl Capacity {
     }
 }
 
+/// The limit that refused a request.
+#[derive(Clone, Copy)]
+enum Exceeded {
+    UserRate,
+    AgencyRate,
+    Concurrency,
+    Streams,
+    Passwords,
+}
+
+impl Exceeded {
+    fn label(self) -> &'static str {
+        match self {
+            Self::UserRate => "rate",
+            Self::AgencyRate => "agency",
+            Self::Concurrency => "place",
+            Self::Streams => "streams",
+            Self::Passwords => "passwords",
+        }
+    }
+}
+
 #[derive(Clone)]
 pub struct AdmissionMetrics {
     permits: PermitMetrics,
@@ -218,7 +240,7 @@ impl Admission {
         match place {
             Some(place) => Ok(place),
             None => {
-                self.count_refused(priority, "place");
+                self.count_refused(priority, Exceeded::Concurrency);
                 Err(ApiError::Overloaded { again: Duration::from_nanos(priority.come_again()) })
             }
         }
@@ -244,7 +266,7 @@ impl Admission {
         let (all, own) = (streams.values().sum::<usize>(), streams.get(&who).copied().unwrap_or(0));
         if all >= STREAMS_MAX || own >= USER_STREAMS_MAX {
             drop(streams);
-            self.count_refused(Priority::Batch, "streams");
+            self.count_refused(Priority::Batch, Exceeded::Streams);
             return Err(ApiError::Overloaded { again: Duration::from_nanos(Priority::Batch.come_again()) });
         }
         streams.insert(who.clone(), own + 1);
@@ -263,7 +285,7 @@ impl Admission {
         let agency = &admitted.caller.agency;
         let taken = lock(rates).agencies.take(agency, self.now(), 0);
         taken.map(drop).map_err(|wait| {
-            self.count_refused(priority, "agency");
+            self.count_refused(priority, Exceeded::AgencyRate);
             let text = format!("{agency} exceeded the agency rate limit on this node");
             ApiError::SlowDown { text, again: Duration::from_nanos(wait) }
         })
@@ -275,7 +297,7 @@ impl Admission {
         let mut rates = lock(rates);
         let Err(wait) = rates.passwords.take(&admitted.origin(), self.now(), 0) else { return Ok(()) };
         rates.exceeded(&Who::of(admitted), &admitted.caller, 1);
-        self.count_refused(Priority::Control, "passwords");
+        self.count_refused(Priority::Control, Exceeded::Passwords);
         let text = "too many password attempts from this client".to_string();
         Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
     }
@@ -307,7 +329,7 @@ impl Admission {
             }
             Err(wait) => Duration::from_nanos(wait),
         };
-        self.count_refused(priority, "rate");
+        self.count_refused(priority, Exceeded::UserRate);
         // All users of a portal share its connection, so it is never slowed for one of them.
         self.0.brakes.refused(admitted.remote.as_ref().filter(|_| admitted.forwarded.is_none()));
         if priority != Priority::Batch {
@@ -331,8 +353,8 @@ impl Admission {
         }
     }
 
-    fn count_refused(&self, priority: Priority, why: &str) {
-        self.0.metrics.refused.with_label_values(&[priority.code(), why]).inc();
+    fn count_refused(&self, priority: Priority, limit: Exceeded) {
+        self.0.metrics.refused.with_label_values(&[priority.code(), limit.label()]).inc();
     }
 
     fn now(&self) -> Nanos {

@@ -276,7 +276,7 @@ impl Node {
             };
             let (own, waiting) = Island::open(ground, &env.spools).await;
             keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
-            tasks.spawn(own.clone().keep_handing_over(stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_uploading(stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_seeking(join.clone(), stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_watch(stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());

@@ -72,7 +72,7 @@ impl Group {
                 });
             }
             if self.is_mirror() {
-                self.0.upstream.hurry();
+                self.0.upstream.request_pull();
             }
             tokio::time::sleep(pause).await;
         }
@@ -98,7 +98,7 @@ impl Group {
         while [None, asked, known].contains(&self.leader()) {
             let mut pause = RETRY_PAUSE;
             if self.is_mirror() {
-                self.0.upstream.hurry();
+                self.0.upstream.request_pull();
                 pause = round_trip.max(heartbeat / 3);
             }
             tokio::time::sleep(pause).await;

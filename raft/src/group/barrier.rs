@@ -135,7 +135,7 @@ impl Group {
     /// Sends followers the entries and the commit index that they would get in the next batch: a reader waits for them.
     pub(super) fn send_held_back(&self) {
         if matches!(self.0.id, GroupId::Audit(_)) {
-            self.0.machine.pace().be_prompt(PROMPT_FOR);
+            self.0.machine.pace().suspend_batching(PROMPT_FOR);
         }
     }
 

@@ -162,7 +162,7 @@ impl Group {
             Step::Transfer(node) if !status.voters.contains(node) => {
                 return Err(self.refused(format!("node {node} is not one of its voters")));
             }
-            Step::Transfer(node) => return self.hand_over(*node).await,
+            Step::Transfer(node) => return self.transfer_leadership_to(*node).await,
         };
         self.changed(written)
     }
@@ -246,7 +246,7 @@ impl Group {
             return true;
         }
         match self.successor(&status) {
-            Some((_, to)) => self.hand_over(to).await.is_ok(),
+            Some((_, to)) => self.transfer_leadership_to(to).await.is_ok(),
             None => false,
         }
     }
@@ -256,7 +256,7 @@ impl Group {
     pub async fn make_way(&self) -> Result<(), GroupError> {
         let status = self.status();
         match self.successor(&status).filter(|_| status.role == Role::Leader) {
-            Some((true, to)) => self.hand_over(to).await,
+            Some((true, to)) => self.transfer_leadership_to(to).await,
             _ => Ok(()),
         }
     }
@@ -288,9 +288,9 @@ impl Group {
         (router.heard_within(voter, HEARD_LATELY), has_caught_up && router.ailments_of(voter).is_well())
     }
 
-    async fn hand_over(&self, to: NodeId) -> Result<(), GroupError> {
+    async fn transfer_leadership_to(&self, to: NodeId) -> Result<(), GroupError> {
         // The successor needs every entry.
-        self.0.machine.pace().be_prompt(HAND_OVER);
+        self.0.machine.pace().suspend_batching(HAND_OVER);
         self.raft().trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(cause_of(&error)))?;
         let mut metrics = self.raft().metrics();
         let changed = async {

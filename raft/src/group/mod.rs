@@ -69,7 +69,7 @@ const MIRRORED_WITHIN: Duration = Duration::from_millis(250);
 const SNAPSHOT_AGAIN: Duration = Duration::from_secs(1);
 
 /// The permits for one proposal and its bytes.
-type Places = (OwnedSemaphorePermit, OwnedSemaphorePermit);
+type ProposalPermits = (OwnedSemaphorePermit, OwnedSemaphorePermit);
 
 /// A replica of a group; clones share it.
 #[derive(Clone)]
@@ -325,7 +325,7 @@ impl Group {
             Box::pin(self.step_down()).await;
             return Err(self.unavailable(format!("the leader's clock is {ahead} ms ahead of its quorum's")));
         }
-        if let Some(node) = is_bulk.then(|| self.voter_without_room()).flatten() {
+        if let Some(node) = is_bulk.then(|| self.voter_with_full_disk()).flatten() {
             return Err(GroupError::NoRoom { node });
         }
         Ok(self.0.router.clock().now())
@@ -335,15 +335,15 @@ impl Group {
     fn enter(&self, envelope: Envelope) -> Result<oneshot::Receiver<proposer::Written>, GroupError> {
         let group = self.0.id;
         let content = proposer::Content::of(group, envelope)?;
-        let (places, (done, written)) = (self.places(content.bytes())?, oneshot::channel());
-        let waiting = proposer::Waiting { content, places, done };
+        let (permits, (done, written)) = (self.permits(content.bytes())?, oneshot::channel());
+        let waiting = proposer::Waiting { content, permits, done };
         self.running().proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
         Ok(written)
     }
 
     /// A voter whose disk is nearly full. Learners are ignored, so that one port cannot block new lookouts for all
     /// others.
-    fn voter_without_room(&self) -> Option<NodeId> {
+    fn voter_with_full_disk(&self) -> Option<NodeId> {
         self.status().voters.into_iter().find(|node| self.0.router.ailments_of(*node).has(Ailment::DiskFull))
     }
 
@@ -353,7 +353,7 @@ impl Group {
     }
 
     /// Acquires the permits for one pending proposal of this size.
-    fn places(&self, bytes: usize) -> Result<Places, GroupError> {
+    fn permits(&self, bytes: usize) -> Result<ProposalPermits, GroupError> {
         let busy = |_| GroupError::Busy { group: self.0.id };
         let kib = (bytes / 1024 + 1) as u32;
         let place = self.0.proposals.clone().try_acquire_owned().map_err(busy)?;
@@ -410,7 +410,7 @@ impl Group {
             }
             if self.is_mirror() && envelope.caller.is_some() && may_change_watch_set(&envelope.command) {
                 // The caller's next request is likely to come here. The write is committed even if this wait fails.
-                self.0.upstream.hurry();
+                self.0.upstream.request_pull();
                 drop(self.applied(reply.index, MIRRORED_WITHIN.min(left.saturating_sub(sent.elapsed()) / 2)).await);
             }
             codec::decode(&reply.outcome)

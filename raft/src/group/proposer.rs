@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
 use super::event_batch::EventBatch;
-use super::{PROPOSALS_MAX, Places};
+use super::{PROPOSALS_MAX, ProposalPermits};
 use crate::error::GroupError;
 use crate::machine::Machine;
 use crate::types::{Config, Proposal, Raft};
@@ -76,20 +76,20 @@ pub(super) fn encoded(group: GroupId, envelope: &Envelope) -> Result<Proposal, G
 pub(super) struct Waiting {
     pub content: Content,
     /// Held until the entry has its outcome, even if the caller has gone.
-    pub places: Places,
+    pub permits: ProposalPermits,
     /// Dropped if the replica stops.
     pub done: oneshot::Sender<Written>,
 }
 
 /// A caller waiting for an entry's outcome.
 pub(super) struct Caller {
-    pub places: Places,
+    pub permits: ProposalPermits,
     pub done: oneshot::Sender<Written>,
 }
 
 impl Caller {
     pub fn answer(self, written: Written) {
-        drop(self.places);
+        drop(self.permits);
         // The caller may have gone.
         drop(self.done.send(written));
     }
@@ -130,8 +130,8 @@ pub(super) async fn worker(machine: Machine, raft: Raft, mut waiting: mpsc::Rece
 fn entries(group: GroupId, batch: Vec<Waiting>) -> Vec<(Proposal, Callers)> {
     let (mut entries, mut open) = (Vec::with_capacity(batch.len()), EventBatch::default());
     let close = |full: EventBatch| full.close(group).map(|(proposal, batch)| (proposal, Callers::Events(batch)));
-    for Waiting { content, places, done } in batch {
-        let caller = Caller { places, done };
+    for Waiting { content, permits, done } in batch {
+        let caller = Caller { permits, done };
         match content {
             Content::Entry { proposal, .. } => entries.push((proposal, Callers::One(caller))),
             Content::Events { events, bytes, time } => {
@@ -201,7 +201,7 @@ mod tests {
             let place = || Arc::new(Semaphore::new(1)).try_acquire_owned().expect("free");
             let (proposal, done) = (Proposal(Default::default()), oneshot::channel().0);
             let content = Content::Entry { proposal, piggybacks };
-            assert!(queue.try_send(Waiting { content, places: (place(), place()), done }).is_ok());
+            assert!(queue.try_send(Waiting { content, permits: (place(), place()), done }).is_ok());
         };
         let length = |batch: Option<Vec<Waiting>>| batch.expect("open").len();
         propose(false);

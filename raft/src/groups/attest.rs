@@ -370,7 +370,7 @@ pub(super) async fn call(
     let (group, to) = (GroupId::Directory, node.unwrap_or(NodeId(0)));
     let body = encode(group, &attestation).map_err(|error| Status::internal(error.to_string()))?;
     let request = peer::AttestRequest { route: Some(router.route(group, to)), body: body.into() };
-    let deadline = DEADLINE + router.patience(&(to, address.to_string()));
+    let deadline = DEADLINE + router.connect_allowance(&(to, address.to_string()));
     let reply = router.call("attest", (address, node), deadline, async |mut peer| peer.attest(request).await).await?;
     decode(group, &reply.body).map_err(|error| Status::internal(error.to_string()))
 }

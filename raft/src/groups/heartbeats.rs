@@ -17,7 +17,7 @@ impl Groups {
         sleep_until(self.0.shared.next_beat(period))
     }
 
-    pub(super) async fn keep_beating(self) {
+    pub(super) async fn send_heartbeats(self) {
         let period = Duration::from_millis(self.0.timings.heartbeat_ms);
         loop {
             let (next, mut beats) = (self.0.shared.next_beat(period), Vec::new());

@@ -204,7 +204,7 @@ impl Groups {
         router.remember(Past::read(&*engine)?);
         attest::save_contacts(&*engine, &members)?;
         let config = openraft::Config {
-            // `keep_beating` sends the heartbeats, and lets a readmitted node stand once it has caught up.
+            // `send_heartbeats` sends the heartbeats, and lets a readmitted node stand once it has caught up.
             enable_heartbeat: false,
             enable_elect: !router.past().has_floors(),
             cluster_name: router.cluster().to_string(),
@@ -294,13 +294,13 @@ impl Groups {
         for (_, machine, log) in opened {
             groups.run(machine, log).await?;
         }
-        groups.iter().for_each(|group| groups.look_after(group));
+        groups.iter().for_each(|group| groups.spawn_group_tasks(group));
         let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(attesting));
         let forgetting = groups.clone().keep_forgetting_repairs();
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(forgetting));
         let succession = succession::keep(groups.clone(), timings);
-        groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(groups.clone().keep_beating()));
+        groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(groups.clone().send_heartbeats()));
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(succession));
         Ok(groups)
     }
@@ -312,7 +312,7 @@ impl Groups {
         }
         let (machine, log) = self.open(id).await?;
         let group = self.run(machine, log).await?;
-        self.look_after(group);
+        self.spawn_group_tasks(group);
         Ok(group)
     }
 
@@ -398,7 +398,7 @@ impl Groups {
         found
     }
 
-    fn look_after(&self, group: &Group) {
+    fn spawn_group_tasks(&self, group: &Group) {
         let Inner { groups, metrics, timings, .. } = &*self.0;
         let Some(Place { tasks, stopping, .. }) = groups.get(&group.id()) else { return };
         tasks.spawn(outbox::deliver(self.clone(), group.clone(), stopping.clone(), metrics.clone()));

@@ -123,7 +123,7 @@ impl Groups {
     /// None if the member did not answer. A member that cannot determine its entries counts as having none.
     async fn ask_committed(&self, member: &Peer) -> Option<Committed> {
         let (router, id) = (self.router(), GroupId::Directory);
-        let (route, deadline) = (Some(router.route(id, member.0)), DEADLINE + router.patience(member));
+        let (route, deadline) = (Some(router.route(id, member.0)), DEADLINE + router.connect_allowance(member));
         let request = peer::ShardRequest { route, name: COMMITTED.into(), body: Default::default(), is_bulk: false };
         let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
         let to = (member.1.as_str(), Some(member.0));

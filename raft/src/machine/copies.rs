@@ -320,7 +320,7 @@ impl Machine {
     /// Notifies readers that the state was replaced. `moves` was incremented before the change.
     pub(super) fn announce_replaced(&self) -> Result<()> {
         let store = self.serving_store();
-        self.take_note_of_moves(State(&*store).moved()?);
+        self.record_moves(State(&*store).moved()?);
         self.reread_level()?;
         self.announce(&State(&*store).position()?, true, true);
         Ok(())
@@ -477,7 +477,7 @@ impl Machine {
         mirror.write(position, changes)?;
         self.0.changed.note(changed);
         if moves_slots {
-            self.take_note_of_moves(State(&*mirror.store).moved()?);
+            self.record_moves(State(&*mirror.store).moved()?);
         }
         if level.is_some() {
             self.reread_level()?;

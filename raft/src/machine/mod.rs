@@ -243,7 +243,7 @@ impl Machine {
         self.0.moves.load(Ordering::SeqCst)
     }
 
-    fn take_note_of_moves(&self, moved: Moved) {
+    fn record_moves(&self, moved: Moved) {
         *self.0.moved.lock().unwrap_or_else(PoisonError::into_inner) = (self.moves(), Arc::new(moved));
     }
 
@@ -353,7 +353,7 @@ impl Machine {
             // Update it in memory: it is one row among a thousand, each with a long history in the store.
             let mut moved = Moved::clone(&known);
             moved.extend(held);
-            self.take_note_of_moves(moved);
+            self.record_moves(moved);
         }
         if is_read {
             self.announce(position, changes_powers, false);

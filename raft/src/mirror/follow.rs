@@ -77,7 +77,7 @@ impl Upstream {
     }
 
     /// Asks for a new pull at once, and returns its number.
-    pub fn hurry(&self) -> u64 {
+    pub fn request_pull(&self) -> u64 {
         let number = self.sent.load(Ordering::SeqCst) + 1;
         self.awaited.fetch_max(number, Ordering::SeqCst);
         self.wake.notify_one();
@@ -111,12 +111,12 @@ impl Group {
 
     /// The read index, from a pull that is sent after this call. None once a replica has taken over.
     pub(crate) async fn pulled_read_index(&self) -> Option<u64> {
-        let (number, mut confirmed) = (self.upstream().hurry(), self.upstream().confirmed.subscribe());
+        let (number, mut confirmed) = (self.upstream().request_pull(), self.upstream().confirmed.subscribe());
         while self.is_mirror() {
             if let Ok(Ok(pull)) = timeout(HEDGE_AFTER, confirmed.wait_for(|pull| pull.0 >= number)).await {
                 return Some(pull.1);
             }
-            self.upstream().hurry();
+            self.upstream().request_pull();
         }
         None
     }
@@ -441,7 +441,7 @@ impl Follower {
             return Ok(true);
         }
         if building.ready_at.is_none() {
-            group.upstream().hurry();
+            group.upstream().request_pull();
         }
         let is_overdue = building.ready_at.get_or_insert_with(Instant::now).elapsed() >= DEADLINE;
         Ok(is_overdue && directory.silence().is_some_and(|silence| silence < DEADLINE / 2))

@@ -84,7 +84,7 @@ impl Hold {
         if group.await_group(Some(taker)) != Some(taker) {
             tracing::info!(group = %group.id(), %taker, "a mirror waits for the group that took its slots");
             if let Ok(taker) = groups.get(taker) {
-                taker.upstream().hurry();
+                taker.upstream().request_pull();
             }
         }
         self.until = Some(Instant::now() + GRACE);

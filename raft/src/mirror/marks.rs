@@ -135,7 +135,7 @@ fn vouch(groups: &Groups, directory: &Group, missed: &mut Missed) -> Result<Mark
             // A group that queries do not ask yet may have taken a slot, with new lookouts in it.
             may_lack_a_slot |= routing.share(*id).is_none();
             if let Some(group) = group.filter(|group| must_hurry(group, *mark, missed)) {
-                group.upstream().hurry();
+                group.upstream().request_pull();
             }
         }
     }

@@ -182,7 +182,7 @@ impl GroupNetwork {
             self.router.call(name, to, deadline, async |mut peer| peer.append(request).await).await?
         };
         self.router.saw_clock(self.target, reply.clock_ms);
-        self.router.saw_ailments(self.target, Ailments(reply.ailments));
+        self.router.record_health(self.target, Ailments(reply.ailments));
         reply.stamp.into_iter().for_each(|stamp| self.router.stamps().keep(self.target, stamp, Instant::now()));
         Ok(reply)
     }

@@ -315,7 +315,7 @@ impl Router {
         if node == self.0.me { own() } else { all.get(&node).copied().unwrap_or_default() }
     }
 
-    fn saw_ailments(&self, peer: NodeId, ailments: Ailments) {
+    fn record_health(&self, peer: NodeId, ailments: Ailments) {
         self.0.ailments.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, ailments);
     }
 
@@ -474,7 +474,7 @@ impl Router {
     }
 
     /// What connecting to a peer may add to a call.
-    pub(crate) fn patience(&self, (node, address): &(NodeId, String)) -> Duration {
+    pub(crate) fn connect_allowance(&self, (node, address): &(NodeId, String)) -> Duration {
         self.link(address, Some(*node)).patience
     }
 

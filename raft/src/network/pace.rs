@@ -68,7 +68,7 @@ impl Pace {
     }
 
     /// Sends all that is held back, the commit index too, and holds nothing back for a while.
-    pub(crate) fn be_prompt(&self, span: Duration) {
+    pub(crate) fn suspend_batching(&self, span: Duration) {
         self.prompt_until.send_modify(|until| *until = (*until).max(Some(Instant::now() + span)));
     }
 
@@ -76,7 +76,7 @@ impl Pace {
         self.prompt_until.borrow().is_some_and(|until| Instant::now() < until)
     }
 
-    /// Changes with each later call of [`Self::send_entries`] or [`Self::be_prompt`].
+    /// Changes with each later call of [`Self::send_entries`] or [`Self::suspend_batching`].
     pub(super) fn calls(&self) -> watch::Receiver<Option<Instant>> {
         self.prompt_until.subscribe()
     }

@@ -197,7 +197,7 @@ impl Window<'_> {
 
     /// Keeps the previous commit index in an append until the next is due. This applies only while the append has
     /// uncommitted entries: their commit causes another append, so the newest index is always sent eventually.
-    fn ration_commit(&mut self, append: &mut Append) {
+    fn delay_commit_index(&mut self, append: &mut Append) {
         let Some(pace) = self.follower.pace() else { return };
         let may_wait = !append.entries.is_empty() && append.leader_commit < append.last_log_id() && !pace.is_prompt();
         match self.told {
@@ -213,7 +213,7 @@ impl Window<'_> {
         let Some(mut append) = self.next.take_if(|next| !overlaps || payload_bytes(next) <= PIPED_BYTES_MAX) else {
             return;
         };
-        self.ration_commit(&mut append);
+        self.delay_commit_index(&mut append);
         let (last, bytes) = (append.last_log_id(), payload_bytes(&append));
         self.bytes += bytes;
         let answer = self.follower.send(append, overlaps);
@@ -356,7 +356,7 @@ mod tests {
         let calls: [fn(&Scripted, &Pace); 4] = [
             |_, _| {},
             |_, pace| pace.send_entries(),
-            |_, pace| pace.be_prompt(PERIOD),
+            |_, pace| pace.suspend_batching(PERIOD),
             |follower, _| follower.is_spare.store(false, Ordering::Relaxed),
         ];
         for (number, call) in calls.into_iter().enumerate() {

@@ -155,7 +155,7 @@ impl Worker {
 }
 
 async fn attempt(groups: Groups, group: Group, to: GroupId, delivery: Delivery, metrics: GroupMetrics) -> Done {
-    match hand_over(&groups, &group, to, delivery.messages).await {
+    match deliver_to(&groups, &group, to, delivery.messages).await {
         Ok(taken) => {
             metrics.delivered.with_label_values(&[&group.id().to_string()]).inc_by(taken.len() as u64);
             if group.id().is_records() && taken.len() >= BUSY_MESSAGES && !delivery.is_full {
@@ -171,7 +171,7 @@ async fn attempt(groups: Groups, group: Group, to: GroupId, delivery: Delivery, 
 }
 
 /// Hands messages to their group, and returns those that it now has.
-async fn hand_over(
+async fn deliver_to(
     groups: &Groups,
     from: &Group,
     to: GroupId,

@@ -88,7 +88,7 @@ impl Group {
 
     async fn attempt(self, peer: Peer, call: Call) -> Result<Bytes, GroupError> {
         let (router, Call { name, body, is_bulk, deadline, .. }) = (self.router(), call);
-        let (route, deadline) = (Some(router.route(self.id(), peer.0)), deadline + router.patience(&peer));
+        let (route, deadline) = (Some(router.route(self.id(), peer.0)), deadline + router.connect_allowance(&peer));
         let request = call::Body::Shard(peer::ShardRequest { route, name: name.into(), body, is_bulk });
         let expected = |body| if let reply::Body::Shard(reply) = body { Some(reply) } else { None };
         let label = if matches!(name, PULL | CHECKED_PULL | STATION_PULL) { PULL } else { "query" };

@@ -1,8 +1,8 @@
 //! Builds a new node's stores from backups (decision 57). It installs each group's state and replays its entries, makes
-//! the groups consistent (`mend`), and gives them new members. The same backups always produce the same states.
+//! the groups consistent (`consistency`), and gives them new members. The same backups always produce the same states.
 
+mod consistency;
 mod ledger;
-mod mend;
 mod repairs;
 #[doc(hidden)]
 pub mod upload;
@@ -27,7 +27,7 @@ use model::storage::tables::{LAYOUT, PLACEMENT};
 use openraft::EntryPayload;
 use openraft::storage::RaftStateMachine;
 
-pub use mend::Losses;
+pub use consistency::Losses;
 
 use crate::backup::{entries, stopped};
 use crate::machine::{Machine, State, intact};

@@ -72,7 +72,7 @@ impl Restoring {
         match &self.given {
             Some(given) => Ok(given.clone()),
             None => {
-                Ok(Whole { owners: self.mend_slots()?, first: self.first_entry()?, groups: self.groups().collect() })
+                Ok(Whole { owners: self.repair_slots()?, first: self.first_entry()?, groups: self.groups().collect() })
             }
         }
     }

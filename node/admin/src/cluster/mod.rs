@@ -317,7 +317,7 @@ impl ClusterService {
     }
 
     /// Rejects a node that was never a member. Removing a former member again is allowed.
-    pub(crate) fn refuse_stranger(&self, field: &str, node: NodeId) -> Result<(), ApiError> {
+    pub(crate) fn require_known_node(&self, field: &str, node: NodeId) -> Result<(), ApiError> {
         if self.is_member(node)? || self.was_removed(node)? {
             return Ok(());
         }
@@ -345,7 +345,7 @@ impl ClusterService {
         request: message::RemoveNodeRequest,
     ) -> Result<Released<message::MembershipResponse>, ApiError> {
         let node = node_id("node", request.node)?;
-        self.refuse_stranger("node", node)?;
+        self.require_known_node("node", node)?;
         let remove = async {
             self.refuse_spooling(node).await?;
             match self.groups.layout()? {

@@ -87,7 +87,7 @@ impl ClusterService {
             if level <= self.levels()?.0 {
                 return Ok(());
             }
-            if let Some(why) = hindrance(&survey, &self.port_levels(&survey)?, level)
+            if let Some(why) = obstacle(&survey, &self.port_levels(&survey)?, level)
                 .filter(|_| !planted(KnownBug::RaisedWithoutAsking))
             {
                 return Err(Refusal::new(RefusalCode::WrongState, why).into());
@@ -112,7 +112,7 @@ fn is_port(survey: &Survey, node: NodeId) -> bool {
 
 /// Why the cluster must not be raised to a level now. An unreachable port counts with the level that it last reported.
 /// If it has since been downgraded, it stops when it learns of the raise.
-fn hindrance(survey: &Survey, ports: &BTreeMap<NodeId, Level>, level: Level) -> Option<String> {
+fn obstacle(survey: &Survey, ports: &BTreeMap<NodeId, Level>, level: Level) -> Option<String> {
     if let Some((group, _)) = survey.cluster.groups.iter().find(|(_, members)| members.leader.is_none()) {
         return Some(format!("the membership of {group} is currently unknown; try again"));
     }

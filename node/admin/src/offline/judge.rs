@@ -199,7 +199,7 @@ impl IslandService {
         }
         let (cases, unreadable) = self.screened(audit, indexes, Versions::SinceTheCopy).await?;
         patience.accept(audit.id(), &cases)?;
-        self.tell_owners(&cases).await?;
+        self.notify_late_hit_owners(&cases).await?;
         let mut answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
         for (index, reason) in unreadable {
             tracing::error!(event = "alarm", leaf = index, reason, "an offline answer cannot be screened again");
@@ -382,7 +382,7 @@ impl IslandService {
                     // The traveller passed on an override that has since ended, which creates no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
                         lifted.insert((hit.id, hit.version));
-                    } else if self.say_the_same(case, hit.id, [result.version, hit.version])? {
+                    } else if self.versions_agree(case, hit.id, [result.version, hit.version])? {
                         shown.insert((hit.id, hit.version));
                     }
                 }
@@ -415,7 +415,7 @@ impl IslandService {
 
     /// Whether the version of a lookout that was shown has the content of another. A later approval alone is not a late
     /// hit.
-    pub(super) fn say_the_same(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
+    pub(super) fn versions_agree(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
         let read = |version| self.store.watched(id, Some(version));
         // A restored cluster reuses the numbers of lost versions.
         let one = read(shown)?.filter(|it| !case.is_earlier || it.header.updated.at.0 <= case.header.at_ms);
@@ -432,7 +432,7 @@ impl IslandService {
     }
 
     /// Notifies the owners of late hits, and of the hits that were shown, which the island could not do.
-    pub(super) async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
+    pub(super) async fn notify_late_hit_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
         let (routing, mut notices) = (self.shards.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();

@@ -103,7 +103,7 @@ impl IslandService {
             }
             let Some(mut late) = payload.late else { continue };
             late.documents.retain(|(_, finding)| bases.contains(&Basis::of(finding)));
-            let whom = self.whom(&AuditedAnswer { header: &asked, payload: &of_answer });
+            let whom = self.queried_subjects(&AuditedAnswer { header: &asked, payload: &of_answer });
             let whom = |question: u16| whom.get(usize::from(question)).cloned().unwrap_or_default();
             let document = |(question, state)| message::LateDocument { asked: whom(question), state };
             let mut hits = Vec::new();
@@ -133,7 +133,7 @@ impl IslandService {
     }
 
     /// The name or plate in each query of an answer. Document numbers are only for the lane (R19).
-    fn whom(&self, given: &AuditedAnswer<'_>) -> Vec<String> {
+    fn queried_subjects(&self, given: &AuditedAnswer<'_>) -> Vec<String> {
         if given.header.kind() == Some(EventKind::Inspect) {
             let asked = self.inspector.lane_queries_of(given).into_iter().flatten();
             return asked

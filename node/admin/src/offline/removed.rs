@@ -87,7 +87,7 @@ impl IslandService {
 
     fn was_shown(&self, case: &Case, hit: &Hit) -> Result<bool, ApiError> {
         for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
-            if self.say_the_same(case, hit.id, [result.version, hit.version])? {
+            if self.versions_agree(case, hit.id, [result.version, hit.version])? {
                 return Ok(true);
             }
         }

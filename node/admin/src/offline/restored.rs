@@ -76,7 +76,7 @@ impl IslandService {
         for case in &mut cases {
             self.forget_reported(audit, case).await?;
         }
-        self.tell_owners(&cases).await?;
+        self.notify_late_hit_owners(&cases).await?;
         let (mut appends, mut late_hits) = (Vec::new(), 0);
         for case in &cases {
             let judged = self.judged(node, case)?;

@@ -137,7 +137,7 @@ impl PlacementService {
         }
         let mut removed: BTreeSet<NodeId> = remove.into_iter().map(NodeId).collect();
         for node in &removed {
-            self.cluster.refuse_stranger(remove_field, *node)?;
+            self.cluster.require_known_node(remove_field, *node)?;
         }
         let named = Vec::from_iter(further.iter().map(|(node, _)| *node).chain(removed.iter().copied()));
         let open = before.clone().filter(|before| !before.reached).map(|before| before.placement);
@@ -375,7 +375,7 @@ fn described(state: PlacementState, survey: &Survey, applied: Option<&Applied>) 
         body.audit_region = placement.wish.audit_region.clone().unwrap_or_default();
     }
     if let Some(open) = applied.filter(|applied| !applied.reached) {
-        let (steps, end) = survey.foresee(open);
+        let (steps, end) = survey.remaining_steps(open);
         let step = |(group, step): (GroupId, Step)| message::PlacementStep {
             group: group.to_string(),
             step: match step {

@@ -21,7 +21,7 @@ use crate::placement::{PlacementService, STATUS_WAIT};
 /// The deadline for the directory's leader to report what it is waiting for.
 const PROBE: Duration = Duration::from_secs(1);
 
-type Told = Result<Released<message::RepairResponse>, ApiError>;
+type RepairReply = Result<Released<message::RepairResponse>, ApiError>;
 
 rpcs! { repair_server::Repair for PlacementService, |service, admitted, call, it| {
     status: Call { name: "repair_status", kind: EventKind::Administration, need: Need::Status },
@@ -36,13 +36,13 @@ rpcs! { repair_server::Repair for PlacementService, |service, admitted, call, it
 } }
 
 impl PlacementService {
-    async fn pause_repair(&self, call: Call, admitted: &Admitted, is_paused: bool) -> Told {
+    async fn pause_repair(&self, call: Call, admitted: &Admitted, is_paused: bool) -> RepairReply {
         let order = self.operations.order(admitted, Change::Pause(is_paused).into());
         self.operations.administer(call, admitted, order).await?;
         self.repair_status().await
     }
 
-    async fn repair_status(&self) -> Told {
+    async fn repair_status(&self) -> RepairReply {
         let directory = self.groups.get(GroupId::Directory)?;
         // Without a quorum, report this node's view.
         drop(directory.linearize(STATUS_WAIT).await);

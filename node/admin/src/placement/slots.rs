@@ -18,7 +18,7 @@ use model::command::growth::SplitGroup;
 use model::command::scale::{AddGroup, OrderMove};
 use node_core::audit::Released;
 use node_core::cluster::placement::Survey;
-use node_core::cluster::scale::{Coverage, hindrance, remove_group};
+use node_core::cluster::scale::{Coverage, obstacle, remove_group};
 use node_core::gate::{Admitted, Need};
 use node_core::rpcs;
 use node_core::runtime::error::ApiError;
@@ -36,7 +36,7 @@ const HOT: usize = 5;
 /// How long the status waits for the directory's leader before it answers without one.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
 
-type Told = Result<Released<message::SlotsResponse>, ApiError>;
+type SlotsReply = Result<Released<message::SlotsResponse>, ApiError>;
 
 fn records_group(field: &str, text: &str) -> Result<u16, Invalid> {
     match text.parse() {
@@ -72,7 +72,7 @@ rpcs! { slots_server::Slots for PlacementService, |service, admitted, call, it| 
 
 impl PlacementService {
     /// The slot assignment, with the planned move or else the last one ordered.
-    async fn slots(&self, planned: Option<&Order>) -> Told {
+    async fn slots(&self, planned: Option<&Order>) -> SlotsReply {
         let directory = self.groups.get(GroupId::Directory)?;
         drop(directory.linearize(STATUS_WAIT).await);
         let (cluster, scale) = directory.read(|state| Ok((state.cluster()?, state.scale()?)))?;
@@ -91,7 +91,7 @@ impl PlacementService {
                 Some((split, order)) if order.to == group && !split.is_ready => {
                     format!("it is being copied from {} by node {}", split.parent, split.founder)
                 }
-                _ => hindrance(&self.groups, group)?.unwrap_or_default().to_string(),
+                _ => obstacle(&self.groups, group)?.unwrap_or_default().to_string(),
             };
             let waits = lacks_backup.unwrap_or(waits);
             body.groups.push(message::SlotGroup {
@@ -128,11 +128,11 @@ impl PlacementService {
 
     /// Why a group that is otherwise ready waits for a backup.
     async fn lacks_backup(&self, group: GroupId) -> Result<Option<String>, ApiError> {
-        if hindrance(&self.groups, group)?.is_some() {
+        if obstacle(&self.groups, group)?.is_some() {
             return Ok(None);
         }
         let holders = self.groups.get(group)?.status().addresses.into_keys().collect();
-        Ok(Coverage::survey(&self.groups, group, 1, STATUS_WAIT).await?.hindrance(&holders))
+        Ok(Coverage::survey(&self.groups, group, 1, STATUS_WAIT).await?.obstacle(&holders))
     }
 
     /// The voters of a new group: by zone and load if there is a layout, and otherwise those of the directory.
@@ -150,7 +150,7 @@ impl PlacementService {
         Ok(holders_for(cluster, &wish, group, BTreeSet::from_iter(founder))?)
     }
 
-    async fn add_group(&self, admitted: &Admitted, request: message::AddGroupRequest) -> Told {
+    async fn add_group(&self, admitted: &Admitted, request: message::AddGroupRequest) -> SlotsReply {
         let number = records_group("group", &request.group)?;
         let directory = self.groups.get(GroupId::Directory)?;
         let add = async {
@@ -170,7 +170,7 @@ impl PlacementService {
         self.slots(None).await
     }
 
-    async fn move_slots(&self, admitted: &Admitted, request: message::MoveSlotsRequest) -> Told {
+    async fn move_slots(&self, admitted: &Admitted, request: message::MoveSlotsRequest) -> SlotsReply {
         let to = GroupId::Records(records_group("to", &request.to)?);
         let named: Option<SlotSet> = (!request.slots.is_empty()).then(|| request.slots.parse()).transpose()?;
         let follows = self.shards.directory(admitted, |state| state.scale()).await?.order.map(|order| order.id);
@@ -192,7 +192,7 @@ impl PlacementService {
         self.slots(None).await
     }
 
-    async fn split_group(&self, admitted: &Admitted, request: message::SplitGroupRequest) -> Told {
+    async fn split_group(&self, admitted: &Admitted, request: message::SplitGroupRequest) -> SlotsReply {
         let parent = GroupId::Records(records_group("group", &request.group)?);
         let split = async {
             let (cluster, scale) =
@@ -213,14 +213,14 @@ impl PlacementService {
         self.slots(None).await
     }
 
-    async fn retire_group(&self, admitted: &Admitted, request: message::RemoveGroupRequest) -> Told {
+    async fn retire_group(&self, admitted: &Admitted, request: message::RemoveGroupRequest) -> SlotsReply {
         let group = GroupId::Records(records_group("group", &request.group)?);
         let removal = remove_group(&self.groups, group, request.discard_notices, admitted.left()?);
         self.operations.administer(REMOVE, admitted, Box::pin(removal)).await?;
         self.slots(None).await
     }
 
-    async fn stop_move(&self, admitted: &Admitted) -> Told {
+    async fn stop_move(&self, admitted: &Admitted) -> SlotsReply {
         let stop = async {
             match self.shards.directory(admitted, |state| state.scale()).await?.open() {
                 Some(order) => self.operations.order(admitted, Command::StopMove(order.id)).await,

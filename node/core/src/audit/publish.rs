@@ -181,13 +181,13 @@ struct Watching {
 }
 
 /// The state of the log, and the year being published.
-struct Stand {
+struct LogState {
     published: Published,
     shards: Shards,
     shard: Shard,
 }
 
-impl Stand {
+impl LogState {
     /// How many of the log's first `size` events belong to that year.
     fn of_year(&self, size: u64) -> u64 {
         size.saturating_sub(self.shard.first)
@@ -271,46 +271,46 @@ impl Publisher {
     }
 
     async fn round(&mut self) -> Result<(), Unpublished> {
-        let mut stand = self.stand()?;
+        let mut log_state = self.log_state()?;
         if !self.cleared {
             // Read the committed log, not this replica's possibly stale view.
             self.group.linearize(DEADLINE).await?;
-            stand = self.stand()?;
+            log_state = self.log_state()?;
         }
-        if let Some(size) = stand.published.split_at {
+        if let Some(size) = log_state.published.split_at {
             return Err(Unpublished::Split(size));
         }
-        let closed = stand.shards.after(stand.shard).is_some();
-        let size = stand.shards.end(stand.shard);
-        let latest = stand.published.latest.as_ref().map_or(0, |latest| latest.size);
+        let closed = log_state.shards.after(log_state.shard).is_some();
+        let size = log_state.shards.end(log_state.shard);
+        let latest = log_state.published.latest.as_ref().map_or(0, |latest| latest.size);
         if size > latest {
-            self.publish(&stand, size).await?;
+            self.publish(&log_state, size).await?;
         } else if closed {
-            return self.end_year(&stand, size).await;
+            return self.end_year(&log_state, size).await;
         }
         if self.cleared && self.asked.is_none_or(|asked| asked.elapsed() >= self.every) {
-            self.witness_latest(&stand).await?;
+            self.witness_latest(&log_state).await?;
         }
         Ok(())
     }
 
     /// Has a year's final checkpoint cosigned. The next year waits for this, so that it follows the end that the
     /// witnesses saw. Cosignatures from before a restart do not count, since the log may have been rolled back to them.
-    async fn end_year(&mut self, stand: &Stand, size: u64) -> Result<(), Unpublished> {
+    async fn end_year(&mut self, log_state: &LogState, size: u64) -> Result<(), Unpublished> {
         // Keep comparing the replicas meanwhile.
-        let (_, entry) = self.compare(stand.shards.size()).await?;
+        let (_, entry) = self.compare(log_state.shards.size()).await?;
         self.propose(entry).await?;
-        self.ask_what_they_saw(stand, size).await?;
-        let note = stand.latest().and_then(|(latest, _)| Note::parse(latest.note.as_bytes()).ok());
+        self.query_witnesses(log_state, size).await?;
+        let note = log_state.latest().and_then(|(latest, _)| Note::parse(latest.note.as_bytes()).ok());
         let Some(note) = note else { return Ok(()) };
-        let note = Some(self.cosigned(note, stand, size).await?.to_string());
+        let note = Some(self.cosigned(note, log_state, size).await?.to_string());
         self.propose(Publish { size, roots: Vec::new(), voters: 0, note }).await?;
-        self.ended = Some(stand.shard.year);
+        self.ended = Some(log_state.shard.year);
         Ok(())
     }
 
     /// Reads the log's state, and moves to the next year once the previous one has ended.
-    fn stand(&mut self) -> Result<Stand, GroupError> {
+    fn log_state(&mut self) -> Result<LogState, GroupError> {
         let (published, shards) = self.group.read(|state| Ok((state.published()?, state.shards()?)))?;
         let latest = published.latest.as_ref().map_or(0, |latest| latest.size);
         let shard = match self.watching.is_empty() || self.ended == Some(shards.at(latest).year) {
@@ -322,7 +322,7 @@ impl Publisher {
             self.cleared = self.watching.is_empty();
             self.watching.iter_mut().for_each(|watching| watching.seen = 0);
         }
-        Ok(Stand { published, shards, shard })
+        Ok(LogState { published, shards, shard })
     }
 
     /// Compares the replicas' roots at `size`. Returns the root shared by this replica and a majority, and the log
@@ -348,14 +348,14 @@ impl Publisher {
     }
 
     /// Signs and publishes the log at a size.
-    async fn publish(&mut self, stand: &Stand, size: u64) -> Result<(), Unpublished> {
+    async fn publish(&mut self, log_state: &LogState, size: u64) -> Result<(), Unpublished> {
         let (root, entry) = self.compare(size).await?;
         if !self.cleared {
-            self.ask_what_they_saw(stand, size).await?;
+            self.query_witnesses(log_state, size).await?;
         }
-        let mut note = self.signed(stand.shard, stand.of_year(size), root);
+        let mut note = self.signed(log_state.shard, log_state.of_year(size), root);
         if !self.cleared {
-            note = self.cosigned(note, stand, size).await?;
+            note = self.cosigned(note, log_state, size).await?;
             self.cleared = true;
         }
         self.propose(Publish { note: Some(note.to_string()), ..entry }).await?;
@@ -380,11 +380,11 @@ impl Publisher {
 
     /// Learns the last size that each witness saw of a year. It sends an already signed checkpoint, or that of the
     /// empty log, so nothing new is signed.
-    async fn ask_what_they_saw(&mut self, stand: &Stand, size: u64) -> Result<(), Unpublished> {
-        let size = stand.of_year(size);
-        let latest = stand.latest();
+    async fn query_witnesses(&mut self, log_state: &LogState, size: u64) -> Result<(), Unpublished> {
+        let size = log_state.of_year(size);
+        let latest = log_state.latest();
         let signed = latest.and_then(|(latest, _)| Note::parse(latest.note.as_bytes()).ok());
-        let shown = signed.unwrap_or_else(|| self.signed(stand.shard, 0, empty_root()));
+        let shown = signed.unwrap_or_else(|| self.signed(log_state.shard, 0, empty_root()));
         let shown_size = latest.map_or(0, |(_, size)| size);
         let request = AddCheckpoint { old: 0, proof: Vec::new(), note: shown };
         let answers = join_all(
@@ -416,8 +416,8 @@ impl Publisher {
     }
 
     /// The cosigned note. It needs as many witnesses as the policy requires, at least one, and no objection.
-    async fn cosigned(&mut self, note: Note, stand: &Stand, size: u64) -> Result<Note, Unpublished> {
-        let Asked { note, away, against } = self.ask_all(note, stand, size).await?;
+    async fn cosigned(&mut self, note: Note, log_state: &LogState, size: u64) -> Result<Note, Unpublished> {
+        let Asked { note, away, against } = self.ask_all(note, log_state, size).await?;
         if let Some(against) = against {
             return Err(against);
         }
@@ -430,8 +430,8 @@ impl Publisher {
 
     /// Contacts all witnesses concurrently. Skips those that do not answer, and reports one that has seen a different
     /// log.
-    async fn ask_all(&mut self, note: Note, stand: &Stand, size: u64) -> Result<Asked, Unpublished> {
-        let (shard, size) = (stand.shard, stand.of_year(size));
+    async fn ask_all(&mut self, note: Note, log_state: &LogState, size: u64) -> Result<Asked, Unpublished> {
+        let (shard, size) = (log_state.shard, log_state.of_year(size));
         let plain = Note { text: note.text.clone(), signatures: note.signatures[..1].to_vec() };
         let (group, network) = (&self.group, &*self.network);
         let answers = join_all(self.watching.iter().map(async |watching| {
@@ -461,7 +461,7 @@ impl Publisher {
             let witness = watching.witness.name.clone();
             match cosigned {
                 Ok(signatures) => asked.note = signatures.into_iter().fold(asked.note, Note::with),
-                Err(reason) if reason.disowns() && watching.place.is_authenticated() => {
+                Err(reason) if reason.reports_fork() && watching.place.is_authenticated() => {
                     asked.against = Some(Unpublished::Disowned { witness, reason });
                 }
                 Err(error) => asked.away.push(format!("{witness}: {error}")),
@@ -472,9 +472,9 @@ impl Publisher {
     }
 
     /// Has the newest published checkpoint of a year cosigned.
-    async fn witness_latest(&mut self, stand: &Stand) -> Result<(), Unpublished> {
+    async fn witness_latest(&mut self, log_state: &LogState) -> Result<(), Unpublished> {
         let published = self.group.read(|state| state.published())?;
-        let of_year = |latest: &Noted| stand.shards.at(latest.size) == stand.shard;
+        let of_year = |latest: &Noted| log_state.shards.at(latest.size) == log_state.shard;
         let Some(Noted { size, note, .. }) = published.latest.filter(of_year) else { return Ok(()) };
         let Ok(note) = Note::parse(note.as_bytes()) else { return Ok(()) };
         self.asked = Some(Instant::now());
@@ -484,7 +484,7 @@ impl Publisher {
         if cosignatures > self.watching.len() {
             return Ok(());
         }
-        let Asked { note, away, against } = self.ask_all(note, stand, size).await?;
+        let Asked { note, away, against } = self.ask_all(note, log_state, size).await?;
         for reason in away {
             self.metrics.failed.with_label_values(&["witness-away"]).inc();
             tracing::debug!(%reason, "a witness did not cosign");

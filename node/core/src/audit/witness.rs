@@ -53,7 +53,7 @@ pub enum WitnessError {
 impl WitnessError {
     /// Whether the witness has seen a different log: the proof is invalid (422), or it has cosigned the same size with
     /// a different root (409 without a size).
-    pub fn disowns(&self) -> bool {
+    pub fn reports_fork(&self) -> bool {
         matches!(self, Self::Refused { status: 409 | 422, .. })
     }
 }
@@ -154,9 +154,9 @@ mod tests {
 
     #[test]
     fn only_a_conflict_without_a_size_means_a_different_log() {
-        let disowns = |status, media| declined(status, media, "7\n").is_err_and(|error| error.disowns());
-        assert!(disowns(409, "text/plain") && disowns(409, "") && disowns(422, "text/plain"));
-        assert!(!disowns(404, "text/plain") && !disowns(503, "text/plain"));
+        let reports_fork = |status, media| declined(status, media, "7\n").is_err_and(|error| error.reports_fork());
+        assert!(reports_fork(409, "text/plain") && reports_fork(409, "") && reports_fork(422, "text/plain"));
+        assert!(!reports_fork(404, "text/plain") && !reports_fork(503, "text/plain"));
         assert_eq!(declined(409, SIZE, "7\n"), Ok(Answer::LastIs(7)));
         assert_eq!(declined(409, "text/x.tlog.size; charset=utf-8", "7\n"), Ok(Answer::LastIs(7)));
     }

@@ -542,7 +542,7 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
         return Err(refused(format!("{} is not empty; nothing was changed", to.display())));
     }
     let mut behind = Vec::new();
-    let writer = Writer { name: archive.next()?, archive, work: Work::Threads, got_on: &|_| {} };
+    let writer = Writer { name: archive.next()?, archive, work: Work::Threads, on_progress: &|_| {} };
     let (mut left, mut groups) = (BTreeSet::from_iter(identity.groups.iter().copied()), BTreeMap::new());
     while let Some(group) = left.pop_first() {
         if without.contains(&group) {

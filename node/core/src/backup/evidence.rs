@@ -8,7 +8,7 @@ use model::base::ids::{ClusterId, NodeId};
 use model::keys::seal::Keyring;
 use raft::groups::{Committed, Known};
 
-use super::take::beside;
+use super::take::run_blocking;
 use super::{Archive, Result, refused};
 use crate::runtime::env::{Env, Work};
 use crate::runtime::identity::Identity;
@@ -38,7 +38,7 @@ async fn read<T: Send + 'static>(
     step: impl FnOnce(&Archive) -> Result<T> + Send + 'static,
 ) -> Option<T> {
     let archive = archive?;
-    let read = tokio::time::timeout(DEADLINE, beside(work, move || step(&archive))).await;
+    let read = tokio::time::timeout(DEADLINE, run_blocking(work, move || step(&archive))).await;
     read.unwrap_or_else(|_| Err(refused("it did not answer in time")))
         .inspect_err(|error| tracing::warn!(%error, "starting before the logs were compared with the backup store"))
         .ok()

@@ -209,7 +209,7 @@ impl Running {
                 tracing::error!(?task, %error, "the backup is not making progress");
                 self.keeper.metrics.failures.inc();
                 if task == Task::Logs {
-                    self.tell_peers(&Needs::new());
+                    self.notify_peers(&Needs::new());
                 }
                 // The requester of a backup treats any later failure as the failure of that request.
                 if let Some(asked_at) = lock(&self.keeper.backups.asked_at).filter(|_| task != Task::AllStates) {
@@ -248,7 +248,7 @@ impl Running {
     ) {
         let held = chains.ends().into_iter().filter(|(group, _)| placed.holds(*group));
         let ends: Needs = held.map(|(group, end)| (group, end.index)).collect();
-        self.tell_peers(&ends);
+        self.notify_peers(&ends);
         self.hold_logs(Task::Logs, ends);
         if newest.is_some() {
             lock(&self.failures).clear();
@@ -268,11 +268,11 @@ impl Running {
 
     /// Reports that the store has no usable backup.
     pub fn forget(&self) {
-        self.tell_peers(&Needs::new());
+        self.notify_peers(&Needs::new());
         self.change(|standing| *standing = Standing { failure: standing.failure.take(), ..Standing::default() });
     }
 
-    fn tell_peers(&self, ends: &Needs) {
+    fn notify_peers(&self, ends: &Needs) {
         for group in self.keeper.groups.iter() {
             group.set_backup_end(ends.get(&group.id()).copied().unwrap_or(0));
         }

@@ -17,7 +17,7 @@ use super::chains::{Chains, Open, Round, assign};
 use super::evidence::owner;
 use super::keeper::{Running, Task};
 use super::shards::{Placed, applied, copy_ledgers, exempt};
-use super::take::{IN_FLIGHT_MAX, Writer, beside};
+use super::take::{IN_FLIGHT_MAX, Writer, run_blocking};
 use super::{Archive, BackupError, Result};
 use crate::audit::is_in_reach;
 
@@ -81,7 +81,7 @@ impl Running {
         }
         let chains = match &mut *known {
             Some(chains) => chains,
-            unknown => unknown.insert(self.take_up().await?),
+            unknown => unknown.insert(self.resumable_chains().await?),
         };
         let (placed, ends) = (Placed::of(&self.keeper.groups)?, chains.ends());
         let cut = self.cut(&placed, &ends).await;
@@ -119,7 +119,7 @@ impl Running {
         for open in chains.map_or(&[][..], |chains| &chains.0) {
             lasts.extend(open.last.map(|digest| (open.name.clone(), open.manifests - 1, digest)));
         }
-        beside(self.keeper.work, move || {
+        run_blocking(self.keeper.work, move || {
             archive.claim(&owner)?;
             lasts.iter().try_fold(true, |all, (name, number, digest)| Ok(all && archive.holds(name, *number, *digest)?))
         })
@@ -137,19 +137,21 @@ impl Running {
         let (groups, work) = (&self.keeper.groups, self.keeper.work);
         let warn = |error: &BackupError| tracing::warn!(%error, "the backup store is no witness of the data directory");
         let (archive, owner) = (self.archive(), self.owner());
-        let Ok(kept) = beside(work, move || archive.incarnation(&owner)).await.inspect_err(warn) else { return Ok(()) };
+        let Ok(kept) = run_blocking(work, move || archive.incarnation(&owner)).await.inspect_err(warn) else {
+            return Ok(());
+        };
         if let Some(current) = groups.renew_deposit(kept.as_deref()).await? {
             let (archive, owner) = (self.archive(), self.owner());
-            drop(beside(work, move || archive.keep_incarnation(&owner, &current)).await.inspect_err(warn));
+            drop(run_blocking(work, move || archive.keep_incarnation(&owner, &current)).await.inspect_err(warn));
         }
         Ok(())
     }
 
     /// The backups from before this start that can be extended.
-    async fn take_up(&self) -> Result<Chains> {
+    async fn resumable_chains(&self) -> Result<Chains> {
         let replicas = Vec::from_iter(self.keeper.groups.iter().filter(|it| !it.is_mirror()).map(Group::id));
         let archive = self.archive();
-        let (chains, times) = beside(self.keeper.work, move || resume(&archive, replicas)).await?;
+        let (chains, times) = run_blocking(self.keeper.work, move || resume(&archive, replicas)).await?;
         // The store may have been out of reach at the start.
         self.keeper.groups.require_entries("its backup", Vec::from_iter(chains.ends()))?;
         let oldest = chains.0.iter().min_by_key(|open| open.begun).map(|open| (open.name.clone(), open.begun));
@@ -213,7 +215,7 @@ impl Running {
                 continue;
             }
             let archive = self.archive();
-            match beside(self.keeper.work, move || archive.extend_ledger(cluster, &replica)).await {
+            match run_blocking(self.keeper.work, move || archive.extend_ledger(cluster, &replica)).await {
                 Err(BackupError::Storage(_)) if !Placed::of(groups)?.holds(group) => drop(cuts.remove(&group)),
                 extended => extended?,
             }
@@ -255,7 +257,7 @@ impl Running {
             (open.name.clone(), open.manifests, Manifest { root_key, ..open.next_manifest(round, added) })
         };
         let (archive, manifests) = (self.archive(), Vec::from_iter(extended.iter().map(manifest)));
-        let (sealed, result) = beside(self.keeper.work, move || Ok(seal_in_order(&archive, manifests))).await?;
+        let (sealed, result) = run_blocking(self.keeper.work, move || Ok(seal_in_order(&archive, manifests))).await?;
         for ((open, _), (digest, manifest)) in extended.into_iter().zip(sealed) {
             open.advance(digest, &manifest);
         }
@@ -267,14 +269,18 @@ impl Running {
         &self,
         open: &mut Open,
         cuts: &BTreeMap<GroupId, Cut>,
-        got_on: &(dyn Fn(u64) + Sync),
+        on_progress: &(dyn Fn(u64) + Sync),
     ) -> Result<BTreeMap<GroupId, Part>> {
-        let got_on = |written: u64| {
+        let on_progress = |written: u64| {
             self.keeper.metrics.written.inc_by(written);
-            got_on(written);
+            on_progress(written);
         };
-        let writer =
-            Writer { archive: self.archive(), name: open.name.clone(), work: self.keeper.work, got_on: &got_on };
+        let writer = Writer {
+            archive: self.archive(),
+            name: open.name.clone(),
+            work: self.keeper.work,
+            on_progress: &on_progress,
+        };
         let due = Vec::from_iter(open.ends().into_iter().filter_map(|(id, end)| Some((id, end, cuts.get(&id)?))));
         let mut added = BTreeMap::new();
         for batch in due.chunks(IN_FLIGHT_MAX) {

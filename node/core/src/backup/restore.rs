@@ -220,7 +220,8 @@ pub(super) async fn rehearse_with(
     let replayed =
         restoring.replay_ledger(&Vec::from_iter(ledger::merge(ledgers, last.cluster)?.into_values())).await?;
     refuse_lost_keys(&restoring, &sources)?;
-    let (audit, mut may_be_lost) = (restoring.read(FIRST, raft::backup::tree)?, in_words(&wish, &sources, losses));
+    let (audit, mut may_be_lost) =
+        (restoring.read(FIRST, raft::backup::tree)?, describe_losses(&wish, &sources, losses));
     if let Some(common) = sources.values().map(|source| source.complete_until.0).min().filter(|_| is_sharded) {
         may_be_lost.push(format!("All groups are complete until {common}. {NO_LAYOUT}"));
     }
@@ -302,7 +303,11 @@ fn signers(directory: &State<'_>) -> raft::storage::Result<Vec<Principal>> {
 }
 
 /// The possible losses, in words for the signers.
-fn in_words(wish: &Wish, sources: &BTreeMap<GroupId, Source>, Losses { events, undone, links }: Losses) -> Vec<String> {
+fn describe_losses(
+    wish: &Wish,
+    sources: &BTreeMap<GroupId, Source>,
+    Losses { events, undone, links }: Losses,
+) -> Vec<String> {
     let of_group = |(group, Source { node, salvaged, complete_until: Moment(time), .. }): (&GroupId, &Source)| {
         let what = match group {
             GroupId::Directory => "changes of accounts and rights; whoever was suspended or revoked since is no longer",

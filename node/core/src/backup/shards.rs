@@ -11,7 +11,7 @@ use raft::group::Group;
 use raft::groups::Groups;
 use raft::machine::State;
 
-use super::take::beside;
+use super::take::run_blocking;
 use super::{Archive, Result};
 use crate::audit::is_in_reach;
 use crate::runtime::env::Work;
@@ -105,7 +105,7 @@ pub(super) async fn copy_ledgers(groups: &Groups, archive: Archive, work: Work) 
         return Ok(());
     }
     let (listed, mut result) = (archive.clone(), Ok(()));
-    let files = beside(work, move || listed.ledger_files()).await?;
+    let files = run_blocking(work, move || listed.ledger_files()).await?;
     for group in remote {
         let mut after = files.iter().rfind(|(of, _)| *of == group.id()).map_or(0, |(_, last)| *last);
         loop {
@@ -118,7 +118,7 @@ pub(super) async fn copy_ledgers(groups: &Groups, archive: Archive, work: Work) 
                 }
             };
             let (archive, file) = (archive.clone(), LedgerFile { cluster, group: group.id(), after, entries });
-            after = beside(work, move || archive.add_to_ledger(&file)).await?;
+            after = run_blocking(work, move || archive.add_to_ledger(&file)).await?;
         }
     }
     result

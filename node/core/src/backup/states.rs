@@ -15,7 +15,7 @@ use super::keeper::{LOOK, Running, Task, lock};
 use super::logs::Cut;
 use super::prune::Retention;
 use super::shards::{Placed, applied, backed_up_elsewhere};
-use super::take::{Stored, Writer, beside};
+use super::take::{Stored, Writer, run_blocking};
 use super::{BackupError, Result, Schedule, refused};
 
 /// How often a draft's entries are read before it joins a round, which has to wait for the rest.
@@ -93,7 +93,7 @@ impl Running {
     async fn draft(&self, task: Task, groups: &[Group], reused: BTreeSet<String>) -> Result<Open> {
         let (begun, archive, work) = (self.now(), self.archive(), self.keeper.work);
         let (listed, root_key) = (archive.clone(), archive.ring.in_force());
-        let stored = beside(work, move || Stored::read(&listed, &reused)).await?;
+        let stored = run_blocking(work, move || Stored::read(&listed, &reused)).await?;
         let (mut parts, mut needed) = (BTreeMap::new(), BTreeMap::new());
         for group in groups {
             // A replica has one checkpoint for backups.
@@ -101,12 +101,12 @@ impl Running {
             let _turn = turn.lock().await;
             needed.insert(group.id(), applied(group));
             self.hold_logs(task, needed.clone());
-            let got_on = |written: u64| {
+            let on_progress = |written: u64| {
                 self.keeper.metrics.written.inc_by(written);
                 self.hold_logs(task, needed.clone());
             };
             // States are stored outside the backup's folder, so it needs no name yet.
-            let writer = Writer { archive: archive.clone(), name: String::new(), work, got_on: &got_on };
+            let writer = Writer { archive: archive.clone(), name: String::new(), work, on_progress: &on_progress };
             match writer.state(&self.keeper.groups.for_backup(group), &stored).await {
                 Ok(state) => {
                     let part = state.at.map(|end| Part { state: Some(state), log: Vec::new(), end, tree: None });
@@ -120,7 +120,8 @@ impl Running {
         let states = parts.values().filter_map(|part| part.state.as_ref());
         let objects: Vec<Digest> = states.flat_map(|it| &it.files).flat_map(|it| it.objects.clone()).collect();
         let taken = self.last_number.clone();
-        let name = beside(work, move || archive.expect_objects(&objects).and_then(|()| archive.next_after(&taken)));
+        let name =
+            run_blocking(work, move || archive.expect_objects(&objects).and_then(|()| archive.next_after(&taken)));
         let (name, live) = (name.await?, parts.keys().copied().collect());
         let mut draft = Open { name, begun, root_key, manifests: 0, last: None, parts, live };
         for _ in 0..CATCH_UP_PASSES {
@@ -201,7 +202,7 @@ impl Running {
         };
         drop(known);
         let archive = self.archive();
-        let kept = beside(self.keeper.work, move || archive.prune(&retention)).await?;
+        let kept = run_blocking(self.keeper.work, move || archive.prune(&retention)).await?;
         let whole = kept.iter().filter(|first| first.groups.contains_key(&GroupId::Directory));
         let oldest = whole.map(|first| first.time).min().unwrap_or_default();
         self.change(|standing| standing.oldest = oldest);

@@ -52,11 +52,11 @@ pub(super) struct Writer<'a> {
     pub name: String,
     pub work: Work,
     /// Called with the number of bytes written for each object.
-    pub got_on: &'a (dyn Fn(u64) + Sync),
+    pub on_progress: &'a (dyn Fn(u64) + Sync),
 }
 
 /// Runs blocking work off the runtime.
-pub(super) async fn beside<T: Send + 'static>(
+pub(super) async fn run_blocking<T: Send + 'static>(
     work: Work,
     step: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
@@ -89,10 +89,10 @@ impl Writer<'_> {
                     let chunk = checkpoint.chunk(&name, offset)?;
                     Ok((hash.chain_update(&chunk), chunk))
                 };
-                let (so_far, chunk) = beside(self.work, read).await?;
+                let (so_far, chunk) = run_blocking(self.work, read).await?;
                 (offset, hash) = (if chunk.is_empty() { length } else { offset + chunk.len() as u64 }, so_far);
                 let (archive, listed) = (self.archive.clone(), stored.objects.clone());
-                sending.push_back(beside(self.work, move || Ok((number, archive.put_chunk(&chunk, &listed)?))));
+                sending.push_back(run_blocking(self.work, move || Ok((number, archive.put_chunk(&chunk, &listed)?))));
                 if sending.len() >= IN_FLIGHT_MAX
                     && let Some(sent) = sending.next().await
                 {
@@ -115,7 +115,7 @@ impl Writer<'_> {
     /// Adds an object that was sent to the file with this number.
     fn note(&self, files: &mut [File], (number, (object, written)): (usize, (Digest, u64))) {
         files[number].objects.push(object);
-        (self.got_on)(written);
+        (self.on_progress)(written);
     }
 
     /// A replica's entries after a mark, up to an index or the first gap, and the mark of the last.
@@ -125,8 +125,8 @@ impl Writer<'_> {
             let (archive, replica, name) = (self.archive.clone(), replica.clone(), self.name.clone());
             let step =
                 move || replica.segment(end, upto)?.map(|it| Ok((archive.put(&name, &it.bytes)?, it.end))).transpose();
-            let Some(((object, written), last)) = beside(self.work, step).await? else { break };
-            (self.got_on)(written);
+            let Some(((object, written), last)) = run_blocking(self.work, step).await? else { break };
+            (self.on_progress)(written);
             objects.push(object);
             end = Some(last);
         }

@@ -129,7 +129,7 @@ impl Survey {
     }
 
     /// The remaining steps, and what follows them.
-    pub fn foresee(&self, applied: &Applied) -> (Vec<(GroupId, Step)>, Next) {
+    pub fn remaining_steps(&self, applied: &Applied) -> (Vec<(GroupId, Step)>, Next) {
         self.course(applied).map_or_else(|| foresee(&self.cluster, &applied.placement), Course::foresee)
     }
 

@@ -311,7 +311,7 @@ impl Admission {
     /// The same without slowing the connection, which others share.
     pub fn count_unidentified(&self, remote: Option<&Remote>, refused: &ApiError) {
         if let Some(rates) = &self.0.rates {
-            lock(rates).unidentified((refused.code(), whence(remote)), 1);
+            lock(rates).unidentified((refused.code(), origin(remote)), 1);
         }
     }
 
@@ -384,7 +384,7 @@ impl Admission {
             }
             if !unidentified.is_empty() && !by.write_unidentified(&unidentified).await {
                 let mut rates = lock(rates);
-                unidentified.into_iter().for_each(|(whence, count)| rates.unidentified(whence, count));
+                unidentified.into_iter().for_each(|(origin, count)| rates.unidentified(origin, count));
             }
             if last {
                 return;
@@ -423,8 +423,8 @@ impl Rates {
         }
     }
 
-    fn unidentified(&mut self, (code, whence): (&'static str, String), count: u64) {
-        let key = (code, whence);
+    fn unidentified(&mut self, (code, origin): (&'static str, String), count: u64) {
+        let key = (code, origin);
         let room = self.unidentified.len() < EXCESS_USERS_MAX || self.unidentified.contains_key(&key);
         let key = if room { key } else { (code, "elsewhere".to_string()) };
         *self.unidentified.entry(key).or_default() += count;
@@ -432,7 +432,7 @@ impl Rates {
 }
 
 /// A connection's origin: its address without the ephemeral port, and its certificate, whoever issued it.
-fn whence(remote: Option<&Remote>) -> String {
+fn origin(remote: Option<&Remote>) -> String {
     let Some(remote) = remote else { return "elsewhere".to_string() };
     let host = remote.address.rsplit_once(':').map_or(remote.address.as_str(), |(host, _)| host);
     match &remote.certificate {
@@ -461,9 +461,9 @@ impl Summaries {
     }
 
     async fn write_unidentified(&self, requests: &Unidentified) -> bool {
-        let term = |((code, whence), count): (&(&'static str, String), &u64)| Term {
+        let term = |((code, origin), count): (&(&'static str, String), &u64)| Term {
             field: code.to_string(),
-            value: format!("{count} from {whence}"),
+            value: format!("{count} from {origin}"),
         };
         let text = format!("{} requests named nobody whom the cluster knows", requests.values().sum::<u64>());
         let terms = requests.iter().map(term).collect();

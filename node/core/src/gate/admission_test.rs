@@ -112,7 +112,7 @@ async fn unidentified_requests_are_counted_by_origin_up_to_a_limit() {
         }
     }
     let rates = lock(admission.0.rates.as_ref().expect("rates"));
-    let of = |whence: &str| rates.unidentified.get(&("not-a-user", whence.to_string())).copied();
+    let of = |origin: &str| rates.unidentified.get(&("not-a-user", origin.to_string())).copied();
     assert_eq!((of("10.0.0.7"), of("elsewhere")), (Some(2), Some(20)));
     assert_eq!(rates.unidentified.len(), EXCESS_USERS_MAX + 1);
 }

@@ -221,7 +221,7 @@ impl Authority {
                     session = self.session(caller, handle, on_island, left).await?;
                 }
                 let known = self.person(caller, now)?;
-                self.good(&session, &known, *certificate, now)?;
+                self.check_session(&session, &known, *certificate, now)?;
                 if session.station != caller.port {
                     return Err(self.denied(vec![Denial::Station]));
                 }
@@ -301,7 +301,7 @@ impl Authority {
             Proof::Person { .. } | Proof::Terminal { .. } | Proof::Portal { .. } => self.person(caller, now)?,
         };
         if let Some(session) = &before.session {
-            self.good(session, &known, session.certificate, now)?;
+            self.check_session(session, &known, session.certificate, now)?;
         }
         let authorised = Authorised { known, made_at: clock, policies: self.policies()?, ..before.clone() };
         if authorised.function.is_some() {
@@ -531,7 +531,7 @@ impl Authority {
         &self.alone
     }
 
-    fn good(
+    fn check_session(
         &self,
         session: &Session,
         known: &Known,

@@ -227,7 +227,7 @@ impl Spending {
     pub fn before(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let Some(charged) = Charged::of(admitted) else { return Ok(()) };
         if admitted.is_background && charged.way != Way::Lane {
-            let QuotaUsage { allowance, own, .. } = self.stands(&charged, admitted.at)?;
+            let QuotaUsage { allowance, own, .. } = self.usage(&charged, admitted.at)?;
             if own >= allowance.own / BACKGROUND_SHARE {
                 return Err(ApiError::QuotaReserved { left: allowance.own.saturating_sub(own) });
             }
@@ -243,7 +243,7 @@ impl Spending {
                 }
             },
             Way::Desk => {
-                let stands = self.stands(&charged, admitted.at)?;
+                let stands = self.usage(&charged, admitted.at)?;
                 let spent = stands.allowance.is_spent(stands.own, stands.agency);
                 if spent { Err(self.spent(&stands, admitted.at)) } else { Ok(()) }
             }
@@ -255,7 +255,7 @@ impl Spending {
     pub(crate) fn page_size(&self, admitted: &Admitted, wanted: usize) -> Result<usize, ApiError> {
         let charged = Charged::of(admitted).filter(|charged| charged.way == Way::Desk && wanted > PAGE_DEFAULT);
         let Some(charged) = charged else { return Ok(wanted) };
-        let QuotaUsage { allowance, own, .. } = self.stands(&charged, admitted.at)?;
+        let QuotaUsage { allowance, own, .. } = self.usage(&charged, admitted.at)?;
         let left = allowance.own.saturating_sub(own);
         match left.saturating_sub(allowance.own / RESERVED_SHARE) {
             0 => Err(ApiError::QuotaReserved { left }),
@@ -274,7 +274,7 @@ impl Spending {
     ) -> Result<(), ApiError> {
         self.load(admitted).await?;
         let (now, left) = (admitted.at, admitted.left()?);
-        let stands = match self.stands(charged, now) {
+        let stands = match self.usage(charged, now) {
             // A port mirrors no vetting quota, and an island shows only what any lane sees without a charge.
             Err(ApiError::Group(GroupError::Unavailable { .. }))
                 if admitted.on_island && charged.way == Way::Vetting =>
@@ -293,7 +293,7 @@ impl Spending {
         let many = news.own;
         let room = allowance.allows(own.saturating_add(many), agency.saturating_add(news.agency));
         let waits = !room || ahead.saturating_add(many) > allowance.own / SHOWN_AHEAD_SHARE;
-        let counted = self.tell(charged, news, allowance, event()?, waits)?;
+        let counted = self.enqueue(charged, news, allowance, event()?, waits)?;
         if !waits {
             return Ok(());
         }
@@ -328,7 +328,7 @@ impl Spending {
         event: impl FnOnce() -> Result<EventDraft, ApiError>,
         now: UnixMillis,
     ) -> Result<BTreeSet<Mark>, ApiError> {
-        let stands = match self.stands(charged, now) {
+        let stands = match self.usage(charged, now) {
             // A port that could not load the quota must not stop the lane.
             Err(ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
                 return Ok(marks.iter().copied().collect());
@@ -348,7 +348,7 @@ impl Spending {
         // Show as many in full as fit, so that the quota is used up and raises its alert.
         let mut beyond = new.split_off(room.min(new.len()));
         let news = stands.news(new.iter().copied(), now);
-        if !news.marks.is_empty() && self.tell(charged, news, allowance, event()?, false).is_err() {
+        if !news.marks.is_empty() && self.enqueue(charged, news, allowance, event()?, false).is_err() {
             beyond.append(&mut new);
         }
         if !beyond.is_empty() {
@@ -366,7 +366,7 @@ impl Spending {
     }
 
     /// Queues a charge for the directory, whose reply arrives on the receiver.
-    fn tell(
+    fn enqueue(
         &self,
         charged: &Charged<'_>,
         news: News,
@@ -399,7 +399,7 @@ impl Spending {
         Ok(counted)
     }
 
-    fn stands(&self, charged: &Charged<'_>, now: UnixMillis) -> Result<QuotaUsage, ApiError> {
+    fn usage(&self, charged: &Charged<'_>, now: UnixMillis) -> Result<QuotaUsage, ApiError> {
         let directory = &self.0.directory;
         let budgets =
             self.0.budgets.read(directory, |state| Ok(state.budgets()?.map(|it| it.budgets).unwrap_or_default()))?;
@@ -481,12 +481,12 @@ impl Spending {
                 batch.push(next);
             }
             self.0.metrics.waiting.sub(batch.len() as i64);
-            self.tell_all(batch, &served).await;
+            self.report_batch(batch, &served).await;
         }
     }
 
     /// Reports a batch, with retries. A charge that never arrives stays counted on this node.
-    async fn tell_all(&self, batch: Vec<Waiting>, served: &CancellationToken) {
+    async fn report_batch(&self, batch: Vec<Waiting>, served: &CancellationToken) {
         let whose = |one: &Waiting| {
             let agency = one.told.agency.as_ref().map(|(agency, _)| agency.clone());
             ((one.told.holder.clone(), one.told.way), one.many, agency)

@@ -127,7 +127,8 @@ impl Keys {
             let ring = self.ring();
             let outdated: Vec<&BodyRow> = rows.iter().filter(|row| replaced.contains(&row.sealed.key)).collect();
             under_root += outdated.iter().filter(|row| row.sealed.key < DATA_KEY_FIRST).count();
-            let bodies: Vec<Resealed> = outdated.into_iter().filter_map(|row| self.anew(group, &ring, row)).collect();
+            let bodies: Vec<Resealed> =
+                outdated.into_iter().filter_map(|row| self.reencrypt(group, &ring, row)).collect();
             found += bodies.len();
             self.propose(group, bodies).await?;
             from = next;
@@ -158,7 +159,7 @@ impl Keys {
         Ok(())
     }
 
-    fn anew(&self, group: &Group, ring: &Keyring, row: &BodyRow) -> Option<Resealed> {
+    fn reencrypt(&self, group: &Group, ring: &Keyring, row: &BodyRow) -> Option<Resealed> {
         let scope = row.body.scope();
         let Sealed { key, nonce, .. } = row.sealed;
         let anew = ring.open(scope, &row.sealed).map(Zeroizing::new).and_then(|plain| match row.body.dataset() {

@@ -213,7 +213,7 @@ impl ScreeningQuery {
     }
 
     /// The query as it applies to the records of one list, and the fields that are scored.
-    pub fn beside(&self, list: Option<&SourceList>) -> (Query, Weighing) {
+    pub fn for_list(&self, list: Option<&SourceList>) -> (Query, Weighing) {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
         (Pass { weighing, threshold: self.asked.unwrap_or(capped(threshold, weighing)) }.of(&self.query), weighing)
     }
@@ -300,7 +300,7 @@ impl ScreeningQuery {
             (search, threshold, self.grade(search, list, lookout, record, &scored, tables))
         });
         let best = graded.min_by_key(|(.., grade)| *grade != Grade::Hit);
-        let (main, weighing) = self.beside(list);
+        let (main, weighing) = self.for_list(list);
         let query = best.map_or(main, |(search, threshold, _)| Query { threshold, ..search.query.clone() });
         let mut prepared = PreparedQuery::new(&query, tables);
         if let Some(particulars) = &self.particulars {

@@ -148,7 +148,7 @@ impl FeedService {
         if header.owner != at.owner || header.created.at > at.as_of {
             return Ok(true);
         }
-        if let Some(reason) = self.why_left_out(&at.rights, newest).await? {
+        if let Some(reason) = self.exclusion_reason(&at.rights, newest).await? {
             *totals.left_out.entry(reason.into()).or_default() += 1;
             return Ok(true);
         }

@@ -33,7 +33,7 @@ pub const NOTES: [&str; 4] = [
 
 impl FeedService {
     /// Why one of the owner's records stays behind, if it does.
-    pub(super) async fn why_left_out(
+    pub(super) async fn exclusion_reason(
         &self,
         rights: &Rights,
         record: &StoredRecord,

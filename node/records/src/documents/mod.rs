@@ -51,7 +51,7 @@ fn sighted(visibility: &Visibility, record: Option<StoredRecord>) -> Result<Visi
 }
 
 /// Reads a manually entered document. Kinds restricted to primary are rejected: the caller could not read them (R19).
-fn by_hand(document: Option<message::TravelDocument>, at: UnixMillis) -> Result<TravelDocument, ApiError> {
+fn manual_document(document: Option<message::TravelDocument>, at: UnixMillis) -> Result<TravelDocument, ApiError> {
     let document = document.ok_or_else(|| Invalid::new("document", "is missing".into()))?;
     let document = travel_document_from(document, at).map_err(|error| error.within("document"))?;
     if document.kind.is_enhanced() {
@@ -164,7 +164,7 @@ impl DocumentService {
         admitted: &Admitted,
         request: message::CreateDocumentRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
+        let (id, document) = (request_id(&request.request_id)?, manual_document(request.document, admitted.at)?);
         self.record_handlers.handlers(CREATE, admitted).create(id, ("", Vec::new()), &document).await
     }
 
@@ -173,7 +173,7 @@ impl DocumentService {
         admitted: &Admitted,
         request: message::UpdateDocumentRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let (id, document) = (request_id(&request.request_id)?, by_hand(request.document, admitted.at)?);
+        let (id, document) = (request_id(&request.request_id)?, manual_document(request.document, admitted.at)?);
         self.record_handlers
             .handlers(UPDATE, admitted)
             .change_document(id, (&request.id, request.expected_version), &document)

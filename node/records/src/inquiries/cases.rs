@@ -14,7 +14,7 @@ use node_core::screening::question::ScreeningQuery;
 use node_core::services::cases::visibility::SeenCase;
 use search::PreparedQuery;
 
-use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+use crate::inquiries::{Findings, InquiryService, Kind, Row, Similarity};
 
 const OLDER_CASES: &str = "older cases: there are many; the traveller's timeline shows all";
 
@@ -31,9 +31,9 @@ impl InquiryService {
             return Ok(());
         }
         findings.has_all_groups()?;
-        let (query, _) = question.beside(None);
+        let (query, _) = question.for_list(None);
         let prepared = PreparedQuery::new(&query, &self.tables);
-        let alike = |person| Alike::of(&query, &prepared, &likeness(person), &self.tables);
+        let alike = |person| Similarity::of(&query, &prepared, &likeness(person), &self.tables);
         let mut found = BTreeSet::new();
         for key in keys(&question.query) {
             let (mut walk, mut candidates) = (self.case_reader.walk_cases(admitted, &[key], (Some(from), None)), 0);
@@ -56,7 +56,7 @@ impl InquiryService {
     pub(super) async fn case_row(
         &self,
         SeenCase { header, case, .. }: SeenCase,
-        alike: impl Fn(Person) -> Option<Alike>,
+        alike: impl Fn(Person) -> Option<Similarity>,
     ) -> Result<Option<Row>, ApiError> {
         let best = self.case_reader.shown_people(&case).await?.into_iter().filter_map(alike).max_by_key(|it| it.score);
         let (kind, stood) = (Kind::Record(header.kind), Some((header.created.at, case.port)));

@@ -32,7 +32,7 @@ use search::PreparedQuery;
 use tokio::time::Instant;
 
 use crate::inquiries::{
-    Alike, FIND, Findings, InquiryService, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row, lacks_crossing_key,
+    FIND, Findings, InquiryService, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row, Similarity, lacks_crossing_key,
 };
 
 /// Blocking keys that a record must share with the query, if the query has that many.
@@ -64,7 +64,7 @@ impl From<Hit> for Row {
             kind: Kind::Record(RecordKind::Lookout),
             id,
             version,
-            alike: Alike { name, score, sentence },
+            alike: Similarity { name, score, sentence },
             stood: None,
         }
     }
@@ -115,7 +115,7 @@ impl InquiryService {
         }
         let others = move |service: Self, admitted: Admitted| async move {
             for question in asked.iter() {
-                let (query, _) = question.beside(None);
+                let (query, _) = question.for_list(None);
                 let similar = service.similar_names(&admitted, &query, &kinds, from, &mut findings).await?;
                 if kinds.contains(&Kind::Record(RecordKind::Subject))
                     || kinds.contains(&Kind::Record(RecordKind::TravelDocument))
@@ -134,7 +134,7 @@ impl InquiryService {
             findings.unchecked.extend((!partial && !findings.missing.is_empty()).then_some(PARTIAL));
             Ok(findings)
         };
-        let findings = self.aside(admitted, others).await?;
+        let findings = self.run_in_background(admitted, others).await?;
         // Round the duration up, because the event records it and part of it was spent on hidden records.
         tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
         Ok(findings)
@@ -157,14 +157,14 @@ impl InquiryService {
         similar: &[RecordId],
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
-        let (query, _) = question.beside(None);
+        let (query, _) = question.for_list(None);
         let prepared = self.prepared(question, &query);
         let alike = |record: &StoredRecord| {
             let whom = match record.header.kind {
                 RecordKind::Subject => self.records.open_as::<SubjectRecord>(record)?.likeness(),
                 _ => self.records.open_as::<TravelDocument>(record)?.likeness(),
             };
-            Ok::<_, ApiError>(Alike::of(&query, prepared.as_ref(), &whom, &self.tables))
+            Ok::<_, ApiError>(Similarity::of(&query, prepared.as_ref(), &whom, &self.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
         let (mut ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
@@ -240,9 +240,9 @@ impl InquiryService {
         from: UnixMillis,
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
-        let (query, _) = question.beside(None);
+        let (query, _) = question.for_list(None);
         let (prepared, whom) = (self.prepared(question, &query), question.query.likeness());
-        let alike = |who: &Query| Alike::of(&query, prepared.as_ref(), &who.likeness(), &self.tables);
+        let alike = |who: &Query| Similarity::of(&query, prepared.as_ref(), &who.likeness(), &self.tables);
         let reader = self.gate.also_as(admitted, Function::QueryHistory);
         for kind in [Kind::Record(RecordKind::Crossing), Kind::Query].into_iter().filter(|kind| kinds.contains(kind)) {
             let Some(reader) = &reader else {

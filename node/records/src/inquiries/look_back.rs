@@ -34,7 +34,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::inquiries::{
-    Alike, Findings, InquiryService, LOOK_BACK, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row,
+    Findings, InquiryService, LOOK_BACK, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row, Similarity,
     lacks_crossing_key,
 };
 
@@ -94,7 +94,7 @@ impl InquiryService {
         let lookout = self.records.open(&record)?;
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self
-            .aside(admitted, move |service, admitted| async move {
+            .run_in_background(admitted, move |service, admitted| async move {
                 let period = service.history.period_from(admitted.at.before(u64::from(days) * DAY_MS)).await?;
                 service.missed(&admitted, &record, &period).await
             })
@@ -144,10 +144,10 @@ impl InquiryService {
                 let search = question.searches.iter().find(|search| question.is_judged_by(search, list))?;
                 let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
                 let is_hit = question.grade(search, list, &lookout, &prepared, &scored, tables) == Grade::Hit;
-                is_hit.then(|| Alike::of(&search.query, &search.prepared, &lookout, tables))?
+                is_hit.then(|| Similarity::of(&search.query, &search.prepared, &lookout, tables))?
             });
             let best = answers.max_by_key(|alike| alike.score)?;
-            Some(Alike { name: who.likeness().display_name().to_string(), ..best })
+            Some(Similarity { name: who.likeness().display_name().to_string(), ..best })
         };
         let hit = queries.all.iter().filter(|query| query.hits.contains(&record.header.id));
         let mut known: BTreeSet<RequestId> = hit.map(|query| query.encounter).collect();
@@ -201,10 +201,11 @@ impl InquiryService {
                 Ok(looks)
             };
             // A turn that fails counts against its first lookout only.
-            let looks = self.aside(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
+            let looks =
+                self.run_in_background(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
             for look in looks {
                 let told = match look {
-                    Ok(Some(missed)) => self.tell_missed(&batch[next], missed).await,
+                    Ok(Some(missed)) => self.notify_missed(&batch[next], missed).await,
                     other => other.map(drop),
                 };
                 if let Err(error) = told {
@@ -249,7 +250,7 @@ impl InquiryService {
         Ok(Some(Missed { reader, version: header.version, encounters, is_shortened }))
     }
 
-    async fn tell_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
+    async fn notify_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
         let Missed { reader, version, encounters: missed, is_shortened } = missed;
         let (id, mut reader) = (*id, reader.prolonged(DEADLINE));
         let met = missed.iter().filter_map(|(question, row)| {

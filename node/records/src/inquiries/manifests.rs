@@ -17,7 +17,7 @@ use node_core::services::manifests::Opened;
 use search::PreparedQuery;
 
 use crate::inquiries::cases::{keys, likeness};
-use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+use crate::inquiries::{Findings, InquiryService, Kind, Row, Similarity};
 
 const NO_FUNCTION: &str = "manifests: they need the function manifest-view";
 const OLDER_ENTRIES: &str = "older manifests: there are many; the traveller's timeline shows all";
@@ -40,9 +40,9 @@ impl InquiryService {
             return Ok(());
         };
         findings.has_all_groups()?;
-        let (query, _) = question.beside(None);
+        let (query, _) = question.for_list(None);
         let (prepared, mut found) = (PreparedQuery::new(&query, &self.tables), BTreeSet::new());
-        let alike = |person| Alike::of(&query, &prepared, &likeness(person), &self.tables);
+        let alike = |person| Similarity::of(&query, &prepared, &likeness(person), &self.tables);
         for key in keys(&question.query) {
             let (mut walk, mut candidates) =
                 (self.case_reader.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
@@ -67,7 +67,7 @@ impl InquiryService {
     pub(super) async fn manifest_row(
         &self,
         Opened { header, body }: Opened<Passenger>,
-        alike: impl Fn(Person) -> Option<Alike>,
+        alike: impl Fn(Person) -> Option<Similarity>,
     ) -> Result<Option<Row>, ApiError> {
         let people = self.manifests.shown_traveller(&body).await?.people();
         let Some(alike) = people.into_iter().filter_map(alike).max_by_key(|it| it.score) else { return Ok(None) };

@@ -92,13 +92,13 @@ fn lacks_crossing_key(whom: &Lookout) -> bool {
 }
 
 /// How closely a person matches a query.
-pub(crate) struct Alike {
+pub(crate) struct Similarity {
     pub name: String,
     pub score: Score,
     pub sentence: String,
 }
 
-impl Alike {
+impl Similarity {
     /// None below the query's threshold.
     fn of(query: &Query, prepared: &PreparedQuery, whom: &Lookout, tables: &Tables) -> Option<Self> {
         let held = PreparedRecord::new(whom, tables);
@@ -116,14 +116,14 @@ pub(crate) struct Row {
     pub kind: Kind,
     pub id: RecordId,
     pub version: u64,
-    pub alike: Alike,
+    pub alike: Similarity,
     /// When and where the traveller was at a lane.
     pub stood: Option<(UnixMillis, PortId)>,
 }
 
 impl Row {
     /// The row of a passage, scored by its best-matching traveller.
-    fn of_passage(passage: &Passage, alike: impl Fn(&Query) -> Option<Alike>) -> Option<Self> {
+    fn of_passage(passage: &Passage, alike: impl Fn(&Query) -> Option<Similarity>) -> Option<Self> {
         let alike = passage.who.iter().filter_map(alike).max_by_key(|alike| alike.score)?;
         let kind = if passage.crossing.is_some() { Kind::Record(RecordKind::Crossing) } else { Kind::Query };
         let (id, version) = passage.crossing.unwrap_or((RecordId(passage.encounter.0), 0));
@@ -141,7 +141,7 @@ impl Row {
     }
 
     pub fn message(self) -> message::Found {
-        let Self { kind, id, version, alike: Alike { name, score, sentence }, stood } = self;
+        let Self { kind, id, version, alike: Similarity { name, score, sentence }, stood } = self;
         let (at, port) = stood.map(|(at, port)| (at.rfc3339_seconds(), port.to_string())).unwrap_or_default();
         // Not every reader may know how much happened in an inspection.
         let version = if kind == Kind::Record(RecordKind::Secondary) { 0 } else { version };
@@ -248,7 +248,10 @@ impl InquiryService {
     }
 
     /// Reads and scores off the threads that serve Raft and the lanes.
-    pub(crate) async fn aside<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
+    pub(crate) async fn run_in_background<
+        T: Send + 'static,
+        F: Future<Output = Result<T, ApiError>> + Send + 'static,
+    >(
         &self,
         admitted: &Admitted,
         work: impl FnOnce(Self, Admitted) -> F,

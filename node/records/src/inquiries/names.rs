@@ -22,7 +22,7 @@ use search::records::{Ranked, Scope, Search, names};
 use crate::inquiries::cases::likeness;
 use crate::inquiries::find::HIDDEN_SCORED_MAX;
 use crate::inquiries::indexed::{Shortlist, scope};
-use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+use crate::inquiries::{Findings, InquiryService, Kind, Row, Similarity};
 use crate::record_index::entry::key;
 
 /// Candidates of each scope that are scored.
@@ -126,7 +126,7 @@ impl InquiryService {
         if !others.is_empty() {
             findings.has_all_groups()?;
         }
-        let alike = |whom: &Lookout| Alike::of(query, prepared, whom, &self.tables);
+        let alike = |whom: &Lookout| Similarity::of(query, prepared, whom, &self.tables);
         let [history, manifests] =
             [Function::QueryHistory, Function::ManifestView].map(|it| self.gate.also_as(admitted, it));
         for chunk in others.chunks(CHUNK) {

@@ -31,7 +31,7 @@ use search::records::{Scope, Search};
 use tokio::time::Instant;
 
 use crate::inquiries::indexed::scope;
-use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+use crate::inquiries::{Findings, InquiryService, Kind, Row, Similarity};
 use crate::record_index::entry::{address_key, case_texts, key, lookout_addresses, subject_addresses, subject_texts};
 
 const CHARS_MAX: usize = 200;
@@ -154,7 +154,7 @@ impl InquiryService {
             }
             Ok(findings)
         };
-        let findings = self.aside(admitted, work).await?;
+        let findings = self.run_in_background(admitted, work).await?;
         // Part of the time was spent on hidden records.
         tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
         self.release_page(FIND_PHRASE, admitted, findings, page).await
@@ -195,7 +195,7 @@ impl InquiryService {
         let scored =
             addresses.into_iter().rev().filter_map(|address| query.score(&address).map(|score| (score, address)));
         let Some((score, sentence)) = scored.max_by_key(|(score, _)| *score) else { return Ok(None) };
-        let alike = Alike { name, score, sentence };
+        let alike = Similarity { name, score, sentence };
         Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, alike, stood: None }))
     }
 
@@ -225,7 +225,7 @@ impl InquiryService {
             let name = case.people.first().map(|person| person.name.clone()).unwrap_or_default();
             (name, case_texts(&case), Some((header.created.at, case.port)))
         };
-        let alike = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Alike {
+        let alike = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Similarity {
             name,
             score: Score::MAX,
             sentence,

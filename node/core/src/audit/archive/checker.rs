@@ -122,7 +122,7 @@ impl Checker {
         let has_more = segments.len() == batch && !injected("archive-check-ends-early");
         for segment in segments {
             let (objects, checked) = (self.objects.clone(), segment.clone());
-            let found = self.work.run(move || objects.mend(id, &checked)).await.ok_or_else(panicked)?;
+            let found = self.work.run(move || objects.repair(id, &checked)).await.ok_or_else(panicked)?;
             self.metrics.checked.inc();
             self.metrics.repairs.inc_by(found.repaired);
             pass.found.merge(found);

@@ -175,7 +175,7 @@ impl Objects {
     }
 
     /// Checks a segment in every location, and copies it to any that lacks it.
-    pub(super) fn mend(&self, group: GroupId, segment: &Segment) -> Findings {
+    pub(super) fn repair(&self, group: GroupId, segment: &Segment) -> Findings {
         let copies = Vec::from_iter(self.all().map(|place| (place, place.read(group, segment))));
         let intact = copies.iter().find_map(|(_, copy)| copy.as_ref().ok());
         let mut found = Findings { segments: 1, lost: intact.is_none().into(), ..Findings::default() };
@@ -238,12 +238,12 @@ mod tests {
             assert_eq!(objects.read(LOG, &segment).expect("reads"), rows);
             assert!(objects.confirm(LOG, &segment).is_err());
             assert_eq!(counts(objects.inspect(LOG, &segment).0), [0, 1, 0]);
-            assert_eq!(counts(objects.mend(LOG, &segment)), [1, 0, 0]);
+            assert_eq!(counts(objects.repair(LOG, &segment)), [1, 0, 0]);
             assert!(objects.confirm(LOG, &segment).is_ok());
         }
         std::fs::remove_dir_all(dirs[1].path()).expect("removes");
-        assert_eq!(counts(objects.mend(LOG, &segment)), [0, 1, 0], "a place that is not mounted");
+        assert_eq!(counts(objects.repair(LOG, &segment)), [0, 1, 0], "a place that is not mounted");
         first.remove(&name).expect("removes");
-        assert_eq!([objects.mend(LOG, &segment), objects.inspect(LOG, &segment).0].map(counts), [[0, 1, 1]; 2]);
+        assert_eq!([objects.repair(LOG, &segment), objects.inspect(LOG, &segment).0].map(counts), [[0, 1, 1]; 2]);
     }
 }

@@ -10,7 +10,7 @@ use model::base::ids::{GroupId, RequestId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::AUDIT_BATCH_MAX;
 use model::cluster::island::{Closed, SpooledEvent};
-use model::command::island::hand_over::{HandOver, HandedOver};
+use model::command::island::upload::{HandOver, HandedOver};
 use model::command::{Command, Outcome};
 use proto::metadata::CONNECTED;
 use raft::outbox::of_the_cluster;
@@ -90,10 +90,10 @@ impl Island {
     }
 
     /// Uploads spooled events, oldest first, until the node stops.
-    pub async fn keep_handing_over(self, stopping: CancellationToken) {
+    pub async fn keep_uploading(self, stopping: CancellationToken) {
         let work = async {
             loop {
-                match self.hand_over().await {
+                match self.upload_next_batch().await {
                     Ok(true) => {
                         self.publish();
                     }
@@ -109,7 +109,7 @@ impl Island {
     }
 
     /// Returns whether there was anything to upload.
-    async fn hand_over(&self) -> Result<bool, ApiError> {
+    async fn upload_next_batch(&self) -> Result<bool, ApiError> {
         let Some((events, last)) = self.0.spools.oldest().await? else { return Ok(false) };
         if planted(KnownBug::SpoolForgottenUntaken) {
             self.0.spools.forget(last).await;
@@ -149,7 +149,7 @@ impl Island {
                 if let Some(code) = if connected { Some(CONNECTED) } else { self.closed().map(Closed::code) } {
                     self.close(code).await;
                 }
-                if marked.is_none_or(|at| at.elapsed() >= MARK_EVERY) && self.look_after_spools(connected).await {
+                if marked.is_none_or(|at| at.elapsed() >= MARK_EVERY) && self.maintain_spools(connected).await {
                     marked = Some(Instant::now());
                 }
                 self.publish();
@@ -163,7 +163,7 @@ impl Island {
     }
 
     /// Retries closed spools and writes a freshness mark. Returns false if it should be retried soon.
-    async fn look_after_spools(&self, connected: bool) -> bool {
+    async fn maintain_spools(&self, connected: bool) -> bool {
         let closed = self.0.spools.standing().closed;
         if closed.is_some() {
             let Ground { groups, .. } = &self.0.ground;

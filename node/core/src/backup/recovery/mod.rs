@@ -100,7 +100,7 @@ impl Recoverer {
     }
 
     /// Runs blocking work off the runtime.
-    async fn beside<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    async fn run_blocking<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
         self.work.run(work).await.unwrap_or_else(|| Err(ApiError::Internal("a step of a recovery panicked".into())))
     }
 

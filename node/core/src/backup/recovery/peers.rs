@@ -74,7 +74,7 @@ impl Recoverer {
                         Ok((group.committed_part(state.position()?).applied.map(Mark::from), rows, next))
                     })?)
                 };
-                encode(&self.beside(read).await?)
+                encode(&self.run_blocking(read).await?)
             }
             Request::LedgerLength => encode(&self.own_ledger_length(id).await?),
             Request::Ledger { place, after } => encode(&self.ledger_after(id, place, after).await?),

@@ -137,8 +137,10 @@ impl Recoverer {
             }
             let reseed = reseed.clone();
             next = rest.clone();
-            self.beside(move || Ok(reseed.write(|view| carry(view, &slots, (&from[..], rest.as_deref()), rows))?))
-                .await?;
+            self.run_blocking(
+                move || Ok(reseed.write(|view| carry(view, &slots, (&from[..], rest.as_deref()), rows))?),
+            )
+            .await?;
         }
         Ok(())
     }
@@ -167,7 +169,7 @@ impl Recoverer {
             }
             after += entries.len() as u64;
             let reseed = reseed.clone();
-            self.beside(move || {
+            self.run_blocking(move || {
                 for entry in &entries {
                     reseed.write(|view| replay_ledger(view, (id, &slots), entry))?;
                 }

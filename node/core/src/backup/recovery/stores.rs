@@ -145,7 +145,7 @@ impl Recoverer {
     /// None if this node keeps no backups.
     pub(super) async fn own_ledger_length(&self, group: GroupId) -> Result<Option<u64>> {
         let Some(archive) = self.own_archive() else { return Ok(None) };
-        self.beside(move || ledger_length(&archive, group).map(Some)).await
+        self.run_blocking(move || ledger_length(&archive, group).map(Some)).await
     }
 
     pub(super) async fn ledger_after(
@@ -156,7 +156,7 @@ impl Recoverer {
     ) -> Result<Vec<LedgerEntry>> {
         let (own, ring, cluster) = (self.own_archive(), self.keys.ring(), self.groups.router().cluster());
         let locations = self.locations.clone();
-        self.beside(move || {
+        self.run_blocking(move || {
             let named = place.map(|place| locations.open(&place)).transpose()?.map(|vault| Archive { vault, ring });
             let Some(archive) = named.or(own) else { return Ok(Vec::new()) };
             archive.ledger_after(cluster, group, after).map_err(unreadable)
@@ -199,7 +199,7 @@ impl Recoverer {
     /// The backup that a plan names, up to its manifest.
     pub(super) async fn planned_backup(&self, backup: Backup) -> Result<Found> {
         let (ring, locations) = (self.keys.ring(), self.locations.clone());
-        self.beside(move || {
+        self.run_blocking(move || {
             let Backup { place, name, manifest } = backup;
             let missing = || unfit(format!("{place} no longer has {name} as the plan names it"));
             let (found, _) = Archive { vault: locations.open(&place)?, ring }.find(&name).map_err(unreadable)?;

@@ -65,7 +65,7 @@ impl Coverage {
     }
 
     /// Why a group with replicas on these nodes cannot receive slots.
-    pub fn hindrance(&self, holders: &BTreeSet<NodeId>) -> Option<String> {
+    pub fn obstacle(&self, holders: &BTreeSet<NodeId>) -> Option<String> {
         if self.reaches(1) {
             return None;
         }
@@ -115,12 +115,12 @@ mod tests {
     #[test]
     fn only_a_cluster_with_backups_waits_and_says_for_which_nodes() {
         let (mut coverage, holders) = (Coverage::default(), BTreeSet::from([3, 4, 5].map(NodeId)));
-        assert!(coverage.reaches(9) && coverage.hindrance(&holders).is_none());
+        assert!(coverage.reaches(9) && coverage.obstacle(&holders).is_none());
         coverage.note(NodeId(1), 0);
-        assert!(coverage.hindrance(&holders).is_some_and(|why| why.contains("(3, 4, 5) is running with --backup-dir")));
+        assert!(coverage.obstacle(&holders).is_some_and(|why| why.contains("(3, 4, 5) is running with --backup-dir")));
         coverage.note(NodeId(4), 0);
-        assert!(coverage.hindrance(&holders).is_some_and(|why| why.contains("one of the nodes 4;")));
+        assert!(coverage.obstacle(&holders).is_some_and(|why| why.contains("one of the nodes 4;")));
         coverage.note(NodeId(5), 8);
-        assert!(coverage.hindrance(&holders).is_none() && coverage.reaches(8) && !coverage.reaches(9));
+        assert!(coverage.obstacle(&holders).is_none() && coverage.reaches(8) && !coverage.reaches(9));
     }
 }

@@ -19,7 +19,7 @@ use raft::outbox::of_the_cluster;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-use super::prepare::{hindrance, prepare};
+use super::prepare::{obstacle, prepare};
 use crate::audit::{Pipeline, PublishMetrics, Publisher, Witnesses};
 use crate::runtime::env::Network;
 use crate::runtime::error::ApiError;
@@ -79,7 +79,7 @@ impl LogKeeper {
         if group.read(|state| state.shards())?.size() == 0 {
             return self.begin(group).await.map(|()| true);
         }
-        if hindrance(&self.groups, group.id())?.is_none() {
+        if obstacle(&self.groups, group.id())?.is_none() {
             return Ok(false);
         }
         // A node joins the directory first: a member that a later copy of the directory lacks has left the cluster.

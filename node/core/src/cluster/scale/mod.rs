@@ -17,6 +17,6 @@ pub use coverage::Coverage;
 pub use logs::LogKeeper;
 pub use mover::Mover;
 pub use parts::QUERIES as MOVE_QUERIES;
-pub use prepare::hindrance;
+pub use prepare::obstacle;
 pub use removal::{QUERIES as REMOVAL_QUERIES, remove_group};
 pub use replicas::{Replicas, Starter};

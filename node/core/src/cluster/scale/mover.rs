@@ -26,7 +26,7 @@ use super::pace::{Distance, Pace};
 use super::parts::{
     self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of,
 };
-use super::prepare::{hindrance, prepare};
+use super::prepare::{obstacle, prepare};
 use super::{Replicas, split};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
@@ -84,14 +84,14 @@ impl MoveContext<'_> {
     }
 
     /// Whether this node still leads and the order is unchanged.
-    fn stands(&self) -> Result<bool, GroupError> {
+    fn is_current(&self) -> Result<bool, GroupError> {
         Ok(self.directory.leads() && self.directory.read(|state| state.scale())?.open() == self.order)
     }
 
     /// Sleeps. Returns false as soon as the leader or the order changes.
     async fn rest(&self, pause: Duration) -> Result<bool, GroupError> {
         let end = Instant::now() + pause;
-        while self.stands()? {
+        while self.is_current()? {
             if Instant::now() >= end {
                 return Ok(true);
             }
@@ -184,7 +184,7 @@ impl Mover {
             }
             let (from, to) = (groups.get(from)?, groups.get(to)?);
             let scene = MoveContext { directory, order, is_split, holdings, from, to, distances: &self.distances };
-            if scene.stands()? && self.carry_out(&scene, task, moves).await? {
+            if scene.is_current()? && self.carry_out(&scene, task, moves).await? {
                 return Ok(true);
             }
         }
@@ -228,7 +228,7 @@ impl Mover {
         let MoveContext { from, to, .. } = *scene;
         let slots = slots_of(&moves);
         match task {
-            Task::Begin if hindrance(&self.groups, to.id())?.is_some() => return Ok(false),
+            Task::Begin if obstacle(&self.groups, to.id())?.is_some() => return Ok(false),
             Task::Begin => {
                 moves.truncate(self.ask(from, MoveBatch { slots, rows: TOGETHER_ROWS }).await?);
                 take(from, each(&moves, |id| Step::Begin(id.to))).await?;
@@ -315,7 +315,7 @@ impl Mover {
                     return Ok(None);
                 }
             }
-            if !frozen && !scene.stands()? {
+            if !frozen && !scene.is_current()? {
                 return Ok(None);
             }
         }

@@ -14,14 +14,14 @@ use raft::outbox::of_the_cluster;
 const DEADLINE: Duration = Duration::from_secs(1);
 
 /// What a group lacks.
-enum Lack {
+enum Missing {
     Command(Box<Command>),
     Member(Step),
     /// Only a split starts with too few, and it adds them itself.
     Replicas,
 }
 
-fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
+fn lack(directory: &Group, group: &Group) -> Result<Option<Missing>, GroupError> {
     // The mirror of an audit group has no slot map to read.
     let told = |group: &Group| {
         let is_audit = matches!(group.id(), GroupId::Audit(_));
@@ -35,34 +35,34 @@ fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
     };
     if let Some(layout) = directory.read(|state| LAYOUT.get(state.0, &()))? {
         let is_short = layout.holders.get(&group.id()).is_some_and(|wanted| group.status().voters.len() < wanted.len());
-        let replicas = is_short.then_some(Lack::Replicas);
-        return Ok(command.map(Box::new).map(Lack::Command).or(replicas));
+        let replicas = is_short.then_some(Missing::Replicas);
+        return Ok(command.map(Box::new).map(Missing::Command).or(replicas));
     }
     let (all, own) = (directory.status().addresses, group.status().addresses);
     let missing = all.iter().find(|(node, _)| !own.contains_key(node));
     let missing = missing.map(|(node, address)| Step::AddLearner(*node, address.clone()));
     // It may have left the cluster while the group was being added.
     let gone = || own.keys().find(|node| !all.contains_key(node)).copied().map(Step::Remove);
-    Ok(command.map(Box::new).map(Lack::Command).or_else(|| missing.or_else(gone).map(Lack::Member)))
+    Ok(command.map(Box::new).map(Missing::Command).or_else(|| missing.or_else(gone).map(Missing::Member)))
 }
 
 /// Why a group cannot take slots yet, as far as this node knows.
-pub fn hindrance(groups: &Groups, group: GroupId) -> Result<Option<&'static str>, GroupError> {
+pub fn obstacle(groups: &Groups, group: GroupId) -> Result<Option<&'static str>, GroupError> {
     let Some(group) = groups.get(group).ok().filter(|group| group.status().leader.is_some()) else {
         return Ok(Some("it has no leader"));
     };
     Ok(lack(groups.get(GroupId::Directory)?, group)?.map(|lack| match lack {
-        Lack::Command(_) => "it is being set up",
-        Lack::Member(_) => "its members are not those of the directory",
-        Lack::Replicas => "it has too few replicas",
+        Missing::Command(_) => "it is being set up",
+        Missing::Member(_) => "its members are not those of the directory",
+        Missing::Replicas => "it has too few replicas",
     }))
 }
 
 /// Takes one preparation step, if any is needed.
 pub async fn prepare(directory: &Group, group: &Group) -> Result<(), GroupError> {
     match lack(directory, group)? {
-        Some(Lack::Command(command)) => group.propose(&of_the_cluster(*command), DEADLINE).await.map(drop),
-        Some(Lack::Member(step)) if !is_left_to_placement(directory, &step)? => group.change(&step, DEADLINE).await,
+        Some(Missing::Command(command)) => group.propose(&of_the_cluster(*command), DEADLINE).await.map(drop),
+        Some(Missing::Member(step)) if !is_left_to_placement(directory, &step)? => group.change(&step, DEADLINE).await,
         _ => Ok(()),
     }
 }

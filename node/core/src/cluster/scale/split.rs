@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 
 use super::coverage::BackupGate;
 use super::mover::{DEADLINE, propose, take};
-use super::{Replicas, hindrance};
+use super::{Replicas, obstacle};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
@@ -79,7 +79,7 @@ pub(super) async fn make_ready(
         let changed = child.change(&step, DEADLINE).await;
         return Ok(changed.inspect_err(|error| tracing::info!(%node, %error, "a split waits for a replica")).is_ok());
     }
-    if status.joint || hindrance(groups, order.to)?.is_some() || replicas.get(order.to)?.covered() < SEED_INDEX {
+    if status.joint || obstacle(groups, order.to)?.is_some() || replicas.get(order.to)?.covered() < SEED_INDEX {
         return Ok(false);
     }
     // Once the group is ready, a restore needs its backup.

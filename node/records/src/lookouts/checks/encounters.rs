@@ -188,7 +188,7 @@ impl LookoutService {
         let run = move |inquiries: InquiryService, viewer: Admitted| {
             Search { inquiries, viewer, historian, id, lookout, created }.run(page)
         };
-        let (body, shown) = self.inquiries.aside(admitted, run).await?;
+        let (body, shown) = self.inquiries.run_in_background(admitted, run).await?;
         self.requests.release(admitted, shown.answer(ENCOUNTERS, admitted, Some(id), body)).await
     }
 }

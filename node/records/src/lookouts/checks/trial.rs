@@ -187,7 +187,7 @@ impl LookoutService {
         self.shards.current(admitted).await?;
         let (id, from) = (change.stored.as_ref().map(|it| it.id), admitted.at.before(u64::from(days) * DAY_MS));
         let run = move |inquiries: InquiryService, reader: Admitted| change.run(inquiries, reader, from, page);
-        let (body, shown) = self.inquiries.aside(admitted, run).await?;
+        let (body, shown) = self.inquiries.run_in_background(admitted, run).await?;
         self.requests.release(admitted, shown.answer(call, admitted, id, body)).await
     }
 

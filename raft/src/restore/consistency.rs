@@ -38,7 +38,7 @@ struct Known {
 impl Restoring {
     /// Makes the groups consistent. All of them must have been restored.
     pub fn mend(&mut self) -> Result<Losses> {
-        let owners = self.mend_slots()?;
+        let owners = self.repair_slots()?;
         // The directory's lanes begin beyond all slots.
         let owner = |slot: SlotId| owners.get(&slot).copied().unwrap_or(GroupId::Directory);
         let mut forgotten: BTreeMap<Lane, BTreeMap<u64, Posted>> = BTreeMap::new();
@@ -90,7 +90,7 @@ impl Restoring {
     }
 
     /// Repairs the slots, and returns the resulting owner of each.
-    pub(super) fn mend_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
+    pub(super) fn repair_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
         let first = self.read(GroupId::Directory, |state| state.slot_map())?;
         let first = first.ok_or_else(|| unfit(GroupId::Directory, "it is of a cluster that was not set up yet"))?;
         let mut holdings = Holdings { first, groups: BTreeMap::new() };

@@ -28,3 +28,5 @@ pub mod subject;
 #[doc(hidden)]
 pub mod subkind;
 pub mod travel_document;
+#[doc(hidden)]
+pub mod work_topic;

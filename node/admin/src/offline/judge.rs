@@ -199,7 +199,7 @@ impl IslandService {
         }
         let (cases, unreadable) = self.screened(audit, indexes, Versions::SinceTheCopy).await?;
         patience.accept(audit.id(), &cases)?;
-        self.tell_owners(&cases).await?;
+        self.notify_late_hit_owners(&cases).await?;
         let mut answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
         for (index, reason) in unreadable {
             tracing::error!(event = "alarm", leaf = index, reason, "an offline answer cannot be screened again");
@@ -277,11 +277,11 @@ impl IslandService {
         }
         let questions = Arc::new(questions);
         for share in routing.shares() {
-            self.judge_in((&routing, share), &mut cases, &questions, versions).await?;
+            self.judge_in(&routing, share, &mut cases, &questions, versions).await?;
         }
         if versions == Versions::SinceTheCopy {
             for group in removed.keys() {
-                self.judge_removed(&routing, (&removed, *group), &mut cases, &questions).await?;
+                self.judge_removed(&routing, &removed, *group, &mut cases, &questions).await?;
             }
         }
         let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_travellers(case)));
@@ -342,7 +342,8 @@ impl IslandService {
     /// since.
     async fn judge_in(
         &self,
-        (routing, share): (&Arc<Routing>, &Share),
+        routing: &Arc<Routing>,
+        share: &Share,
         cases: &mut [Case],
         questions: &Arc<Vec<ScreeningQuery>>,
         versions: Versions,
@@ -353,11 +354,11 @@ impl IslandService {
             if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
         let (replica, own, questions) = (self.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
         let until = Instant::now() + SEARCH_MAX;
-        let met = self.work.run(move || replica.met_since((&own.0, &own.1), &questions, oldest, until)).await;
+        let met = self.work.run(move || replica.met_since(&own.0, &own.1, &questions, oldest, until)).await;
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-            for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
+            for missed in self.missed_in(routing, id, case, of_case, judged_at)? {
                 case.note(missed);
             }
         }
@@ -367,7 +368,8 @@ impl IslandService {
     /// The matches in a group that an answer lacked, each with its query.
     fn missed_in(
         &self,
-        (routing, group): (&Routing, GroupId),
+        routing: &Routing,
+        group: GroupId,
         case: &Case,
         met: &[Vec<Lasted>],
         judged_at: u64,
@@ -380,7 +382,7 @@ impl IslandService {
                     // The traveller passed on an override that has since ended, which creates no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
                         lifted.insert((hit.id, hit.version));
-                    } else if self.say_the_same(case, hit.id, [result.version, hit.version])? {
+                    } else if self.versions_agree(case, hit.id, [result.version, hit.version])? {
                         shown.insert((hit.id, hit.version));
                     }
                 }
@@ -413,7 +415,7 @@ impl IslandService {
 
     /// Whether the version of a lookout that was shown has the content of another. A later approval alone is not a late
     /// hit.
-    pub(super) fn say_the_same(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
+    pub(super) fn versions_agree(&self, case: &Case, id: RecordId, [shown, other]: [u64; 2]) -> Result<bool, ApiError> {
         let read = |version| self.store.watched(id, Some(version));
         // A restored cluster reuses the numbers of lost versions.
         let one = read(shown)?.filter(|it| !case.is_earlier || it.header.updated.at.0 <= case.header.at_ms);
@@ -430,7 +432,7 @@ impl IslandService {
     }
 
     /// Notifies the owners of late hits, and of the hits that were shown, which the island could not do.
-    pub(super) async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
+    pub(super) async fn notify_late_hit_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
         let (routing, mut notices) = (self.shards.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();

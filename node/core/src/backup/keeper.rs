@@ -40,24 +40,16 @@ pub struct BackupMetrics {
 }
 
 impl BackupMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> std::result::Result<Self, prometheus::Error> {
-        let metrics = Self {
-            begun: Gauge::new(
-                "portcullis_backup_base_timestamp_seconds",
-                "Start time of the latest state backup; 0 before the first.",
-            )?,
-            complete: Gauge::new(
-                "portcullis_backup_timestamp_seconds",
-                "Time up to which all acknowledged writes to this node's groups are backed up.",
-            )?,
-            failures: IntCounter::new("portcullis_backup_failures_total", "Failed backup attempts.")?,
-            written: IntCounter::new("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
-        };
-        registry.register(Box::new(metrics.begun.clone()))?;
-        registry.register(Box::new(metrics.complete.clone()))?;
-        registry.register(Box::new(metrics.failures.clone()))?;
-        registry.register(Box::new(metrics.written.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            begun: registry.float_gauge("portcullis_backup_base_timestamp_seconds",
+                "Start time of the latest state backup; 0 before the first.")?,
+            complete: registry.float_gauge("portcullis_backup_timestamp_seconds",
+                "Time up to which all acknowledged writes to this node's groups are backed up.")?,
+            failures: registry.counter("portcullis_backup_failures_total", "Failed backup attempts.")?,
+            written: registry.counter("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
+        })
     }
 }
 
@@ -217,7 +209,7 @@ impl Running {
                 tracing::error!(?task, %error, "the backup is not making progress");
                 self.keeper.metrics.failures.inc();
                 if task == Task::Logs {
-                    self.tell_peers(&Needs::new());
+                    self.notify_peers(&Needs::new());
                 }
                 // The requester of a backup treats any later failure as the failure of that request.
                 if let Some(asked_at) = lock(&self.keeper.backups.asked_at).filter(|_| task != Task::AllStates) {
@@ -256,7 +248,7 @@ impl Running {
     ) {
         let held = chains.ends().into_iter().filter(|(group, _)| placed.holds(*group));
         let ends: Needs = held.map(|(group, end)| (group, end.index)).collect();
-        self.tell_peers(&ends);
+        self.notify_peers(&ends);
         self.hold_logs(Task::Logs, ends);
         if newest.is_some() {
             lock(&self.failures).clear();
@@ -276,11 +268,11 @@ impl Running {
 
     /// Reports that the store has no usable backup.
     pub fn forget(&self) {
-        self.tell_peers(&Needs::new());
+        self.notify_peers(&Needs::new());
         self.change(|standing| *standing = Standing { failure: standing.failure.take(), ..Standing::default() });
     }
 
-    fn tell_peers(&self, ends: &Needs) {
+    fn notify_peers(&self, ends: &Needs) {
         for group in self.keeper.groups.iter() {
             group.set_backup_end(ends.get(&group.id()).copied().unwrap_or(0));
         }

@@ -16,7 +16,7 @@ use model::base::limits::{
 };
 use model::base::time::{Clock, Entropy};
 use model::command::envelope::Caller;
-use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts};
+use prometheus::{IntCounter, IntCounterVec, IntGauge};
 use proto::transport::Remote;
 use raft::metrics::Registry;
 use tokio::sync::Semaphore;
@@ -60,6 +60,28 @@ impl Capacity {
     }
 }
 
+/// The limit that refused a request.
+#[derive(Clone, Copy)]
+enum Exceeded {
+    UserRate,
+    AgencyRate,
+    Concurrency,
+    Streams,
+    Passwords,
+}
+
+impl Exceeded {
+    fn label(self) -> &'static str {
+        match self {
+            Self::UserRate => "rate",
+            Self::AgencyRate => "agency",
+            Self::Concurrency => "place",
+            Self::Streams => "streams",
+            Self::Passwords => "passwords",
+        }
+    }
+}
+
 #[derive(Clone)]
 pub struct AdmissionMetrics {
     permits: PermitMetrics,
@@ -70,31 +92,19 @@ pub struct AdmissionMetrics {
 }
 
 impl AdmissionMetrics {
+    #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let refused = Opts::new(
-            "portcullis_admission_refused_total",
-            "Requests rejected with a retry delay, by limit: user `rate`, `agency` rate, concurrency \
-             (`place`), `streams` or `passwords`.",
-        );
-        let metrics = Self {
+        Ok(Self {
             permits: PermitMetrics::new(registry)?,
-            refused: IntCounterVec::new(refused, &["priority", "why"])?,
-            paused: IntGauge::new("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
-            braked: IntCounter::new(
-                "portcullis_flood_pauses_total",
-                "Pauses in reading from clients that ignore rate limits.",
-            )?,
-            streams: IntGauge::new(
-                "portcullis_admission_streams",
-                "Open batch and import streams; at most 128, and 8 per user.",
-            )?,
-        };
-        for gauge in [&metrics.paused, &metrics.streams] {
-            registry.register(Box::new(gauge.clone()))?;
-        }
-        registry.register(Box::new(metrics.refused.clone()))?;
-        registry.register(Box::new(metrics.braked.clone()))?;
-        Ok(metrics)
+            refused: registry.counter_vec("portcullis_admission_refused_total",
+                "Requests rejected with a retry delay, by limit: user `rate`, `agency` rate, concurrency \
+             (`place`), `streams` or `passwords`.", &["priority", "why"])?,
+            paused: registry.gauge("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
+            braked: registry.counter("portcullis_flood_pauses_total",
+                "Pauses in reading from clients that ignore rate limits.")?,
+            streams: registry.gauge("portcullis_admission_streams",
+                "Open batch and import streams; at most 128, and 8 per user.")?,
+        })
     }
 }
 
@@ -230,7 +240,7 @@ impl Admission {
         match place {
             Some(place) => Ok(place),
             None => {
-                self.count_refused(priority, "place");
+                self.count_refused(priority, Exceeded::Concurrency);
                 Err(ApiError::Overloaded { again: Duration::from_nanos(priority.come_again()) })
             }
         }
@@ -256,7 +266,7 @@ impl Admission {
         let (all, own) = (streams.values().sum::<usize>(), streams.get(&who).copied().unwrap_or(0));
         if all >= STREAMS_MAX || own >= USER_STREAMS_MAX {
             drop(streams);
-            self.count_refused(Priority::Batch, "streams");
+            self.count_refused(Priority::Batch, Exceeded::Streams);
             return Err(ApiError::Overloaded { again: Duration::from_nanos(Priority::Batch.come_again()) });
         }
         streams.insert(who.clone(), own + 1);
@@ -275,7 +285,7 @@ impl Admission {
         let agency = &admitted.caller.agency;
         let taken = lock(rates).agencies.take(agency, self.now(), 0);
         taken.map(drop).map_err(|wait| {
-            self.count_refused(priority, "agency");
+            self.count_refused(priority, Exceeded::AgencyRate);
             let text = format!("{agency} exceeded the agency rate limit on this node");
             ApiError::SlowDown { text, again: Duration::from_nanos(wait) }
         })
@@ -287,7 +297,7 @@ impl Admission {
         let mut rates = lock(rates);
         let Err(wait) = rates.passwords.take(&admitted.origin(), self.now(), 0) else { return Ok(()) };
         rates.exceeded(&Who::of(admitted), &admitted.caller, 1);
-        self.count_refused(Priority::Control, "passwords");
+        self.count_refused(Priority::Control, Exceeded::Passwords);
         let text = "too many password attempts from this client".to_string();
         Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
     }
@@ -301,7 +311,7 @@ impl Admission {
     /// The same without slowing the connection, which others share.
     pub fn count_unidentified(&self, remote: Option<&Remote>, refused: &ApiError) {
         if let Some(rates) = &self.0.rates {
-            lock(rates).unidentified((refused.code(), whence(remote)), 1);
+            lock(rates).unidentified((refused.code(), origin(remote)), 1);
         }
     }
 
@@ -319,7 +329,7 @@ impl Admission {
             }
             Err(wait) => Duration::from_nanos(wait),
         };
-        self.count_refused(priority, "rate");
+        self.count_refused(priority, Exceeded::UserRate);
         // All users of a portal share its connection, so it is never slowed for one of them.
         self.0.brakes.refused(admitted.remote.as_ref().filter(|_| admitted.forwarded.is_none()));
         if priority != Priority::Batch {
@@ -343,8 +353,8 @@ impl Admission {
         }
     }
 
-    fn count_refused(&self, priority: Priority, why: &str) {
-        self.0.metrics.refused.with_label_values(&[priority.code(), why]).inc();
+    fn count_refused(&self, priority: Priority, limit: Exceeded) {
+        self.0.metrics.refused.with_label_values(&[priority.code(), limit.label()]).inc();
     }
 
     fn now(&self) -> Nanos {
@@ -374,7 +384,7 @@ impl Admission {
             }
             if !unidentified.is_empty() && !by.write_unidentified(&unidentified).await {
                 let mut rates = lock(rates);
-                unidentified.into_iter().for_each(|(whence, count)| rates.unidentified(whence, count));
+                unidentified.into_iter().for_each(|(origin, count)| rates.unidentified(origin, count));
             }
             if last {
                 return;
@@ -413,8 +423,8 @@ impl Rates {
         }
     }
 
-    fn unidentified(&mut self, (code, whence): (&'static str, String), count: u64) {
-        let key = (code, whence);
+    fn unidentified(&mut self, (code, origin): (&'static str, String), count: u64) {
+        let key = (code, origin);
         let room = self.unidentified.len() < EXCESS_USERS_MAX || self.unidentified.contains_key(&key);
         let key = if room { key } else { (code, "elsewhere".to_string()) };
         *self.unidentified.entry(key).or_default() += count;
@@ -422,7 +432,7 @@ impl Rates {
 }
 
 /// A connection's origin: its address without the ephemeral port, and its certificate, whoever issued it.
-fn whence(remote: Option<&Remote>) -> String {
+fn origin(remote: Option<&Remote>) -> String {
     let Some(remote) = remote else { return "elsewhere".to_string() };
     let host = remote.address.rsplit_once(':').map_or(remote.address.as_str(), |(host, _)| host);
     match &remote.certificate {
@@ -447,21 +457,21 @@ impl Summaries {
         let claimed = if matches!(who, Who::Terminal(_)) { " at a terminal, the first by this name" } else { "" };
         let text = format!("{} requests beyond the rate within {seconds} s{claimed}", excess.count);
         let payload = EventPayload { text: Some(text), ..EventPayload::default() };
-        self.record((EventKind::Excess, Some("slow-down")), &excess.caller, &payload).await
+        self.record(EventKind::Excess, Some("slow-down"), &excess.caller, &payload).await
     }
 
     async fn write_unidentified(&self, requests: &Unidentified) -> bool {
-        let term = |((code, whence), count): (&(&'static str, String), &u64)| Term {
+        let term = |((code, origin), count): (&(&'static str, String), &u64)| Term {
             field: code.to_string(),
-            value: format!("{count} from {whence}"),
+            value: format!("{count} from {origin}"),
         };
         let text = format!("{} requests named nobody whom the cluster knows", requests.values().sum::<u64>());
         let terms = requests.iter().map(term).collect();
         let payload = EventPayload { terms, text: Some(text), ..EventPayload::default() };
-        self.record((EventKind::Unidentified, None), &self.node, &payload).await
+        self.record(EventKind::Unidentified, None, &self.node, &payload).await
     }
 
-    async fn record(&self, (kind, code): (EventKind, Option<&str>), caller: &Caller, payload: &EventPayload) -> bool {
+    async fn record(&self, kind: EventKind, code: Option<&str>, caller: &Caller, payload: &EventPayload) -> bool {
         let now = self.clock.now();
         let request = RequestId::new(now, self.entropy.sixteen());
         let mut header = EventHeader::new(kind, request, caller, now);

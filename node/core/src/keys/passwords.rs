@@ -42,8 +42,7 @@ pub struct Hashing {
 impl Hashing {
     /// Allows `places` concurrent hashes.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
-        let waiting = IntGauge::new("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
-        registry.register(Box::new(waiting.clone()))?;
+        let waiting = registry.gauge("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
         Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), waiting })
     }
 
@@ -125,7 +124,8 @@ impl Passwords {
     /// The hash of a new password, the same at each attempt of its request.
     pub async fn set(
         &self,
-        (user, request): (&UserId, RequestId),
+        user: &UserId,
+        request: RequestId,
         password: &Password,
         within: Duration,
     ) -> Result<NewPassword, ApiError> {
@@ -186,7 +186,7 @@ mod tests {
 
     async fn factors(of: &Passwords, user: &UserId, request: u8) -> (Factors, String) {
         let request = RequestId([request; 16]);
-        let set = of.set((user, request), &typed("teal umbrella quarrels"), LONG).await.expect("hashes");
+        let set = of.set(user, request, &typed("teal umbrella quarrels"), LONG).await.expect("hashes");
         let (_, codes) = of.new_codes(user, request).expect("draws");
         (Factors { password: set.sealed, codes, set: UnixMillis(0) }, set.hash)
     }

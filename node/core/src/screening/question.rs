@@ -213,7 +213,7 @@ impl ScreeningQuery {
     }
 
     /// The query as it applies to the records of one list, and the fields that are scored.
-    pub fn beside(&self, list: Option<&SourceList>) -> (Query, Weighing) {
+    pub fn for_list(&self, list: Option<&SourceList>) -> (Query, Weighing) {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
         (Pass { weighing, threshold: self.asked.unwrap_or(capped(threshold, weighing)) }.of(&self.query), weighing)
     }
@@ -228,11 +228,12 @@ impl ScreeningQuery {
         &self,
         search: &Search,
         list: Option<&SourceList>,
-        (lookout, record): (&Lookout, &PreparedRecord),
+        lookout: &Lookout,
+        record: &PreparedRecord,
         scored: &Scored,
         tables: &Tables,
     ) -> Grade {
-        self.grade_with(search, list, (lookout, scored), tables, |grader| grader.grade(lookout, record, scored))
+        self.grade_with(search, list, lookout, scored, tables, |grader| grader.grade(lookout, record, scored))
     }
 
     /// Like `grade`, with `by_default` applying the default policy.
@@ -240,7 +241,8 @@ impl ScreeningQuery {
         &self,
         search: &Search,
         list: Option<&SourceList>,
-        (lookout, scored): (&Lookout, &Scored),
+        lookout: &Lookout,
+        scored: &Scored,
         tables: &Tables,
         by_default: impl FnOnce(Grader<'_>) -> Grade,
     ) -> Grade {
@@ -288,21 +290,23 @@ impl ScreeningQuery {
     pub fn explain(
         &self,
         list: Option<&SourceList>,
-        held: (&Lookout, &PreparedRecord),
+        lookout: &Lookout,
+        record: &PreparedRecord,
         tables: &Tables,
     ) -> (Score, Explained) {
         let graded = self.searches.iter().filter(|search| self.is_judged_by(search, list)).map(|search| {
-            let scored = search::score(&search.query, &search.prepared, held.0, held.1, tables);
-            (search, self.threshold(search, list, held.0, &scored), self.grade(search, list, held, &scored, tables))
+            let scored = search::score(&search.query, &search.prepared, lookout, record, tables);
+            let threshold = self.threshold(search, list, lookout, &scored);
+            (search, threshold, self.grade(search, list, lookout, record, &scored, tables))
         });
         let best = graded.min_by_key(|(.., grade)| *grade != Grade::Hit);
-        let (main, weighing) = self.beside(list);
+        let (main, weighing) = self.for_list(list);
         let query = best.map_or(main, |(search, threshold, _)| Query { threshold, ..search.query.clone() });
         let mut prepared = PreparedQuery::new(&query, tables);
         if let Some(particulars) = &self.particulars {
             prepared = prepared.with_particulars(particulars.clone());
         }
-        let mut explained = search::explain(&query, &prepared, held, weighing, tables);
+        let mut explained = search::explain(&query, &prepared, (lookout, record), weighing, tables);
         match best.map(|(.., grade)| grade) {
             Some(Grade::Possible(doubt)) => {
                 explained.outcome = Outcome::Possible;

@@ -34,7 +34,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::inquiries::{
-    Alike, Findings, InquiryService, LOOK_BACK, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row,
+    Findings, InquiryService, LOOK_BACK, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row, Similarity,
     lacks_crossing_key,
 };
 
@@ -94,7 +94,7 @@ impl InquiryService {
         let lookout = self.records.open(&record)?;
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self
-            .aside(admitted, move |service, admitted| async move {
+            .run_in_background(admitted, move |service, admitted| async move {
                 let period = service.history.period_from(admitted.at.before(u64::from(days) * DAY_MS)).await?;
                 service.missed(&admitted, &record, &period).await
             })
@@ -108,7 +108,7 @@ impl InquiryService {
         ];
         let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
         let findings = Findings { rows, unchecked: unchecked.collect(), quoted, ..Findings::default() };
-        self.release_page((LOOK_BACK, admitted), findings, page).await
+        self.release_page(LOOK_BACK, admitted, findings, page).await
     }
 
     /// The encounters in a period that a lookout would have hit but did not, each with its crossing if any, and whether
@@ -143,11 +143,11 @@ impl InquiryService {
                 );
                 let search = question.searches.iter().find(|search| question.is_judged_by(search, list))?;
                 let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
-                let is_hit = question.grade(search, list, (&lookout, &prepared), &scored, tables) == Grade::Hit;
-                is_hit.then(|| Alike::of((&search.query, &search.prepared), &lookout, tables))?
+                let is_hit = question.grade(search, list, &lookout, &prepared, &scored, tables) == Grade::Hit;
+                is_hit.then(|| Similarity::of(&search.query, &search.prepared, &lookout, tables))?
             });
             let best = answers.max_by_key(|alike| alike.score)?;
-            Some(Alike { name: who.likeness().display_name().to_string(), ..best })
+            Some(Similarity { name: who.likeness().display_name().to_string(), ..best })
         };
         let hit = queries.all.iter().filter(|query| query.hits.contains(&record.header.id));
         let mut known: BTreeSet<RequestId> = hit.map(|query| query.encounter).collect();
@@ -201,10 +201,11 @@ impl InquiryService {
                 Ok(looks)
             };
             // A turn that fails counts against its first lookout only.
-            let looks = self.aside(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
+            let looks =
+                self.run_in_background(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
             for look in looks {
                 let told = match look {
-                    Ok(Some(missed)) => self.tell_missed(&batch[next], missed).await,
+                    Ok(Some(missed)) => self.notify_missed(&batch[next], missed).await,
                     other => other.map(drop),
                 };
                 if let Err(error) = told {
@@ -249,7 +250,7 @@ impl InquiryService {
         Ok(Some(Missed { reader, version: header.version, encounters, is_shortened }))
     }
 
-    async fn tell_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
+    async fn notify_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
         let Missed { reader, version, encounters: missed, is_shortened } = missed;
         let (id, mut reader) = (*id, reader.prolonged(DEADLINE));
         let met = missed.iter().filter_map(|(question, row)| {
@@ -272,10 +273,7 @@ impl InquiryService {
         ];
         reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
         let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };
-        drop(
-            self.release_page((LOOK_BACK, &reader), findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None })
-                .await?,
-        );
+        drop(self.release_page(LOOK_BACK, &reader, findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None }).await?);
         self.notices.send(&writer.caller.user, met);
         Ok(())
     }

@@ -31,7 +31,7 @@ use search::records::{Scope, Search};
 use tokio::time::Instant;
 
 use crate::inquiries::indexed::scope;
-use crate::inquiries::{Alike, Findings, InquiryService, Kind, Row};
+use crate::inquiries::{Findings, InquiryService, Kind, Row, Similarity};
 use crate::record_index::entry::{address_key, case_texts, key, lookout_addresses, subject_addresses, subject_texts};
 
 const CHARS_MAX: usize = 200;
@@ -133,7 +133,7 @@ impl InquiryService {
         let (search, begun) = (Search { scopes, ..search }, Instant::now());
         let work = move |service: Self, admitted: Admitted| async move {
             let rights = Rights::default();
-            for mut list in service.search_indexes(&admitted, search, (what, &mut findings.unchecked_input)).await? {
+            for mut list in service.search_indexes(&admitted, search, what, &mut findings.unchecked_input).await? {
                 if let Wanted::Address(address) = &wanted {
                     // The best come first, so nothing that was cut off ranks above the last.
                     list.is_cut &= list.ranked.last().is_some_and(|last| address.is_enough(last.rank));
@@ -154,10 +154,10 @@ impl InquiryService {
             }
             Ok(findings)
         };
-        let findings = self.aside(admitted, work).await?;
+        let findings = self.run_in_background(admitted, work).await?;
         // Part of the time was spent on hidden records.
         tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
-        self.release_page((FIND_PHRASE, admitted), findings, page).await
+        self.release_page(FIND_PHRASE, admitted, findings, page).await
     }
 
     /// The text of an inspection or a redress case is only for those of its agency who work on such cases.
@@ -195,7 +195,7 @@ impl InquiryService {
         let scored =
             addresses.into_iter().rev().filter_map(|address| query.score(&address).map(|score| (score, address)));
         let Some((score, sentence)) = scored.max_by_key(|(score, _)| *score) else { return Ok(None) };
-        let alike = Alike { name, score, sentence };
+        let alike = Similarity { name, score, sentence };
         Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, alike, stood: None }))
     }
 
@@ -225,7 +225,7 @@ impl InquiryService {
             let name = case.people.first().map(|person| person.name.clone()).unwrap_or_default();
             (name, case_texts(&case), Some((header.created.at, case.port)))
         };
-        let alike = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Alike {
+        let alike = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Similarity {
             name,
             score: Score::MAX,
             sentence,

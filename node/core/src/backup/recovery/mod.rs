@@ -72,7 +72,8 @@ impl Recoverer {
         groups: Groups,
         keys: Keys,
         replicas: Replicas,
-        (vault, given): (Option<Arc<dyn Vault>>, stores::Given),
+        vault: Option<Arc<dyn Vault>>,
+        given: stores::Given,
         work: Work,
     ) -> Arc<Self> {
         let (notes, search) = Default::default();
@@ -99,7 +100,7 @@ impl Recoverer {
     }
 
     /// Runs blocking work off the runtime.
-    async fn beside<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    async fn run_blocking<T: Send + 'static>(&self, work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
         self.work.run(work).await.unwrap_or_else(|| Err(ApiError::Internal("a step of a recovery panicked".into())))
     }
 

@@ -81,7 +81,7 @@ fn ledger_length(archive: &Archive, group: GroupId) -> Result<u64> {
 }
 
 /// A backup as the source of a group, if it has one.
-fn source_in(found: &Found, group: GroupId, (node, place): (NodeId, &str)) -> Option<Source> {
+fn source_in(found: &Found, group: GroupId, node: NodeId, place: &str) -> Option<Source> {
     let chain = &found.chain;
     let (state, last, (manifest, newest)) = (chain.state(group)?, chain.parts(group).last()?.end, chain.last()?);
     Some(Source {
@@ -98,8 +98,11 @@ impl Findings {
     fn add(
         &mut self,
         archive: &Archive,
-        (cluster, epoch, group): (ClusterId, Epoch, GroupId),
-        (node, place): (NodeId, &str),
+        cluster: ClusterId,
+        epoch: Epoch,
+        group: GroupId,
+        node: NodeId,
+        place: &str,
     ) -> Result<()> {
         // The newest backup is not always the one that is being extended.
         let mut ranked = Vec::new();
@@ -118,7 +121,7 @@ impl Findings {
                 continue;
             }
             is_ours = true;
-            let Some(source) = source_in(&found, group, (node, place)) else { continue };
+            let Some(source) = source_in(&found, group, node, place) else { continue };
             if self.source.as_ref().is_none_or(|best| best.last < source.last) {
                 self.source = Some(source);
             }
@@ -142,7 +145,7 @@ impl Recoverer {
     /// None if this node keeps no backups.
     pub(super) async fn own_ledger_length(&self, group: GroupId) -> Result<Option<u64>> {
         let Some(archive) = self.own_archive() else { return Ok(None) };
-        self.beside(move || ledger_length(&archive, group).map(Some)).await
+        self.run_blocking(move || ledger_length(&archive, group).map(Some)).await
     }
 
     pub(super) async fn ledger_after(
@@ -153,10 +156,10 @@ impl Recoverer {
     ) -> Result<Vec<LedgerEntry>> {
         let (own, ring, cluster) = (self.own_archive(), self.keys.ring(), self.groups.router().cluster());
         let locations = self.locations.clone();
-        self.beside(move || {
+        self.run_blocking(move || {
             let named = place.map(|place| locations.open(&place)).transpose()?.map(|vault| Archive { vault, ring });
             let Some(archive) = named.or(own) else { return Ok(Vec::new()) };
-            archive.ledger_after((cluster, group), after).map_err(unreadable)
+            archive.ledger_after(cluster, group, after).map_err(unreadable)
         })
         .await
     }
@@ -175,14 +178,14 @@ impl Recoverer {
 
     fn begin_search(&self, of: (GroupId, Vec<String>)) -> Search {
         let (router, ring, work, places) = (self.groups.router(), self.keys.ring(), self.work, of.1.clone());
-        let (wanted, me) = ((router.cluster(), router.epoch(), of.0), router.me());
+        let (cluster, epoch, group, me) = (router.cluster(), router.epoch(), of.0, router.me());
         let locations = self.locations.clone();
         let read = move || -> Result<Findings> {
             let mut findings = Findings::default();
             for named in &places {
                 for place in locations.stores_in(named)? {
                     let archive = Archive { vault: locations.open(&place)?, ring: ring.clone() };
-                    findings.add(&archive, wanted, (me, &place))?;
+                    findings.add(&archive, cluster, epoch, group, me, &place)?;
                 }
             }
             Ok(findings)
@@ -196,7 +199,7 @@ impl Recoverer {
     /// The backup that a plan names, up to its manifest.
     pub(super) async fn planned_backup(&self, backup: Backup) -> Result<Found> {
         let (ring, locations) = (self.keys.ring(), self.locations.clone());
-        self.beside(move || {
+        self.run_blocking(move || {
             let Backup { place, name, manifest } = backup;
             let missing = || unfit(format!("{place} no longer has {name} as the plan names it"));
             let (found, _) = Archive { vault: locations.open(&place)?, ring }.find(&name).map_err(unreadable)?;

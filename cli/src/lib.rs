@@ -1,9 +1,9 @@
 //! The `portcullis` command as a library, so that its parts can be tested without a process.
 
-pub mod args;
 mod child;
 pub mod command_line;
 pub mod commands;
+mod compat;
 pub mod context;
 mod discovery;
 mod founders;
@@ -14,7 +14,6 @@ mod install;
 mod joining;
 mod log_ons;
 mod messages;
-mod paths;
 pub mod pki;
 pub mod playground;
 pub mod portal_files;
@@ -26,4 +25,5 @@ pub mod view;
 pub mod watch;
 pub mod witness;
 
-pub use paths::*;
+pub use compat::args;
+pub use compat::paths::*;

@@ -93,7 +93,7 @@ pub(super) fn everyday(command: clap::Command) -> clap::Command {
 }
 
 /// Makes the help list every command.
-pub(super) fn complete(command: clap::Command) -> clap::Command {
+pub(crate) fn complete(command: clap::Command) -> clap::Command {
     let list = command_list(&command);
     command.before_help(list).help_template(TEMPLATE)
 }

@@ -4,29 +4,23 @@
 mod added;
 mod addition;
 mod guesses;
-mod help;
+pub(crate) mod help;
 mod layout;
 mod spellings;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::error::ErrorKind;
-use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches, builder::ArgPredicate, value_parser};
+use clap::{Arg, ArgAction, ArgMatches, CommandFactory};
 use cli_base::output::Form;
 use model::base::date::BirthDate;
 
 use crate::args::{Cli, Command};
 use crate::commands::screening::scans::ScanFlags;
-use crate::commands::screening::subscription;
+pub use crate::compat::parser::parse;
+use crate::compat::parser::{check_name_comes_before, cli_from, released_command};
 #[doc(hidden)]
 pub use layout::with_layout;
-
-/// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
-const NAME_WORDS: &str = "name_words";
-
-/// ID of the positional file of `batch` and `subscription create`.
-const INPUT_FILE: &str = "input_file";
 
 const ADDRESS: &str = "address";
 const DOB: &str = "dob";
@@ -132,40 +126,6 @@ fn with_additions(command: clap::Command) -> clap::Command {
     spellings::apply(layout::add_flags(command))
 }
 
-/// The part of the definition that [`Cli`] can hold.
-fn released_command() -> clap::Command {
-    let name = Arg::new(NAME_WORDS)
-        .value_name("NAME")
-        .num_args(1..)
-        .conflicts_with("name")
-        .help("Name to screen, as an alternative to --name; put it before the flags");
-    Cli::command()
-        .mut_subcommand("screen", |screen| screen.arg(name))
-        .mut_subcommand("batch", with_input_file)
-        .mut_subcommand("subscription", |group| group.mut_subcommand("create", with_input_file))
-}
-
-fn with_input_file(command: clap::Command) -> clap::Command {
-    let file = Arg::new(INPUT_FILE)
-        .value_name("FILE")
-        .value_parser(value_parser!(PathBuf))
-        .conflicts_with("input")
-        .help("The travellers, as an alternative to --in");
-    // The released type needs a value, which `cli_from` replaces.
-    command.arg(file).mut_arg("input", |input| {
-        input.required(false).required_unless_present(INPUT_FILE).default_value_if(
-            INPUT_FILE,
-            ArgPredicate::IsPresent,
-            "-",
-        )
-    })
-}
-
-/// Parses arguments, starting with the program name. A flag or subcommand that [`Cli`] cannot hold is an error.
-pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, clap::Error> {
-    cli_from(&help::complete(released_command()).try_get_matches_from(arguments)?)
-}
-
 /// As [`parse`], for the complete definition.
 #[doc(hidden)]
 pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result<Invocation, clap::Error> {
@@ -212,50 +172,8 @@ fn particulars(screen: &ArgMatches) -> Result<Option<client::v1::Particulars>, c
     Ok((!sex.is_empty() || !birth_places.is_empty()).then_some(client::v1::Particulars { sex, birth_places }))
 }
 
-fn leaf<'a>(matches: &'a ArgMatches, path: &[&str]) -> Option<&'a ArgMatches> {
+pub(crate) fn leaf<'a>(matches: &'a ArgMatches, path: &[&str]) -> Option<&'a ArgMatches> {
     path.iter().try_fold(matches, |parent, name| parent.subcommand_matches(name))
-}
-
-fn cli_from(matches: &ArgMatches) -> Result<Cli, clap::Error> {
-    let mut cli = Cli::from_arg_matches(matches)?;
-    if let Command::Screen(args) = &mut cli.command
-        && let Some(screen) = matches.subcommand_matches("screen")
-        && let Some(name) = positional_name(screen)?
-    {
-        args.name = Some(name);
-    }
-    let input = match &mut cli.command {
-        Command::Batch(args) => leaf(matches, &["batch"]).zip(Some(&mut args.input)),
-        Command::Subscription(subscription::Command::Create(args)) => {
-            leaf(matches, &["subscription", "create"]).zip(Some(&mut args.input))
-        }
-        _ => None,
-    };
-    if let Some((leaf, input)) = input
-        && let Some(file) = leaf.get_one::<PathBuf>(INPUT_FILE)
-    {
-        input.clone_from(file);
-    }
-    Ok(cli)
-}
-
-fn positional_name(screen: &ArgMatches) -> Result<Option<String>, clap::Error> {
-    let Some(words) = screen.get_many::<String>(NAME_WORDS) else { return Ok(None) };
-    check_name_comes_before(screen, &["dob", "nationality", "document", "plate", "registration", "mrz"])?;
-    Ok(Some(words.map(String::as_str).collect::<Vec<_>>().join(" ")))
-}
-
-/// An unquoted `--plate TX ABC1234` must not screen the plate TX and the name ABC1234, and come back clear.
-fn check_name_comes_before(screen: &ArgMatches, flags: &[&str]) -> Result<(), clap::Error> {
-    let last_word = screen.indices_of(NAME_WORDS).and_then(|indices| indices.max()).unwrap_or(0);
-    for flag in flags {
-        if screen.index_of(flag).is_some_and(|index| index < last_word) {
-            let text =
-                format!("unexpected argument after --{flag}: quote values with spaces, and put the name first\n");
-            return Err(clap::Error::raw(ErrorKind::UnknownArgument, text));
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -5,13 +5,12 @@ pub mod audit;
 pub mod cases;
 pub mod cluster;
 pub mod partners;
-mod paths;
 pub mod records;
 pub mod screening;
 pub mod tools;
 pub(crate) mod trust;
 
-pub use paths::*;
+pub use crate::compat::command_paths::*;
 
 use cli_base::error::CliError;
 use cli_base::output::Output;

@@ -1,4 +1,4 @@
-//! The top-level command line: global flags and the list of commands. Each command's flags are defined in its own file.
+//! The released global flags and commands. These types cannot grow; `command_line` adds to them.
 
 use std::path::PathBuf;
 

@@ -1,7 +1,7 @@
 //! The commands that the released types in `args` cannot hold.
 //!
 //! To add one, write a `#[derive(clap::Subcommand)]` enum and an `async fn run(&Globals, TheEnum)`, and add a line to
-//! [`all`]. A top-level command also needs a heading in `help::GROUPS`.
+//! [`all`]. Put a new command under an existing noun.
 
 use super::addition::{Addition, top_level, under};
 use crate::commands;

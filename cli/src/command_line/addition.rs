@@ -66,7 +66,7 @@ impl Addition {
     pub(super) fn parse(self, root: &ArgMatches) -> Result<Option<Parsed>, clap::Error> {
         let parent = match self.place {
             None => Some(root),
-            Some((parent, _)) => root.subcommand_matches(parent),
+            Some((parent, _)) => super::leaf(root, &[parent]),
         };
         let Some(parent) = parent else { return Ok(None) };
         let Some(name) = parent.subcommand_name().filter(|name| (self.has)(name)) else { return Ok(None) };

@@ -14,64 +14,12 @@ const EVERYDAY: &[(&str, &[&str])] = &[
 
 /// Headings in `portcullis --help-all`, each with its commands in display order.
 const GROUPS: &[(&str, &[&str])] = &[
-    ("Getting started", &["init", "serve", "join", "playground", "vet", "generate", "replay", "completion", "version"]),
-    ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
-    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "face", "crossing", "override"]),
-    ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
-    (
-        "Analysts",
-        &["find", "find-text", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"],
-    ),
-    ("Supervisors", &["query", "report", "island"]),
-    ("Data managers", &["import", "source", "matcher", "table", "trust", "retention", "handover"]),
-    (
-        "Access administrators",
-        &[
-            "user",
-            "approve",
-            "grant",
-            "certify",
-            "suspend",
-            "team",
-            "role",
-            "agency",
-            "agreement",
-            "api-key",
-            "interface",
-            "memorandum",
-            "policy",
-            "register",
-            "personnel",
-            "training",
-        ],
-    ),
-    ("Auditors and privacy officers", &["audit", "disclosure", "witness"]),
-    (
-        "Operators",
-        &[
-            "status",
-            "doctor",
-            "self-test",
-            "top",
-            "events",
-            "node",
-            "cluster",
-            "portal",
-            "gateway",
-            "placement",
-            "slots",
-            "backup",
-            "restore",
-            "recover-group",
-            "upgrade",
-            "time",
-            "drill",
-            "founding",
-            "pki",
-            "authority",
-            "root-key",
-        ],
-    ),
+    ("Setting up", &["init", "serve", "join", "playground", "tool"]),
+    ("Screening", &["screen", "batch", "vet", "primary", "manifest", "case"]),
+    ("Lists and records", &["import", "source", "lookout", "find", "document", "record"]),
+    ("People and partners", &["login", "account", "user", "access", "partner", "approve"]),
+    ("Oversight", &["audit", "report"]),
+    ("Running a cluster", &["status", "doctor", "node", "cluster", "backup", "key", "service"]),
 ];
 
 /// clap cannot group subcommands, so the grouped list is passed as `before_help`.
@@ -98,8 +46,12 @@ pub(crate) fn complete(command: clap::Command) -> clap::Command {
     command.before_help(list).help_template(TEMPLATE)
 }
 
+fn shown(command: &clap::Command) -> impl Iterator<Item = &clap::Command> {
+    command.get_subcommands().filter(|sub| !sub.is_hide_set())
+}
+
 fn ungrouped(command: &clap::Command) -> Vec<&str> {
-    let names = command.get_subcommands().map(clap::Command::get_name);
+    let names = shown(command).map(clap::Command::get_name);
     names.filter(|name| !GROUPS.iter().any(|(_, group)| group.contains(name))).collect()
 }
 
@@ -111,7 +63,7 @@ fn command_list(command: &clap::Command) -> String {
 }
 
 fn section(command: &clap::Command, heading: &str, names: &[&str]) -> Option<String> {
-    let width = command.get_subcommands().map(|sub| sub.get_name().len()).max().unwrap_or(0);
+    let width = shown(command).map(|sub| sub.get_name().len()).max().unwrap_or(0);
     let mut lines = Vec::new();
     for name in names {
         if let Some(sub) = command.find_subcommand(*name).filter(|sub| !sub.is_hide_set()) {
@@ -147,7 +99,7 @@ mod tests {
         for part in ["Manage user accounts", "--context", "--help-all", "Exit codes:"] {
             assert!(everyday.contains(part) && all.contains(part), "{part}: {everyday}");
         }
-        assert!(all.contains("Officers:\n  screen") && all.contains("Context file (JSON"), "{all}");
+        assert!(all.contains("Screening:\n  screen") && all.contains("Context file (JSON"), "{all}");
         let command = command();
         let names =
             Vec::from_iter(command.get_subcommands().filter(|it| !it.is_hide_set()).map(clap::Command::get_name));

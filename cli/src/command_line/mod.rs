@@ -1,4 +1,4 @@
-//! Parses the command line. To the definitions in `args` it adds grouped help, positional arguments, common spellings,
+//! Parses the command line. To the definitions in `args` it adds nouns, grouped help, common spellings,
 //! and the flags and subcommands that the released types cannot hold.
 
 mod added;
@@ -6,6 +6,7 @@ mod addition;
 mod guesses;
 pub(crate) mod help;
 mod layout;
+mod nouns;
 mod spellings;
 
 use std::ffi::OsString;
@@ -123,7 +124,7 @@ fn with_additions(command: clap::Command) -> clap::Command {
         }),
         _ => sub,
     });
-    spellings::apply(layout::add_flags(command))
+    nouns::apply(spellings::apply(layout::add_flags(command)))
 }
 
 /// As [`parse`], for the complete definition.
@@ -136,25 +137,26 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
     };
     let parsed = definition().try_get_matches_from(&arguments);
     let mut matches = parsed.map_err(|error| guesses::explained(&arguments, error))?;
-    if let Some(arguments) = spellings::without_replacing(&arguments, &matches) {
+    if let Some(arguments) = spellings::without_replacing(&arguments, nouns::without_noun(&matches)) {
         matches = definition().try_get_matches_from(arguments)?;
     }
-    let added = added::all().into_iter().find_map(|addition| addition.parse(&matches).transpose());
+    let matches = nouns::without_noun(&matches);
+    let added = added::all().into_iter().find_map(|addition| addition.parse(matches).transpose());
     let action = if let Some(parsed) = added {
         Action::Added(parsed?)
     } else {
-        let is_set = |path: &[&str], flag: &str| leaf(&matches, path).is_some_and(|leaf| leaf.get_flag(flag));
-        let query = leaf(&matches, &["query"]).and_then(ArgMatches::subcommand);
+        let is_set = |path: &[&str], flag: &str| leaf(matches, path).is_some_and(|leaf| leaf.get_flag(flag));
+        let query = leaf(matches, &["query"]).and_then(ArgMatches::subcommand);
         let flags = AddedFlags {
             strict: is_set(&["lane"], STRICT) || is_set(&["primary", "dispose"], STRICT),
             source_ids: is_set(&["api-key", "issue"], SOURCE_IDS),
-            user: leaf(&matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
+            user: leaf(matches, &["doctor"]).and_then(|doctor| doctor.get_one(USER).cloned()),
             dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
-            address: leaf(&matches, &["find"]).and_then(|find| find.get_one(ADDRESS).cloned()),
-            scans: leaf(&matches, &["primary", "inspect"]).map(ScanFlags::of).unwrap_or_default(),
-            particulars: leaf(&matches, &["screen"]).map(particulars).transpose()?.flatten(),
+            address: leaf(matches, &["find"]).and_then(|find| find.get_one(ADDRESS).cloned()),
+            scans: leaf(matches, &["primary", "inspect"]).map(ScanFlags::of).unwrap_or_default(),
+            particulars: leaf(matches, &["screen"]).map(particulars).transpose()?.flatten(),
         };
-        Action::Released(Box::new(cli_from(&matches)?.command), flags)
+        Action::Released(Box::new(cli_from(matches)?.command), flags)
     };
     Ok(Invocation {
         context: matches.get_one("context").cloned(),
@@ -172,8 +174,10 @@ fn particulars(screen: &ArgMatches) -> Result<Option<client::v1::Particulars>, c
     Ok((!sex.is_empty() || !birth_places.is_empty()).then_some(client::v1::Particulars { sex, birth_places }))
 }
 
+/// Avoids `subcommand_matches`, which in a debug build panics on a name that the parent does not define.
 pub(crate) fn leaf<'a>(matches: &'a ArgMatches, path: &[&str]) -> Option<&'a ArgMatches> {
-    path.iter().try_fold(matches, |parent, name| parent.subcommand_matches(name))
+    path.iter()
+        .try_fold(matches, |parent, name| parent.subcommand().filter(|(it, _)| it == name).map(|(_, inner)| inner))
 }
 
 #[cfg(test)]

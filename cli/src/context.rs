@@ -33,7 +33,7 @@ pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULL
   `init`, commands use the first administrator's context, and --as selects another's.
   "identities": [{"user", "purpose", "tls", "duties": ["audit-read"]}]: a command uses, and names, the first with the required duty.
   Sessions are stored in "sessions" beside the context file, receipts in FILE.receipts (`portcullis audit verify --receipts`).
-  "signing_key": "officer.key": signs changes that grant privileges (`portcullis signing-key`); each identity has its own.
+  "signing_key": "officer.key": signs changes that grant privileges (`portcullis account signing-key`); each identity has its own.
   Optional: "audit_policy": "file" of trusted audit log signers, "deadline_ms" per call (10000),
   "playground": {"control": "path of a unix socket"}."#;
 

@@ -50,7 +50,7 @@ pub struct Founder {
     /// The names of the founder's certificates.
     #[serde(default)]
     pub certificates: Vec<String>,
-    /// The public half of the key with which the founder signs grants of privileges, as `portcullis signing-key` prints
+    /// The public half of the key with which the founder signs grants of privileges, as `portcullis account signing-key` prints
     /// it.
     #[serde(default)]
     pub signing_key: String,
@@ -82,7 +82,7 @@ pub const FORM: &str = r#"The founders' file (JSON):
      "investigation": "bi", "investigation_completed": "2026-01-31", "course_passed": "2026-02-01"}]}
 Name at least two national control officers, a supervisor, and somebody else who approves accounts: one alone can do nothing
 that takes two, and nobody can be added before they act together. Each national control officer needs a signing key, and whoever else is to
-give rights (`portcullis signing-key`); keys of the others can be put on record later (`portcullis user signing-key`)."#;
+give rights (`portcullis account signing-key`); keys of the others can be put on record later (`portcullis user signing-key`)."#;
 
 impl Founding {
     /// Builds the request, which must still be signed with the one-time secret.

@@ -56,7 +56,7 @@ impl Globals {
             field: None,
             text: format!(
                 "{rule} {code}: this command also needs the function {helper}, so nothing was done: {remedy}. \
-                 To grant it: `portcullis grant {} --function {helper}`",
+                 To grant it: `portcullis user grant {} --function {helper}`",
                 who.user
             ),
             outcome_unknown: false,

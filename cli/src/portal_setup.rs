@@ -1,4 +1,4 @@
-//! Reads a portal's settings from files, for `portcullis portal` and the playground.
+//! Reads a portal's settings from files, for `portcullis service portal` and the playground.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -79,7 +79,7 @@ pub fn portal_network(tls: Files) -> Result<(Secured, CertificateName), CliError
     let network = secured(tls)?;
     let mut names = network.names().into_iter().filter_map(|name| name.parse::<CertificateName>().ok());
     let name = names.find(|name| matches!(name.bearer, Bearer::Portal(_))).ok_or_else(|| {
-        CliError::flag("--tls-certificate", "does not name a portal; run `portcullis pki issue DIR portal NAME`")
+        CliError::flag("--tls-certificate", "does not name a portal; run `portcullis key pki issue DIR portal NAME`")
     })?;
     Ok((network, name))
 }

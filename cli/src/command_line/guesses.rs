@@ -11,8 +11,12 @@ const GUESSES: &[(&str, &[&str], &str)] = &[
     ("user", REMOVING, "`portcullis user close USER` closes an account permanently, and `user suspend` for a while"),
     ("user", &["reset-password", "reset", "password"], "`portcullis user invite USER` lets them set a new password"),
     ("node", REMOVING, "`portcullis node drain ID` removes a node"),
-    ("partner", &["list"], "see `portcullis agency list`, `interface list` and `api-key list`"),
-    ("partner", REMOVING, "`portcullis agreement end` ends its access, and `interface disable` stops a connection"),
+    ("partner", &["list"], "see `portcullis access agency list`, `partner interface list` and `partner api-key list`"),
+    (
+        "partner",
+        REMOVING,
+        "`portcullis access agreement end` ends its access, and `partner interface disable` stops a connection",
+    ),
     ("backup", &["list", "verify"], "see `portcullis backup status`, or `portcullis-node backup list` and `verify`"),
 ];
 

@@ -180,7 +180,7 @@ pub enum Command {
     /// Manage cluster membership, leadership and encryption keys.
     #[command(subcommand)]
     Cluster(cluster::Command),
-    /// Place voters, add nodes and replace failed nodes.
+    /// Place voters, control automatic repair and admit nodes that have no token.
     #[command(subcommand)]
     Placement(placement::Command),
     /// Add records groups and rebalance data online.

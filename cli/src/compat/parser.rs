@@ -10,10 +10,10 @@ use super::args::{Cli, Command};
 use crate::command_line::{help, leaf};
 use crate::commands::screening::subscription;
 
-/// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `explain` share.
+/// ID of the positional name of `screen`. It is not in `screen::Args`, which `find` and `lookout explain` share.
 const NAME_WORDS: &str = "name_words";
 
-/// ID of the positional file of `batch` and `subscription create`.
+/// ID of the positional file of `batch` and `lookout subscription create`.
 const INPUT_FILE: &str = "input_file";
 
 /// The part of the definition that [`Cli`] can hold.

@@ -81,7 +81,7 @@ pub(crate) struct InitArgs {
     /// When they passed the yearly security and privacy course (repeatable) [default: today].
     #[arg(long, value_name = "[USER=]DATE")]
     course_passed: Vec<String>,
-    /// Whether to switch on all privacy controls; see `portcullis register controls` [default: ask; off for screening].
+    /// Whether to switch on all privacy controls; see `portcullis access register controls` [default: ask; off for screening].
     #[arg(long, value_enum)]
     controls: Option<Switch>,
     /// Keep the standard separation of duties, under which two administrators cannot add an account by themselves.
@@ -109,10 +109,10 @@ pub(crate) struct InitArgs {
     /// A second, independent place for them.
     #[arg(long, value_name = "PLACE", requires = "archive")]
     archive_copy: Option<String>,
-    /// Encrypt the root key with this key service; see `portcullis root-key`.
+    /// Encrypt the root key with this key service; see `portcullis key root-key`.
     #[arg(long, value_name = "SOCKET")]
     key_service: Option<PathBuf>,
-    /// Use certificates from your own CA, named as `portcullis pki issue` names its files, and create no authority.
+    /// Use certificates from your own CA, named as `portcullis key pki issue` names its files, and create no authority.
     #[arg(long, value_name = "DIR")]
     certificates: Option<PathBuf>,
     /// Leave out these sections, separated by commas.
@@ -121,7 +121,7 @@ pub(crate) struct InitArgs {
     /// Set a key of portcullis.toml, such as node.zone=east-a (repeatable).
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE", value_parser = setting)]
     settings: Vec<(Kind, String, Value)>,
-    /// Further first accounts: JSON with "roles" and "founders", as for `portcullis founding hold`.
+    /// Further first accounts: JSON with "roles" and "founders", as for `portcullis access founding hold`.
     #[arg(long, value_name = "FILE")]
     founders: Option<PathBuf>,
     /// The number of Raft groups that store records.
@@ -298,7 +298,7 @@ fn ask_for_controls() -> Result<bool, CliError> {
     note(
         "The privacy controls require a justification for each account, a charter for each agreement and written\n\
          authority to pass on another agency's records, among others. The privacy impact assessment needs all of them.\n\
-         `portcullis register controls` lists them, and changes them later.",
+         `portcullis access register controls` lists them, and changes them later.",
     );
     match consent::answer("Switch on the controls? Type `yes` or `no`:")?.as_str() {
         "y" | "yes" => Ok(true),

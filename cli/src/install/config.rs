@@ -13,7 +13,7 @@ use super::parse;
 pub(crate) const FILE: &str = "portcullis.toml";
 
 const HEADER: &str = "\
-# Read by `portcullis serve`. A section's keys are the flags of its program: `portcullis-node`, `portcullis portal`,
+# Read by `portcullis serve`. A section's keys are the flags of its program: `portcullis-node`, `portcullis service portal`,
 # and so on. Paths are relative to this file. See operate/configuration.md in the manual.
 ";
 

@@ -97,7 +97,7 @@ pub(crate) fn authority_dir(context: &Path) -> Option<PathBuf> {
 pub(crate) fn warn_of_expiry(context: &Path) {
     if let Some(expiry) = near_expiry(&context.with_file_name(CERTIFICATE), SystemClock.now()) {
         note(format!(
-            "warning: {expiry}; `portcullis pki renew` works until then, and afterwards only its CA can help"
+            "warning: {expiry}; `portcullis key pki renew` works until then, and afterwards only its CA can help"
         ));
     }
 }

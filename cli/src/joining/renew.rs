@@ -55,7 +55,9 @@ impl Credentials {
         let (present, is_one_file) = (self.present()?, is_same_file(&self.certificate, &self.key));
         if present.not_after <= SystemClock.now() {
             let (file, at) = (self.certificate.display(), present.not_after.rfc3339_seconds());
-            return Err(wire::refused(format!("{file} expired at {at}; `portcullis pki rotate` issues another one")));
+            return Err(wire::refused(format!(
+                "{file} expired at {at}; `portcullis key pki rotate` issues another one"
+            )));
         }
         let unreadable = |error: rcgen::Error| CliError::Failed(format!("{}: {error}", self.key.display()));
         let key = if is_one_file { new_key()? } else { KeyPair::from_pem(&text_of(&self.key)?).map_err(unreadable)? };
@@ -70,7 +72,7 @@ impl Credentials {
         if !(new.not_before..new.not_after).contains(&SystemClock.now()) {
             return Err(wire::refused(
                 "the new certificate is not valid by this machine's clock, so the old one stays; compare the clock with \
-                 `portcullis time`".into(),
+                 `portcullis cluster time`".into(),
             ));
         }
         match is_one_file {

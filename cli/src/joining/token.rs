@@ -87,8 +87,7 @@ pub(crate) async fn issue(
     let request = v1::CreateJoinTokenRequest { token_sha256: key.digest(&secret), ..order };
     let answer = match client.create_join_token(request).await {
         Err(error) if error.is_unknown_call() => {
-            let remedy =
-                "upgrade it, or start the new node with --join and run `portcullis placement apply --add ADDRESS`";
+            let remedy = "upgrade it, or start the new node with --join and run `portcullis cluster placement apply --add ADDRESS`";
             return Err(CliError::Failed(format!("this cluster's release has no join tokens: {remedy}")));
         }
         answer => answer?,

@@ -142,7 +142,7 @@ impl Authority {
         let name = self.name(&order.bearer);
         if let Some(held) = self.ledger.good(&name, now) {
             return Err(CliError::Failed(format!(
-                "{name} has a certificate until {}: `pki rotate` issues another one, `pki revoke` ends it",
+                "{name} has a certificate until {}: `key pki rotate` issues another one, `key pki revoke` ends it",
                 held.not_after.rfc3339_seconds()
             )));
         }
@@ -169,7 +169,8 @@ impl Authority {
     ) -> Result<Issued, CliError> {
         let name = self.name(&bearer);
         let before = self.ledger.newest(&name);
-        let before = before.ok_or_else(|| CliError::Failed(format!("{name} has no certificate: run `pki issue`")))?;
+        let before =
+            before.ok_or_else(|| CliError::Failed(format!("{name} has no certificate: run `key pki issue`")))?;
         let hosts = before.hosts.clone();
         self.make(&Order { bearer, hosts, days }, now, entropy)
     }
@@ -179,7 +180,7 @@ impl Authority {
         let _lock = self.lock()?;
         let revoked = self.ledger.revoke(what, now);
         if revoked.is_empty() {
-            return Err(CliError::Failed(format!("no valid certificate matches `{what}`: see `pki list`")));
+            return Err(CliError::Failed(format!("no valid certificate matches `{what}`: see `key pki list`")));
         }
         self.write_list(now)?;
         Ok(revoked)

@@ -221,7 +221,7 @@ mod tests {
         );
         assert_eq!(new.not_after, later.after(RENEWED_DAYS * DAY_MS));
 
-        // By another process, as `pki revoke` does while the authority runs.
+        // By another process, as `key pki revoke` does while the authority runs.
         Authority::open(dir.path()).expect("opens").revoke("node/2", later).expect("revokes");
         let error = authority.renew(&new, &proved_key(), later, &entropy).expect_err("revoked");
         assert!(error.to_string().contains("revoked"), "{error}");

@@ -15,7 +15,7 @@ pub fn catalogue(entries: &[v1::Interface]) -> String {
 
 pub fn list(records: &[v1::InterfaceRecord]) -> String {
     if records.is_empty() {
-        return "No interface is declared; see `portcullis interface catalogue`.".into();
+        return "No interface is declared; see `portcullis partner interface catalogue`.".into();
     }
     let row = |record: v1::InterfaceRecord| {
         let (it, status) = (record.interface.unwrap_or_default(), record.status.unwrap_or_default());

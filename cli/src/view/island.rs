@@ -185,7 +185,7 @@ impl Status {
             let _ = writeln!(text, "Its replica is {age}; {spooled} of at most {spooled_max} events are spooled.");
         }
         if self.authorisations.is_empty() {
-            text.push_str("No port is authorised: `portcullis island authorise`.\n");
+            text.push_str("No port is authorised: `portcullis cluster island authorise`.\n");
         }
         for Authorisation { port, until, by } in &self.authorisations {
             let _ = writeln!(text, "Port {port} is authorised until {until} by {by}.");

@@ -87,7 +87,7 @@ impl Nodes {
             );
         }
         if self.placement == "under-way" {
-            text.push_str("\nVoters or replicas are changing: see `portcullis placement status`.");
+            text.push_str("\nVoters or replicas are changing: see `portcullis cluster placement status`.");
         }
         if let Some(authority) = &self.authority {
             let _ = write!(text, "\nAuthority: {authority}. Unused tokens: {}.", self.unused_tokens);

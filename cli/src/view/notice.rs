@@ -74,11 +74,12 @@ impl Notices {
             lines.push(format!("met-before lists at most {LOOK_BACK_NOTICES_MAX} encounters per lookout; `lookout look-back ID` lists the rest."));
         }
         if self.notices.iter().any(|notice| notice.kind == NoticeKind::MatchConfirmed.code()) {
-            lines
-                .push("match-confirmed: `secondary list --port PORT` shows the inspection and its result.".to_string());
+            lines.push(
+                "match-confirmed: `case secondary list --port PORT` shows the inspection and its result.".to_string(),
+            );
         }
         for notice in self.notices.iter().filter(|notice| notice.kind == NOTICE_KIND && !notice.read) {
-            lines.push(format!("new-hits: `subscription hits {}` shows them.", notice.record));
+            lines.push(format!("new-hits: `lookout subscription hits {}` shows them.", notice.record));
         }
         if self.more {
             lines.push("There are older ones: read some, or raise --limit.".to_string());

@@ -97,7 +97,7 @@ impl From<v1::PlacementResponse> for Placement {
 impl Placement {
     /// Nodes, groups, steps.
     pub fn to_text(&self) -> String {
-        self.to_text_of("placement apply")
+        self.to_text_of("cluster placement apply")
     }
 
     /// As `to_text`, naming the command that carries out a plan.
@@ -126,8 +126,8 @@ impl Placement {
             "planned" => planned.as_str(),
             "under-way" => "The placement is under way.",
             "reached" => "The placement was reached.",
-            "degraded" => "A dead node still votes: see `portcullis placement repair status`.",
-            _ => "No placement was ever applied: see `portcullis placement plan`.",
+            "degraded" => "A dead node still votes: see `portcullis cluster placement repair status`.",
+            _ => "No placement was ever applied: see `portcullis cluster placement plan`.",
         });
         text
     }

@@ -28,7 +28,7 @@ impl Repair {
     pub fn to_text(&self) -> String {
         let mut lines = vec![format!("Repair is {}.", self.state)];
         if !self.dead.is_empty() {
-            let remedy = "Restart them, or remove them with `portcullis placement apply --remove NODE`";
+            let remedy = "Restart them, or remove them with `portcullis node drain NODE`";
             lines.push(format!("Dead nodes: {}. {remedy}.", list(&self.dead)));
         }
         lines.extend(self.moving.iter().map(|moving| format!("Under way: {moving}.")));

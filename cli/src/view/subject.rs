@@ -1,4 +1,4 @@
-//! Subject records: their content as JSON, both printed and read (`subject create --from FILE`), and as text; and the
+//! Subject records: their content as JSON, both printed and read (`record subject create --from FILE`), and as text; and the
 //! notes on them.
 
 use batch::answer::AuditRef;

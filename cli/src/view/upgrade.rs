@@ -44,7 +44,7 @@ impl Programs {
         let known = || self.nodes.iter().map(|node| node.level);
         let next = match (known().min().flatten(), known().max().flatten()) {
             (Some(all), _) if all > self.level => {
-                format!(" Every node supports {all}: `portcullis upgrade raise {all}`.")
+                format!(" Every node supports {all}: `portcullis cluster upgrade raise {all}`.")
             }
             (_, Some(some)) if some > self.level => {
                 format!(" It can be raised once every node supports {some}, and all but ports are reachable.")

@@ -135,7 +135,7 @@ impl Diagnosis {
                 .push(format!("stores not checked: process {pid} is using them, so no other node can open them"));
         }
         for (store, reason) in damage {
-            let remedy = "check the device; remove the node and join a new one (`portcullis placement replace`), or \
+            let remedy = "check the device; join a new node and remove this one (`portcullis node drain`), or \
                  restore from backup if no other replica exists";
             found.fault("corrupt-file", Some(node), format!("{store} is damaged: {reason}"), remedy);
         }
@@ -217,7 +217,7 @@ impl Diagnosis {
                     "lagging-replica",
                     Some(node),
                     what,
-                    "wait if it has just started; otherwise check its network link and disk (`portcullis top`)",
+                    "wait if it has just started; otherwise check its network link and disk (`portcullis cluster top`)",
                 );
             }
             let has_mirror =
@@ -303,7 +303,7 @@ impl Diagnosis {
             );
         }
         let ends = samples.sum("certificate_expiry_timestamp_seconds", &[]) as u64 * 1_000;
-        let issue = "reissue the certificate (`portcullis pki rotate`) and replace the file; no restart is needed";
+        let issue = "reissue the certificate (`portcullis key pki rotate`) and replace the file; no restart is needed";
         match seen.now.told.certificate_fault.as_str() {
             "" if (1..seen.now.told.now_ms + CERTIFICATE_MS).contains(&ends) => {
                 self.warning(
@@ -380,14 +380,14 @@ impl Diagnosis {
                 "island-not-ready",
                 node,
                 "it is not ready to operate offline".to_string(),
-                "run `portcullis island status` for the reason",
+                "run `portcullis cluster island status` for the reason",
             );
         } else if alone > 0.0 {
             self.warning(
                 "island",
                 node,
                 "it is operating offline, as an island".to_string(),
-                "restore its network link, then review `portcullis island late-hits`",
+                "restore its network link, then review `portcullis cluster island late-hits`",
             );
         }
     }
@@ -415,7 +415,7 @@ impl Diagnosis {
         let stale = stale.fold(0.0, f64::max);
         if stale > 0.0 {
             let what = format!("states with a stale revocation list, whose chips are undetermined: {stale}");
-            let remedy = "`portcullis trust status` names them; import their current lists";
+            let remedy = "`portcullis document trust status` names them; import their current lists";
             self.warning("revocation-list-stale", None, what, remedy);
         }
     }
@@ -450,7 +450,7 @@ impl Diagnosis {
                 "feature-level",
                 Some(it.node()),
                 what,
-                "finish the upgrade, or downgrade all nodes (`portcullis upgrade status`)",
+                "finish the upgrade, or downgrade all nodes (`portcullis cluster upgrade status`)",
             );
         }
         if older.is_empty() && level < newest {
@@ -459,7 +459,7 @@ impl Diagnosis {
                 "feature-level",
                 None,
                 what,
-                "run `portcullis upgrade raise` once you no longer need to downgrade",
+                "run `portcullis cluster upgrade raise` once you no longer need to downgrade",
             );
         }
         match placement {
@@ -470,7 +470,7 @@ impl Diagnosis {
                     "placement-stuck",
                     None,
                     what,
-                    "restart the nodes it is waiting for, or run `portcullis placement apply` again",
+                    "restart the nodes it is waiting for, or run `portcullis cluster placement apply` again",
                 );
             }
             Some(_) => {}
@@ -534,7 +534,7 @@ impl Diagnosis {
         let able = team.administrators.iter().filter(|it| it.lacks.is_empty()).count();
         if able < 2 && !team.administrators.is_empty() {
             let what = format!("administrators who can act: {able}; two-person changes need two");
-            self.warning("few-administrators", None, what, "reinstate or renew one; see `portcullis team show`");
+            self.warning("few-administrators", None, what, "reinstate or renew one; see `portcullis access team show`");
         }
         for account in team.administrators.iter().chain(&team.refresh) {
             let user = &account.user;

@@ -1,4 +1,4 @@
-//! Collects the nodes' reports, twice so that rates can be computed, for `top` and `doctor`.
+//! Collects the nodes' reports, twice so that rates can be computed, for `cluster top` and `doctor`.
 
 pub mod doctor;
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! One frame of `top`: the nodes, the groups, and the calls since the previous frame.
+//! One frame of `cluster top`: the nodes, the groups, and the calls since the previous frame.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -78,7 +78,7 @@ impl Frame {
     pub fn of(time: String, seen: &[Seen], silent: Vec<String>) -> Self {
         let groups: BTreeSet<&String> = seen.iter().flat_map(|it| &it.now.status.groups).map(|it| &it.group).collect();
         let names: BTreeSet<String> = seen.iter().flat_map(|it| it.now.samples.values("calls_total", "call")).collect();
-        // Leave out the calls that `top` itself makes.
+        // Leave out the calls that `cluster top` itself makes.
         let names = names.into_iter().filter(|name| name != "watch_report");
         let mut calls: Vec<Call> = names.map(|name| call(seen, name)).filter(|call| call.per_second > 0.0).collect();
         calls.sort_by(|one, other| other.per_second.total_cmp(&one.per_second));

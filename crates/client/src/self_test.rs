@@ -1,4 +1,4 @@
-//! The calls behind `portcullis self-test`.
+//! The calls behind `portcullis cluster self-test`.
 
 use proto::{rpc, v1};
 

@@ -222,7 +222,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
         ("warning create --violation V --name Al --dob 1970-13-01".into(), "--dob:"),
         (format!("warning create {IVAN} --violation V --issued {}", day(3)), "--issued: is in the future"),
         (format!("warning create {IVAN} --violation V --parent 12"), "--parent: is not"),
-        (format!("warning void {cmir} --reason R"), "use `portcullis cmir`"),
+        (format!("warning void {cmir} --reason R"), "use `portcullis case cmir`"),
         (format!("warning note {newer} --text _"), "--text:"),
         (format!("seizure custody {seizure} --item 3 --custodian C"), "--item: must be 1 to 2"),
         ("warning list --page-token x".into(), "--page-token:"),

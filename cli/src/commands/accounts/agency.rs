@@ -26,12 +26,12 @@ pub enum Command {
 
 const PUT_HELP: &str = r#"Restricted to the operating agency (function agency-administration).
 Examples:
-  portcullis agency put FBI --name "Federal Bureau of Investigation" --external true
-  portcullis agency put FBI --national fbi-sco-1 --national fbi-sco-2
-  portcullis agency put FBI --active false    (none of its people may do anything any more, at once)
+  portcullis access agency put FBI --name "Federal Bureau of Investigation" --external true
+  portcullis access agency put FBI --national fbi-sco-1 --national fbi-sco-2
+  portcullis access agency put FBI --active false    (none of its people may do anything any more, at once)
 A new agency is active, in the department unless --external true, and has not accepted level 1."#;
 
-/// Flags of `agency put`.
+/// Flags of `access agency put`.
 #[derive(Debug, clap::Args)]
 pub struct Put {
     /// The agency's code.

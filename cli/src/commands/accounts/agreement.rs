@@ -53,7 +53,7 @@ pub struct Named {
     pub versioned: Versioned,
 }
 
-/// Flags of `agreement draft`.
+/// Flags of `access agreement draft`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = DRAFT_HELP)]
 pub struct Draft {
@@ -89,9 +89,9 @@ pub struct Draft {
 }
 
 const DRAFT_HELP: &str = r#"Examples:
-  portcullis agreement draft FBI moa-1 --kind moa --function subject-query --function record-view --dataset tecs --level 1 \
+  portcullis access agreement draft FBI moa-1 --kind moa --function subject-query --function record-view --dataset tecs --level 1 \
     --authority "28 U.S.C. 533" --effective 2027-01-01 --expires 2030-01-01
-  portcullis agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --level 1 --system vetting \
+  portcullis access agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --level 1 --system vetting \
     --authority "49 U.S.C. 114" --effective 2027-01-01 --expires 2028-01-01"#;
 
 /// Runs the subcommand.

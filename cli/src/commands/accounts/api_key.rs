@@ -18,11 +18,11 @@ use crate::view::record::Change;
 const PAGES_MAX: usize = 1_000;
 
 const HELP: &str = "\
-A key acts as one system of an active interconnection agreement (`agreement draft --kind isa`), which decides what it
+A key acts as one system of an active interconnection agreement (`access agreement draft --kind isa`), which decides what it
 may do. The cluster stores only the key's SHA-256, which is also its ID. Needs agreement-approve and feature level 7.
 
 Example:
-  portcullis api-key issue TSA vetting >tsa.key";
+  portcullis partner api-key issue TSA vetting >tsa.key";
 
 /// The commands about API keys.
 #[derive(Debug, clap::Subcommand)]
@@ -43,7 +43,7 @@ pub enum Command {
     },
     /// Revoke a key immediately.
     Revoke {
-        /// The key's ID, from `api-key list`.
+        /// The key's ID, from `partner api-key list`.
         sha256: String,
     },
     /// List all keys with their state.

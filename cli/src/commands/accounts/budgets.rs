@@ -1,4 +1,4 @@
-//! `policy budgets`: daily quotas of distinct records that a user may be shown.
+//! `access policy budgets`: daily quotas of distinct records that a user may be shown.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use super::Versioned;
 use crate::context::Globals;
 use crate::view::people::budgets::InForce;
 
-/// Flags of `policy budgets`.
+/// Flags of `access policy budgets`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
@@ -29,8 +29,8 @@ of all of an agency's accounts together; once they are used up, each account sti
 set overrides. Omitted fields take their built-in defaults. Reaching a quota is audited as budget-spent.
 
 Example:
-  portcullis policy budgets --output json | jq '.budgets | .roles.steward = 20000' > budgets.json
-  portcullis policy budgets --set budgets.json
+  portcullis access policy budgets --output json | jq '.budgets | .roles.steward = 20000' > budgets.json
+  portcullis access policy budgets --set budgets.json
   portcullis audit search --kind budget-spent --since 2026-12-01"#;
 
 /// Shows or replaces the quotas.

@@ -1,4 +1,4 @@
-//! `role built-in`: the roles that `user add` offers in every cluster.
+//! `access role built-in`: the roles that `user add` offers in every cluster.
 
 use cli_base::error::CliError;
 use cli_base::text::wrapped;

@@ -72,8 +72,8 @@ unrelated words are easy to remember. Sessions opened with the old password end.
 Your passkeys are removed, unless you are an approver who must use one.
 
 Examples:
-  portcullis password --enrolment officer.enrolment      then add the output to your authenticator
-  portcullis password                                    with your current password and a code
+  portcullis account password --enrolment officer.enrolment      then add the output to your authenticator
+  portcullis account password                                    with your current password and a code
   portcullis login --password";
 
 #[derive(Serialize)]

@@ -87,7 +87,7 @@ pub(crate) struct Add {
     #[arg(required_unless_present = "file")]
     user: Option<String>,
     /// officer, secondary-officer, analyst, supervisor, data-manager, auditor, operator or administrator (see
-    /// `role built-in`), or a role of this cluster, such as screener or list-manager under the screening profile.
+    /// `access role built-in`), or a role of this cluster, such as screener or list-manager under the screening profile.
     #[arg(long, value_name = "ROLE", required_unless_present = "file")]
     role: Option<String>,
     /// A port where the user works (repeatable); officers and supervisors need one [default: yours].
@@ -200,7 +200,7 @@ impl Invitation {
 }
 
 const NO_PORTAL: &str = "No portal is known (see --portal). The holder saves the secret in a file and, with a context of \
-                         their own, runs:\n  portcullis password --enrolment FILE";
+                         their own, runs:\n  portcullis account password --enrolment FILE";
 
 #[derive(Serialize)]
 struct Invited {

@@ -32,7 +32,7 @@ pub enum Command {
 
 const HELP: &str = r#"The owning agency drafts and ends a memorandum (function agreement-draft). A custodian independent of both owner and
 grantees accepts it (memorandum-accept); it lapses unless accepted again each year. An external agency's agreement
-must also cover the levels (`agreement draft --level`): 3 for a class, 1 and 3 for agency:OWNER, 4 for level 4."#;
+must also cover the levels (`access agreement draft --level`): 3 for a class, 1 and 3 for agency:OWNER, 4 for level 4."#;
 
 /// A memorandum.
 #[derive(Debug, clap::Args)]
@@ -43,7 +43,7 @@ pub struct Named {
     pub versioned: Versioned,
 }
 
-/// Flags of `memorandum draft`.
+/// Flags of `access memorandum draft`.
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = DRAFT_HELP,
@@ -82,9 +82,9 @@ pub struct Draft {
 }
 
 const DRAFT_HELP: &str = r#"Examples:
-  portcullis memorandum draft m-2027-1 --owner ICE --class ICE/gangs --to-agency FBI --verb subject-query --verb record-view \
+  portcullis access memorandum draft m-2027-1 --owner ICE --class ICE/gangs --to-agency FBI --verb subject-query --verb record-view \
     --from 2027-01-01 --to 2028-01-01
-  portcullis memorandum draft m-2027-2 --owner ICE --level-four --to-user agent-7 --verb record-view --from 2027-01-01 --to 2027-07-01"#;
+  portcullis access memorandum draft m-2027-2 --owner ICE --level-four --to-user agent-7 --verb record-view --from 2027-01-01 --to 2027-07-01"#;
 
 /// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {

@@ -16,7 +16,7 @@ A national control officer of the operating agency proposes. Within seven days, 
 command with --confirm. Neither may be the account's holder.
 
 Example:
-  portcullis personnel extend sco --dataset niis --dataset seacats --role level-8";
+  portcullis access personnel extend sco --dataset niis --dataset seacats --role level-8";
 
 /// The account to change.
 #[derive(Debug, clap::Args)]

@@ -44,13 +44,13 @@ pub enum Command {
 }
 
 const HELP: &str = r#"Every version is kept, so that any decision can be reproduced. Both users need the function access-policies.
-  portcullis policy show --output json | jq -r .policies.text > policies.cedar
-  portcullis policy check policies.cedar
-  portcullis policy propose policies.cedar
-  portcullis policy show --proposed > theirs.cedar     (the other person reads it)
-  portcullis policy approve --file theirs.cedar"#;
+  portcullis access policy show --output json | jq -r .policies.text > policies.cedar
+  portcullis access policy check policies.cedar
+  portcullis access policy propose policies.cedar
+  portcullis access policy show --proposed > theirs.cedar     (the other person reads it)
+  portcullis access policy approve --file theirs.cedar"#;
 
-/// Flags of `policy propose`.
+/// Flags of `access policy propose`.
 #[derive(Debug, clap::Args)]
 pub struct Propose {
     /// Policies in Cedar.
@@ -59,7 +59,7 @@ pub struct Propose {
     pub versioned: Versioned,
 }
 
-/// Flags of `policy approve`.
+/// Flags of `access policy approve`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "You approve exactly the text you read: if the proposal has changed since, the command is refused (exit code 7).",
     group(clap::ArgGroup::new("read").required(true)))]
@@ -67,7 +67,7 @@ pub struct Approve {
     /// The text that you read.
     #[arg(long, value_name = "FILE", group = "read")]
     pub file: Option<PathBuf>,
-    /// The SHA-256 of the text that you read, as `policy show` gives it.
+    /// The SHA-256 of the text that you read, as `access policy show` gives it.
     #[arg(long, value_name = "HEX", group = "read")]
     pub sha256: Option<String>,
     /// Version to approve [default: the proposal's].

@@ -28,7 +28,7 @@ accounts sign too. Needs feature level 15.
 JSON: {"proposal","state","summary","changes","needs","folder"}.
 
 Example:
-  portcullis team replace ann --with cy --name "Cy Roe""#;
+  portcullis access team replace ann --with cy --name "Cy Roe""#;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -96,7 +96,10 @@ pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         )));
     }
     if team.administrators.iter().all(|it| it.user != args.leaving) {
-        return Err(CliError::Usage(format!("{} is not an administrator; see `portcullis team show`", args.leaving)));
+        return Err(CliError::Usage(format!(
+            "{} is not an administrator; see `portcullis access team show`",
+            args.leaving
+        )));
     }
     invitee.ports = client.get_user(v1::GetUserRequest { user: args.leaving.clone() }).await?.stations;
     invitee.certificates = vec![CertificateName::user(cluster, user.clone()).to_string()];

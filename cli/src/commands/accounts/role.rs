@@ -30,12 +30,12 @@ pub enum Command {
 fn put_help() -> String {
     let functions: Vec<&str> = Function::ALL.iter().map(|function| function.code()).collect();
     format!(
-        "Restricted to the operating agency (function access-policies). You cannot add functions to a role that you hold. Every version is kept. Removed functions are revoked immediately.\nExample:\n  portcullis role put lane --function primary-query --function record-view\nFunctions: {}.",
+        "Restricted to the operating agency (function access-policies). You cannot add functions to a role that you hold. Every version is kept. Removed functions are revoked immediately.\nExample:\n  portcullis access role put lane --function primary-query --function record-view\nFunctions: {}.",
         functions.join(", ")
     )
 }
 
-/// Flags of `role put`.
+/// Flags of `access role put`.
 #[derive(Debug, clap::Args)]
 pub struct Put {
     /// The role's code.

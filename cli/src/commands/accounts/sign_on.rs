@@ -1,4 +1,4 @@
-//! `login`, `logout`, `whoami`, `session`: a person's session.
+//! `login`, `account logout`, `account whoami`, `session`: a person's session.
 
 use std::io::{BufRead, IsTerminal};
 
@@ -23,7 +23,7 @@ pub struct LoginArgs {
 
 pub const LOGIN_HELP: &str = "\
 Asks you to acknowledge the banner, then starts a session shared by all commands that use this context on this
-machine. It ends after 15 idle minutes, after 12 hours, or on `portcullis logout`. A context with the banner's
+machine. It ends after 15 idle minutes, after 12 hours, or on `portcullis account logout`. A context with the banner's
 digest in \"acknowledges\" logs on automatically.
 
 Without a personal certificate, put the terminal's certificate in the context and log on with a password and
@@ -35,7 +35,7 @@ Examples:
   portcullis login --password
   portcullis login --acknowledge 5d41402a...";
 
-/// Flags of `logout`.
+/// Flags of `account logout`.
 #[derive(Debug, clap::Args)]
 pub struct LogoutArgs {
     /// End your sessions on all machines.
@@ -66,9 +66,9 @@ Unlock with the credentials you logged on with: a certificate, or a password and
 \"acknowledges\" re-authenticates automatically, but does not unlock a session that you locked.
 
 Examples:
-  portcullis session lock
-  portcullis session unlock
-  portcullis session unlock --password";
+  portcullis account session lock
+  portcullis account session unlock
+  portcullis account session unlock --password";
 
 #[derive(Serialize)]
 struct Proved {
@@ -251,7 +251,7 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
             let locked = Proved { user: client.config().user.clone(), state: "locked" };
             globals
                 .output
-                .show(&locked, |it| format!("the session of {} is locked: portcullis session unlock", it.user))
+                .show(&locked, |it| format!("the session of {} is locked: portcullis account session unlock", it.user))
         }
         SessionCommand::Unlock(factors) => {
             let client = globals.client()?;

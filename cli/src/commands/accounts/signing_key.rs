@@ -19,7 +19,7 @@ read the printed public key to your control officer in person or by telephone. T
 any earlier key.
 
 Examples:
-  portcullis signing-key ~/officer.key
+  portcullis account signing-key ~/officer.key
   portcullis user signing-key officer --key portcullis://cluster/...      (your control officer)";
 
 /// Flags of `signing-key`.

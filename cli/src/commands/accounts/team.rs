@@ -18,11 +18,11 @@ two-person rule. Each change is a proposal: a national control officer of the op
 runs `portcullis approve`. Needs feature level 13.
 
 Examples:
-  portcullis team delegate --with bob --dry-run
-  portcullis team delegate --with bob
-  portcullis team profile small-team
-  portcullis team replace ann --with cy
-  portcullis team passkeys required";
+  portcullis access team delegate --with bob --dry-run
+  portcullis access team delegate --with bob
+  portcullis access team profile small-team
+  portcullis access team replace ann --with cy
+  portcullis access team passkeys required";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {

@@ -41,7 +41,7 @@ pub enum Command {
         #[command(flatten)]
         once: Once,
     },
-    /// Acknowledge a notice that `training show` prints.
+    /// Acknowledge a notice that `account training show` prints.
     Acknowledge {
         /// own-data or level-one.
         notice: String,
@@ -64,7 +64,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
                 v1::TakeTestRequest { request_id: once.id(&client), course, course_version, answers, notice_read };
             let number = client.take_test(request).await?.version;
             let result = get(number + 1).await?.history.into_iter().next();
-            let result = result.ok_or_else(|| CliError::Failed("the test is marked: see `training show`".into()))?;
+            let result =
+                result.ok_or_else(|| CliError::Failed("the test is marked: see `account training show`".into()))?;
             globals.output.show(&governance::history(&result), |_| result.summary.clone())
         }
         Command::Acknowledge { notice } => {
@@ -93,7 +94,7 @@ fn read(globals: &Globals, training: v1::TrainingRecord, kind: &str) -> Result<(
     let mut offered = training.courses.into_iter().filter_map(|it| Some((it.course?, it.version)));
     let found = offered.find(|(course, _)| course.kind == kind);
     let (course, version) =
-        found.ok_or_else(|| CliError::flag("course", "is not offered here; see `training show`"))?;
+        found.ok_or_else(|| CliError::flag("course", "is not offered here; see `account training show`"))?;
     let notice = UserNotice::OwnData.text();
     let mut lines = vec![format!("{}\n\n{}\n\nNotice: {notice}", course.title, course.lesson)];
     for (number, question) in (1..).zip(&course.questions) {
@@ -101,7 +102,9 @@ fn read(globals: &Globals, training: v1::TrainingRecord, kind: &str) -> Result<(
         lines.extend((1..).zip(&question.choices).map(|(number, choice)| format!("  {number}. {choice}")));
     }
     lines.push(format!("\nThe pass mark is {}%. To submit your choices:", course.pass_mark));
-    lines.push(format!("  portcullis training take {kind} --course-version {version} --notice-read --answers N,N,..."));
+    lines.push(format!(
+        "  portcullis account training take {kind} --course-version {version} --notice-read --answers N,N,..."
+    ));
     let questions = course.questions.iter().map(|it| json!({ "text": it.text, "choices": it.choices }));
     let shown = json!({
         "kind": kind, "version": version, "title": course.title, "lesson": course.lesson, "notice": notice,

@@ -75,7 +75,7 @@ Examples:
 /// Flags of `user suspend`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis suspend officer --cause opr\nTakes effect immediately on all nodes, including for pending requests. Lifting it requires two people: `user reinstate`."
+    after_help = "Example:\n  portcullis user suspend officer --cause opr\nTakes effect immediately on all nodes, including for pending requests. Lifting it requires two people: `user reinstate`."
 )]
 pub struct Suspend {
     /// The user.
@@ -90,7 +90,7 @@ pub struct Suspend {
 /// Flags of `user enrol`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis user enrol officer --secret officer.enrolment\nRun by the account's control officer. Give the file to its holder in person: anyone with it can set the password (`portcullis password --enrolment FILE`)."
+    after_help = "Example:\n  portcullis user enrol officer --secret officer.enrolment\nRun by the account's control officer. Give the file to its holder in person: anyone with it can set the password (`portcullis account password --enrolment FILE`)."
 )]
 pub struct Enrol {
     /// The user.
@@ -106,7 +106,7 @@ pub struct Enrol {
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "Run by the account's control officer or a national control officer, never for their own account. Get the \
-         key from its holder in person or by telephone. The holder sees it with `portcullis signing-key`, others \
+         key from its holder in person or by telephone. The holder sees it with `portcullis account signing-key`, others \
          with `user show`."
 )]
 pub struct SigningKey {
@@ -168,7 +168,7 @@ pub struct Grant {
 
 const GRANT_HELP: &str = r#"Run by the account's control officer, who can grant only functions that they both hold and may assign (R21).
 Examples:
-  portcullis grant officer --role lane
+  portcullis user grant officer --role lane
   portcullis user revoke officer --function export"#;
 
 /// Flags of `user open-transaction` and `user close-transaction`.
@@ -271,7 +271,7 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     // Create the file first: a secret that cannot be saved would have to be reissued.
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
-    let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
+    let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis account password \
          --enrolment); issued to";
     let issued = change(globals, args.user, wanted, &args.versioned, told).await;
     if matches!(&issued, Err(CliError::Client(error)) if error.code == "second-person") {

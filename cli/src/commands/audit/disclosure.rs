@@ -37,7 +37,7 @@ pub enum Command {
     Form {
         /// ID of the disclosed record.
         record: String,
-        /// The entry's receipt, from `disclosure list` [default: the record's only entry].
+        /// The entry's receipt, from `audit disclosure list` [default: the record's only entry].
         #[arg(long, value_name = "HEX")]
         receipt: Option<String>,
     },
@@ -96,9 +96,9 @@ Oldest first; --since and --until filter by time of entry. JSON: one entry a lin
 the record, the agreement or condition, and the receipt of its event.
 
 Examples:
-  portcullis disclosure list --record 780b144bb1754392f38d5b867e618dfe
-  portcullis disclosure list --agency FBI --since 2026-11-01 --until 2026-12-01 --csv > disclosures.csv
-  portcullis disclosure report --since 2026-01-01 --component CBP";
+  portcullis audit disclosure list --record 780b144bb1754392f38d5b867e618dfe
+  portcullis audit disclosure list --agency FBI --since 2026-11-01 --until 2026-12-01 --csv > disclosures.csv
+  portcullis audit disclosure report --since 2026-01-01 --component CBP";
 
 const ACCOUNT_HELP: &str = "\
 Shows the date, nature, purpose and receiving agency. Omits the names of officers who viewed the record directly and
@@ -106,11 +106,11 @@ the Act's exceptions: law enforcement requests under 552a(b)(7), views within th
 You decide whether to respond: a response reveals that a record exists.
 
 Example:
-  portcullis disclosure account 780b144bb1754392f38d5b867e618dfe";
+  portcullis audit disclosure account 780b144bb1754392f38d5b867e618dfe";
 
 const RECORD_HELP: &str = "\
 Example:
-  portcullis disclosure record 780b144bb1754392f38d5b867e618dfe --to 'Sgt. Dana Reed' --agency 'Alaska State Troopers' \\
+  portcullis audit disclosure record 780b144bb1754392f38d5b867e618dfe --to 'Sgt. Dana Reed' --agency 'Alaska State Troopers' \\
     --address '5700 E Tudor Rd, Anchorage' --inquiry oral --purpose 'border security' --nature 'warrant and last crossing' \\
     --condition routine-use --reference G --at 2026-11-30T09:15:00Z";
 
@@ -118,7 +118,7 @@ const REQUEST_HELP: &str = "\
 The recipient states in writing the information needed, its use and the legal authority. Prints the case ID.
 
 Example:
-  portcullis disclosure request 780b144bb1754392f38d5b867e618dfe --to 'Sgt. Dana Reed' --agency 'Alaska State Troopers' \\
+  portcullis audit disclosure request 780b144bb1754392f38d5b867e618dfe --to 'Sgt. Dana Reed' --agency 'Alaska State Troopers' \\
     --address '5700 E Tudor Rd, Anchorage' --inquiry written --need 'last known address' --use 'serving a warrant' \\
     --authority 'AS 12.25.030'";
 
@@ -129,7 +129,7 @@ For routine-use, check the case against the published system notice and give the
 Another agency's record needs an approver from that agency.
 
 Example:
-  portcullis disclosure approve 0b1c... --condition routine-use --reference G";
+  portcullis audit disclosure approve 0b1c... --condition routine-use --reference G";
 
 const USE_HELP: &str = "\
 Only the requester can use a case, within 30 days of approval. The disclosure is recorded before the record is
@@ -143,7 +143,7 @@ The Privacy Act requires an accounting when a record leaves the department. Incl
 for every response that shows a record.
 
 Example:
-  portcullis disclosure scope --everybody true";
+  portcullis audit disclosure scope --everybody true";
 
 /// Filters for entries.
 #[derive(Debug, Clone, clap::Args)]
@@ -211,7 +211,7 @@ impl By {
     }
 }
 
-/// Flags of `disclosure record`.
+/// Flags of `audit disclosure record`.
 #[derive(Debug, clap::Args)]
 pub struct Record {
     /// ID of the disclosed record.
@@ -233,7 +233,7 @@ pub struct Record {
     once: Once,
 }
 
-/// Flags of `disclosure request`.
+/// Flags of `audit disclosure request`.
 #[derive(Debug, clap::Args)]
 pub struct Request {
     /// ID of the requested record.
@@ -253,7 +253,7 @@ pub struct Request {
     once: Once,
 }
 
-/// Flags of `disclosure approve`.
+/// Flags of `audit disclosure approve`.
 #[derive(Debug, clap::Args)]
 pub struct Approve {
     /// The case.
@@ -390,7 +390,8 @@ async fn form(globals: &Globals, record: String, receipt: Option<String>) -> Res
         Ok(())
     })
     .await?;
-    let ambiguous = || CliError::flag("--receipt", format!("{count} entries match; choose one from `disclosure list`"));
+    let ambiguous =
+        || CliError::flag("--receipt", format!("{count} entries match; choose one from `audit disclosure list`"));
     let entry = found.filter(|_| count == 1).ok_or_else(ambiguous)?;
     let request = v1::CopyRequest { what: format!("DHS-191 {}", entry.receipt), records: vec![args.record] };
     globals.output.show(&Form::new(entry, client.authorise_printout(request).await?), Form::to_text)

@@ -25,8 +25,8 @@ signed, so HTTP is sufficient; a proxy is optional.
 JSON, once it listens: {\"name\",\"key\",\"address\",\"logs\"}. Exit codes are listed in `portcullis --help`.
 
 Examples:
-  portcullis witness --dir /var/lib/witness --name witness.example.gov --show-key
-  portcullis witness --dir /var/lib/witness --name witness.example.gov --listen 0.0.0.0:7300 \\
+  portcullis service witness --dir /var/lib/witness --name witness.example.gov --show-key
+  portcullis service witness --dir /var/lib/witness --name witness.example.gov --listen 0.0.0.0:7300 \\
     --log portcullis/0123.../audit-0+1a2b3c4d+AX...";
 
 /// Flags of `witness`.

@@ -1,4 +1,4 @@
-//! `redress correct`: changes a record through its own service, then logs the change in the case.
+//! `case redress correct`: changes a record through its own service, then logs the change in the case.
 
 use clap::{FromArgMatches, Subcommand};
 use cli_base::error::CliError;
@@ -23,7 +23,7 @@ enum Record {
     /// Correct a lookout; takes the flags of `lookout update`.
     #[command(after_help = HELP)]
     Lookout(Box<lookout::change::Update>),
-    /// Correct a subject record; takes the flags of `subject update`.
+    /// Correct a subject record; takes the flags of `record subject update`.
     #[command(after_help = HELP)]
     Subject(Box<subject::change::Update>),
 }
@@ -65,7 +65,7 @@ pub async fn run(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let answer = client.change_redress(message).await.map_err(|error| {
         note(format!(
             "The record was corrected. Unless the case's log shows that, finish with:\n  \
-             portcullis redress log-correction {} --record {} --version {} --text TEXT",
+             portcullis case redress log-correction {} --record {} --version {} --text TEXT",
             case.number, record.id, record.version
         ));
         ClientError { request_id: None, ..error }

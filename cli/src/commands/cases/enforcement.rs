@@ -23,9 +23,9 @@ pub const MOIR: Kind = Kind {
     kind: RecordKind::Moir,
     about: "Write and review memoranda of information received",
     help: r#"Examples:
-  portcullis moir create --parent CASE --category security --narrative "Photographed the fence at gate 3"
-  portcullis moir submit CASE
-  portcullis moir nominate CASE --behaviour photo,survl --nexus "Third visit; asked about patrols"
+  portcullis case moir create --parent CASE --category security --narrative "Photographed the fence at gate 3"
+  portcullis case moir submit CASE
+  portcullis case moir nominate CASE --behaviour photo,survl --nexus "Third visit; asked about patrols"
 States: draft, submitted, closed, nominated, sent, void."#,
     verbs: &[
         verb("create", Create, "Start a draft", MOIR_FIELDS),
@@ -87,7 +87,7 @@ pub const CMIR: Kind = Kind {
     kind: RecordKind::Cmir,
     about: "Report currency and monetary instruments that cross the border",
     help: r#"Example:
-  portcullis cmir create --direction inbound --origin Madrid --destination Dallas \
+  portcullis case cmir create --direction inbound --origin Madrid --destination Dallas \
     --person "Ann Lee,dob=1970-01-02" --person "Bo Lee" \
     --amount 6000 --amount 4000,currency=EUR,usd=4350,person=2,undeclared=true
 A report is required above USD 10,000, summed over all reports of one encounter and direction.
@@ -117,10 +117,10 @@ pub const SEIZURE: Kind = Kind {
     kind: RecordKind::Seizure,
     about: "Record seized items, their custody and the dates of the case",
     help: r#"Examples:
-  portcullis seizure create --parent CASE --statute "19 USC 1497" \
+  portcullis case seizure create --parent CASE --statute "19 USC 1497" \
     --item "Watches,kind=merchandise,quantity=12,unit=each,value=8400"
-  portcullis seizure custody CASE --item 1 --custodian "Port vault" --disposal forfeited
-  portcullis seizure dates CASE --closed 2026-11-30
+  portcullis case seizure custody CASE --item 1 --custodian "Port vault" --disposal forfeited
+  portcullis case seizure dates CASE --closed 2026-11-30
 States: open, closed, void."#,
     verbs: &[
         verb(
@@ -180,7 +180,7 @@ pub const WARNING: Kind = Kind {
     kind: RecordKind::Warning,
     about: "Record warnings in lieu of a penalty",
     help: r#"Example:
-  portcullis warning create --name "Ann Lee" --dob 1970-01-02 --violation "7 CFR 319" --text "Undeclared fruit"
+  portcullis case warning create --name "Ann Lee" --dob 1970-01-02 --violation "7 CFR 319" --text "Undeclared fruit"
 States: recorded, void."#,
     verbs: &[
         verb("create", Create, "Record a warning", WARNING_FIELDS),

@@ -74,7 +74,7 @@ pub async fn case_of(
     let case = get(client, "CASE", request).await?;
     if case.kind != typed.kind.code() {
         let command = KINDS.iter().find(|it| it.kind.code() == case.kind).map_or(case.kind.as_str(), |it| it.name);
-        return Err(CliError::flag("CASE", format!("is another kind of case: use `portcullis {command}`")));
+        return Err(CliError::flag("CASE", format!("is another kind of case: use `portcullis case {command}`")));
     }
     Ok(case)
 }
@@ -111,7 +111,7 @@ pub async fn one(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     }
 }
 
-/// `list`, `overstays`, `queue` and `timeline`.
+/// `list`, `overstays`, `queue` and `case timeline`.
 pub async fn page(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let request = typed.fill(json!({ "page_size": PAGE_SHOWN }))?;
     match typed.verb.action {

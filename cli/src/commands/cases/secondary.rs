@@ -18,12 +18,12 @@ pub const SECONDARY: Kind = Kind {
     kind: RecordKind::Secondary,
     about: "Inspect referred travellers, from the port's queue to sign-off",
     help: r#"Examples:
-  portcullis secondary parties
-  portcullis secondary take CASE --party
-  portcullis secondary exam CASE --kind baggage --text "Two suitcases"
-  portcullis secondary override CASE --reason "Photographs differ"
-  portcullis secondary conclude CASE --disposition admitted --class B2
-  portcullis secondary sign-off CASE --party --expected-version 5
+  portcullis case secondary parties
+  portcullis case secondary take CASE --party
+  portcullis case secondary exam CASE --kind baggage --text "Two suitcases"
+  portcullis case secondary override CASE --reason "Photographs differ"
+  portcullis case secondary conclude CASE --disposition admitted --class B2
+  portcullis case secondary sign-off CASE --party --expected-version 5
 A referral by `primary dispose` opens the case. States: waiting, in-progress, submitted, closed."#,
     verbs: &[
         verb("queue", Queue, "List your port's open inspections, longest wait first", &[]),
@@ -89,7 +89,7 @@ A referral by `primary dispose` opens the case. States: waiting, in-progress, su
                 must(
                     "disposition",
                     "D",
-                    "Such as admitted, paroled, refused, detained or handed-over; see `table show dispositions`",
+                    "Such as admitted, paroled, refused, detained or handed-over; see `record table show dispositions`",
                 ),
                 may("class", "C", "Class of admission, such as B2").field("class_of_admission"),
                 may("admit-until", "DAY", "Last day of the stay, or D/S [default: the usual term of the class]"),

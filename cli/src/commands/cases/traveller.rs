@@ -1,4 +1,4 @@
-//! `i94`, `record-check`, `redress` and `timeline`: records about one traveller.
+//! `i94`, `record-check`, `redress` and `case timeline`: records about one traveller.
 
 use model::records::case::StepKind as K;
 use model::records::record::RecordKind;
@@ -15,9 +15,9 @@ pub const I94: Kind = Kind {
     kind: RecordKind::I94,
     about: "Track admissions, extensions, departures and overstays",
     help: r#"Examples:
-  portcullis i94 overstays --port 2404
-  portcullis i94 extend CASE --admit-until D/S --class F1 --reason "Change of status approved"
-  portcullis i94 depart CASE --departed 2026-11-30 --evidence "Boarding pass"
+  portcullis case i94 overstays --port 2404
+  portcullis case i94 extend CASE --admit-until D/S --class F1 --reason "Change of status approved"
+  portcullis case i94 depart CASE --departed 2026-11-30 --evidence "Boarding pass"
 Admitting a nonimmigrant creates the I-94, and a departure closes it. States: admitted, overstay, departed, void."#,
     verbs: &[
         verb("overstays", Overstays, "List people past their term with no recorded departure", &[PORT]),
@@ -64,11 +64,11 @@ pub const CHECK: Kind = Kind {
     kind: RecordKind::Check,
     about: "Document a check for a benefit, a visa or a background investigation",
     help: r#"Examples:
-  portcullis record-check create --name "Ann Lee" --dob 1970-01-02 --purpose visa --reference V-1042
-  portcullis record-check link CASE --lookout ID --reason "Similar name"
-  portcullis record-check reject CASE --reason "Born elsewhere"
-  portcullis record-check determine CASE --outcome favourable --text "No record concerns the applicant"
-Search with `find` and `timeline`, and link the lookouts that you considered. States: open, closed, void."#,
+  portcullis case record-check create --name "Ann Lee" --dob 1970-01-02 --purpose visa --reference V-1042
+  portcullis case record-check link CASE --lookout ID --reason "Similar name"
+  portcullis case record-check reject CASE --reason "Born elsewhere"
+  portcullis case record-check determine CASE --outcome favourable --text "No record concerns the applicant"
+Search with `find` and `case timeline`, and link the lookouts that you considered. States: open, closed, void."#,
     verbs: &[
         verb(
             "create",
@@ -101,12 +101,12 @@ pub const REDRESS: Kind = Kind {
     kind: RecordKind::Redress,
     about: "Handle access, amendment and misidentification requests",
     help: r#"Examples:
-  portcullis redress open --request misidentification --route trip --name "Ann Lee" --document X1234567:CAN \
+  portcullis case redress open --request misidentification --route trip --name "Ann Lee" --document X1234567:CAN \
     --statement "Stopped on every trip"
-  portcullis redress override CASE --reason "Photographs differ"
-  portcullis redress correct CASE lookout ID --expected-version 2 --dob 1970-01-02 --text "Date of birth added"
-  portcullis redress decide CASE --outcome granted --explanation "Another person"
-  portcullis redress letter CASE
+  portcullis case redress override CASE --reason "Photographs differ"
+  portcullis case redress correct CASE lookout ID --expected-version 2 --dob 1970-01-02 --text "Date of birth added"
+  portcullis case redress decide CASE --outcome granted --explanation "Another person"
+  portcullis case redress letter CASE
 States: open, decided, appealed, closed, void."#,
     verbs: &[
         verb(
@@ -176,6 +176,6 @@ pub const TIMELINE: Verb = verb(
 );
 
 pub const TIMELINE_HELP: &str = r#"Example:
-  portcullis timeline --document X1234567 --name "Ann Lee" --dob 1970-01-02
+  portcullis case timeline --document X1234567 --name "Ann Lee" --dob 1970-01-02
 Lists records with that document, or with exactly that name and date of birth. Use `find` for similar names.
 JSON: {"entries":[{"crossing"} or {"case"}],"unchecked","next_page_token","audit"}."#;

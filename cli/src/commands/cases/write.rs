@@ -121,7 +121,7 @@ fn lookout_of(typed: &Typed, case: &v1::CaseRecord) -> Result<String, CliError> 
         (Some(lookout), _) => Ok(lookout),
         (None, [only]) => Ok(only.lookout.clone()),
         (None, []) if !case.partner_hits.is_empty() => {
-            Err(CliError::flag("--lookout", "the case has only partner hits; use `secondary decide`"))
+            Err(CliError::flag("--lookout", "the case has only partner hits; use `case secondary decide`"))
         }
         (None, []) => Err(CliError::flag("--lookout", "the case has no match; add one with `link`")),
         (None, all) => Err(CliError::flag("--lookout", format!("is required: the case has {} matches", all.len()))),

@@ -1,4 +1,4 @@
-//! `authority`, which issues and renews certificates, and `pki renew`.
+//! `authority`, which issues and renews certificates, and `key pki renew`.
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -34,7 +34,7 @@ pub(crate) enum Verb {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ServeArgs {
-    /// The CA's directory, as `init` or `pki init` made it.
+    /// The CA's directory, as `init` or `key pki init` made it.
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// The address at which other machines reach the authority; tokens carry it.

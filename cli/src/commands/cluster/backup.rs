@@ -122,7 +122,8 @@ fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliE
         return Err(CliError::Usage(format!("the last line of {} is missing or was changed", path.display())));
     }
     if is_accepted {
-        let missing = || CliError::Usage("the context names no signing key (`portcullis signing-key`)".to_string());
+        let missing =
+            || CliError::Usage("the context names no signing key (`portcullis account signing-key`)".to_string());
         let signature = signing_key::read(&globals.acting()?.signing_key.ok_or_else(missing)?)?.sign(&note.text, 0);
         note = note.with(signature);
         note.signatures.sort_by(|one, other| one.name.cmp(&other.name));

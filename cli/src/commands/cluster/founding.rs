@@ -15,12 +15,12 @@ use crate::founding::{FORM, Founding};
 
 pub const HELP: &str = "\
 A new cluster has no accounts, and creating the first ones requires its one-time secret. The nodes get only a digest of
-the secret. `founding hold` signs the bootstrap request with the secret and never sends it. The bootstrap is audited.
+the secret. `access founding hold` signs the bootstrap request with the secret and never sends it. The bootstrap is audited.
 
 Examples:
-  portcullis founding secret --secret founding.secret --digest founding.digest
+  portcullis access founding secret --secret founding.secret --digest founding.digest
   portcullis-node --initial-members ... --founding-file founding.digest ...
-  portcullis founding hold --secret founding.secret --founders founders.json";
+  portcullis access founding hold --secret founding.secret --founders founders.json";
 
 /// The steps.
 #[derive(Debug, clap::Subcommand)]

@@ -47,11 +47,11 @@ const HELP: &str =
 --spool-dir) answers primary queries for authorised ports from its local replica. Responses are marked ISLAND, give
 the replica's staleness and show only each lookout's name and action. On reconnection, spooled events are uploaded
 to the audit log and checked against missed updates. Lookout owners get a notice, and the port sees the results in
-`island late-hits`. Decisions are stored at the port and delivered on reconnection; see `primary referrals`.
+`cluster island late-hits`. Decisions are stored at the port and delivered on reconnection; see `primary referrals`.
 
 Example:
-  portcullis island authorise --hours 24
-  portcullis drill start --port 2404 --for 10m";
+  portcullis cluster island authorise --hours 24
+  portcullis cluster drill start --port 2404 --for 10m";
 
 /// The commands about drills.
 #[derive(Debug, clap::Subcommand)]

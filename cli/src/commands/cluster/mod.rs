@@ -39,7 +39,7 @@ pub enum Command {
     Members,
     /// Show each node's replicas, its share of the groups and its stored bytes.
     Shares,
-    /// Add or drain nodes, and spread the groups so that each node holds only its share.
+    /// Spread the groups so that each node holds only its share.
     Rebalance(rebalance::Args),
     /// Add a running node that was started with --join.
     #[command(
@@ -94,7 +94,7 @@ pub enum Command {
     /// Activate a new root key; every node must have been started with it.
     #[command(after_help = ROOT_HELP)]
     RotateRoot {
-        /// Key number, as printed by `root-key replace`.
+        /// Key number, as printed by `key root-key replace`.
         key: u32,
     },
 }
@@ -114,10 +114,10 @@ cases. Start nodes with a file containing both keys until `cluster keys` shows n
 the password pepper and the audit signing key do not change.
 
 Example:
-  portcullis root-key replace cluster.key --out both.key
+  portcullis key root-key replace cluster.key --out both.key
   portcullis cluster rotate-root 2
   portcullis cluster keys
-  portcullis root-key forget both.key --out newer.key";
+  portcullis key root-key forget both.key --out newer.key";
 
 #[derive(Serialize)]
 struct Keys {

@@ -18,7 +18,7 @@ use crate::view::placement::Placement;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Add, list and drain the cluster's nodes.
+    /// Add, list and remove the cluster's nodes.
     #[command(subcommand)]
     Node(Verb),
 }
@@ -128,7 +128,7 @@ fn find_key(named: Option<PathBuf>, context: &Path) -> Result<JoinKey, CliError>
     Err(CliError::Usage(format!(
         "{cause}. A token needs the authority's join.key: run this in the installation's folder as a user who may read \
          that file, or name it with --join-key FILE. With your own CA, start the node with --join and run `portcullis \
-         placement apply --add ADDRESS`"
+         cluster placement apply --add ADDRESS`"
     )))
 }
 
@@ -196,7 +196,7 @@ async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError>
     globals.output.show(&Drained { node, state: if is_removed { "removed" } else { "draining" } }, |_| match is_removed
     {
         true => after_removal(node, path),
-        false => format!("Node {node} is being drained; see `portcullis placement status`."),
+        false => format!("Node {node} is being drained; see `portcullis cluster placement status`."),
     })
 }
 
@@ -208,7 +208,7 @@ fn after_removal(node: u64, context: &Path) -> String {
      the node's settings and root key: see \"Remove a node\" in the manual.
   2. Erase only its folder `node`, which holds the root key; move out any backups that you need. Keep what is beside it:
      `authority` is the cluster's CA, and `admins` has the administrators' keys.
-  3. Revoke its certificate: `portcullis pki revoke {authority} node/{node}`."
+  3. Revoke its certificate: `portcullis key pki revoke {authority} node/{node}`."
     )
 }
 

@@ -22,11 +22,11 @@ certificates must carry these names:
   portcullis://cluster/CLUSTER-ID/portal/NAME     of a web portal; it grants no access by itself
 
 Examples:
-  portcullis pki init ./pki
-  portcullis pki issue ./pki node --id 1 --host node-1.example --host 10.0.0.1
-  portcullis pki issue ./pki user officer-7
+  portcullis key pki init ./pki
+  portcullis key pki issue ./pki node --id 1 --host node-1.example --host 10.0.0.1
+  portcullis key pki issue ./pki user officer-7
   portcullis-node --tls-certificate pki/node-1.pem --tls-key pki/node-1.key --tls-ca pki/ca.pem --tls-crl pki/revoked.pem ...
-  portcullis pki revoke ./pki user/officer-7      nodes that are given the new revoked.pem close the user's connections in seconds";
+  portcullis key pki revoke ./pki user/officer-7      nodes that are given the new revoked.pem close the user's connections in seconds";
 
 /// The commands of the authority.
 #[derive(Debug, clap::Subcommand)]

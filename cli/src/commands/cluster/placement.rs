@@ -65,8 +65,8 @@ until they have it. Audit groups cannot be removed, and permanent loss of the re
 JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
 
 Examples:
-  portcullis placement add-audit-group audit-1 --region west --dry-run
-  portcullis placement add-audit-group audit-1 --region west";
+  portcullis cluster placement add-audit-group audit-1 --region west --dry-run
+  portcullis cluster placement add-audit-group audit-1 --region west";
 
 const HELP: &str =
     "Every node replicates every group until the first `cluster rebalance`; after it, only the voters do.
@@ -75,8 +75,8 @@ at ports are a last resort, and current voters win ties. New voters catch up bef
 placement continues even if this command or the coordinating node stops.
 
 Examples:
-  portcullis placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
-  portcullis placement replace 3 --with 10.1.0.9:7000";
+  portcullis cluster placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
+  portcullis cluster placement apply --add 10.1.0.9:7000";
 
 /// The requested placement.
 #[derive(Debug, Default, clap::Args)]
@@ -202,7 +202,7 @@ pub(super) async fn follow(
         tokio::time::sleep(LOOK).await;
     }
     Err(CliError::Failed(format!(
-        "not reached after {wait} s ({left}); it continues in the background: see `portcullis placement status`"
+        "not reached after {wait} s ({left}); it continues in the background: see `portcullis cluster placement status`"
     )))
 }
 
@@ -229,7 +229,7 @@ async fn add_audit_group(
         if begun.elapsed().as_secs() >= wait {
             let text = format!(
                 "{group} does not have all members after {wait} s; it continues in the background: see \
-                     `portcullis placement status`"
+                     `portcullis cluster placement status`"
             );
             return Err(CliError::Failed(text));
         }

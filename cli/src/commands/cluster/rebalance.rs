@@ -41,8 +41,8 @@ permanently and needs feature level 11. Omitted settings keep their values. From
 only ports or settings moves no replica. The rebalance continues if this command stops, and is safe to repeat.
 
 Examples:
-  portcullis cluster rebalance --add 4=10.0.0.4:7000 --add 5=10.0.0.5:7000 --dry-run
-  portcullis cluster rebalance --drain 2";
+  portcullis cluster rebalance --dry-run
+  portcullis cluster rebalance --snapshot-mib 32";
 
 /// Starts a rebalance and waits for it.
 pub(super) async fn run(globals: &Globals, client: &Client, context: Context, args: Args) -> Result<(), CliError> {

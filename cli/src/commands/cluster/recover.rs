@@ -1,4 +1,4 @@
-//! `recover-group`: plans, signs and applies the recovery of a records group that has lost its majority.
+//! `backup recover-group`: plans, signs and applies the recovery of a records group that has lost its majority.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -42,7 +42,7 @@ pub enum Command {
     },
     /// Review a plan and sign it with your signing key. Needs no cluster.
     Approve {
-        /// Output of `recover-group plan`; the signature is added to this file.
+        /// Output of `backup recover-group plan`; the signature is added to this file.
         plan: PathBuf,
         /// Sign the plan. Without this flag it is only shown.
         #[arg(long)]
@@ -64,9 +64,9 @@ cluster serves. A lost directory or audit group needs a whole restore (`portcull
 Needs feature level 13.
 
 Examples:
-  portcullis recover-group plan records-1 --reason "nodes 2 and 5 burnt" --out plan.json
-  portcullis recover-group approve plan.json --accept-the-loss
-  portcullis recover-group apply plan.json
+  portcullis backup recover-group plan records-1 --reason "nodes 2 and 5 burnt" --out plan.json
+  portcullis backup recover-group approve plan.json --accept-the-loss
+  portcullis backup recover-group apply plan.json
 JSON of plan and approve: {"plan":{"group","reason","lost_nodes","source","watch","ledger","holders","may_be_lost",...},
                            "signatures"}"#;
 
@@ -108,7 +108,8 @@ async fn plan(globals: &Globals, request: v1::PlanRecoveryRequest, out: &Path) -
 fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliError> {
     let (mut signed, mut note) = read(path)?;
     if is_accepted {
-        let missing = || CliError::Usage("the context names no signing key (`portcullis signing-key`)".to_string());
+        let missing =
+            || CliError::Usage("the context names no signing key (`portcullis account signing-key`)".to_string());
         let signature = signing_key::read(&globals.acting()?.signing_key.ok_or_else(missing)?)?.sign(&note.text, 0);
         // An earlier signature of this person may be of another text.
         note.signatures.retain(|earlier| earlier.name != signature.name);
@@ -171,11 +172,13 @@ fn show(globals: &Globals, signed: &SignedPlan, note: &Note, path: &Path) -> Res
 }
 
 fn next_step(signers: &[&str], path: &Path) -> String {
-    let approve = format!("run `portcullis recover-group approve {} --accept-the-loss`", path.display());
+    let approve = format!("run `portcullis backup recover-group approve {} --accept-the-loss`", path.display());
     match signers {
         [] => format!("Nobody has signed yet. Two people must each {approve}."),
         [first] => format!("Signed by {first}. A second person must {approve}."),
-        _ => format!("Signed by {}. Run `portcullis recover-group apply {}`.", signers.join(", "), path.display()),
+        _ => {
+            format!("Signed by {}. Run `portcullis backup recover-group apply {}`.", signers.join(", "), path.display())
+        }
     }
 }
 
@@ -187,6 +190,6 @@ mod tests {
     fn the_second_signer_is_told_to_apply_the_plan() {
         let step = |signers: &[&str]| next_step(signers, Path::new("plan.json"));
         assert!(step(&[]).contains("approve plan.json") && step(&["ann"]).contains("approve plan.json"));
-        assert_eq!(step(&["ann", "bob"]), "Signed by ann, bob. Run `portcullis recover-group apply plan.json`.");
+        assert_eq!(step(&["ann", "bob"]), "Signed by ann, bob. Run `portcullis backup recover-group apply plan.json`.");
     }
 }

@@ -1,4 +1,4 @@
-//! `placement repair`: shows, pauses and resumes automatic repair.
+//! `cluster placement repair`: shows, pauses and resumes automatic repair.
 
 use cli_base::error::CliError;
 use model::access::function::Function;
@@ -33,8 +33,8 @@ splits large groups. Needs feature level 13.
 JSON: {\"state\",\"paused\",\"dead\",\"moving\",\"waits\"}.
 
 Examples:
-  portcullis placement repair status
-  portcullis placement repair pause";
+  portcullis cluster placement repair status
+  portcullis cluster placement repair pause";
 
 /// Runs the command.
 pub async fn run(globals: &Globals, Command::Repair(verb): Command) -> Result<(), CliError> {

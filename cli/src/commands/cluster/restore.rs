@@ -24,7 +24,7 @@ pub(crate) enum Step {
     Plan(NodeArguments),
     /// Review the plan's possible data loss and sign it; the same as `backup approve`.
     Approve {
-        /// Output of `restore plan`; the signature is added to this file.
+        /// Output of `backup restore plan`; the signature is added to this file.
         plan: PathBuf,
         /// Sign the plan. Without this flag it is only shown.
         #[arg(long)]
@@ -44,12 +44,12 @@ pub(crate) struct NodeArguments {
 
 const HELP: &str = "\
 Stop the old cluster first; it is not modified. One person makes the plan, two sign it, and it is applied on each new
-node. To rebuild one records group while the rest serves, see `portcullis recover-group`.
+node. To rebuild one records group while the rest serves, see `portcullis backup recover-group`.
 
 Examples:
-  portcullis restore plan --help
-  portcullis restore approve plan.txt --accept-the-loss
-  portcullis restore apply --help";
+  portcullis backup restore plan --help
+  portcullis backup restore approve plan.txt --accept-the-loss
+  portcullis backup restore apply --help";
 
 pub(crate) async fn run(globals: &Globals, Command::Restore(step): Command) -> Result<(), CliError> {
     let (step, NodeArguments { flags }) = match step {

@@ -23,11 +23,11 @@ To rotate the root key, add a new key to the file, restart every node with it an
 `cluster keys` shows that the old keys are unused, drop them from the file and restart the nodes.
 
 Examples:
-  portcullis root-key create --out cluster.key
-  portcullis root-key create --out cluster.key --key-service /run/kms/plugin.sock
-  portcullis root-key keep cluster.key --out kept.key --key-service /run/kms/plugin.sock
-  portcullis root-key replace cluster.key --out both.key
-  portcullis root-key forget both.key --out newer.key
+  portcullis key root-key create --out cluster.key
+  portcullis key root-key create --out cluster.key --key-service /run/kms/plugin.sock
+  portcullis key root-key keep cluster.key --out kept.key --key-service /run/kms/plugin.sock
+  portcullis key root-key replace cluster.key --out both.key
+  portcullis key root-key forget both.key --out newer.key
   portcullis-node --key-file kept.key --key-service /run/kms/plugin.sock ...";
 
 /// The root key commands.

@@ -1,4 +1,4 @@
-//! `self-test`: has every node prove that it finds every lookout, and reports the result.
+//! `cluster self-test`: has every node prove that it finds every lookout, and reports the result.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -24,9 +24,9 @@ JSON: {"passed","gaps","cluster_id","node","time","nodes":[{"node","state","last
        "documents","documents_verified",...},"problems",...}]}; with --findings {"node","findings":[{"id","kind","finding"}]}
 
 Examples:
-  portcullis self-test --out self-test.txt
-  portcullis self-test --last
-  portcullis self-test --findings"#;
+  portcullis cluster self-test --out self-test.txt
+  portcullis cluster self-test --last
+  portcullis cluster self-test --findings"#;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {

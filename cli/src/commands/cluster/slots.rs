@@ -71,10 +71,10 @@ copied and pause only for the final comparison and transfer. Queries never pause
 command or the coordinating node stops. To undo a move, move the same slots back.
 
 Examples:
-  portcullis slots split records-0
-  portcullis slots add-group records-2
-  portcullis slots move --to records-2
-  portcullis slots move --to records-0 --slots 17,400-420 --rate 500";
+  portcullis cluster slots split records-0
+  portcullis cluster slots add-group records-2
+  portcullis cluster slots move --to records-2
+  portcullis cluster slots move --to records-0 --slots 17,400-420 --rate 500";
 
 /// How long to wait.
 #[derive(Debug, clap::Args)]
@@ -132,7 +132,7 @@ async fn watch(
     while wait > 0 && !is_over(&now) {
         if begun.elapsed().as_secs() >= wait {
             return Err(CliError::Failed(format!(
-                "not finished after {wait} s; it continues in the background: see `portcullis slots status`"
+                "not finished after {wait} s; it continues in the background: see `portcullis cluster slots status`"
             )));
         }
         tokio::time::sleep(LOOK).await;

@@ -17,7 +17,7 @@ const CONFIRM_HELP: &str =
 jumped forward, expiry resumes after 24 hours, or as soon as a second administrator confirms.
 
 Example:
-  portcullis time confirm 2027-01-31T14:05Z";
+  portcullis cluster time confirm 2027-01-31T14:05Z";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {

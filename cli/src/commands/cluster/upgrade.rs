@@ -15,7 +15,7 @@ pub enum Command {
     Status,
     /// Raise the feature level. Nodes can then no longer be downgraded below it.
     Raise {
-        /// The level, as `upgrade status` names it.
+        /// The level, as `cluster upgrade status` names it.
         level: u32,
     },
 }
@@ -25,8 +25,8 @@ a time: stop it (SIGTERM), start the new version and wait until it is ready. You
 the level is raised.
 
 Example:
-  portcullis upgrade status
-  portcullis upgrade raise 4
+  portcullis cluster upgrade status
+  portcullis cluster upgrade raise 4
 JSON: {\"level\",\"nodes\":[{\"node\",\"address\",\"level\"|null,\"version\"|null}]}";
 
 /// Runs the subcommand.

@@ -1,4 +1,4 @@
-//! `top`, `doctor` and `events`: the cluster's load, faults and history. None of them needs a quorum.
+//! `cluster top`, `doctor` and `events`: the cluster's load, faults and history. None of them needs a quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal;
@@ -31,7 +31,7 @@ const CLEAR: &[u8] = b"\x1b[H\x1b[J";
 const KINDS: [&str; 10] =
     ["start", "election", "placement", "move", "island", "drill", "upgrade", "backup", "ailment", "alarm"];
 
-/// Flags of `top`.
+/// Flags of `cluster top`.
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "Rates and latencies cover the last interval on the core nodes and the context's; latencies are histogram bucket bounds.
@@ -94,7 +94,7 @@ async fn nodes(globals: &Globals, wanted: Members<'_>) -> Result<Vec<Client>, Cl
     discovery::members(&globals.client_for(Function::ClusterStatus)?, wanted, REACH_MAX).await
 }
 
-/// Runs `top`.
+/// Runs `cluster top`.
 pub async fn top(globals: &Globals, Top { every, once }: Top) -> Result<(), CliError> {
     let nodes = nodes(globals, Members::WithReplicas).await?;
     let (mut before, mut is_first) = (round(&nodes).await, true);

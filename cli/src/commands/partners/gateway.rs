@@ -30,10 +30,10 @@ in progress and releases its leases.
 JSON, once it runs: {"holder","url","http"}; the last two are null without --listen and --http.
 
 Examples:
-  portcullis gateway --playground /tmp/demo --listen 127.0.0.1:0
-  portcullis pki issue pki portal gateway
-  portcullis api-key issue ATF link >secrets/atf.key
-  portcullis gateway --endpoints node-1:7000,node-2:7000,node-3:7000 --secrets secrets --folder-root /srv/drop \
+  portcullis service gateway --playground /tmp/demo --listen 127.0.0.1:0
+  portcullis key pki issue pki portal gateway
+  portcullis partner api-key issue ATF link >secrets/atf.key
+  portcullis service gateway --endpoints node-1:7000,node-2:7000,node-3:7000 --secrets secrets --folder-root /srv/drop \
     --tls-ca pki/ca.pem --tls-certificate pki/portal-gateway.pem --tls-key pki/portal-gateway.key"#;
 
 /// Flags of `gateway`.
@@ -49,7 +49,7 @@ pub struct Args {
     /// The CAs of the nodes, PEM.
     #[arg(long, value_name = "FILE", required_unless_present = "playground")]
     tls_ca: Option<PathBuf>,
-    /// The certificate that the gateway presents to nodes (`pki issue DIR portal NAME`).
+    /// The certificate that the gateway presents to nodes (`key pki issue DIR portal NAME`).
     #[arg(long, value_name = "FILE", required_unless_present = "playground")]
     tls_certificate: Option<PathBuf>,
     /// Its private key.

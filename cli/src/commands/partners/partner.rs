@@ -109,7 +109,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     follower.conclude(&follower.result, follower.result.head())
 }
 
-/// `personnel verify`.
+/// `access personnel verify`.
 pub async fn verify(globals: &Globals, user: String) -> Result<(), CliError> {
     let client = globals.client_for(Function::StandingRecord)?;
     let id = client.ask_personnel(v1::AskPersonnelRequest { user: user.clone(), ..Default::default() }).await?.id;

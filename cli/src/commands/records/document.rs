@@ -38,7 +38,7 @@ pub enum Command {
     Check(Check),
     /// Import an issuer's document feed.
     Import(Import),
-    /// Report a discrepancy to the record's owner, who reads it with `subject notes`.
+    /// Report a discrepancy to the record's owner, who reads it with `record subject notes`.
     Note(super::subject::notes::Make),
 }
 

@@ -16,8 +16,8 @@ use crate::context::Globals;
 const HELP: &str = r#"`photographs` and `compare` need primary-query. A stored photograph also needs the right to view its record.
 A comparison informs the officer and changes no verdict, so the exit code is 0 for every result.
 Examples:
-  portcullis face photographs --dg2 dg2.bin --document ID --lookout ID --out photographs
-  portcullis face compare live.jpg --dg2 dg2.bin
+  portcullis document face photographs --dg2 dg2.bin --document ID --lookout ID --out photographs
+  portcullis document face compare live.jpg --dg2 dg2.bin
 JSON of `photographs`: {"photographs":[{"source","file","record","image","caption","attached_at"}],
 "gaps":[{"source","record","code","text"}],"audit"}. Of `compare`: {"result","score","system","partner","status","detail","audit"}."#;
 

@@ -42,7 +42,7 @@ pub struct Args {
 }
 
 const HELP: &str = r#"Example, with the context of a system that the agreement names:
-  portcullis handover seacats --agreement isa-archive --owner CBP --out seacats
+  portcullis record handover seacats --agreement isa-archive --owner CBP --out seacats
 Run it again to continue after an interruption, or to verify a finished handover. It deletes nothing in the cluster.
 JSON: {"owner","as_of","records":{KIND:N},"versions","left_out":{REASON:N},"notes","digest"}."#;
 

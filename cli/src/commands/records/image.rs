@@ -61,8 +61,8 @@ pub enum Command {
 const HELP: &str = r#"You can view the images of any record you can see, and attach or detach them if you can change it. A record holds at
 most 20 images.
 Examples:
-  portcullis image attach ID face.jpg --caption "at the lane, 2026-11-27"
-  portcullis image get ID IMAGE --out face.jpg
+  portcullis record image attach ID face.jpg --caption "at the lane, 2026-11-27"
+  portcullis record image get ID IMAGE --out face.jpg
 JSON of an image: {"id","state","caption","media_type","width","height","bytes","sha256","attached_at","attached_by"}; `list` has
 them under "rows"."#;
 

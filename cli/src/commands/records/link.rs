@@ -33,7 +33,7 @@ pub enum Command {
 const HELP: &str = "You can link lookouts, subject records, travel documents, crossings and cases other than redress. \
      A link is visible only to users who can see both records.";
 
-/// Flags of `link add`.
+/// Flags of `record link add`.
 #[derive(Debug, clap::Args)]
 pub struct Add {
     /// The record that the link begins at.
@@ -57,14 +57,14 @@ fn add_help() -> String {
     let kinds: Vec<&str> = LinkKind::ALL.iter().map(|kind| kind.code()).collect();
     format!(
         "Example: the first record is the employer of the second\n  \
-         portcullis link add ID ID --kind employer --since 2025 --evidence \"pay slip\"\n\
+         portcullis record link add ID ID --kind employer --since 2025 --evidence \"pay slip\"\n\
          Kinds: {}.\n\
          Both records find the link a moment later. JSON: {{\"id\",\"version\",\"change\",\"request_id\"}}.",
         kinds.join(", ")
     )
 }
 
-/// Flags of `link show`.
+/// Flags of `record link show`.
 #[derive(Debug, clap::Args)]
 pub struct Show {
     /// The record's id.

@@ -1,4 +1,4 @@
-//! `subject load` and `crossing load`: the records of another system, in bulk.
+//! `record subject load` and `record crossing load`: the records of another system, in bulk.
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -28,8 +28,8 @@ pub struct Args {
 }
 
 const HELP: &str = r#"Examples:
-  portcullis subject load --source legacy persons.csv
-  portcullis crossing load --source legacy crossings-2025.ndjson
+  portcullis record subject load --source legacy persons.csv
+  portcullis record crossing load --source legacy crossings-2025.ndjson
 Subject records have the columns of `portcullis import`, without action and reason. Crossings need ref, at, port, lane,
 disposition and one of mrz, name and document; and may have direction, mode, birth_date, nationality, document_kind,
 document_country, plate, conveyance, class_of_admission, referral and comment. All records belong to your agency and have

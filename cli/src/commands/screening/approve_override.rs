@@ -9,11 +9,11 @@ use crate::context::Globals;
 use crate::view::record::Change;
 
 const HELP: &str = r#"Until it is approved, an override clears only a traveller who shows a plainly different date of birth. Compare it
-with the lookout first: once approved, it clears whoever shows its document. To reject it, run `override end`.
+with the lookout first: once approved, it clears whoever shows its document. To reject it, run `lookout override end`.
 
 Example:
-  portcullis override list LOOKOUT
-  portcullis override approve LOOKOUT ID"#;
+  portcullis lookout override list LOOKOUT
+  portcullis lookout override approve LOOKOUT ID"#;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {

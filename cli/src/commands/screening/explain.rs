@@ -1,4 +1,4 @@
-//! `explain`: why a record did or did not match a query.
+//! `lookout explain`: why a record did or did not match a query.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -8,7 +8,7 @@ use super::screen;
 use crate::context::Globals;
 use crate::view::explanation::Explanation;
 
-/// Flags of `explain`.
+/// Flags of `lookout explain`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// Name to screen, as an alternative to `--name` (or `--query`); all words form one name.
@@ -24,8 +24,8 @@ pub struct Args {
 
 /// What `--help` shows below the flags.
 pub const HELP: &str = r#"Examples:
-  portcullis explain Jon Smyth --record 13697a56838158a73dacce7235b8195b
-  portcullis explain --name "Iwan Petrow" --dob 1970 --record 13697a56838158a73dacce7235b8195b --output json
+  portcullis lookout explain Jon Smyth --record 13697a56838158a73dacce7235b8195b
+  portcullis lookout explain --name "Iwan Petrow" --dob 1970 --record 13697a56838158a73dacce7235b8195b --output json
 The first line is the outcome:
   found            it is a hit; its rank is shown
   outranked        it reaches the threshold, but --limit other records rank higher

@@ -57,8 +57,8 @@ const HELP: &str = r#"Examples:
   portcullis find --address "12 Quill Road, Colon"
 Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Other
 records are found by a similar name, a number or the date of birth; past queries need the exact name, a number or the
-date of birth. `find-text` searches narratives.
-Open a case with the command of its kind, such as `seizure show ID`; for `check` that is `record-check`.
+date of birth. `record find-text` searches narratives.
+Open a case with the command of its kind, such as `case seizure show ID`; for `check` that is `record-check`.
 JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"unchecked":[],"next_page_token","audit"}."#;
 
 /// Flags of `lookout look-back`.

@@ -1,4 +1,4 @@
-//! `find-text`: finds a phrase in narratives.
+//! `record find-text`: finds a phrase in narratives.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -11,7 +11,7 @@ use crate::context::Globals;
 use crate::view::found::Page;
 
 const HELP: &str = r#"Example:
-  portcullis find-text "spare tyre" --kind moir,secondary
+  portcullis record find-text "spare tyre" --kind moir,secondary
 The words must follow one another; case, accents and punctuation are ignored.
 JSON: as in `portcullis find`; `sentence` is the passage."#;
 

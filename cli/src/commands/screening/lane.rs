@@ -244,7 +244,7 @@ async fn serve(
     }
     match has_failed {
         true => note(format!(
-            "To check whether a decision was recorded, run:\nportcullis crossing list --encounter {}",
+            "To check whether a decision was recorded, run:\nportcullis record crossing list --encounter {}",
             message.encounter
         )),
         false => note("No decision was recorded."),

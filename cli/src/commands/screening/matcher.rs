@@ -42,10 +42,10 @@ pub enum Command {
     Compare(CompareArgs),
 }
 
-/// Flags of `matcher compare`.
+/// Flags of `lookout matcher compare`.
 #[derive(Debug, clap::Args)]
 pub struct CompareArgs {
-    /// Policy set; give exactly two. Each is `in-force`, a version number, or a file as for `matcher set`.
+    /// Policy set; give exactly two. Each is `in-force`, a version number, or a file as for `lookout matcher set`.
     #[arg(long = "policy", value_name = "P", num_args = 1, required = true)]
     policies: Vec<String>,
     /// CSV with a header as for `batch`: columns name, dob, nationality, document.
@@ -56,7 +56,7 @@ pub struct CompareArgs {
     purpose: Option<String>,
 }
 
-const SET_HELP: &str = r#"The file has the format of `matcher policies --output json`:
+const SET_HELP: &str = r#"The file has the format of `lookout matcher policies --output json`:
   {"version":3,"policies":[
     {"name":"visa","lists":["ofac-sdn"],"purposes":["visa"],"threshold":0.6},
     {"name":"no-weak","lists":["un"],"threshold":0.8,"weak_aliases":false,"birth_date":true,"nationality":true}]}
@@ -68,9 +68,9 @@ or the same command. No policy hides the same number, or the same whole name and
 Every version is kept, and each response and its audit event name the version used.
 
 Example:
-  portcullis matcher policies --output json > policies.json
-  portcullis matcher compare --policy in-force --policy policies.json --queries last-week.csv
-  portcullis matcher set policies.json"#;
+  portcullis lookout matcher policies --output json > policies.json
+  portcullis lookout matcher compare --policy in-force --policy policies.json --queries last-week.csv
+  portcullis lookout matcher set policies.json"#;
 
 const COMPARE_HELP: &str = r#"Both sets run against the same records at the same moment; neither is activated. Each query is audited.
 Hits that the second set adds are marked +, lost hits -, and hits with a different score ~.
@@ -78,7 +78,7 @@ JSON: a line for each row that differs, {"row","asked","added":[{"id","name","so
 {"row","error"} for a row that failed, and at the end {"rows","differing","added","lost","rescored","errors"}.
 
 Example:
-  portcullis matcher compare --policy in-force --policy stricter.json --queries travellers.csv --purpose primary"#;
+  portcullis lookout matcher compare --policy in-force --policy stricter.json --queries travellers.csv --purpose primary"#;
 
 impl Command {
     /// The function that the command requires.

@@ -28,7 +28,7 @@ document number, or by name and full date of birth. When those details are prese
 with the reason and expiry. All other hits are unaffected. Until a supervisor approves it, it clears only a traveller
 who shows a plainly different date of birth."#;
 
-/// Flags of `override record`.
+/// Flags of `lookout override record`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = RECORD_HELP)]
 pub struct Record {
@@ -60,15 +60,15 @@ pub struct Record {
 }
 
 const RECORD_HELP: &str = r#"Examples:
-  portcullis override record ID --name "Ivan Petrov" --document BG123456 --nationality BGR \
+  portcullis lookout override record ID --name "Ivan Petrov" --document BG123456 --nationality BGR \
     --reason "another man: compared by photo" --expires 2027-06-30
-  portcullis override record ID --name "Ivan Petrov" --dob 1985-06-07 --reason "born elsewhere" --expires 2027-06-30
+  portcullis lookout override record ID --name "Ivan Petrov" --dob 1985-06-07 --reason "born elsewhere" --expires 2027-06-30
 Refused (exit code 2) if the lookout contains the document or a compatible date of birth, because that could hide
 its real subject. A partial date or 1 January cannot identify a traveller.
 JSON: {"id","version","change","request_id"}; change is `submitted` if it waits for approval. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
-/// Flags of `override end`.
+/// Flags of `lookout override end`.
 #[derive(Debug, clap::Args)]
 pub struct End {
     /// The lookout's id.
@@ -79,7 +79,7 @@ pub struct End {
     pub once: Once,
 }
 
-/// Flags of `override list`.
+/// Flags of `lookout override list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub struct List {
@@ -134,7 +134,7 @@ async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
 fn outcome(change: &Change) -> String {
     let what = match change.change.as_str() {
         "created" => "recorded",
-        "submitted" => "recorded, and waiting for `portcullis override approve`:",
+        "submitted" => "recorded, and waiting for `portcullis lookout override approve`:",
         "removed" => "ended",
         other => other,
     };

@@ -100,8 +100,8 @@ JSON: {"encounter","advice","refer","reason","referral","safety":[],"verdict","t
 "hits":[],"possible":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
 "crossings":[],"chip"?,"seals"?,"visa"?,"stay"?}],
 "vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
-hits as in `screen` and crossings as in `crossing list`. "advice" is refer, ask-again or go. Pass the encounter ID
-to `primary dispose` to record your decision. The query is recorded (`query list`) before the result is shown.
+hits as in `screen` and crossings as in `record crossing list`. "advice" is refer, ask-again or go. Pass the encounter ID
+to `primary dispose` to record your decision. The query is recorded (`primary query list`) before the result is shown.
 Where partners are declared, their answers follow; in JSON as a second, final line with "federated"."#;
 
 /// Flags of `primary dispose`.
@@ -138,14 +138,14 @@ const DISPOSE_HELP: &str = r#"Examples:
     --disposition referred --referral customs --disposition admitted --referral ""
 The travellers are given as they were to `primary inspect`. All of them are recorded, or none.
 A referral opens a secondary inspection, and the admission of a visitor who is not exempt an I-94. A decision against
-the advice is listed for the port's supervisors (`crossing flagged`). "pending" means that an
+the advice is listed for the port's supervisors (`record crossing flagged`). "pending" means that an
 offline port stored the decision and will deliver it.
 JSON: {"crossings":[ids],"request_id","cases":[{"traveller","kind","id","number","admit_until"}],"warnings":[],"pending"}.
 Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; each traveller has one crossing then."#;
 
 const REFERRALS_HELP: &str = r#"While the port is offline, record the final decision with `primary dispose ENCOUNTER --lane secondary`, giving the
-traveller and direction as listed. Otherwise use `portcullis secondary`.
+traveller and direction as listed. Otherwise use `portcullis case secondary`.
 JSON: {"referrals":[{"id","number","crossing","reason","safety":[],"screening_incomplete","pending","waiting_seconds",
 "instructions":[],"unchecked_partners":[]}],
 "more","offline","audit"}."#;

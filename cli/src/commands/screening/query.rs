@@ -56,7 +56,7 @@ pub struct Wanted {
     pub period: Period,
 }
 
-/// Flags of `query list`.
+/// Flags of `primary query list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct List {
@@ -72,16 +72,16 @@ pub struct List {
 }
 
 const HELP: &str = r#"Examples:
-  portcullis query list --lane 4
-  portcullis query list --document L898902C3 --from 2026-11-01
-  portcullis query list --officer smith --port 2404
+  portcullis primary query list --lane 4
+  portcullis primary query list --document L898902C3 --from 2026-11-01
+  portcullis primary query list --officer smith --port 2404
 All given filters must match. Lookouts hidden from you, and referrals caused by them, are omitted. A short or empty
 page may not be the last: continue with its token.
 JSON: {"queries":[{"encounter","at","port","lane","device","officer","travellers":[{"mrz","name","birth_date",
 "nationality","document","document_kind","document_country"}],"plate","referred","reason","hits":[ids],"overridden",
 "dispositions":[],"micros"}],"next_page_token","audit"}."#;
 
-/// Flags of `query report`.
+/// Flags of `primary query report`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = REPORT_HELP)]
 pub struct Report {
@@ -93,8 +93,8 @@ pub struct Report {
 }
 
 const REPORT_HELP: &str = r#"Example:
-  portcullis query report --port 2404 --from 2026-11-01 --to 2026-11-02 --out november-1.csv
-Each query counts towards your daily record quota, as in `query list`.
+  portcullis primary query report --port 2404 --from 2026-11-01 --to 2026-11-02 --out november-1.csv
+Each query counts towards your daily record quota, as in `primary query list`.
 JSON: {"queries","travellers","referred","without_disposition"}."#;
 
 impl From<Wanted> for v1::QueriesRequest {

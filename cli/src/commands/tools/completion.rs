@@ -7,7 +7,7 @@ use crate::context::Globals;
 
 /// Flags of `completion`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Example:\n  portcullis completion bash > /etc/bash_completion.d/portcullis")]
+#[command(after_help = "Example:\n  portcullis tool completion bash > /etc/bash_completion.d/portcullis")]
 pub struct Args {
     /// The shell.
     #[arg(value_enum)]

@@ -46,15 +46,15 @@ pub enum Command {
 
 const LISTS_HELP: &str = "\
 Example:
-  portcullis generate lists --people 10000 --seed 1 --out lists
+  portcullis tool generate lists --people 10000 --seed 1 --out lists
   portcullis import --format csv --source synthetic lists/list.csv
   portcullis batch --in lists/travellers.csv --out answers.ndjson
 Row n of truth.csv is the expected match for row n of travellers.csv and of the results. All people are fictional.";
 
 const BORDER_HELP: &str = "\
 Example:
-  portcullis generate border --people 1000000 --days 1 --seed 1 --out border
-  portcullis replay border
+  portcullis tool generate border --people 1000000 --days 1 --seed 1 --out border
+  portcullis tool replay border
 lookouts.ndjson   lookouts from 20 agencies, for `import --format ndjson`
 documents.ndjson  reported passports and valid passports of daily commuters, for `document import`
 crossings.ndjson  one lane request per line, in time order:

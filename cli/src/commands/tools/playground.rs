@@ -78,7 +78,7 @@ Examples:
 pub enum Command {
     /// Restart a stopped node; prints {"id","pid"}.
     RestartNode { id: u64 },
-    /// Start another node, to be added with `cluster rebalance --add` or `cluster add-node`.
+    /// Start another node, to be added with `cluster placement apply --add`.
     AddNode {
         id: u64,
         #[command(flatten)]
@@ -125,8 +125,8 @@ async fn ask(globals: &Globals, command: Command) -> Result<(), CliError> {
         (Reply::Started { id, pid, grpc, http }, Command::AddNode { .. }) => {
             globals.output.show(&Added { id, pid, grpc, http }, |node| {
                 format!(
-                    "node {} runs as pid {}; add it with: portcullis cluster add-node {} {}",
-                    node.id, node.pid, node.id, node.grpc
+                    "node {} runs as pid {}; add it with: portcullis cluster placement apply --add {}",
+                    node.id, node.pid, node.grpc
                 )
             })
         }

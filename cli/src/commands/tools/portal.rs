@@ -21,10 +21,10 @@ HTTP only on loopback or with --behind-proxy. On SIGTERM it lets requests finish
 JSON, once it listens: {"url","address"}.
 
 Examples:
-  portcullis portal --playground /tmp/demo --listen 127.0.0.1:0
-  portcullis pki issue pki portal main
+  portcullis service portal --playground /tmp/demo --listen 127.0.0.1:0
+  portcullis key pki issue pki portal main
   openssl rand -hex 32 >cookie.key
-  portcullis portal --endpoints node-1:7000,node-2:7000,node-3:7000 --cookie-key-file cookie.key \
+  portcullis service portal --endpoints node-1:7000,node-2:7000,node-3:7000 --cookie-key-file cookie.key \
     --tls-ca pki/ca.pem --tls-certificate pki/portal-main.pem --tls-key pki/portal-main.key \
     --listen 0.0.0.0:443 --public-url https://portal.example.gov --https-certificate web.pem --https-key web.key"#;
 
@@ -44,7 +44,7 @@ pub struct Args {
     /// The CAs of the nodes, PEM.
     #[arg(long, value_name = "FILE", required_unless_present = "playground")]
     tls_ca: Option<PathBuf>,
-    /// The certificate that the portal presents to nodes (`pki issue DIR portal NAME`).
+    /// The certificate that the portal presents to nodes (`key pki issue DIR portal NAME`).
     #[arg(long, value_name = "FILE", required_unless_present = "playground")]
     tls_certificate: Option<PathBuf>,
     /// Its private key.

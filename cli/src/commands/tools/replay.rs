@@ -43,7 +43,7 @@ const SPEEDS: std::ops::RangeInclusive<f64> = 0.01..=100_000.0;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// The directory that `generate border` wrote.
+    /// The directory that `tool generate border` wrote.
     #[arg(value_name = "DIR")]
     pub dir: PathBuf,
     /// Speed multiplier: 60 replays an hour in a minute [default: as fast as possible].
@@ -65,8 +65,8 @@ pub struct Args {
 }
 
 const HELP: &str = r#"Example:
-  portcullis generate border --people 100000 --seed 1 --out border
-  portcullis replay border
+  portcullis tool generate border --people 100000 --seed 1 --out border
+  portcullis tool replay border
 Imports the lookouts and documents under the source `border`, waits for every node to have them, then replays each
 lane request from the context's port and compares the results with the ground truth.
 JSON: {"people","vehicles","queries","referred","true_hits","missed","false_hits","found_share","errors","seconds",

@@ -9,7 +9,7 @@ use crate::context::Globals;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// Print this program's version; `upgrade status` shows those of the nodes.
+    /// Print this program's version; `cluster upgrade status` shows those of the nodes.
     #[command(after_help = r#"JSON: {"version","build"|null}"#)]
     Version,
 }

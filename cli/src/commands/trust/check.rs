@@ -1,4 +1,4 @@
-//! `trust check`: what a file of trust material holds. It needs no cluster, and trusts nothing.
+//! `document trust check`: what a file of trust material holds. It needs no cluster, and trusts nothing.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -20,7 +20,7 @@ Exits with 6 if a master list's signature is wrong or a file holds nothing reada
 JSON: {"certificates","unreadable","revocation_lists","states","master_lists":[...],"problems":[...],"items":[...]}.
 
 Example:
-  portcullis trust check masterlist.ml --output json"#;
+  portcullis document trust check masterlist.ml --output json"#;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -1,4 +1,4 @@
-//! `trust import`: previews files, stores their usable items, and proposes the new roots of that preview.
+//! `document trust import`: previews files, stores their usable items, and proposes the new roots of that preview.
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -39,8 +39,8 @@ JSON: {"proposal","version","files":[...],"entries":[{"item","outcome","cause"}]
 "outcome" is needs-approval, new, known, superseded, distrusted or unusable.
 
 Examples:
-  portcullis trust import masterlist.ml --dry-run
-  portcullis trust import crls/"#;
+  portcullis document trust import masterlist.ml --dry-run
+  portcullis document trust import crls/"#;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -42,7 +42,7 @@ fn pieces(files: Vec<v1::TrustFile>) -> Vec<Piece> {
         };
         if !read.unreadable.is_empty() {
             let count = read.unreadable.len();
-            note(format!("warning: {name}: unreadable entries: {count}; see `portcullis trust check`"));
+            note(format!("warning: {name}: unreadable entries: {count}; see `portcullis document trust check`"));
         }
         let file = |content: Vec<u8>| v1::TrustFile { name: name.clone(), content };
         for (at, item) in read.items.into_iter().enumerate() {

@@ -1,4 +1,4 @@
-//! `trust list`, `trust status` and `trust remove`.
+//! `document trust list`, `document trust status` and `document trust remove`.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -13,13 +13,14 @@ use crate::messages::to_json;
 use crate::view::columns;
 use crate::view::record::Change;
 
-const EMPTY: &str = "The trust store is empty, so no chip or seal is valid. See `portcullis trust import --help`.";
+const EMPTY: &str =
+    "The trust store is empty, so no chip or seal is valid. See `portcullis document trust import --help`.";
 
 pub(super) const REMOVE_HELP: &str = r#"One person distrusts a certificate, with immediate effect. No certificate for its key then counts, whatever is imported
-later. To undo that, two people reinstate it with `portcullis trust import --reinstate`.
+later. To undo that, two people reinstate it with `portcullis document trust import --reinstate`.
 
 Example:
-  portcullis trust remove FINGERPRINT --reason "Key compromised, by the state's notice""#;
+  portcullis document trust remove FINGERPRINT --reason "Key compromised, by the state's notice""#;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct List {
@@ -30,7 +31,7 @@ pub(crate) struct List {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Remove {
-    /// The item's SHA-256, as `trust list` shows it.
+    /// The item's SHA-256, as `document trust list` shows it.
     fingerprint: String,
     /// Why the certificate is distrusted.
     #[arg(long, value_name = "TEXT", required_unless_present = "discard")]

@@ -189,7 +189,10 @@ fn read_store(paths: &[PathBuf]) -> Result<TrustStore, CliError> {
         match read_trust_file(&files::read(&path, MAX_TRUST_FILE_BYTES)?) {
             Ok(file) => {
                 if !file.unreadable.is_empty() {
-                    warn(format!("unreadable entries: {}; see `portcullis trust check`", file.unreadable.len()));
+                    warn(format!(
+                        "unreadable entries: {}; see `portcullis document trust check`",
+                        file.unreadable.len()
+                    ));
                 }
                 for problem in file.master_lists.iter().filter_map(|list| list.problem.as_ref()) {
                     warn(format!("the master list is not trusted: {problem}"));

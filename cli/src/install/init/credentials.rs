@@ -46,7 +46,7 @@ pub(super) struct Made {
 /// Where certificates come from.
 enum Source {
     Own(Box<Authority>),
-    /// A folder with files that are named as `pki issue` names them.
+    /// A folder with files that are named as `key pki issue` names them.
     Outside(PathBuf),
 }
 
@@ -111,7 +111,7 @@ impl<'a> Issuer<'a> {
         };
         let stem = format!("node-{NODE_ID}");
         let cluster = names(dir, &stem)?.first().map(|name| name.cluster).ok_or_else(|| {
-            CliError::flag("--certificates", format!("{stem}.pem names no cluster; see `portcullis pki --help`"))
+            CliError::flag("--certificates", format!("{stem}.pem names no cluster; see `portcullis key pki --help`"))
         })?;
         Ok(Self { source: Source::Outside(dir.clone()), cluster, entropy })
     }

@@ -20,7 +20,7 @@ pub struct Changed {
     #[serde(flatten)]
     pub change: Change,
     pub number: String,
-    /// The record that `redress correct` changed.
+    /// The record that `case redress correct` changed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<Change>,
 }

@@ -191,7 +191,7 @@ impl Sheet {
     fn i94(&mut self, it: &v1::I94Details) {
         self.row("Arrived", &[&it.arrived, &it.conveyance]);
         self.row("Class", &[&it.class_of_admission, &labelled("form", &it.form), &labelled("visa", &it.visa)]);
-        self.row("Admit until", &[&it.admit_until, when(it.admit_until.is_empty(), "not set: use `i94 extend`")]);
+        self.row("Admit until", &[&it.admit_until, when(it.admit_until.is_empty(), "not set: use `case i94 extend`")]);
         self.row("Departed", &[&it.departed, &it.departure_source]);
         self.row("Days over", &[when(it.days_over > 0, &it.days_over.to_string())]);
     }

@@ -21,7 +21,7 @@ pub struct Agreement {
     pub levels: Vec<String>,
     pub redissemination: bool,
     pub authority: String,
-    /// As `agreement draft --system` takes them.
+    /// As `access agreement draft --system` takes them.
     pub systems: Vec<String>,
     pub effective: String,
     pub expires: String,

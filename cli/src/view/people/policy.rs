@@ -72,7 +72,8 @@ impl Policies {
         };
         let mut text = self.policies.head(&title);
         if let Some(proposed) = &self.proposed {
-            let title = format!("Proposed as version {} (`policy show --proposed` for its text)", proposed.version);
+            let title =
+                format!("Proposed as version {} (`access policy show --proposed` for its text)", proposed.version);
             text.push_str(&proposed.head(&title));
         }
         text.push('\n');
@@ -125,7 +126,7 @@ Version 2
   Proposed by      ann
   Approved by      bob
   SHA-256          sha 2
-Proposed as version 3 (`policy show --proposed` for its text)
+Proposed as version 3 (`access policy show --proposed` for its text)
   Proposed by      ann
   SHA-256          sha 3
 

@@ -116,7 +116,7 @@ impl From<v1::StandingRecord> for Standing {
             course_until,
             ncic_until,
             certified_until,
-            // `personnel show` has it.
+            // `access personnel show` has it.
             exception_until: _,
             nationality,
         } = message;

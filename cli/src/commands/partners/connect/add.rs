@@ -40,7 +40,7 @@ Examples:
     --protocol portcullis --token-file north.key"#;
 
 const FEDERATED: &str = "Warning: once this is approved, no traveller gets GO until the partner answers, and only officers \
-                         with ncic-query can ask it. Certify them first. To stop it, run `portcullis interface disable";
+                         with ncic-query can ask it. Certify them first. To stop it, run `portcullis partner interface disable";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

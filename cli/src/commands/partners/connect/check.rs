@@ -181,7 +181,7 @@ impl Tester<'_> {
         let id = &agreement.id;
         let finding = match agreement.in_force {
             true => Ok(format!("in force until {}", agreement.until)),
-            false => Err(format!("is not in force; see `portcullis agreement show {} {id}`", agreement.agency)),
+            false => Err(format!("is not in force; see `portcullis access agreement show {} {id}`", agreement.agency)),
         };
         steps.add(id, "agreement", finding)?;
         let key = match self.key() {
@@ -214,7 +214,7 @@ impl Tester<'_> {
         let (sha256, keys) = (to_hex(&digest_of(key)), all_keys(&self.client).await.map_err(|it| it.to_string())?);
         match keys.iter().find(|it| it.sha256 == sha256 && it.agency == self.args.partner) {
             Some(it) if it.state == "active" => Ok(format!("active until {}", it.expires)),
-            Some(it) => Err(format!("is {}; issue another with `portcullis api-key issue`", it.state)),
+            Some(it) => Err(format!("is {}; issue another with `portcullis partner api-key issue`", it.state)),
             None => Err(format!("is not a key of {}", self.args.partner)),
         }
     }
@@ -238,9 +238,9 @@ impl Tester<'_> {
             Err(error) => return steps.add(name, "interface", Err(error.to_string())),
         };
         let failure = |state: &str, detail: String| (status.state == state).then_some(detail);
-        let disabled = failure("disabled", format!("is disabled; see `portcullis interface show {name}`"));
+        let disabled = failure("disabled", format!("is disabled; see `portcullis partner interface show {name}`"));
         steps.add(name, "interface", disabled.map_or_else(|| Ok("enabled".into()), Err))?;
-        let show = format!("portcullis agreement show {} {}", interface.partner, interface.agreement);
+        let show = format!("portcullis access agreement show {} {}", interface.partner, interface.agreement);
         let lapsed = failure("no-agreement", format!("is not in force, or does not cover it; see `{show}`"));
         steps.add(name, "agreement", lapsed.map_or_else(|| Ok("in force".into()), Err))?;
         steps.add(name, "gateway", gateway_finding(name, &status))?;
@@ -257,7 +257,9 @@ impl Tester<'_> {
         // An unreadable file is finished too, but leaves a dead letter.
         match self.status(name).await {
             Ok(after) if after.dead_letters <= status.dead_letters => Some(()),
-            Ok(_) => steps.add(name, "dead-letters", Err(format!("see `portcullis interface dead-letters {name}`"))),
+            Ok(_) => {
+                steps.add(name, "dead-letters", Err(format!("see `portcullis partner interface dead-letters {name}`")))
+            }
             Err(error) => steps.add(name, "dead-letters", Err(error.to_string())),
         }
     }
@@ -303,7 +305,7 @@ impl Tester<'_> {
         let name = &interface.name;
         let service = interface.query.as_ref().map_or("", |it| it.service.as_str());
         if service == "face" {
-            steps.skip(name, "query", "this service only compares photographs; try `portcullis face compare`");
+            steps.skip(name, "query", "this service only compares photographs; try `portcullis document face compare`");
             return Some(());
         }
         if ["iii", "personnel"].contains(&service) {
@@ -368,6 +370,6 @@ fn gateway_finding(name: &str, status: &v1::InterfaceStatus) -> Finding {
         "no-gateway" => Err(format!("none runs it; start one that can read an active API key in {name}.key")),
         "failing" => Err(status.last_error.clone()),
         // A sample would count as fresh data, and end the alarm.
-        state => Err(format!("the interface is {state}; see `portcullis interface show {name}`")),
+        state => Err(format!("the interface is {state}; see `portcullis partner interface show {name}`")),
     }
 }

@@ -122,7 +122,7 @@ impl Sample {
             return Err(format!("the gateway did not finish the sample in {}; see its log", folder.display()));
         }
         if is_in("rejected") {
-            return Err("the gateway rejected the sample; `portcullis interface dead-letters` says why".into());
+            return Err("the gateway rejected the sample; `portcullis partner interface dead-letters` says why".into());
         }
         if self.expects_answer {
             let is_ours = |file: &std::fs::DirEntry| {

@@ -1,4 +1,4 @@
-//! `interface declare`: builds a declaration from the catalogue, a file or the one in force.
+//! `partner interface declare`: builds a declaration from the catalogue, a file or the one in force.
 
 use std::path::{Path, PathBuf};
 
@@ -92,7 +92,7 @@ struct Settings {
     /// How long a query may take: 100 to 30,000; 0: the default of 3,000.
     #[arg(long, value_name = "N")]
     query_deadline_ms: Option<u32>,
-    /// Propose to enable it. An enabled interface stays enabled until `interface disable`.
+    /// Propose to enable it. An enabled interface stays enabled until `partner interface disable`.
     #[arg(long)]
     enable: bool,
 }
@@ -146,7 +146,8 @@ pub fn catalogue() -> Result<Vec<v1::Interface>, CliError> {
 }
 
 pub fn entry(name: &str) -> Result<v1::Interface, CliError> {
-    let missing = || CliError::Usage(format!("`{name}` is not in the catalogue; see `portcullis interface catalogue`"));
+    let missing =
+        || CliError::Usage(format!("`{name}` is not in the catalogue; see `portcullis partner interface catalogue`"));
     catalogue()?.into_iter().find(|it| it.name == name).ok_or_else(missing)
 }
 
@@ -184,7 +185,7 @@ pub async fn put(
     let version = answer.version;
     globals.output.show(&Change::new(answer, request_id), |change| match change.change.as_str() {
         "submitted" => format!(
-            "proposed; another person must run `portcullis interface approve {name} --expected-version {version}`"
+            "proposed; another person must run `portcullis partner interface approve {name} --expected-version {version}`"
         ),
         _ => format!("{name} is {} (version {version})", if enabled { "enabled" } else { "declared and disabled" }),
     })

@@ -13,7 +13,7 @@ use crate::view::interface as view;
 pub struct Selection {
     /// The interface.
     name: String,
-    /// IDs from `interface dead-letters`.
+    /// IDs from `partner interface dead-letters`.
     #[arg(value_name = "ID", required_unless_present = "all", conflicts_with = "all")]
     ids: Vec<String>,
     /// All dead letters of the interface.

@@ -16,12 +16,12 @@ use crate::view::record::Change;
 
 const HELP: &str = "\
 Needs interface-manage and feature level 9. Enabling an interface, or changing an enabled one, takes two people.
-`portcullis gateway` runs the enabled interfaces.
+`portcullis service gateway` runs the enabled interfaces.
 
 Examples:
-  portcullis interface declare atf --agreement atf-isa --system atf-link --address https://atf.example/in --enable
-  portcullis --as registrar interface approve atf --expected-version 1
-  portcullis interface replay atf --all";
+  portcullis partner interface declare atf --agreement atf-isa --system atf-link --address https://atf.example/in --enable
+  portcullis --as registrar partner interface approve atf --expected-version 1
+  portcullis partner interface replay atf --all";
 
 /// The commands about interfaces.
 #[derive(Debug, clap::Subcommand)]
@@ -41,7 +41,7 @@ pub enum Command {
     Approve {
         /// The interface.
         name: String,
-        /// The version that you reviewed with `interface show`.
+        /// The version that you reviewed with `partner interface show`.
         #[arg(long, value_name = "V")]
         expected_version: u64,
         #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `crossing correct`, `crossing void`, `crossing history` and `crossing flagged`.
+//! `record crossing correct`, `record crossing void`, `record crossing history` and `record crossing flagged`.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -37,7 +37,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-/// What `crossing correct` and `crossing void` both take.
+/// What `record crossing correct` and `record crossing void` both take.
 #[derive(Debug, clap::Args)]
 pub struct Target {
     /// The crossing's id.
@@ -45,14 +45,14 @@ pub struct Target {
     /// Why the crossing is wrong.
     #[arg(long, value_name = "TEXT")]
     pub reason: String,
-    /// The version that you are changing, from `crossing history`; exit code 7 if there is a newer one.
+    /// The version that you are changing, from `record crossing history`; exit code 7 if there is a newer one.
     #[arg(long, value_name = "V", default_value_t = 1)]
     pub expected_version: u64,
     #[command(flatten)]
     pub once: Once,
 }
 
-/// Flags of `crossing correct`.
+/// Flags of `record crossing correct`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = CORRECT_HELP)]
 pub struct Correct {
@@ -100,13 +100,13 @@ pub struct Correct {
 }
 
 const CORRECT_HELP: &str = r#"Examples:
-  portcullis crossing correct ID --disposition admitted --class B2 --reason "Pressed the wrong key"
-  portcullis crossing correct ID --document G20731648 --expected-version 2 --reason "Misread number"
+  portcullis record crossing correct ID --disposition admitted --class B2 --reason "Pressed the wrong key"
+  portcullis record crossing correct ID --document G20731648 --expected-version 2 --reason "Misread number"
 A field that you leave out keeps its value; an empty one is cleared. The I-94 changes with the crossing.
 You can correct your own crossing for 15 minutes. After that it takes a supervisor who did not record it.
 JSON: {"id","version","change","request_id","warnings":[]?}."#;
 
-/// Flags of `crossing flagged`.
+/// Flags of `record crossing flagged`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = FLAGGED_HELP)]
 pub struct Flagged {
@@ -124,7 +124,7 @@ pub struct Flagged {
 
 const FLAGGED_HELP: &str = r#"Covers the last 30 days. For a supervisor with query-history, case-approve and primary-query.
 JSON: {"crossings":[{"version","crossing","written_at","written_by","reason","void","advice","without_reason",
-"corrected_since"}],"next_page_token","behind":[],"audit"}, with "crossing" as in `crossing list`."#;
+"corrected_since"}],"next_page_token","behind":[],"audit"}, with "crossing" as in `record crossing list`."#;
 
 pub(super) async fn correct(globals: &Globals, args: Correct) -> Result<(), CliError> {
     let message = v1::CorrectCrossingRequest {

@@ -24,7 +24,7 @@ pub enum Command {
     List(Box<List>),
     /// Load the crossings of another system from a file.
     Load(load::Args),
-    /// Show a crossing with its biometric references and photographs; `image attach` adds a photograph.
+    /// Show a crossing with its biometric references and photographs; `record image attach` adds a photograph.
     Get {
         /// The crossing's id.
         id: String,
@@ -49,14 +49,14 @@ pub enum Command {
     RemoveBiometric {
         /// The crossing's id.
         crossing: String,
-        /// The reference's id, from `crossing get`.
+        /// The reference's id, from `record crossing get`.
         biometric: String,
         #[command(flatten)]
         once: Once,
     },
 }
 
-/// Flags of `crossing list`.
+/// Flags of `record crossing list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct List {
@@ -101,9 +101,9 @@ pub struct Period {
 }
 
 const HELP: &str = r#"Examples:
-  portcullis crossing list --document L898902C3
-  portcullis crossing list --name "Ann Lee" --dob 1970-01-02 --from 2026-11-01
-  portcullis crossing list --plate TX:ABC1234 --port 2404
+  portcullis record crossing list --document L898902C3
+  portcullis record crossing list --name "Ann Lee" --dob 1970-01-02 --from 2026-11-01
+  portcullis record crossing list --plate TX:ABC1234 --port 2404
 All given filters must match. Enhanced licence and tribal card details are shown only at primary.
 JSON: {"crossings":[{"id","encounter","at","port","lane","direction","mode","officer","name","birth_date","nationality",
 "document","plate","conveyance","disposition","class_of_admission","referral","comment"}],"next_page_token","audit"}."#;

@@ -137,7 +137,7 @@ fn visibility_warning(level: &str, labels: &[String], creator: &v1::WhoAmIRespon
     match level {
         "3" if !labels.is_empty() && !in_class => Some(
             "warning: you are not in any of this lookout's classes, so you may be unable to read or change it; \
-             `portcullis whoami` lists your classes",
+             `portcullis account whoami` lists your classes",
         ),
         "4" if labels.iter().all(|label| *label == own_label) => Some(
             "warning: this lookout names only you, so no supervisor can approve it and it will lapse after 24 hours \

@@ -31,7 +31,7 @@ pub struct Fields {
     /// Additional remarks.
     #[arg(long, value_name = "TEXT")]
     pub remarks: Option<String>,
-    /// Notify you of the time and place when another user's query matches (`portcullis notice`).
+    /// Notify you of the time and place when another user's query matches (`portcullis lookout notice`).
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub notify_on_query: Option<bool>,
     /// Notify you of hits at an inspection lane.

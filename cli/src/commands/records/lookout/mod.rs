@@ -47,7 +47,7 @@ pub enum Command {
     LookBack(find::LookBack),
     /// Review a lookout's referral outcomes and whether to keep it.
     Review(review::Args),
-    /// Report a discrepancy to the lookout's owner, who reads it with `subject notes`.
+    /// Report a discrepancy to the lookout's owner, who reads it with `record subject notes`.
     Note(subject::notes::Make),
     /// List lookouts, all or those of a source.
     List(read::List),

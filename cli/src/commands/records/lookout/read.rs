@@ -75,7 +75,7 @@ fn seconds(text: &str) -> Result<u64, String> {
     seconds.filter(|seconds| *seconds > 0).ok_or_else(wrong)
 }
 
-/// Flags of `lookout history` and `subject history`.
+/// Flags of `lookout history` and `record subject history`.
 #[derive(Debug, clap::Args)]
 pub struct History {
     /// The record's id.

@@ -1,4 +1,4 @@
-//! `notice forward`: delivers notices to a webhook, at least once.
+//! `lookout notice forward`: delivers notices to a webhook, at least once.
 //!
 //! The inbox in the cluster is the queue: a notice is marked read once the webhook accepts it. It is read as its owner,
 //! so every delivery is authorised at that time and audited.
@@ -28,7 +28,7 @@ const GONE: u16 = 410;
 /// Client errors that concern the receiver and not one notice.
 const STOPS_THE_PAGE: [u16; 3] = [408, GONE, 429];
 
-/// Flags of `notice forward`.
+/// Flags of `lookout notice forward`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
@@ -51,7 +51,7 @@ pub struct Args {
 
 const HELP: &str = r#"Example:
   openssl rand -base64 32 > hook.secret
-  portcullis notice forward --to https://cases.example.org/portcullis --secret-file hook.secret
+  portcullis lookout notice forward --to https://cases.example.org/portcullis --secret-file hook.secret
 Each unread notice of yours is posted as {"type":"lookout.KIND","timestamp","data":{"id","owner","record","version",
 "port","by"}}: never the name of the lookout's subject. The headers webhook-id, webhook-timestamp and webhook-signature are
 those of Standard Webhooks. After a status of 2xx the notice counts as read; until then it is posted again, under the

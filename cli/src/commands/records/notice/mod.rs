@@ -29,7 +29,7 @@ before it expires and when it expires. With --notify-on-query or --notify-on-enc
 place of each match, but not the user. A match that secondary inspection confirms is always notified.
 Changes of your password or signing key by others are listed for 30 days. They need no function, and cannot be marked read."#;
 
-/// Flags of `notice list`.
+/// Flags of `lookout notice list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub struct List {
@@ -49,10 +49,10 @@ lift-requested (of a document's report), or another user's action, such as updat
 "dropped" counts unread notices discarded because there were too many. "resets":[{"kind","by","at","text"}] is
 present if your password or signing key was changed."#;
 
-/// Flags of `notice read`.
+/// Flags of `lookout notice read`.
 #[derive(Debug, clap::Args)]
 pub struct ReadArgs {
-    /// Ids of notices, as `notice list` shows them.
+    /// Ids of notices, as `lookout notice list` shows them.
     #[arg(required = true, value_name = "ID")]
     pub ids: Vec<String>,
 }

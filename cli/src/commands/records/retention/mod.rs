@@ -16,10 +16,10 @@ const HELP: &str = "\
 Where two people are needed, both run the same command.
 
 Examples:
-  portcullis retention hold ID --matter 24-cv-1187 --reason 'Preservation order'
-  portcullis retention preview
-  portcullis retention purge --reason 'Monthly disposal'
-  portcullis retention destroy-key 31 --reason 'Term ended'";
+  portcullis record retention hold ID --matter 24-cv-1187 --reason 'Preservation order'
+  portcullis record retention preview
+  portcullis record retention purge --reason 'Monthly disposal'
+  portcullis record retention destroy-key 31 --reason 'Term ended'";
 
 /// The commands about retention.
 #[derive(Debug, clap::Subcommand)]
@@ -73,7 +73,7 @@ pub enum Command {
     Keys,
     /// Destroy an expired key, after re-encrypting the records that still use it; needs two people.
     DestroyKey {
-        /// The key's id, from `retention keys`.
+        /// The key's id, from `record retention keys`.
         key: u32,
         /// Withdraw a request that is not yet approved.
         #[arg(long)]
@@ -97,7 +97,7 @@ pub struct Why {
 
 #[derive(Debug, clap::Args)]
 pub struct SetTerm {
-    /// A class from `retention schedule`.
+    /// A class from `record retention schedule`.
     class: String,
     /// Years, 0 to 200.
     #[arg(long, value_name = "N")]
@@ -168,7 +168,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             }
             let request_id = once.id(client);
             let request = v1::DestroyKeyRequest { request_id: request_id.clone(), key, withdraw, reason };
-            let done = if withdraw { "is kept" } else { "is being destroyed; see `portcullis retention keys`" };
+            let done = if withdraw { "is kept" } else { "is being destroyed; see `portcullis record retention keys`" };
             show_change(globals, client.destroy_key(request).await?, request_id, format!("key {key} {done}"))
         }
     }

@@ -1,4 +1,4 @@
-//! `retention preview` and `retention purge`.
+//! `record retention preview` and `record retention purge`.
 
 use std::io::IsTerminal;
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ pub struct Scope {
     /// Records that are due on this day in UTC [default: today].
     #[arg(long, value_name = "YYYY-MM-DD")]
     on: Option<String>,
-    /// Only this class from `retention schedule` (repeatable).
+    /// Only this class from `record retention schedule` (repeatable).
     #[arg(long = "class", value_name = "CLASS")]
     classes: Vec<String>,
 }
@@ -94,13 +94,15 @@ pub async fn run(globals: &Globals, client: &Client, Args { scope, yes, wait, wh
     let (request_id, classes, reason) = (why.once.id(client), scope.classes, why.reason);
     let number =
         client.start_purge(v1::StartPurgeRequest { request_id, schedule_version, on, classes, reason }).await?.version;
-    note(format!("purge {number} has started; `portcullis retention stop {number}` stops it"));
+    note(format!("purge {number} has started; `portcullis record retention stop {number}` stops it"));
     let certificate = watch(client, number, wait).await?;
     let state = certificate.state.clone();
     globals.output.show(&Certificate::from(certificate), Certificate::to_text)?;
     match wait == 0 || state == "complete" {
         true => Ok(()),
-        false => Err(CliError::Failed(format!("purge {number} is {state}; see `portcullis retention certificates`"))),
+        false => {
+            Err(CliError::Failed(format!("purge {number} is {state}; see `portcullis record retention certificates`")))
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-//! `subject create`, `subject update`, `subject remove`.
+//! `record subject create`, `record subject update`, `record subject remove`.
 
 use cli_base::error::CliError;
 use cli_base::system::SystemClock;
@@ -14,7 +14,7 @@ use crate::context::Globals;
 use crate::view::record::Change;
 use crate::view::subject::Subject;
 
-/// Flags of `subject create`.
+/// Flags of `record subject create`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = CREATE_HELP)]
 pub struct Create {
@@ -31,11 +31,11 @@ pub struct Create {
 }
 
 const CREATE_HELP: &str = r#"Examples:
-  portcullis subject create --name "Ivan Petrov" --dob 1970-01-02 --nationality RUS --document passport:P1234567:RUS \
+  portcullis record subject create --name "Ivan Petrov" --dob 1970-01-02 --nationality RUS --document passport:P1234567:RUS \
     --eyes BRO --height 510 --narrative "Was calm, and knew the names of his hosts."
-  portcullis subject create --subject vehicle --plate "AB 1234:TX" --registration vin:1M8GDM9AXKP042788 \
+  portcullis record subject create --subject vehicle --plate "AB 1234:TX" --registration vin:1M8GDM9AXKP042788 \
     --make FORD --colour BLU/WHI
-  portcullis subject create --from vessel.json
+  portcullis record subject create --from vessel.json
   {"subject":"vessel","names":[{"kind":"primary","full":"Ever Given"}],"countries":[{"role":"flag","code":"PAN"}],
    "registrations":[{"kind":"imo","number":"9811000"}],"vessel":{"gross_tonnage":220940,"next_port":"NLRTM"}}
 Fields that do not apply to the subject's class, such as a vessel's height, are rejected by name.
@@ -43,7 +43,7 @@ JSON: {"id","version","change","request_id"} and "warnings":[{"field","text"}] w
 stored anyway. Exit code 5 means that the outcome is unknown: repeat the command with --request-id and the id
 shown; it is applied once."#;
 
-/// Flags of `subject update`.
+/// Flags of `record subject update`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = UPDATE_HELP)]
 pub struct Update {
@@ -61,11 +61,11 @@ pub struct Update {
 const UPDATE_HELP: &str = r#"A flag that is given replaces all values of its field; the others stay. --violation and
 --narrative append entries, which cannot be edited or withdrawn.
 Examples:
-  portcullis subject update ID --expected-version 1 --eyes GRN
-  portcullis subject show ID --output json > it.json
-  portcullis subject update ID --expected-version 1 --from it.json   (once it is edited)"#;
+  portcullis record subject update ID --expected-version 1 --eyes GRN
+  portcullis record subject show ID --output json > it.json
+  portcullis record subject update ID --expected-version 1 --from it.json   (once it is edited)"#;
 
-/// Flags of `subject remove`.
+/// Flags of `record subject remove`.
 #[derive(Debug, clap::Args)]
 #[command(
     after_help = "If removal requires two people, the record stays active until a second person runs this command. Its history \

@@ -40,7 +40,7 @@ pub struct SubjectFields {
     /// Additional remarks.
     #[arg(long, value_name = "TEXT")]
     pub remarks: Option<String>,
-    /// The content from a JSON file, or from stdin (`-`), as `subject show --output json` prints it, whole or only its
+    /// The content from a JSON file, or from stdin (`-`), as `record subject show --output json` prints it, whole or only its
     /// "subject"; flags given beside it replace its fields.
     #[arg(long, value_name = "FILE")]
     pub from: Option<PathBuf>,

@@ -39,7 +39,7 @@ pub enum Command {
 
 const HELP: &str = r#"A subject record holds an agency's information about a person or thing: description, numbers, violations and
 narratives. Unlike a lookout, it causes no hits. Only its owner can change it; others report discrepancies with
-`subject note`."#;
+`record subject note`."#;
 
 /// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {

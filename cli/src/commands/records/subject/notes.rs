@@ -1,4 +1,4 @@
-//! `subject note`, `subject notes`, `subject settle`: discrepancies that officers report to a record's owner.
+//! `record subject note`, `record subject notes`, `record subject settle`: discrepancies that officers report to a record's owner.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -11,7 +11,7 @@ use crate::view::people::Page;
 use crate::view::record::Change;
 use crate::view::subject::Note;
 
-/// Flags of `subject note`.
+/// Flags of `record subject note`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = NOTE_HELP)]
 pub struct Make {
@@ -35,12 +35,12 @@ pub struct Make {
 
 const NOTE_HELP: &str = r#"A note does not change the record. The owner reviews it, makes any correction and settles it.
 Example:
-  portcullis subject note ID --version 3 --field "date of birth" --on-record 1970-01-02 \
+  portcullis record subject note ID --version 3 --field "date of birth" --on-record 1970-01-02 \
     --seen "1970-02-01 in his passport"
 JSON: {"id","version","change","request_id"}; the id is the note's. A record has at most 100 notes that are not
 settled."#;
 
-/// Flags of `subject notes`.
+/// Flags of `record subject notes`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = NOTES_HELP)]
 pub struct List {
@@ -54,7 +54,7 @@ const NOTES_HELP: &str = r#"Lists unsettled notes. The record's owner sees all o
 JSON: {"rows":[{"id","record","version","name","field","on_record","seen","noted_at","noted_by","agency"}],
 "next_page_token","audit"}."#;
 
-/// Flags of `subject settle`.
+/// Flags of `record subject settle`.
 #[derive(Debug, clap::Args)]
 pub struct Settle {
     /// The note's id.

@@ -1,4 +1,4 @@
-//! `subject show`, `subject list`, `subject history`.
+//! `record subject show`, `record subject list`, `record subject history`.
 
 use cli_base::error::CliError;
 use client::v1;
@@ -11,7 +11,7 @@ use crate::view::people::Page;
 use crate::view::record::Versions;
 use crate::view::subject::SubjectRecord;
 
-/// Flags of `subject show`.
+/// Flags of `record subject show`.
 #[derive(Debug, clap::Args)]
 pub struct Show {
     /// The record's id.
@@ -21,7 +21,7 @@ pub struct Show {
     pub version: u64,
 }
 
-/// Flags of `subject list`.
+/// Flags of `record subject list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub struct List {
@@ -36,8 +36,8 @@ pub struct List {
 }
 
 const LIST_HELP: &str = r#"Examples:
-  portcullis subject list --number P1234567
-  portcullis subject list --all --output json   (one record a line)
+  portcullis record subject list --number P1234567
+  portcullis record subject list --all --output json   (one record a line)
 Spaces and punctuation in numbers are ignored; lookalike characters do not match. By name: `portcullis find`."#;
 
 /// Prints one subject record.

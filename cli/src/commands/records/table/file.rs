@@ -1,4 +1,4 @@
-//! Reads reference tables from CSV with a header, or from the JSON of `table show`. All faulty rows are reported at
+//! Reads reference tables from CSV with a header, or from the JSON of `record table show`. All faulty rows are reported at
 //! once.
 
 use std::path::Path;
@@ -51,7 +51,7 @@ fn of_json(text: &str, table: TableName) -> Result<(Option<u64>, Vec<Row>), Stri
     let file: Table = serde_json::from_str(text).map_err(|error| error.to_string())?;
     if file.part {
         return Err(
-            "contains only a part of a table; export all of it with `table show` without a code and without --find"
+            "contains only a part of a table; export all of it with `record table show` without a code and without --find"
                 .into(),
         );
     }

@@ -39,7 +39,7 @@ fn help() -> String {
     )
 }
 
-/// Flags of `table show`.
+/// Flags of `record table show`.
 #[derive(Debug, clap::Args)]
 pub struct Show {
     /// The table.
@@ -56,12 +56,12 @@ pub struct Show {
 }
 
 const SHOW_HELP: &str = r#"Examples:
-  portcullis table show classes-of-admission B1
-  portcullis table show ports --find "san"
+  portcullis record table show classes-of-admission B1
+  portcullis record table show ports --find "san"
 JSON: {"table","about","version","put_at","put_by","entries":[{"code","text","valid_from","valid_until","fields":{}}]}, and
 "part":true where not all codes were asked for."#;
 
-/// Flags of `table import`.
+/// Flags of `record table import`.
 #[derive(Debug, clap::Args)]
 pub struct Import {
     /// The table.
@@ -79,11 +79,11 @@ const IMPORT_HELP: &str = r#"The file replaces the whole table, so omitted codes
 set its `valid_until` instead.
 CSV has a header with `code` and `text`; `valid_from` and `valid_until` (YYYY-MM-DD) are known, any other column is a
 field by its name.
-JSON is what `table show TABLE --output json` prints.
+JSON is what `record table show TABLE --output json` prints.
 If any rows are invalid, they are listed and nothing is changed.
 Example:
-  portcullis table show ports --output json > ports.json
-  portcullis table import ports ports.json
+  portcullis record table show ports --output json > ports.json
+  portcullis record table import ports ports.json
 JSON: {"id","version","change","request_id"}."#;
 
 /// Runs the subcommand.

@@ -1,4 +1,4 @@
-//! `subscription create`: sends the rows of a table, with the matches that a batch has already returned.
+//! `lookout subscription create`: sends the rows of a table, with the matches that a batch has already returned.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader, Read};
@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use crate::commands::screening::batch::open;
 use crate::context::Globals;
 
-/// Flags of `subscription create`.
+/// Flags of `lookout subscription create`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
     /// The travellers, as for `batch`: up to 50,000 rows.
@@ -74,7 +74,9 @@ pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), C
     warnings.iter().for_each(|warning| note(format!("warning: {warning}")));
     let id = created.id;
     globals.output.show(&json!({ "id": id, "rows": count, "until": until, "warnings": warnings }), |_| {
-        format!("Subscribed until {until}. Rows: {count}.\nRead new hits with `portcullis subscription hits {id}`.")
+        format!(
+            "Subscribed until {until}. Rows: {count}.\nRead new hits with `portcullis lookout subscription hits {id}`."
+        )
     })
 }
 

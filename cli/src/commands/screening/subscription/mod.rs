@@ -44,12 +44,12 @@ pub enum Command {
 }
 
 const HELP: &str = "\
-The commands need the function batch-vetting. `notice list` announces new hits. With --output json, `hits` prints one \
+The commands need the function batch-vetting. `lookout notice list` announces new hits. With --output json, `hits` prints one \
 object per line.
 
 Examples:
   portcullis batch --in crew.xlsx --out answers.ndjson
-  portcullis subscription create --in crew.xlsx --answers answers.ndjson --until 2027-06-30";
+  portcullis lookout subscription create --in crew.xlsx --answers answers.ndjson --until 2027-06-30";
 
 /// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {

@@ -1,4 +1,4 @@
-//! `generate passports`: the chip files of fictional passports, and the authority that signed them.
+//! `tool generate passports`: the chip files of fictional passports, and the authority that signed them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -27,7 +27,7 @@ const HOLDER_JPEG_2000: &[u8] = include_bytes!("holder.jp2");
 const IMPOSTOR: &[u8] = include_bytes!("impostor.jpg");
 
 const HELP: &str = r#"Example:
-  portcullis generate passports --out specimens
+  portcullis tool generate passports --out specimens
   portcullis document verify --trust specimens/trust --sod specimens/forged/sod.bin \
     --dg specimens/forged/dg1.bin --dg specimens/forged/dg2.bin
 trust/           a root certificate (CSCA), its revocation list and a seal signer

@@ -4,9 +4,8 @@ use model::screening::cleared::MATCHES_MAX;
 use proto::v1;
 use serde_json::{Map, Value, json};
 
-use crate::lookouts::settle;
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::Client;
+use crate::macros::calls;
 
 calls! { cleared_matches:
     reads {

@@ -4,8 +4,8 @@ pub use proto::faces::{LIVE_BYTES_MAX, RECORDS_MAX};
 use proto::{rpc, v1};
 
 use crate::federation::VERIFICATION_WAIT_MS;
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::lookouts::ensure_request_id;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 /// The request for one traveller of an inspection. `dg2` is empty if no chip was read. It names the first
@@ -25,7 +25,7 @@ pub fn photographs_of(encounter: &str, answer: &v1::TravellerAnswer, dg2: Vec<u8
 impl Client {
     /// Has a partner compare two faces, and waits for the result. An empty request id is filled in.
     pub async fn compare_faces(&self, mut request: v1::CompareFacesRequest) -> Result<v1::FaceComparison, ClientError> {
-        let plan = self.write(settle(self, &mut request.request_id)?).after_waiting(VERIFICATION_WAIT_MS);
+        let plan = self.write(ensure_request_id(self, &mut request.request_id)?).after_waiting(VERIFICATION_WAIT_MS);
         self.unary(plan, request, rpc::faces::COMPARE).await
     }
 
@@ -47,7 +47,6 @@ impl Client {
 pub(crate) const PHOTOGRAPHS_WAIT_MS: u32 = 5_000;
 
 calls! { face_relay:
-    reads {}
     writes {
         /// Stores a partner's answer.
         answer_face_task = ANSWER(AnswerFaceTaskRequest);

@@ -7,8 +7,8 @@ pub use proto::federation::{WAIT_MS_MAX, status};
 use proto::{metadata, rpc, v1};
 
 use crate::call::Plan;
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::lookouts::ensure_request_id;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 /// Covers the longest deadline that a partner can have.
@@ -48,7 +48,7 @@ impl Client {
         &self,
         mut request: v1::RecordVerificationRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
-        let plan = self.write(settle(self, &mut request.request_id)?).after_waiting(VERIFICATION_WAIT_MS);
+        let plan = self.write(ensure_request_id(self, &mut request.request_id)?).after_waiting(VERIFICATION_WAIT_MS);
         self.unary(plan, request, rpc::federation::RECORD_VERIFICATION).await
     }
 
@@ -62,7 +62,6 @@ impl Client {
 }
 
 calls! { federation:
-    reads {}
     writes {
         /// Sends a query to partners.
         ask_partners = ASK(AskPartnersRequest);
@@ -74,7 +73,6 @@ calls! { federation:
 }
 
 calls! { federation_relay:
-    reads {}
     writes {
         /// Stores a partner's answer.
         answer_partner_task = ANSWER(AnswerPartnerTaskRequest);

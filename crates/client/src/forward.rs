@@ -16,8 +16,7 @@ use tonic::transport::Channel;
 use crate::call::{Plan, Quality};
 use crate::faces::PHOTOGRAPHS_WAIT_MS;
 use crate::federation::{VERIFICATION_WAIT_MS, WAIT_MS_MAX};
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::macros::calls;
 use crate::session::Keeper;
 use crate::{Client, ClientError, Config, ConfigError, InMemory, Shared};
 
@@ -147,5 +146,4 @@ calls! { catalog:
         /// The watchlists that the caller may see.
         catalog = LIST(CatalogRequest) -> CatalogResponse;
     }
-    writes {}
 }

@@ -1,10 +1,6 @@
 //! Calls about the register, personnel files and training.
 
-use proto::v1;
-
-use crate::lookouts::settle;
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 /// The components and partner agencies of DHS/CBP/PIA-021 (section 3.3 and appendix 4), as JSON.
 pub const STANDARD_AGENCIES: &str = include_str!("agencies.json");
@@ -56,5 +52,4 @@ calls! { copies:
         /// Authorises and audits a printout.
         authorise_printout = PRINT(CopyRequest) -> CopyResponse;
     }
-    writes {}
 }

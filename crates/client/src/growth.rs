@@ -3,30 +3,42 @@
 use proto::{rpc, v1};
 
 use crate::call::Plan;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
+calls! { placement:
+    changes {
+        /// What [`Self::apply_placement`] would do.
+        plan_placement = PLAN(PlacementRequest) -> PlacementResponse;
+        /// Applies a placement. The cluster carries out the steps in the background.
+        apply_placement = APPLY(PlacementRequest) -> PlacementResponse;
+        /// Starts a rebalance; [`Self::placement_status`] reports its progress.
+        rebalance = REBALANCE(RebalanceRequest) -> PlacementResponse;
+        /// Adds an audit group for a region.
+        add_audit_group = ADD_AUDIT_GROUP(AddAuditGroupRequest) -> AddAuditGroupResponse;
+    }
+}
+
+calls! { slots:
+    changes {
+        /// Adds a records group without slots.
+        add_group = ADD_GROUP(AddGroupRequest) -> SlotsResponse;
+        /// Starts moving slots to a group. The cluster completes the move in the background.
+        move_slots = MOVE(MoveSlotsRequest) -> SlotsResponse;
+        /// Starts moving half of a group's slots to a new group.
+        split_group = SPLIT(SplitGroupRequest) -> SlotsResponse;
+        /// Removes a records group that has no slots.
+        remove_group = REMOVE_GROUP(RemoveGroupRequest) -> SlotsResponse;
+    }
+}
+
 impl Client {
-    /// What [`Self::apply_placement`] would do.
-    pub async fn plan_placement(&self, message: v1::PlacementRequest) -> Result<v1::PlacementResponse, ClientError> {
-        self.unary(self.change(), message, rpc::placement::PLAN).await
-    }
-
-    /// Applies a placement. The cluster carries out the steps in the background.
-    pub async fn apply_placement(&self, message: v1::PlacementRequest) -> Result<v1::PlacementResponse, ClientError> {
-        self.unary(self.change(), message, rpc::placement::APPLY).await
-    }
-
     /// The state of the nodes, and the remaining steps of the last applied placement.
     pub async fn placement_status(&self) -> Result<v1::PlacementResponse, ClientError> {
         let plan = self.look();
         // It waits for every node that does not answer.
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::PlacementStatusRequest {}, rpc::placement::STATUS)
             .await
-    }
-
-    /// Starts a rebalance; [`Self::placement_status`] reports its progress.
-    pub async fn rebalance(&self, message: v1::RebalanceRequest) -> Result<v1::PlacementResponse, ClientError> {
-        self.unary(self.change(), message, rpc::placement::REBALANCE).await
     }
 
     /// What each node stores.
@@ -51,14 +63,6 @@ impl Client {
         self.unary(self.change(), v1::ResumeRepairRequest {}, rpc::repair::RESUME).await
     }
 
-    /// Adds an audit group for a region.
-    pub async fn add_audit_group(
-        &self,
-        message: v1::AddAuditGroupRequest,
-    ) -> Result<v1::AddAuditGroupResponse, ClientError> {
-        self.unary(self.change(), message, rpc::placement::ADD_AUDIT_GROUP).await
-    }
-
     /// The cluster's feature level, and which levels its nodes know.
     pub async fn upgrade_status(&self) -> Result<v1::UpgradeResponse, ClientError> {
         let plan = self.look();
@@ -73,26 +77,6 @@ impl Client {
     /// The assignment of slots to groups, and the progress of the last move.
     pub async fn slots_status(&self) -> Result<v1::SlotsResponse, ClientError> {
         self.unary(self.look(), v1::SlotsStatusRequest {}, rpc::slots::STATUS).await
-    }
-
-    /// Adds a records group without slots.
-    pub async fn add_group(&self, message: v1::AddGroupRequest) -> Result<v1::SlotsResponse, ClientError> {
-        self.unary(self.change(), message, rpc::slots::ADD_GROUP).await
-    }
-
-    /// Starts moving slots to a group. The cluster completes the move in the background.
-    pub async fn move_slots(&self, message: v1::MoveSlotsRequest) -> Result<v1::SlotsResponse, ClientError> {
-        self.unary(self.change(), message, rpc::slots::MOVE).await
-    }
-
-    /// Starts moving half of a group's slots to a new group.
-    pub async fn split_group(&self, message: v1::SplitGroupRequest) -> Result<v1::SlotsResponse, ClientError> {
-        self.unary(self.change(), message, rpc::slots::SPLIT).await
-    }
-
-    /// Removes a records group that has no slots.
-    pub async fn remove_group(&self, message: v1::RemoveGroupRequest) -> Result<v1::SlotsResponse, ClientError> {
-        self.unary(self.change(), message, rpc::slots::REMOVE_GROUP).await
     }
 
     /// Cancels the rest of the current move.

@@ -1,10 +1,6 @@
 //! Calls about the images of records.
 
-use proto::v1;
-
-use crate::lookouts::settle;
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 calls! { images:
     reads {

@@ -1,9 +1,6 @@
 //! Subject queries across all kinds of records.
 
-use proto::v1;
-
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 calls! { inquiries:
     reads {
@@ -12,7 +9,6 @@ calls! { inquiries:
         /// One page of the recent travellers whom a lookout would have matched at a lane.
         look_back = LOOK_BACK(LookBackRequest) -> FindResponse;
     }
-    writes {}
 }
 
 calls! { narratives:
@@ -20,5 +16,4 @@ calls! { narratives:
         /// One page of the subject records and cases whose text contains a phrase.
         find_phrase = FIND(FindPhraseRequest) -> FindResponse;
     }
-    writes {}
 }

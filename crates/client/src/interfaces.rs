@@ -5,8 +5,7 @@ use std::time::Duration;
 use proto::v1;
 
 use crate::call::Plan;
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 /// A batch can wait for the search index and for its turn.
@@ -45,7 +44,6 @@ calls! { exchange:
         /// Ends a replay.
         settle_replay = SETTLE_REPLAY(SettleReplayRequest) -> ExchangeResponse;
     }
-    writes {}
 }
 
 impl Client {

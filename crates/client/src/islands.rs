@@ -2,8 +2,7 @@
 
 use proto::{rpc, v1};
 
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 calls! { islands:

@@ -40,6 +40,7 @@ mod learned;
 mod links;
 mod lookout_checks;
 mod lookouts;
+mod macros;
 mod manifests;
 mod matching;
 mod members;

@@ -1,9 +1,6 @@
 //! Checks of a lookout before it is saved or approved, and what it has led to.
 
-use proto::v1;
-
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 calls! { lookout_checks:
     reads {
@@ -14,5 +11,4 @@ calls! { lookout_checks:
         /// One page of a lookout's hits, with the cases that followed.
         lookout_encounters = ENCOUNTERS(LookoutEncountersRequest) -> LookoutEncountersResponse;
     }
-    writes {}
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 use proto::{rpc, v1};
 
 use crate::call::Plan;
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::lookouts::ensure_request_id;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 /// A larger submission is a whole list, and gets a long attempt.
@@ -20,7 +20,6 @@ calls! { manifests:
         /// Confirms their delivery.
         acknowledge_boarding = ACKNOWLEDGE(AcknowledgeBoardingRequest) -> AcknowledgeBoardingResponse;
     }
-    writes {}
 }
 
 calls! { flights:
@@ -62,7 +61,7 @@ impl Client {
         &self,
         mut message: v1::SubmitManifestRequest,
     ) -> Result<v1::SubmitManifestResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
+        let id = ensure_request_id(self, &mut message.request_id)?;
         let mut plan = self.write(id);
         if prost::Message::encoded_len(&message) > INTERACTIVE_BYTES_MAX {
             (plan.attempt, plan.deadline) = (plan.attempt.max(LONG), plan.deadline.max(LONG * 2));

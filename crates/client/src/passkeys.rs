@@ -1,10 +1,6 @@
 //! Calls about passkeys that need no portal.
 
-use proto::v1;
-
-use crate::lookouts::settle;
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 calls! { passkeys:
     reads {
@@ -18,7 +14,6 @@ calls! { passkeys:
 }
 
 calls! { passkey_requirement:
-    reads {}
     writes {
         /// Proposes to require passkeys of approvers, or to stop. The response's `id` names the proposal.
         propose_passkey_requirement = PROPOSE(ProposePasskeyRequirementRequest);

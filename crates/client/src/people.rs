@@ -2,32 +2,9 @@
 
 use proto::v1;
 
-use crate::lookouts::settle;
+use crate::lookouts::ensure_request_id;
+use crate::macros::calls;
 use crate::{Client, ClientError};
-
-/// Calls of one service: reads, and writes whose empty request id is filled in.
-macro_rules! calls {
-    ($service:ident:
-        reads { $($(#[$read_meta:meta])* $read:ident = $read_call:ident($asks:ident) -> $answer:ident;)* }
-        writes { $($(#[$write_meta:meta])* $write:ident = $write_call:ident($wants:ident);)* }
-    ) => {
-        impl Client {
-            $($(#[$read_meta])*
-            pub async fn $read(&self, message: v1::$asks) -> Result<v1::$answer, ClientError> {
-                self.unary(self.read(), message, proto::rpc::$service::$read_call).await
-            })*
-
-            $($(#[$write_meta])*
-            pub async fn $write(&self, mut message: v1::$wants) -> Result<v1::ChangeResponse, ClientError> {
-                let id = settle(self, &mut message.request_id)?;
-                let plan = self.signed(id, &message);
-                self.unary(plan, message, proto::rpc::$service::$write_call).await
-            })*
-        }
-    };
-}
-
-pub(crate) use calls;
 
 calls! { users:
     reads {
@@ -51,7 +28,6 @@ calls! { readiness:
         /// Whether an account can do its job.
         check_readiness = CHECK(CheckReadinessRequest) -> ReadinessResponse;
     }
-    writes {}
 }
 
 calls! { resets:
@@ -61,7 +37,6 @@ calls! { resets:
         /// Who last issued an enrolment secret for an account.
         last_reset = GET_LAST(GetLastResetRequest) -> LastResetResponse;
     }
-    writes {}
 }
 
 calls! { agencies:
@@ -163,7 +138,7 @@ calls! { disclosures:
 impl Client {
     /// Discloses the record of an approved case, once. Repeating the same request returns the response again.
     pub async fn disclose(&self, mut message: v1::UseDisclosureRequest) -> Result<v1::DisclosedRecord, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
+        let id = ensure_request_id(self, &mut message.request_id)?;
         self.unary(self.write(id), message, proto::rpc::disclosures::DISCLOSE).await
     }
 }

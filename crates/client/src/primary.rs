@@ -3,8 +3,8 @@
 use proto::{rpc, v1};
 
 use crate::call::Quality;
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::lookouts::ensure_request_id;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 calls! { primary:
@@ -25,6 +25,15 @@ calls! { primary:
         add_biometric = ADD_BIOMETRIC(AddBiometricRequest);
         /// Removes one.
         remove_biometric = REMOVE_BIOMETRIC(RemoveBiometricRequest);
+    }
+}
+
+calls! { primary:
+    reads {
+        /// One page of crossings, newest first.
+        crossings = CROSSINGS(CrossingsRequest) -> CrossingsResponse;
+        /// One page of the history of primary queries, newest first.
+        queries = QUERIES(QueriesRequest) -> QueriesResponse;
     }
 }
 
@@ -52,28 +61,18 @@ impl Client {
 
     /// Records the officer's decision; an empty request id is filled in.
     pub async fn dispose(&self, mut message: v1::DisposeRequest) -> Result<v1::DisposeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
+        let id = ensure_request_id(self, &mut message.request_id)?;
         self.unary(self.write(id), message, rpc::primary::DISPOSE).await
     }
 
     /// As [`Self::dispose`], but the node refuses a decision that lacks a class or a reason. A node that is too old for
     /// that records it.
     pub async fn decide(&self, mut message: v1::DisposeRequest) -> Result<v1::DisposeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
+        let id = ensure_request_id(self, &mut message.request_id)?;
         match self.unary(self.write(id), message.clone(), rpc::primary::DECIDE).await {
             Err(error) if error.is_unknown_call() => self.dispose(message).await,
             answer => answer,
         }
-    }
-
-    /// One page of crossings, newest first.
-    pub async fn crossings(&self, message: v1::CrossingsRequest) -> Result<v1::CrossingsResponse, ClientError> {
-        self.unary(self.read(), message, rpc::primary::CROSSINGS).await
-    }
-
-    /// One page of the history of primary queries, newest first.
-    pub async fn queries(&self, message: v1::QueriesRequest) -> Result<v1::QueriesResponse, ClientError> {
-        self.unary(self.read(), message, rpc::primary::QUERIES).await
     }
 }
 

@@ -1,10 +1,6 @@
 //! Calls about proposals: bundles of changes that one person proposes and others approve.
 
-use proto::v1;
-
-use crate::lookouts::settle;
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 calls! { proposals:
     reads {

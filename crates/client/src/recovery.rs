@@ -1,23 +1,12 @@
 //! Calls that recover a records group.
 
-use proto::{rpc, v1};
+use crate::macros::calls;
 
-use crate::{Client, ClientError};
-
-impl Client {
-    /// Plans the recovery of a group that has lost its majority. Repeat it until the answer has a plan.
-    pub async fn plan_recovery(
-        &self,
-        message: v1::PlanRecoveryRequest,
-    ) -> Result<v1::PlanRecoveryResponse, ClientError> {
-        self.unary(self.change(), message, rpc::recovery::PLAN).await
-    }
-
-    /// Orders the recovery by a signed plan. Repeat it until the answer says that it is done.
-    pub async fn apply_recovery(
-        &self,
-        message: v1::ApplyRecoveryRequest,
-    ) -> Result<v1::ApplyRecoveryResponse, ClientError> {
-        self.unary(self.change(), message, rpc::recovery::APPLY).await
+calls! { recovery:
+    changes {
+        /// Plans the recovery of a group that has lost its majority. Repeat it until the answer has a plan.
+        plan_recovery = PLAN(PlanRecoveryRequest) -> PlanRecoveryResponse;
+        /// Orders the recovery by a signed plan. Repeat it until the answer says that it is done.
+        apply_recovery = APPLY(ApplyRecoveryRequest) -> ApplyRecoveryResponse;
     }
 }

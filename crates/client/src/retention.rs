@@ -1,10 +1,6 @@
 //! Calls about retention.
 
-use proto::v1;
-
-use crate::lookouts::settle;
-use crate::people::calls;
-use crate::{Client, ClientError};
+use crate::macros::calls;
 
 calls! { retention:
     reads {

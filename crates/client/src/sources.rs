@@ -6,8 +6,21 @@ use model::base::limits::DEADLINE_MAX_MS;
 use proto::{rpc, v1};
 
 use crate::call::Plan;
-use crate::lookouts::settle;
+use crate::macros::calls;
 use crate::{Client, ClientError};
+
+calls! { sources:
+    unsigned_writes {
+        /// Sets a source's URLs and maximum age.
+        configure_source = CONFIGURE(ConfigureSourceRequest);
+        /// Records the result of a download.
+        record_refresh = RECORD_REFRESH(RecordRefreshRequest);
+        /// Sets a source's change limit.
+        set_source_limit = SET_LIMIT(SetSourceLimitRequest);
+        /// Approves or discards a held change.
+        review_import = REVIEW(ReviewImportRequest);
+    }
+}
 
 impl Client {
     /// For a call that can be repeated and goes through a whole source.
@@ -32,39 +45,6 @@ impl Client {
     /// The sources that need attention.
     pub async fn source_alerts(&self) -> Result<v1::SourceAlertsResponse, ClientError> {
         self.unary(self.read(), v1::SourceAlertsRequest {}, rpc::sources::ALERTS).await
-    }
-
-    /// Sets a source's URLs and maximum age.
-    pub async fn configure_source(
-        &self,
-        mut message: v1::ConfigureSourceRequest,
-    ) -> Result<v1::ChangeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::sources::CONFIGURE).await
-    }
-
-    /// Records the result of a download.
-    pub async fn record_refresh(
-        &self,
-        mut message: v1::RecordRefreshRequest,
-    ) -> Result<v1::ChangeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::sources::RECORD_REFRESH).await
-    }
-
-    /// Sets a source's change limit.
-    pub async fn set_source_limit(
-        &self,
-        mut message: v1::SetSourceLimitRequest,
-    ) -> Result<v1::ChangeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::sources::SET_LIMIT).await
-    }
-
-    /// Approves or discards a held change.
-    pub async fn review_import(&self, mut message: v1::ReviewImportRequest) -> Result<v1::ChangeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::sources::REVIEW).await
     }
 
     /// What undoing the last import would change.

@@ -5,8 +5,8 @@ use prost::Message;
 use proto::v1;
 use serde_json::Value;
 
-use crate::lookouts::settle;
-use crate::people::calls;
+use crate::lookouts::ensure_request_id;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 calls! { subscriptions:
@@ -40,7 +40,7 @@ impl Client {
     ) -> Result<v1::ChangeResponse, ClientError> {
         request.rows = u32::try_from(rows.len()).unwrap_or(u32::MAX);
         let shortened = Vec::from_iter(rows.iter_mut().filter_map(fit_into_a_part));
-        let (first, parts) = (settle(self, &mut request.request_id)?, parts_of(rows));
+        let (first, parts) = (ensure_request_id(self, &mut request.request_id)?, parts_of(rows));
         if parts.len() > PARTS_MAX {
             return Err(ClientError::invalid("rows", "need more queries than one subscription takes; split the file"));
         }

@@ -6,7 +6,7 @@ use model::base::limits::DEADLINE_MAX_MS;
 use proto::{rpc, v1};
 
 use crate::call::Plan;
-use crate::lookouts::settle;
+use crate::macros::calls;
 use crate::{Client, ClientError};
 
 /// Requests up to this size hold few signatures, and get the usual time.
@@ -30,6 +30,17 @@ fn bytes_of(files: &[v1::TrustFile]) -> usize {
     files.iter().map(|file| file.content.len()).sum()
 }
 
+calls! { trust:
+    reads {
+        /// A page of the stored items.
+        list_trust = LIST(ListTrustRequest) -> ListTrustResponse;
+    }
+    unsigned_writes {
+        /// Distrusts a certificate or discards an item. An empty request id is filled in.
+        remove_trust = REMOVE(RemoveTrustRequest);
+    }
+}
+
 impl Client {
     /// What an import of these files would do.
     pub async fn preview_trust(&self, files: Vec<v1::TrustFile>) -> Result<v1::TrustImportResponse, ClientError> {
@@ -45,19 +56,8 @@ impl Client {
         self.unary(plan, v1::ImportTrustRequest { request_id: id.to_string(), files }, rpc::trust::IMPORT).await
     }
 
-    /// A page of the stored items.
-    pub async fn list_trust(&self, message: v1::ListTrustRequest) -> Result<v1::ListTrustResponse, ClientError> {
-        self.unary(self.read(), message, rpc::trust::LIST).await
-    }
-
     /// The store's size, and each state's roots and revocation list.
     pub async fn trust_status(&self) -> Result<v1::TrustStatusResponse, ClientError> {
         self.unary(self.read(), v1::TrustStatusRequest {}, rpc::trust::STATUS).await
-    }
-
-    /// Distrusts a certificate or discards an item. An empty request id is filled in.
-    pub async fn remove_trust(&self, mut message: v1::RemoveTrustRequest) -> Result<v1::ChangeResponse, ClientError> {
-        let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::trust::REMOVE).await
     }
 }

@@ -38,7 +38,8 @@ impl Globals {
     pub(crate) async fn require(
         &self,
         client: &Client,
-        (own, helper): (Function, Function),
+        own: Function,
+        helper: Function,
         remedy: &str,
     ) -> Result<(), CliError> {
         if own == helper || self.is_duty(client, helper) {
@@ -67,7 +68,7 @@ impl Globals {
     /// A client for `own`, for a command that cannot do without `helper`.
     pub(crate) async fn client_with(&self, own: Function, helper: Function) -> Result<Client, CliError> {
         let client = self.client_for(own)?;
-        self.require(&client, (own, helper), ASK).await?;
+        self.require(&client, own, helper, ASK).await?;
         Ok(client)
     }
 

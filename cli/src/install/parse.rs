@@ -22,7 +22,7 @@ pub(super) fn config(dir: &Path, text: &str) -> Result<Config, String> {
     for (line, key, value) in entries(text, table.get_ref()) {
         match (Kind::named(key), value) {
             (Some(kind), DeValue::Table(table)) => {
-                config.sections.push(section(&keys::of(kind, &root), (kind, line), &entries(text, table))?);
+                config.sections.push(section(&keys::of(kind, &root), kind, line, &entries(text, table))?);
             }
             (Some(_), _) => return Err(format!("{line}: {key}: must be one section, written [{key}]")),
             (None, DeValue::String(path)) if key == CONTEXT => config.context = Some(PathBuf::from(path.to_string())),
@@ -98,11 +98,7 @@ fn entries<'a, 'i>(text: &str, table: &'a DeTable<'i>) -> Vec<Entry<'a, 'i>> {
     entries
 }
 
-fn section(
-    known: &[(String, Type)],
-    (kind, line): (Kind, usize),
-    entries: &[Entry<'_, '_>],
-) -> Result<Section, String> {
+fn section(known: &[(String, Type)], kind: Kind, line: usize, entries: &[Entry<'_, '_>]) -> Result<Section, String> {
     let mut section = Section { kind, line, settings: Vec::new() };
     for &(line, key, given) in entries {
         let fault = |cause: String| format!("{line}: {}.{key}: {cause}", kind.name());

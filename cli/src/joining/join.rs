@@ -84,8 +84,8 @@ impl Draft {
         let key = KeyPair::from_pem(&text_of(&key_file)?);
         let key = key.map_err(|error| CliError::Failed(format!("{}: {error}", key_file.display())))?;
         let request = Request::Join { secret: token.secret, request: request_for(&key)?, free_ports };
-        let outcome = match wire::ask((token.authority.as_str(), &[token.ca_sha256][..]), None, &request).await {
-            Ok(Answer::Joined(joined)) => install(&folder, token, (&*joined, &key), choices).map(|config| {
+        let outcome = match wire::ask(&token.authority, &[token.ca_sha256], None, &request).await {
+            Ok(Answer::Joined(joined)) => install(&folder, token, &joined, &key, choices).map(|config| {
                 let Joined { node, address, port, members, .. } = *joined;
                 let node = NewNode { node, address, port: Some(port).filter(|port| !port.is_empty()) };
                 Self { node, config, members, _lock: lock }
@@ -117,7 +117,8 @@ impl Draft {
 fn install(
     folder: &Folder,
     token: &Token,
-    (joined, key): (&Joined, &KeyPair),
+    joined: &Joined,
+    key: &KeyPair,
     choices: &Choices,
 ) -> Result<Config, CliError> {
     let dir = folder.create(Kind::Node)?;

@@ -36,7 +36,7 @@ fn is_due(not_before: UnixMillis, not_after: UnixMillis, now: UnixMillis) -> boo
 /// Fails unless the authority of the CA with this digest answers.
 pub(crate) async fn probe(address: &str, ca_sha256: &[u8]) -> Result<(), CliError> {
     let pins = Vec::from_iter(<[u8; 32]>::try_from(ca_sha256).ok());
-    wire::ask((address, pins.as_slice()), None, &Request::List { number: 0 }).await.map(drop)
+    wire::ask(address, pins.as_slice(), None, &Request::List { number: 0 }).await.map(drop)
 }
 
 impl Credentials {
@@ -46,7 +46,7 @@ impl Credentials {
 
     async fn ask(&self, identity: Option<(&Path, &Path)>, request: &Request) -> Result<Answer, CliError> {
         let pins = Vec::from_iter(certificates_in(&self.ca)?.iter().map(|ca| ca.sha256));
-        wire::ask((self.authority.as_str(), pins.as_slice()), identity, request).await
+        wire::ask(self.authority.as_str(), pins.as_slice(), identity, request).await
     }
 
     /// Replaces the certificate with one rename. The key changes only if it is in the same file, since two files cannot be

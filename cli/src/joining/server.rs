@@ -215,7 +215,7 @@ impl Server {
             Request::Join { secret, request, free_ports } => {
                 self.limit(|limits, now| limits.joins.take(&from, now, 0))?;
                 self.limit(|limits, now| limits.all_joins.take(&(), now, 0))?;
-                let joined = self.join(&secret, &proved_key(&request)?, (from, free_ports)).await;
+                let joined = self.join(&secret, &proved_key(&request)?, from, free_ports).await;
                 match &joined {
                     Ok(joined) => note(format!("issued the certificate of node {} at {}", joined.node, joined.address)),
                     Err(error) => note(format!("no certificate for a joiner at {from}: {error}")),
@@ -245,7 +245,8 @@ impl Server {
         &self,
         secret: &[u8; 32],
         key: &PublicKey,
-        (from, free_ports): (IpAddr, Vec<u16>),
+        from: IpAddr,
+        free_ports: Vec<u16>,
     ) -> Result<Joined, CliError> {
         let _turn = self.joining.lock().await;
         // The caller is not authenticated yet, so errors must reveal nothing about this machine's files.
@@ -267,7 +268,7 @@ impl Server {
             self.client.redeem_join_token(request).await.map_err(of_the_cluster)?;
         let (host, _) = split_address(&address).ok_or_else(wire::unexpected)?;
         let certificate =
-            authority.certify_joiner((NodeId(node), host), key, self.client.cluster_time(), &self.entropy)?;
+            authority.certify_joiner(NodeId(node), host, key, self.client.cluster_time(), &self.entropy)?;
         let v1::JoinSite { region, zone, port } = site.unwrap_or_default();
         let (ca, revoked) = (text_of(&authority.certificate())?, text_of(&authority.list())?);
         Ok(Joined { node, address, region, zone, port, members, certificate, ca, revoked, inherited })

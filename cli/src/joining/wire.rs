@@ -93,7 +93,8 @@ pub(super) async fn receive<T: DeserializeOwned>(connection: &mut Connection, by
 /// Asks the authority of a pinned CA. Nothing is sent to anybody else. [`Answer::Refused`] and [`Answer::Failed`] become
 /// errors.
 pub(super) async fn ask(
-    (address, pins): (&str, &[[u8; 32]]),
+    address: &str,
+    pins: &[[u8; 32]],
     identity: Option<(&Path, &Path)>,
     request: &Request,
 ) -> Result<Answer, CliError> {

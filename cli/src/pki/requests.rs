@@ -107,7 +107,8 @@ impl Authority {
     /// same certificate again.
     pub(crate) fn certify_joiner(
         &mut self,
-        (node, host): (NodeId, &str),
+        node: NodeId,
+        host: &str,
         key: &PublicKey,
         now: UnixMillis,
         entropy: &dyn Entropy,
@@ -205,10 +206,10 @@ mod tests {
     fn a_node_id_gets_one_key_and_a_renewal_keeps_names_and_length() {
         let (dir, entropy) = (tempfile::tempdir().expect("directory"), SystemEntropy::open().expect("entropy"));
         let mut authority = Authority::create(dir.path(), ClusterId([7; 16]), NOW).expect("creates");
-        let (key, node) = (proved_key(), (NodeId(2), "10.0.0.2"));
-        let first = authority.certify_joiner(node, &key, NOW, &entropy).expect("issues");
-        assert_eq!(authority.certify_joiner(node, &key, NOW, &entropy).expect("repeats"), first);
-        assert!(authority.certify_joiner(node, &proved_key(), NOW, &entropy).is_err());
+        let (key, node, host) = (proved_key(), NodeId(2), "10.0.0.2");
+        let first = authority.certify_joiner(node, host, &key, NOW, &entropy).expect("issues");
+        assert_eq!(authority.certify_joiner(node, host, &key, NOW, &entropy).expect("repeats"), first);
+        assert!(authority.certify_joiner(node, host, &proved_key(), NOW, &entropy).is_err());
         assert_eq!(authority.highest_node(), 2);
         let warns = |days: u64| near_expiry(&dir.path().join("node-2.pem"), NOW.after(days * DAY_MS)).is_some();
         assert_eq!([59, 61, 91].map(warns), [false, true, true]);
@@ -235,7 +236,7 @@ mod tests {
         let ledger = dir.path().join("issued.json");
         let backup = std::fs::read(&ledger).expect("reads");
         let [kept, revoked] = [2, 3].map(|node| {
-            details(&authority.certify_joiner((NodeId(node), "a"), &proved_key(), NOW, &entropy).expect("issues"))
+            details(&authority.certify_joiner(NodeId(node), "a", &proved_key(), NOW, &entropy).expect("issues"))
         });
         authority.revoke("node/3", NOW).expect("revokes");
         std::fs::write(&ledger, backup).expect("restores");

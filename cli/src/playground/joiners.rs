@@ -29,7 +29,8 @@ const VOTERS: usize = 3;
 /// Joins every node of a new playground to the first, and waits until the cluster has admitted them. `to_start` is sent
 /// each node whose folder is complete.
 pub(super) async fn join(
-    (dir, layout): (&Dir, &Layout),
+    dir: &Dir,
+    layout: &Layout,
     first: &Config,
     client: &Client,
     to_start: mpsc::UnboundedSender<NodeLayout>,

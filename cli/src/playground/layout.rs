@@ -321,15 +321,15 @@ impl Layout {
         for person in everyone() {
             let Pair { certificate, key } = authority.pair(&Bearer::User(UserId::new(person.user)?));
             let tls = TlsContext { ca: dir.pki().join("ca.pem"), certificate, key };
-            let text = self.context(dir, (person, tls.clone()), Vec::new(), control).to_text()?;
+            let text = self.context(dir, person, tls.clone(), Vec::new(), control).to_text()?;
             write_atomically(&dir.0.join(format!("context-{}.json", person.user)), text.as_bytes())?;
             let purpose = Some(person.purpose.to_string());
             let duties = person.listed_duties();
             let signing_key = Some(dir.signing_key(person.user));
             identities.push(Identity { user: person.user.to_string(), purpose, tls, signing_key, duties });
         }
-        let first = (&PEOPLE[0], identities[0].tls.clone());
-        let context = self.context(dir, first, identities, control);
+        let tls = identities[0].tls.clone();
+        let context = self.context(dir, &PEOPLE[0], tls, identities, control);
         // A lane queries the nodes of its own port, since all others may be unreachable.
         for port in self.nodes.iter().filter_map(|node| node.site.port.as_ref()) {
             let own = self.nodes.iter().filter(|node| node.site.port.as_ref() == Some(port));
@@ -343,7 +343,8 @@ impl Layout {
     fn context(
         &self,
         dir: &Dir,
-        (person, tls): (&Person, TlsContext),
+        person: &Person,
+        tls: TlsContext,
         identities: Vec<Identity>,
         control: &Path,
     ) -> Context {

@@ -84,6 +84,12 @@ pub fn arguments(dir: &Dir, layout: &Layout, node: &NodeLayout, join: Option<&st
     arguments
 }
 
+/// What the nodes of a playground share.
+pub(super) struct Machine {
+    pub nodes: usize,
+    pub archive: Option<PathBuf>,
+}
+
 impl Running {
     /// Starts a process; `exited` is notified when it exits.
     pub fn start(
@@ -93,12 +99,12 @@ impl Running {
         (id, generation): (u64, u64),
         exited: mpsc::UnboundedSender<Exited>,
     ) -> Result<Self, CliError> {
-        Self::start_among((1, None), program, arguments, log, (id, generation), exited)
+        Self::start_among(Machine { nodes: 1, archive: None }, program, arguments, log, (id, generation), exited)
     }
 
     /// As `start`, for one of several nodes that share the machine's memory and an audit archive.
     pub(super) fn start_among(
-        (nodes, archive): (usize, Option<PathBuf>),
+        Machine { nodes, archive }: Machine,
         program: &Path,
         arguments: &[String],
         log: &Path,

@@ -81,7 +81,7 @@ impl Setup {
         probe::until_ready(&layout.nodes[0].http).await;
         draft.found(secret.trim()).await.map_err(failed("founding the cluster"))?;
         let (first, second) = (draft.client(ADMINISTRATORS[0])?, draft.client(ADMINISTRATORS[1])?);
-        let nodes = joiners::join((&dir, &layout), &config, &second, to_start).map_err(failed("joining the nodes"));
+        let nodes = joiners::join(&dir, &layout, &config, &second, to_start).map_err(failed("joining the nodes"));
         let users = accounts::create(&dir, layout.cluster_id, [&first, &second]).map_err(failed("creating the users"));
         try_join(Box::pin(nodes), Box::pin(users)).await?;
         if !rebalances {

@@ -19,7 +19,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::control::{Asked, Reply, Request};
 use super::layout::{Dir, Layout, NodeLayout, Site};
-use super::node::{Exited, Running, arguments, log_tail};
+use super::node::{Exited, Machine, Running, arguments, log_tail};
 use super::people::founding;
 use super::probe::is_ready;
 use super::ready::{Ready, ReadyNode, WithWeb};
@@ -193,7 +193,7 @@ impl Supervisor {
         arguments.extend(self.web.node_argument());
         self.generation += 1;
         let running = Running::start_among(
-            (layout.nodes.len(), Some(dir.archive())),
+            Machine { nodes: layout.nodes.len(), archive: Some(dir.archive()) },
             program,
             &arguments,
             &dir.log(node.id),

@@ -190,7 +190,7 @@ fn write_table(text: &mut String, rows: Vec<Row>) {
 mod tests {
     use super::*;
 
-    fn word(asked: &str, found: &str, how: &str, (edits, bits, swapped): (u32, i32, bool)) -> v1::WordMet {
+    fn word(asked: &str, found: &str, how: &str, edits: u32, bits: i32, swapped: bool) -> v1::WordMet {
         v1::WordMet { asked: asked.into(), found: found.into(), how: how.into(), edits, bits, swapped }
     }
 
@@ -212,9 +212,9 @@ mod tests {
                 weight: 0.58,
                 note: "another spelling of the name".into(),
                 words: vec![
-                    word("Petrow", "Petrov", "sounds-alike", (0, 412, false)),
-                    word("Iwan", "Ivan", "typing-error", (1, 300, true)),
-                    word("", "Sergeevich", "extra", (0, -180, false)),
+                    word("Petrow", "Petrov", "sounds-alike", 0, 412, false),
+                    word("Iwan", "Ivan", "typing-error", 1, 300, true),
+                    word("", "Sergeevich", "extra", 0, -180, false),
                 ],
             }],
             sentence: "Name sounding alike (Petrow~Petrov).".into(),

@@ -114,7 +114,7 @@ impl Graph {
             branches[near].push((far, edge, met.insert(far)));
         }
         let mut lines: Vec<String> = self.nodes.first().map(Node::to_text).into_iter().collect();
-        self.grow((0, 2), &branches, &mut lines);
+        self.grow(0, 2, &branches, &mut lines);
         if self.edges.is_empty() {
             lines.push("  No links.".to_string());
         }
@@ -125,13 +125,13 @@ impl Graph {
     }
 
     /// Writes a record's subtree. A record that appears elsewhere in the tree is only named.
-    fn grow(&self, (at, indent): (usize, usize), branches: &[Vec<Branch<'_>>], lines: &mut Vec<String>) {
+    fn grow(&self, at: usize, indent: usize, branches: &[Vec<Branch<'_>>], lines: &mut Vec<String>) {
         for (far, edge, goes_on) in branches.get(at).into_iter().flatten() {
             let node = &self.nodes[*far];
             let role = role(&edge.kind, edge.from == node.id);
             lines.push(format!("{:indent$}{role}: {} {}", "", node.to_text(), edge.to_text()));
             if *goes_on {
-                self.grow((*far, indent + 2), branches, lines);
+                self.grow(*far, indent + 2, branches, lines);
             }
         }
     }

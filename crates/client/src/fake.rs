@@ -381,7 +381,7 @@ pub fn client(fake: &Fake, deadline: Duration) -> crate::Client {
 
 /// The same, but it acknowledges a banner automatically.
 pub fn client_that(fake: &Fake, deadline: Duration, acknowledges: Option<&str>) -> crate::Client {
-    connect(fake, (deadline, Duration::from_millis(100)), acknowledges)
+    connect(fake, deadline, Duration::from_millis(100), acknowledges)
 }
 
 /// Randomness that differs each time.
@@ -402,10 +402,10 @@ pub fn client_with_ids(fake: &Fake, deadline: Duration) -> crate::Client {
 
 /// A client whose attempt timeout exceeds its deadline.
 pub fn patient_client(fake: &Fake, deadline: Duration) -> crate::Client {
-    connect(fake, (deadline, deadline * 2), None)
+    connect(fake, deadline, deadline * 2, None)
 }
 
-fn connect(fake: &Fake, (deadline, attempt): (Duration, Duration), acknowledges: Option<&str>) -> crate::Client {
+fn connect(fake: &Fake, deadline: Duration, attempt: Duration, acknowledges: Option<&str>) -> crate::Client {
     let endpoints = fake.nodes.lock().expect("lock").keys().cloned().collect();
     let mut config = crate::Config::new(endpoints, "officer", "CBP", "2404", "primary");
     (config.deadline, config.attempt, config.attempt_write) = (deadline, attempt, attempt);

@@ -185,7 +185,7 @@ struct Invitation {
 }
 
 impl Invitation {
-    fn new(portal: Option<&str>, (user, agency, port): (&str, &str, Option<&String>), secret: String) -> Self {
+    fn new(portal: Option<&str>, user: &str, agency: &str, port: Option<&String>, secret: String) -> Self {
         let link = portal.zip(port).map(|(url, port)| portal::invitation::link(url, user, agency, port, &secret));
         Self { user: user.into(), link, secret }
     }
@@ -312,8 +312,8 @@ async fn add(
     for (_, invitee) in &sheet.invitees {
         let secret = invites.then(|| invitees::new_secret(entropy));
         let account = invitee.account(proposer, secret.as_deref());
-        let holder = (account.user.as_str(), account.agency.as_str(), account.stations.first());
-        invitations.extend(secret.map(|secret| Invitation::new(portal, holder, secret)));
+        let port = account.stations.first();
+        invitations.extend(secret.map(|secret| Invitation::new(portal, &account.user, &account.agency, port, secret)));
         accounts.push(account);
     }
     // Saved first: an invitation that is lost must be replaced one account at a time.
@@ -383,6 +383,6 @@ async fn invite(
     let secret = invitees::new_secret(entropy);
     let bundle = v1::ProposedInvitation { user: user.clone(), invitation: invitees::digest_of(&secret) };
     let progress = propose(&client, Bundle::Invitation(bundle)).await?;
-    let invitation = Invitation::new(portal, (&user, &account.agency, account.stations.first()), secret);
+    let invitation = Invitation::new(portal, &user, &account.agency, account.stations.first(), secret);
     Ok(Invited { progress, invitations: vec![invitation], file: None })
 }

@@ -53,7 +53,7 @@ impl Versioned {
         let client = globals.client_for(function)?;
         if self.expected_version.is_none() {
             let remedy = "it reads the newest version unless you give --expected-version";
-            globals.require(&client, (function, reader), remedy).await?;
+            globals.require(&client, function, reader, remedy).await?;
         }
         Ok(client)
     }

@@ -460,9 +460,7 @@ async fn cases(globals: &Globals, paging: Paging) -> Result<(), CliError> {
 async fn scope(globals: &Globals, everybody: Option<bool>, once: Once) -> Result<(), CliError> {
     let client = globals.client_for(Function::DisclosureRead)?;
     if everybody.is_some() {
-        globals
-            .require(&client, (Function::DisclosureApprove, Function::DisclosureRead), crate::functions::ASK)
-            .await?;
+        globals.require(&client, Function::DisclosureApprove, Function::DisclosureRead, crate::functions::ASK).await?;
     }
     let before = client.disclosure_scope(v1::GetDisclosureScopeRequest {}).await?;
     let Some(everybody) = everybody else {

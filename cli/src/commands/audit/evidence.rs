@@ -73,7 +73,8 @@ impl Years {
 pub(super) async fn write(
     globals: &Globals,
     question: &Question,
-    (from, limit): (Option<u64>, Option<u64>),
+    from: Option<u64>,
+    limit: Option<u64>,
     out: &Path,
 ) -> Result<(), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
@@ -100,7 +101,7 @@ pub(super) async fn write(
         indexes.truncate(room);
         for (log, year_end, indexes) in years.each(&indexes) {
             if !indexes.is_empty() {
-                prepare(&client, (log, year_end.min(end)), trust.as_ref(), &mut writer).await?;
+                prepare(&client, log, year_end.min(end), trust.as_ref(), &mut writer).await?;
                 prove(&client, log, indexes, &mut writer).await?;
             }
         }
@@ -131,7 +132,8 @@ pub(super) async fn write(
 /// Ensures that a signed checkpoint covers the events that the year had when the search began.
 async fn prepare(
     client: &Client,
-    (log, end): (&YearLog, u64),
+    log: &YearLog,
+    end: u64,
     trust: Option<&Trust>,
     writer: &mut Writer,
 ) -> Result<(), CliError> {

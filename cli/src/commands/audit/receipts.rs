@@ -21,7 +21,7 @@ use super::YearLog;
 use super::evidence::VerifiedLog;
 use super::export::signed;
 use super::replicas::{checkpoint, size_now};
-use super::verify::{Args, Signed, not_verified, offline, published, stopped_node};
+use super::verify::{Args, LogChoice, Signed, not_verified, offline, published, stopped_node};
 use crate::context::Globals;
 
 #[derive(Serialize)]
@@ -41,7 +41,8 @@ pub(super) async fn run(
     globals: &Globals,
     args: &Args,
     file: Option<&Path>,
-    (state, trust): (Option<&Path>, Option<&Trust>),
+    state: Option<&Path>,
+    trust: Option<&Trust>,
 ) -> Result<(), CliError> {
     let mut sought = match file {
         Some(file) => ReceiptCheck::read(file)?,
@@ -55,13 +56,13 @@ pub(super) async fn run(
         }
         (Some(dir), _) => offline(dir, state, trust, Some(&mut sought)).map(|read| vec![read.log()]),
         (None, Some(dir)) => {
-            let read = stopped_node(dir, (&group, args.year), state, trust, Some(&mut sought));
+            let read = stopped_node(dir, LogChoice { group: &group, year: args.year }, state, trust, Some(&mut sought));
             read.map(|read| vec![read.log()])
         }
         (None, None) if args.year.is_some() => {
             return Err(CliError::flag("--year", "receipts are checked against all years"));
         }
-        (None, None) => online(globals, args.group, (state, trust), &mut sought).await,
+        (None, None) => online(globals, args.group, state, trust, &mut sought).await,
     };
     let logs = match looked {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
@@ -82,7 +83,8 @@ pub(super) async fn run(
 async fn online(
     globals: &Globals,
     group: Option<GroupId>,
-    (state, trust): (Option<&Path>, Option<&Trust>),
+    state: Option<&Path>,
+    trust: Option<&Trust>,
     sought: &mut ReceiptCheck,
 ) -> Result<Vec<VerifiedLog>, CliError> {
     let remembered = state.map(SavedCheckpoints::read).transpose()?;

@@ -127,7 +127,7 @@ impl Question {
 /// Prints what is found.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if let Some(out) = &args.out {
-        return super::evidence::write(globals, &args.question, (args.from, args.limit), out).await;
+        return super::evidence::write(globals, &args.question, args.from, args.limit, out).await;
     }
     let client = globals.client_for(Function::AuditRead)?;
     let mut events = Events::of(&client, &args.question, args.from).await?;

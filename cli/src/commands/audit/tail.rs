@@ -52,7 +52,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         };
         let message = v1::ReadAuditRequest { group: group.to_string(), from: None, limit, receipt: String::new() };
         let mut reading = Reading::new(client.read_audit(message).await?, &mut own, &mut keep)?;
-        reading.read_on((&client, group), &mut own, &mut keep).await?;
+        reading.read_on(&client, group, &mut own, &mut keep).await?;
         readings.insert(group, reading);
     }
     newest.sort_by(|one, other| one.recorded_at.cmp(&other.recorded_at));
@@ -71,7 +71,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         }
         if readings.values().map(|it| it.size.saturating_sub(it.next)).sum::<u64>() > own.len() as u64 {
             for (group, reading) in &mut readings {
-                reading.read_on((&client, *group), &mut own, &mut |event| show(globals, event)).await?;
+                reading.read_on(&client, *group, &mut own, &mut |event| show(globals, event)).await?;
             }
         }
     }
@@ -121,7 +121,8 @@ impl Reading {
     /// Reads up to the size; a page may be shorter than requested.
     async fn read_on(
         &mut self,
-        (client, group): (&Client, GroupId),
+        client: &Client,
+        group: GroupId,
         own: &mut Own,
         show: &mut Show<'_>,
     ) -> Result<(), CliError> {

@@ -189,7 +189,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     let state = args.since_checkpoint.clone().or(args.state.clone()).or_else(|| globals.context.as_deref().map(beside));
     if let Some(file) = &args.receipts {
-        return super::receipts::run(globals, &args, file.as_deref(), (state.as_deref(), trust.as_ref())).await;
+        return super::receipts::run(globals, &args, file.as_deref(), state.as_deref(), trust.as_ref()).await;
     }
     if let Some(dir) = args.dir.as_deref().filter(|dir| evidence::is_one(dir)) {
         return super::evidence::verify(globals, dir, trust.as_ref());
@@ -225,9 +225,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let mut replicas = Vec::new();
         let verified = match &source {
             Source::Export(dir) => offline(dir, state, trust, None),
-            Source::StoppedNode(dir) => stopped_node(dir, (&group, args.year), state, trust, None),
+            Source::StoppedNode(dir) => {
+                stopped_node(dir, LogChoice { group: &group, year: args.year }, state, trust, None)
+            }
             Source::Cluster(client) => {
-                online((client, sees_members), (&group, args.year), state, trust, &mut replicas).await
+                online(client, sees_members, LogChoice { group: &group, year: args.year }, state, trust, &mut replicas)
+                    .await
             }
         };
         let told = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
@@ -369,8 +372,9 @@ impl Signed {
 }
 
 async fn online(
-    (client, sees_members): (&Client, bool),
-    (group, year): (&str, Option<u16>),
+    client: &Client,
+    sees_members: bool,
+    LogChoice { group, year }: LogChoice<'_>,
     state: Option<&Path>,
     trust: Option<&Trust>,
     found: &mut Vec<Replica>,
@@ -397,7 +401,7 @@ async fn online(
         remembered.put(&cluster, &name, now)?;
         memory = Memory::FromNowOn;
     }
-    Ok(Verified { signed, ..verified(name, (now, summary), earlier, memory) })
+    Ok(Verified { signed, ..verified(name, now, summary, earlier, memory) })
 }
 
 /// Proves that the saved checkpoint of the previous year is a prefix of that year's end, and saves the end.
@@ -481,20 +485,27 @@ pub(super) fn offline(
     let signed = trust.map(|trust| policy::check(trust, &checkpoint)).transpose()?;
     let signed = signed.as_ref().map(Signed::of);
     let (earlier, memory) = grown_from(&chain, seen(&manifest))?;
-    let now = read_offline(&chain, (&manifest.cluster_id, &manifest.group), remembered.as_ref())?;
+    let (now, summary) = read_offline(&chain, &manifest.cluster_id, &manifest.group, remembered.as_ref())?;
     if let Some(sought) = sought {
         sought.of_log(&manifest.cluster_id, &manifest.group);
         let receipts = directory::receipts(dir, &manifest)?;
         (0..).zip(&receipts).for_each(|(place, leaf)| sought.meet(leaf, place, chain.size()));
         sought.settle(chain.span(), chain.first() > 0);
     }
-    Ok(Verified { signed, ..verified(manifest.group, now, earlier, memory) })
+    Ok(Verified { signed, ..verified(manifest.group, now, summary, earlier, memory) })
+}
+
+/// The log to verify: a group's newest, unless a year is given.
+pub(super) struct LogChoice<'a> {
+    pub group: &'a str,
+    pub year: Option<u16>,
 }
 
 /// The result of an offline read. The saved checkpoint of the previous year must agree with that year's end.
 fn read_offline(
     chain: &Chain,
-    (cluster, group): (&str, &str),
+    cluster: &str,
+    group: &str,
     remembered: Option<&SavedCheckpoints>,
 ) -> Result<(Checkpoint, Summary), CliError> {
     let summary = chain.summary();
@@ -507,7 +518,7 @@ fn read_offline(
 /// Verifies the log of a stopped node, optionally looking for receipts among its leaves.
 pub(super) fn stopped_node(
     dir: &Path,
-    log: (&str, Option<u16>),
+    log: LogChoice<'_>,
     state: Option<&Path>,
     trust: Option<&Trust>,
     sought: Option<&mut ReceiptCheck>,
@@ -518,7 +529,7 @@ pub(super) fn stopped_node(
         seen = remembered.as_ref().and_then(|remembered| remembered.get(cluster, group));
         seen.map(|seen| seen.size)
     };
-    let read = stopped::verify(dir, log, watch, |raw| {
+    let read = stopped::verify(dir, (log.group, log.year), watch, |raw| {
         if let Some(sought) = &sought {
             let leaf = receipt_of(&raw.leaf);
             met.extend(sought.seeks(&leaf).then_some((raw.index, leaf)));
@@ -542,22 +553,17 @@ pub(super) fn stopped_node(
         return Err(CliError::Verification("the directory holds no signed checkpoint".into()));
     }
     let (earlier, memory) = grown_from(&chain, seen)?;
-    let now = read_offline(&chain, (&read.cluster, &read.group), remembered.as_ref())?;
+    let (now, summary) = read_offline(&chain, &read.cluster, &read.group, remembered.as_ref())?;
     if let Some(sought) = sought {
         sought.of_log(&read.cluster, &read.group);
         let covered = signed.as_ref().map_or(chain.size(), |signed| signed.size);
         met.iter().for_each(|(index, leaf)| sought.meet(leaf, index - chain.first(), covered));
         sought.settle(chain.span(), chain.first() > 0);
     }
-    Ok(Verified { signed, ..verified(read.group, now, earlier, memory) })
+    Ok(Verified { signed, ..verified(read.group, now, summary, earlier, memory) })
 }
 
-fn verified(
-    group: String,
-    (now, summary): (Checkpoint, Summary),
-    earlier: Option<Checkpoint>,
-    memory: Memory,
-) -> Verified {
+fn verified(group: String, now: Checkpoint, summary: Summary, earlier: Option<Checkpoint>, memory: Memory) -> Verified {
     Verified {
         follows: summary.follows.map(|YearEnd { year, size, root }| Ended { year, size, root: hex(&root) }),
         ok: true,

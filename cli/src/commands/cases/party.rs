@@ -19,7 +19,8 @@ use crate::view::record::Change;
 /// Applies a request's step to every member of a case's party to whom it is open.
 pub async fn step(
     globals: &Globals,
-    (client, typed): (&Client, &Typed),
+    client: &Client,
+    typed: &Typed,
     case: &v1::CaseRecord,
     request: Value,
 ) -> Result<(), CliError> {

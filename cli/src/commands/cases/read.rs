@@ -45,7 +45,7 @@ pub async fn resolve_parent(
     parent: &mut String,
 ) -> Result<(), CliError> {
     if !parent.is_empty() && parent.parse::<RecordId>().is_err() {
-        globals.require(client, (own, Function::RecordView), "give the id in --parent").await?;
+        globals.require(client, own, Function::RecordView, "give the id in --parent").await?;
         *parent = get(client, "--parent", v1::GetCaseRequest { id: parent.clone(), version: 0 }).await?.id;
     }
     Ok(())
@@ -70,7 +70,7 @@ pub async fn case_of(
             answer => return Ok(answer?),
         }
     }
-    globals.require(client, (function_of(typed), Function::RecordView), ASK).await?;
+    globals.require(client, function_of(typed), Function::RecordView, ASK).await?;
     let case = get(client, "CASE", request).await?;
     if case.kind != typed.kind.code() {
         let command = KINDS.iter().find(|it| it.kind.code() == case.kind).map_or(case.kind.as_str(), |it| it.name);

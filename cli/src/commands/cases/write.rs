@@ -65,7 +65,7 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let request = json!({ "request_id": request_id, "id": case.id, "expected_version": version });
     let request = typed.fill(with_defaults(request, typed, &case)?)?;
     if typed.get::<bool>("party") == Some(true) {
-        return party::step(globals, (&client, typed), &case, request).await;
+        return party::step(globals, &client, typed, &case, request).await;
     }
     let (answer, allowed, step) = match typed.verb.action {
         Action::Review(step) => {

@@ -169,8 +169,8 @@ async fn list(globals: &Globals) -> Result<(), CliError> {
 async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError> {
     let (context, path) = (globals.acting_for(Function::ClusterAdministration)?, globals.context_path()?);
     let client = context.client(path)?;
-    let functions = (Function::ClusterAdministration, Function::ClusterStatus);
-    globals.require(&client, functions, "it first reads the placement").await?;
+    let (own, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(&client, own, helper, "it first reads the placement").await?;
     // Cancel the join first, or the cluster could admit the node again.
     let was_joining = match client.cancel_join(v1::CancelJoinRequest { node }).await {
         Ok(answer) => answer.cancelled > 0,
@@ -190,7 +190,7 @@ async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError>
         }
     };
     let is_removed = match started {
-        Some(placement) => follow(placement, (context, path), &[], wait).await?.state != "under-way",
+        Some(placement) => follow(placement, context, path, &[], wait).await?.state != "under-way",
         None => true,
     };
     globals.output.show(&Drained { node, state: if is_removed { "removed" } else { "draining" } }, |_| match is_removed

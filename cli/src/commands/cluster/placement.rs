@@ -127,10 +127,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let placement = match command {
         Command::Status => client.placement_status().await?.into(),
         Command::Plan(wish) => client.plan_placement(wish.into()).await?.into(),
-        Command::Apply { wish, wait } => apply(&client, (context, path), wish, wait).await?,
+        Command::Apply { wish, wait } => apply(&client, context, path, wish, wait).await?,
         Command::Replace { node, with, wait } => {
-            apply(&client, (context, path), Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait)
-                .await?
+            apply(&client, context, path, Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait).await?
         }
         Command::AddAuditGroup { group, region, dry_run, wait } => {
             let added =
@@ -153,22 +152,23 @@ pub(super) async fn check_wait(globals: &Globals, client: &Client, seconds: u64)
     if seconds == 0 {
         return Ok(());
     }
-    let functions = (Function::ClusterAdministration, Function::ClusterStatus);
-    globals.require(client, functions, "it waits for the result unless you give --wait 0").await
+    let (own, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(client, own, helper, "it waits for the result unless you give --wait 0").await
 }
 
-async fn apply(client: &Client, context: (Context, &Path), wish: Wish, wait: Wait) -> Result<Placement, CliError> {
+async fn apply(client: &Client, context: Context, path: &Path, wish: Wish, wait: Wait) -> Result<Placement, CliError> {
     let (added, removed) = (wish.add.clone(), wish.remove.clone());
     let applied = Placement::from(client.apply_placement(wish.into()).await?);
     let silent = applied.nodes.iter().filter(|it| !it.alive && removed.contains(&it.node));
     silent.for_each(|it| note(super::rebalance::unchecked_spools(it.node)));
-    follow(applied, context, &added, wait).await
+    follow(applied, context, path, &added, wait).await
 }
 
 /// Waits until a placement is reached. `added` holds `ADDRESS` or `ID=ADDRESS`.
 pub(super) async fn follow(
     applied: Placement,
-    (mut context, path): (Context, &Path),
+    mut context: Context,
+    path: &Path,
     added: &[String],
     Wait { wait }: Wait,
 ) -> Result<Placement, CliError> {

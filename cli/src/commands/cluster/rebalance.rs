@@ -62,7 +62,7 @@ pub(super) async fn run(globals: &Globals, client: &Client, context: Context, ar
     let mut placement = Placement::from(client.rebalance(request).await?);
     warnings(&placement, &drain).into_iter().for_each(note);
     if !plan {
-        placement = follow(placement, (context, globals.context_path()?), &add, wait).await?;
+        placement = follow(placement, context, globals.context_path()?, &add, wait).await?;
     }
     globals.output.show(&placement, |placement| placement.to_text_of("cluster rebalance"))
 }

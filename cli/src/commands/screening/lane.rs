@@ -86,7 +86,7 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
         }
         take_all(&mut stands, &std::mem::take(&mut entered));
         if stands != nobody {
-            match serve(globals, (&asks, &records), std::mem::replace(&mut stands, nobody.clone()), strict).await {
+            match serve(globals, &asks, &records, std::mem::replace(&mut stands, nobody.clone()), strict).await {
                 // Each further attempt would count towards a suspension.
                 Err(CliError::Client(error)) if error.counts_against_account() => {
                     return Err(ClientError { text: format!("NOT CHECKED: {}", error.text), ..error }.into());
@@ -195,7 +195,8 @@ fn lacks_a_line(zone: &str) -> bool {
 
 async fn serve(
     globals: &Globals,
-    (asks, records): (&Client, &Client),
+    asks: &Client,
+    records: &Client,
     stands: v1::InspectRequest,
     strict: bool,
 ) -> Result<(), CliError> {

@@ -174,7 +174,7 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
         let (first, second, purpose) = (first.clone(), second.clone(), purpose.clone());
         async move {
             let Row { number, question } = row?;
-            Ok((number, ask(client, number, question, (first, second, purpose)).await?))
+            Ok((number, ask(client, number, question, first, second, purpose).await?))
         }
     });
     let at_once = globals.at_once(client, Function::MatchingCompare, CONCURRENCY).await;
@@ -219,7 +219,9 @@ async fn ask(
     client: &Client,
     row: u64,
     question: Result<RowQuery, String>,
-    (first, second, purpose): (v1::Policies, v1::Policies, String),
+    first: v1::Policies,
+    second: v1::Policies,
+    purpose: String,
 ) -> Result<Result<Difference, String>, CliError> {
     let question = match question {
         Ok(asked) => asked.message,

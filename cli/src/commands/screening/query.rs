@@ -120,7 +120,7 @@ pub(crate) async fn run_with(globals: &Globals, command: Command, dob: Option<Bi
             warn_of_behind(&page.behind);
             globals.output.show(&page, Page::to_text)
         }
-        Command::Report(Report { wanted, out }) => report(globals, (wanted.into(), dob), &out).await,
+        Command::Report(Report { wanted, out }) => report(globals, wanted.into(), dob, &out).await,
     }
 }
 
@@ -143,7 +143,8 @@ fn may_be_born(traveller: &v1::Traveller, wanted: BirthDate) -> bool {
 
 async fn report(
     globals: &Globals,
-    (mut message, dob): (v1::QueriesRequest, Option<BirthDate>),
+    mut message: v1::QueriesRequest,
+    dob: Option<BirthDate>,
     out: &Path,
 ) -> Result<(), CliError> {
     let (client, failed) = (globals.client_for(Function::QueryHistory)?, |error| CliError::path(out, error));

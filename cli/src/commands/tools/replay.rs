@@ -91,7 +91,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let officer = globals.client_for(Function::SecondaryInspect)?;
         officer.secondary_queue(request).await?;
         for helper in [Function::CaseWrite, Function::OverrideRecord, Function::RecordView] {
-            globals.require(&officer, (Function::SecondaryInspect, helper), ASK).await?;
+            globals.require(&officer, Function::SecondaryInspect, helper, ASK).await?;
         }
     }
     if !no_load {
@@ -101,7 +101,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let clients = clients.collect::<Result<Vec<Client>, CliError>>()?;
     if let Some(client) = clients.first() {
         if dispose || secondary {
-            globals.require(client, (Function::PrimaryQuery, Function::CrossingRecord), ASK).await?;
+            globals.require(client, Function::PrimaryQuery, Function::CrossingRecord, ASK).await?;
         }
         caught_up(client).await?;
     }

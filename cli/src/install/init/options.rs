@@ -83,8 +83,8 @@ impl Options {
             }
         }
         for it in &self.administrators {
-            check_day("--investigation-completed", (&it.user, &it.investigation_completed), FULL_YEARS, now)?;
-            check_day("--course-passed", (&it.user, &it.course_passed), COURSE_YEARS, now)?;
+            check_day("--investigation-completed", &it.user, &it.investigation_completed, FULL_YEARS, now)?;
+            check_day("--course-passed", &it.user, &it.course_passed, COURSE_YEARS, now)?;
         }
         check_code("--agency", &self.agency)?;
         check_code("--port", self.station())?;
@@ -111,7 +111,7 @@ impl Options {
     }
 }
 
-fn check_day(flag: &str, (user, text): (&str, &str), years: u8, now: UnixMillis) -> Result<(), CliError> {
+fn check_day(flag: &str, user: &str, text: &str, years: u8, now: UnixMillis) -> Result<(), CliError> {
     let fault = match UnixMillis::of_day(text) {
         None => "is not a date; expected YYYY-MM-DD".to_string(),
         Some(day) if day > now.after(DAY_MS) => "is in the future".to_string(),
@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn a_date_must_be_real_past_and_still_valid() {
         let now = UnixMillis::of_day("2027-06-15").expect("a day");
-        let fault = |day| check_day("--course-passed", ("ann", day), 1, now).err().map(|error| error.to_string());
+        let fault = |day| check_day("--course-passed", "ann", day, 1, now).err().map(|error| error.to_string());
         assert_eq!([fault("2027-06-15"), fault("2026-06-16")], [None, None]);
         for (day, cause) in [("2027-02-30", "not a date"), ("2027-06-18", "future"), ("2026-06-15", "too long ago")] {
             assert!(fault(day).is_some_and(|fault| fault.contains(cause)), "{day}");

@@ -41,7 +41,7 @@ impl<'a> Inspection<'a> {
         let (referred, mut steps) = (self.referred, Vec::new());
         for (place, ((id, _), person)) in self.cases.iter().zip(&referred.journey.people).enumerate() {
             let case = officer.get_secondary(v1::GetCaseRequest { id: id.clone(), version: 0 }).await?;
-            steps.push(self.steps_for((person, place == 0), &case.matches));
+            steps.push(self.steps_for(person, place == 0, &case.matches));
         }
         let parent = officer.change_party(self.next_change(steps)).await?.id;
         for paper in referred.story.papers {
@@ -93,7 +93,7 @@ impl<'a> Inspection<'a> {
     }
 
     /// The story happens to the first traveller, and the others go on.
-    fn steps_for(&self, (person, is_first): (&Person, bool), matches: &[v1::CaseMatch]) -> Vec<Step> {
+    fn steps_for(&self, person: &Person, is_first: bool, matches: &[v1::CaseMatch]) -> Vec<Step> {
         let Referred { journey, story, .. } = self.referred;
         let v1::Disposition { disposition, class_of_admission, .. } = messages::passing(journey, person);
         let mut outcome = v1::SecondaryOutcome { disposition, class_of_admission, ..Default::default() };

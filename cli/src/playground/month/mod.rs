@@ -88,7 +88,7 @@ pub(crate) async fn run(globals: &Globals, Command::LoadMonth(args): Command) ->
     let layout = Layout::read(&dir)?
         .ok_or_else(|| CliError::Usage(format!("{}: is not the context of a playground", context.display())))?;
     let marker = dir.0.join(MARKER);
-    let loaded = if is_loaded(&marker)? { None } else { Some(Box::pin(load((&dir, &layout), &marker, &args)).await?) };
+    let loaded = if is_loaded(&marker)? { None } else { Some(Box::pin(load(&dir, &layout, &marker, &args)).await?) };
     globals.output.show(&Outcome { loaded }, Outcome::to_text)
 }
 
@@ -103,7 +103,7 @@ fn is_loaded(marker: &Path) -> Result<bool, CliError> {
     }
 }
 
-async fn load((dir, layout): (&Dir, &Layout), marker: &Path, args: &Args) -> Result<Loaded, CliError> {
+async fn load(dir: &Dir, layout: &Layout, marker: &Path, args: &Args) -> Result<Loaded, CliError> {
     // After each step of the clock, a leader would find itself ahead of its followers and step down.
     if layout.nodes.len() > 1 {
         return Err(CliError::Usage("the playground has several nodes; start a new one with --nodes 1".into()));

@@ -83,8 +83,8 @@ pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> 
     let dir = secrets_dir(args, &site, declaration.is_some(), &id)?;
 
     let context = globals.acting_for(Function::AgreementDraft)?;
-    let system = (system_certificate(&context, &plan.agency, &id)?, to_hex(&digest_of(&secrets.key)));
-    let bundle = plan.bundle(declaration, system, SystemClock.now())?;
+    let certificate = system_certificate(&context, &plan.agency, &id)?;
+    let bundle = plan.bundle(declaration, certificate, to_hex(&digest_of(&secrets.key)), SystemClock.now())?;
     let progress = propose(&context.client(path)?, Bundle::Partner(bundle)).await?;
 
     // The proposal exists now, so a secret that cannot be saved is shown instead.

@@ -223,7 +223,7 @@ impl Tester<'_> {
         let portal = self.args.portal.url(&self.site).ok_or("no portal is known; give --portal")?;
         let (url, authorities) = (format!("{portal}/match/default"), self.authorities()?);
         let (status, body) =
-            sample::post(&url, authorities.path(), key, ("application/json", sample::match_request())).await?;
+            sample::post(&url, authorities.path(), key, "application/json", sample::match_request()).await?;
         let answer: Value = serde_json::from_str(&body).unwrap_or_default();
         match status == 200 && answer["responses"]["sample"]["results"].is_array() {
             true => Ok(format!("{url} answered")),

@@ -64,7 +64,8 @@ pub(super) async fn post(
     url: &str,
     authorities: &Path,
     token: &str,
-    (content_type, body): (&str, Vec<u8>),
+    content_type: &str,
+    body: Vec<u8>,
 ) -> Result<(u16, String), String> {
     let reply = gateway::probe::post(url, authorities, token, content_type, body).await;
     reply.map_err(|error| format!("{url}: {}", error.to_string().replace("the partner", "the server")))
@@ -101,7 +102,7 @@ impl Sample {
 
     /// Posts it to the gateway, as the partner would.
     pub(super) async fn post(&self, url: &str, authorities: &Path, token: &str) -> Finding {
-        match post(url, authorities, token, (self.format.content_type(), self.body.clone())).await? {
+        match post(url, authorities, token, self.format.content_type(), self.body.clone()).await? {
             (200, body) if !self.expects_answer || self.is_answer(&body) => Ok(self.taken()),
             (status, body) => Err(format!("{url} answered with {}", quoted(status, &body))),
         }

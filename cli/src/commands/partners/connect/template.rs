@@ -227,7 +227,8 @@ impl Plan {
     pub(super) fn bundle(
         &self,
         declaration: Option<&Declaration>,
-        (certificate, sha256): (String, String),
+        certificate: String,
+        sha256: String,
         now: UnixMillis,
     ) -> Result<v1::ProposedPartner, CliError> {
         let (id, purpose) = (self.id()?, self.purpose());
@@ -300,7 +301,7 @@ mod tests {
     fn bundle(line: &str) -> Result<v1::ProposedPartner, CliError> {
         let plan = Line::parse_from(format!("add {line}").split(' ')).plan;
         let now = UnixMillis::of_day("2027-01-02").expect("a day");
-        plan.bundle(plan.declaration()?.as_ref(), ("certificate".into(), "00".into()), now)
+        plan.bundle(plan.declaration()?.as_ref(), "certificate".into(), "00".into(), now)
     }
 
     #[test]

@@ -167,7 +167,7 @@ impl Job<'_> {
                     None => {
                         let (reader, mut session) = (reader().await?, begin(&id).await?);
                         let progress = self.observer.pass(manner.what, reader.bytes_total());
-                        let mut pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+                        let mut pass = Pass::over(reader, &mut session, progress, manner, checks).await?;
                         if removes_nothing {
                             pass.excuse_line_end();
                         }
@@ -208,7 +208,7 @@ impl Job<'_> {
             false => {
                 let reader = reader().await?;
                 let progress = self.observer.pass(COMPARE, reader.bytes_total());
-                Some(Pass::over(reader, &mut preview, progress, (&self.manner, self.guards.checks)).await?)
+                Some(Pass::over(reader, &mut preview, progress, &self.manner, self.guards.checks).await?)
             }
         };
         pass.iter_mut().filter(|_| removes_nothing).for_each(Pass::excuse_line_end);
@@ -285,7 +285,7 @@ pub async fn unguarded<C: Content>(
     reader.findings().columns.iter().for_each(note);
     reader.preview().iter().for_each(note);
     let progress = Terminal.pass(manner.what, reader.bytes_total());
-    let mut pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+    let mut pass = Pass::over(reader, &mut session, progress, manner, checks).await?;
     if manner.partial {
         pass.excuse_line_end();
     }

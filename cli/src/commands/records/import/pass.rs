@@ -81,7 +81,8 @@ impl Pass {
         mut reader: Reader<C>,
         to: &mut D,
         mut progress: Meter<'_>,
-        (manner, checks): (&Manner, Checks),
+        manner: &Manner,
+        checks: Checks,
     ) -> Result<Self, CliError> {
         let summary = Summary { source: manner.source.clone(), ..Summary::default() };
         let mut pass =

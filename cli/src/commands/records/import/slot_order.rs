@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     /// The batches for so many rows, which the reader passes on in groups.
-    fn batches(source: Option<&str>, (rows, group): (u64, usize), remarks: usize) -> Vec<Vec<ImportEntry>> {
+    fn batches(source: Option<&str>, rows: u64, group: usize, remarks: usize) -> Vec<Vec<ImportEntry>> {
         let lookout = Some(Lookout { remarks: "x".repeat(remarks), ..Default::default() });
         let entry = |row: &u64| ImportEntry { row: *row, source_ref: format!("r{row}"), lookout: lookout.clone() };
         let (mut order, mut sent) = (SlotOrder::new(source.map(String::from)), Vec::new());
@@ -98,7 +98,7 @@ mod tests {
     #[test]
     fn every_entry_is_sent_once_in_a_batch_within_the_limits() {
         for (count, group, remarks) in [(20_000, IMPORT_BATCH_MAX, 0), (4_000, 100, 4_000)] {
-            let sent = batches(Some("list"), (count, group), remarks);
+            let sent = batches(Some("list"), count, group, remarks);
             let mut all = rows(&sent);
             all.sort_unstable();
             assert!(all.into_iter().eq(0..count));
@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn a_batch_in_a_long_list_has_few_slots() {
-        let sent = batches(Some("list"), (40_000, IMPORT_BATCH_MAX), 0);
+        let sent = batches(Some("list"), 40_000, IMPORT_BATCH_MAX, 0);
         let slot = |entry: &ImportEntry| RecordId::of_source("list", &entry.source_ref).slot();
         let slots = |at: usize| BTreeSet::from_iter(sent[at].iter().map(slot)).len();
         assert!(slots(0) > 200 && slots(100) < 40, "{} and {}", slots(0), slots(100));
@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn a_short_list_and_a_load_keep_their_order() {
         for (source, count) in [(Some("list"), UNSORTED as u64), (None, 5_000)] {
-            assert!(rows(&batches(source, (count, IMPORT_BATCH_MAX), 0)).into_iter().eq(0..count));
+            assert!(rows(&batches(source, count, IMPORT_BATCH_MAX, 0)).into_iter().eq(0..count));
         }
     }
 }

@@ -51,8 +51,8 @@ impl Review {
 
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let (reader, history) = (globals.client_for(Function::RecordView)?, globals.client_for(Function::QueryHistory)?);
-    globals.require(&reader, (Function::QueryHistory, Function::RecordView), ASK).await?;
-    globals.require(&history, (Function::RecordView, Function::QueryHistory), ASK).await?;
+    globals.require(&reader, Function::QueryHistory, Function::RecordView, ASK).await?;
+    globals.require(&history, Function::RecordView, Function::QueryHistory, ASK).await?;
     for id in args.ids {
         // A mistyped id would also show no referrals.
         reader.get_lookout(v1::GetLookoutRequest { id: id.clone(), version: 0 }).await?;

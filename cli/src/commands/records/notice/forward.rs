@@ -64,7 +64,7 @@ pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), C
     let secret = secret(&args.secret_file)?;
     loop {
         let mut refusal = None;
-        let forwarded = forward(globals, client, (&webhook, &secret), &mut refusal).await;
+        let forwarded = forward(globals, client, &webhook, &secret, &mut refusal).await;
         let asked = refusal
             .as_ref()
             .and_then(|reply| seconds_until(reply.retry_after.as_deref()?, SystemClock.now().0 / 1_000));
@@ -91,7 +91,8 @@ fn seconds_until(header: &str, now: u64) -> Option<u64> {
 async fn forward(
     globals: &Globals,
     client: &Client,
-    (webhook, secret): (&Webhook, &Hmac<Sha256>),
+    webhook: &Webhook,
+    secret: &Hmac<Sha256>,
     refusal: &mut Option<Reply>,
 ) -> Result<(), CliError> {
     loop {

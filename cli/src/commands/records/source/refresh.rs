@@ -123,7 +123,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     for info in sources {
         let mut line = Refreshed { source: info.source.clone(), result: "not-modified", error: None, import: None };
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
-        match refresh(globals, (&args, &tokens), &info, &mut line).await {
+        match refresh(globals, &args, &tokens, &info, &mut line).await {
             Ok(validators) => record.validators = validators,
             // Recording the failure, and the other sources, would be refused too.
             Err(Failure::Import(CliError::Client(error))) if error.counts_against_account() => return Err(error.into()),
@@ -156,7 +156,8 @@ fn token(flag: &str) -> Result<Token, CliError> {
 /// Returns the validators of what the source holds now.
 async fn refresh(
     globals: &Globals,
-    (args, tokens): (&Args, &[Token]),
+    args: &Args,
+    tokens: &[Token],
     info: &v1::SourceInfo,
     line: &mut Refreshed,
 ) -> Result<Vec<v1::SourceValidator>, Failure> {

@@ -110,7 +110,7 @@ pub(crate) async fn updated(globals: &Globals, args: Update) -> Result<Change, C
         // The version that the user saw, so that a repeated update after an unknown outcome sends the same content.
         None => {
             let remedy = "it reads the record unless you give the whole content in a file";
-            globals.require(&client, (Function::RecordUpdate, Function::RecordView), remedy).await?;
+            globals.require(&client, Function::RecordUpdate, Function::RecordView, remedy).await?;
             let message = v1::GetSubjectRequest { id: id.clone(), version: expected_version };
             client.get_subject(message).await?.subject.unwrap_or_default().into()
         }

@@ -67,7 +67,7 @@ impl Report {
         note(&list.columns);
         let mut report = Self { kind: "TABLE", warnings: list.warnings, ..Self::default() };
         for (row, traveller) in &list.travellers {
-            report.add(traveller, ("row", *row), true)?;
+            report.add(traveller, "row", *row, true)?;
         }
         Ok(report)
     }
@@ -83,8 +83,8 @@ impl Report {
             report.headings.push(heading(&manifest));
             report.warnings.extend(texts(&manifest.warnings));
             for traveller in travellers {
-                let place = ("segment", u64::from(traveller.segment));
-                report.add(&as_sent(traveller), place, !manifest.action.allows_bare_references())?;
+                let place = u64::from(traveller.segment);
+                report.add(&as_sent(traveller), "segment", place, !manifest.action.allows_bare_references())?;
             }
         }
         let unlisted: Vec<String> =
@@ -96,7 +96,8 @@ impl Report {
     fn add(
         &mut self,
         traveller: &v1::ManifestTraveller,
-        (unit, place): (&str, u64),
+        unit: &str,
+        place: u64,
         needs_data: bool,
     ) -> Result<(), CliError> {
         let required = [

@@ -30,10 +30,15 @@ pub fn from_json<M: Message + Default>(name: &str, value: Value) -> Result<M, Cl
 
 /// A message as JSON. Empty text is null, as in the output of other commands.
 pub fn to_json(name: &str, message: &impl Message) -> Result<Value, CliError> {
-    let message = DynamicMessage::decode(descriptor(name)?, message.encode_to_vec().as_slice()).map_err(failed)?;
-    let mut value = message.serialize_with_options(serde_json::value::Serializer, &OPTIONS).map_err(failed)?;
+    let mut value = to_json_verbatim(name, message)?;
     clear_empty(&mut value);
     Ok(value)
+}
+
+/// A message as JSON, with empty text as it is.
+pub fn to_json_verbatim(name: &str, message: &impl Message) -> Result<Value, CliError> {
+    let message = DynamicMessage::decode(descriptor(name)?, message.encode_to_vec().as_slice()).map_err(failed)?;
+    message.serialize_with_options(serde_json::value::Serializer, &OPTIONS).map_err(failed)
 }
 
 fn clear_empty(value: &mut Value) {

@@ -2,7 +2,7 @@
 
 use cli_base::text::wrapped;
 use client::v1;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evidence {
@@ -20,12 +20,12 @@ impl Evidence {
 
     /// The parts that are present, with the protocol's names.
     pub fn to_json(&self) -> Map<String, Value> {
-        let seals = (!self.seals.is_empty()).then(|| Value::from_iter(self.seals.iter().map(seal_json)));
+        let seals = self.seals.iter().map(|it| json("SealCheck", it));
         let parts = [
-            ("chip", self.chip.as_ref().map(chip_json)),
-            ("seals", seals),
-            ("visa", self.visa.as_ref().map(visa_json)),
-            ("stay", self.stay.as_ref().map(stay_json)),
+            ("chip", self.chip.as_ref().map(|it| json("ChipCheck", it))),
+            ("seals", (!self.seals.is_empty()).then(|| Value::from_iter(seals))),
+            ("visa", self.visa.as_ref().map(|it| json("VisaStanding", it))),
+            ("stay", self.stay.as_ref().map(|it| json("StayStanding", it))),
         ];
         parts.into_iter().filter_map(|(key, value)| Some((key.to_string(), value?))).collect()
     }
@@ -58,6 +58,11 @@ impl Evidence {
             self.visa.iter().map(visa_line).chain(self.stay.iter().flat_map(stay_lines)).map(|it| wrapped(3, &it)),
         );
     }
+}
+
+/// The conversion fails only for a name that the protocol lacks, which the test below rules out.
+fn json(name: &str, message: &impl prost::Message) -> Value {
+    crate::messages::to_json_verbatim(name, message).unwrap_or_default()
 }
 
 /// Anything but `valid` stands out.
@@ -104,49 +109,22 @@ fn stay_lines(stay: &v1::StayStanding) -> Vec<String> {
     lines
 }
 
-fn reasons_json(reasons: &[v1::AuthenticityReason]) -> Value {
-    reasons.iter().map(|it| json!({"code": it.code, "text": it.text})).collect()
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-fn chip_json(it: &v1::ChipCheck) -> Value {
-    json!({
-        "result": it.result, "signature_valid": it.signature_valid, "hashes_valid": it.hashes_valid,
-        "reasons": reasons_json(&it.reasons), "zone": it.zone, "differing_fields": it.differing_fields,
-        "signer": it.signer, "mrz": it.mrz,
-    })
-}
-
-fn seal_json(it: &v1::SealCheck) -> Value {
-    json!({
-        "result": it.result, "reasons": reasons_json(&it.reasons), "kind": it.kind, "holder": it.holder,
-        "signer": it.signer,
-    })
-}
-
-fn visa_json(it: &v1::VisaStanding) -> Value {
-    json!({
-        "state": it.state, "id": it.id, "number": it.number, "visa_class": it.visa_class, "valid_from": it.valid_from,
-        "expires": it.expires, "entries": it.entries, "entries_used": it.entries_used,
-    })
-}
-
-fn stay_json(stay: &v1::StayStanding) -> Value {
-    let line = |it: &v1::StayLine| {
-        json!({
-            "id": it.id, "number": it.number, "class_of_admission": it.class_of_admission, "admitted": it.admitted,
-            "admit_until": it.admit_until, "departed": it.departed, "days_left": it.days_left, "days_over": it.days_over,
-        })
-    };
-    let allowance = |it: &v1::StayAllowance| {
-        json!({
-            "class_of_admission": it.class_of_admission, "days": it.days, "window_days": it.window_days,
-            "days_used": it.days_used, "days_left": it.days_left, "last_day": it.last_day,
-        })
-    };
-    json!({
-        "open": Value::from_iter(stay.open.iter().map(line)),
-        "overstays": Value::from_iter(stay.overstays.iter().map(line)),
-        "allowances": Value::from_iter(stay.allowances.iter().map(allowance)),
-        "incomplete": stay.incomplete,
-    })
+    #[test]
+    fn every_part_is_printed_and_keeps_its_empty_fields() {
+        let evidence = Evidence {
+            chip: Some(Default::default()),
+            seals: vec![Default::default()],
+            visa: Some(Default::default()),
+            stay: Some(Default::default()),
+        };
+        let printed = Value::Object(evidence.to_json());
+        assert_eq!(printed["chip"]["signer"], "");
+        assert_eq!(printed["seals"][0]["holder"], "");
+        assert_eq!(printed["visa"]["entries_used"], 0);
+        assert_eq!(printed["stay"]["incomplete"], false);
+    }
 }

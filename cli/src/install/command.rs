@@ -149,7 +149,7 @@ pub(crate) struct ServeArgs {
 
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Further {
+struct ExtraFounders {
     roles: Vec<Role>,
     founders: Vec<Founder>,
 }
@@ -240,8 +240,8 @@ impl InitArgs {
                 course_passed: date_of("--course-passed", &self.course_passed, &users, user)?,
             });
         }
-        let further: Option<Further> = self.founders.as_deref().map(read_json).transpose()?;
-        let Further { roles, founders } = further.unwrap_or_default();
+        let further: Option<ExtraFounders> = self.founders.as_deref().map(read_json).transpose()?;
+        let ExtraFounders { roles, founders } = further.unwrap_or_default();
         let (agency, agency_name) = named(&self.agency);
         Ok(Options {
             dir: self.dir,

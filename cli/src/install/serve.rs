@@ -132,7 +132,10 @@ fn selected(file: &Path, only: &[Kind]) -> Result<Config, CliError> {
     }
     if let Some(node) = config.section(Kind::Node) {
         for key in FIRST_START.into_iter().filter(|key| node.text(key).is_some()) {
-            say("serve", &format!("warning: {}:{}: remove it after this start", file.display(), node.place(key)));
+            print_labelled(
+                "serve",
+                &format!("warning: {}:{}: remove it after this start", file.display(), node.place(key)),
+            );
         }
     }
     Ok(config)
@@ -216,7 +219,7 @@ impl Supervisor<'_> {
                 if kind == Kind::Node || self.states.values().all(|(state, _)| *state == State::GivenUp) {
                     return Err(CliError::Usage(fault));
                 }
-                say("serve", &format!("{} is not restarted until `serve` is: {fault}", kind.name()));
+                print_labelled("serve", &format!("{} is not restarted until `serve` is: {fault}", kind.name()));
             }
         }
         Ok(())
@@ -245,7 +248,7 @@ async fn ready_at(http: &str) {
     }
 }
 
-fn say(label: &str, line: &str) {
+fn print_labelled(label: &str, line: &str) {
     note(format!("{label:<13} | {line}"));
 }
 
@@ -279,27 +282,27 @@ async fn keep_running(
             Err(error) => format!("did not start: {error}"),
             Ok(process) => {
                 let (pid, mut is_first) = (process.id().unwrap_or_default(), true);
-                say("serve", &format!("started {label} (pid {pid})"));
+                print_labelled("serve", &format!("started {label} (pid {pid})"));
                 tell(Event::Started(pid));
                 let on_stdout = |line: String| {
-                    say(label, &line);
+                    print_labelled(label, &line);
                     if std::mem::take(&mut is_first) {
                         tell(Event::Listening);
                     }
                 };
-                let exit = finish(process, stop.changed(), on_stdout, |line: &str| say(label, line)).await;
+                let exit = finish(process, stop.changed(), on_stdout, |line: &str| print_labelled(label, line)).await;
                 if stop.has_changed().is_err() {
-                    return say("serve", &format!("stopped {label} ({})", exit.how));
+                    return print_labelled("serve", &format!("stopped {label} ({})", exit.how));
                 }
                 if needs_operator(report.as_ref().map(|(kind, _)| *kind), exit.code) {
-                    say("serve", &format!("{label} exited ({}) and needs an operator", exit.how));
+                    print_labelled("serve", &format!("{label} exited ({}) and needs an operator", exit.how));
                     return tell(Event::NeedsOperator(exit));
                 }
                 format!("exited ({})", exit.how)
             }
         };
         let wait = backoff.after(begun.elapsed());
-        say("serve", &format!("{label} {how}; restarting it in {:.1} s", wait.as_secs_f64()));
+        print_labelled("serve", &format!("{label} {how}; restarting it in {:.1} s", wait.as_secs_f64()));
         tell(Event::Exited);
         if !pause(wait, &mut stop).await {
             return;
@@ -311,7 +314,7 @@ async fn keep_running(
 async fn watch_expiry(file: PathBuf, mut stop: watch::Receiver<()>) {
     loop {
         if let Some(expiry) = near_expiry(&file, SystemClock.now()) {
-            say("serve", &format!("warning: {expiry}; replace it and its key"));
+            print_labelled("serve", &format!("warning: {expiry}; replace it and its key"));
         }
         if !pause(EXPIRY_EVERY, &mut stop).await {
             return;
@@ -326,13 +329,16 @@ async fn repeat(program: Program, every: Duration, mut stop: watch::Receiver<()>
         let failure = match program.start() {
             Err(error) => Some(error.to_string()),
             Ok(process) => {
-                let on_stdout = |line: String| say(label, &line);
-                let exit = finish(process, stop.changed(), on_stdout, |line: &str| say(label, line)).await;
+                let on_stdout = |line: String| print_labelled(label, &line);
+                let exit = finish(process, stop.changed(), on_stdout, |line: &str| print_labelled(label, line)).await;
                 (exit.code != Some(0)).then_some(exit.how)
             }
         };
         if let Some(failure) = failure.filter(|_| stop.has_changed().is_ok()) {
-            say("serve", &format!("{label} failed ({failure}); it runs again in {} min", every.as_secs() / 60));
+            print_labelled(
+                "serve",
+                &format!("{label} failed ({failure}); it runs again in {} min", every.as_secs() / 60),
+            );
         }
         if !pause(every, &mut stop).await {
             return;

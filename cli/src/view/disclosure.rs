@@ -308,7 +308,7 @@ impl Case {
 
     /// Line by line.
     pub fn to_text(&self) -> String {
-        let by = |stamp: &Option<Stamp>| stamp.as_ref().map(|stamp| format!("{} by {}", stamp.at, who(stamp)));
+        let by = |stamp: &Option<Stamp>| stamp.as_ref().map(|stamp| format!("{} by {}", stamp.at, user_of(stamp)));
         let basis = self.condition.as_ref().map(|condition| match &self.reference {
             Some(reference) => format!("{condition} ({reference})"),
             None => condition.clone(),
@@ -330,7 +330,7 @@ impl Case {
     }
 }
 
-fn who(stamp: &Stamp) -> &str {
+fn user_of(stamp: &Stamp) -> &str {
     stamp.by.as_deref().unwrap_or("nobody")
 }
 
@@ -374,7 +374,7 @@ impl Scope {
     /// Describes the scope in a sentence.
     pub fn to_text(&self) -> String {
         let whom = if self.everybody { "everybody" } else { "viewers outside the department" };
-        let set = self.set.as_ref().map(|set| format!(", set {} by {}", set.at, who(set))).unwrap_or_default();
+        let set = self.set.as_ref().map(|set| format!(", set {} by {}", set.at, user_of(set))).unwrap_or_default();
         format!("The accounting is kept for {whom}{set}.")
     }
 }

@@ -55,8 +55,8 @@ impl Summary {
         let share = percent(self.found_share);
         let _ = writeln!(text, "\nOf {wanted} true matches, {found} were stopped ({share} %):");
         shares(&mut text, day, true);
-        told(&mut text, "Who was stopped, and why:", &day.stopped, *true_hits);
-        told(&mut text, "Who was let go:", &day.let_go, *missed);
+        write_examples(&mut text, "Who was stopped, and why:", &day.stopped, *true_hits);
+        write_examples(&mut text, "Who was let go:", &day.let_go, *missed);
         let each = people.checked_div(*false_hits).map(|each| format!(", one of {} people", grouped(each)));
         let (stopped, each) = (grouped(*false_hits), each.unwrap_or_default());
         let _ = writeln!(text, "\n{stopped} were stopped in error{each}. Among lookalikes:");
@@ -92,7 +92,7 @@ fn shares(text: &mut String, day: &Day, should_be: bool) {
 }
 
 /// Lists example people and vehicles, out of a total of `all`.
-fn told(text: &mut String, title: &str, list: &[Told], all: u64) {
+fn write_examples(text: &mut String, title: &str, list: &[Told], all: u64) {
     if list.is_empty() {
         return;
     }
@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn the_summary_shows_the_busiest_port_and_who_was_stopped_or_missed() {
-        let told = |who: &str, reason: &str| Told {
+        let example = |who: &str, reason: &str| Told {
             at: "2026-03-02T06:12:00Z".into(),
             port: "2504".into(),
             who: who.into(),
@@ -173,8 +173,8 @@ mod tests {
             ports: [("2504".to_string(), 9_000), ("0901".to_string(), 80)].into(),
             hours: [("06".to_string(), 5_000)].into(),
             special: [(Why::Exact, Share { stopped: 2, all: 3 }), (Why::Kin, Share { stopped: 0, all: 7 })].into(),
-            stopped: vec![told("Ivan Petrov", "Warrant")],
-            let_go: vec![told("Anna Berg", "")],
+            stopped: vec![example("Ivan Petrov", "Warrant")],
+            let_go: vec![example("Anna Berg", "")],
             ..Day::default()
         };
         let text = Summary::new(&mut day, 10.0).to_text(&day);

@@ -30,7 +30,7 @@ fn backups(complete_ms: u64, warning: &str) -> Option<v1::BackupsResponse> {
 }
 
 /// Node 1 leads, 2 votes and 3 learns.
-fn well() -> Cluster {
+fn healthy_cluster() -> Cluster {
     let seen = |node: u64| {
         let group = v1::GroupStatus {
             group: "records-0".into(),
@@ -73,7 +73,7 @@ fn well() -> Cluster {
 }
 
 fn found(plant: impl FnOnce(&mut Cluster)) -> String {
-    let mut cluster = well();
+    let mut cluster = healthy_cluster();
     plant(&mut cluster);
     let findings = Diagnosis::of_cluster(&cluster).findings.into_iter();
     findings
@@ -90,8 +90,8 @@ fn lose(cluster: &mut Cluster, node: u64) {
 
 #[test]
 fn a_cluster_is_healthy_only_if_fully_observed_regardless_of_the_local_clock() {
-    assert_eq!(Diagnosis::of_cluster(&well()).to_text(), "No problems found.");
-    let mut part = well();
+    assert_eq!(Diagnosis::of_cluster(&healthy_cluster()).to_text(), "No problems found.");
+    let mut part = healthy_cluster();
     part.seen.pop();
     let text = Diagnosis::of_cluster(&part).to_text();
     assert!(text.contains("not seen: node 3") && text.ends_with("some checks could not run."), "{text}");
@@ -172,7 +172,7 @@ fn top_shows_rates_and_latencies_between_two_samples_across_all_nodes() {
              call_seconds_bucket{{call=\"screen\",le=\"+Inf\"}} {all}"
         ))
     };
-    let mut seen = well().seen;
+    let mut seen = healthy_cluster().seen;
     for it in &mut seen[..2] {
         (it.before.samples, it.now.samples, it.before.told.now_ms) =
             (calls(1_000, 0, 0), calls(1_096, 4, 90), NOW_MS - 2_000);
@@ -198,8 +198,9 @@ fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
         renew_by: UnixMillis(NOW_MS + days * 86_400_000).rfc3339(),
     };
     let of_team = |administrators: Vec<v1::TeamAdministrator>, refresh: Option<v1::TeamAdministrator>| {
-        let mut diagnosis = Diagnosis::of_cluster(&well());
-        diagnosis.accounts(&well().seen, &v1::TeamResponse { administrators, refresh, ..Default::default() });
+        let mut diagnosis = Diagnosis::of_cluster(&healthy_cluster());
+        diagnosis
+            .accounts(&healthy_cluster().seen, &v1::TeamResponse { administrators, refresh, ..Default::default() });
         Vec::from_iter(diagnosis.findings.iter().map(|it| it.code)).join(", ")
     };
     let both = || vec![account("ann", 31), account("bob", 31)];
@@ -212,7 +213,7 @@ fn a_missing_second_administrator_and_accounts_that_lapse_soon_are_warnings() {
 
 #[test]
 fn accounts_under_a_closed_control_officer_are_named() {
-    let mut diagnosis = Diagnosis::of_cluster(&well());
+    let mut diagnosis = Diagnosis::of_cluster(&healthy_cluster());
     diagnosis.orphans(&v1::ListOrphansResponse::default());
     assert!(diagnosis.findings.is_empty());
     let accounts = vec![v1::OrphanedAccount { user: "lee".into(), control_officer: "ann".into() }];

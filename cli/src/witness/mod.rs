@@ -135,11 +135,11 @@ mod tests {
         SignerKey::new("log.example", SignatureKind::Log, &[1; 32]).expect("named")
     }
 
-    fn asks(old: u64, size: u64, fork: u8) -> String {
-        asks_in(2026, old, size, fork)
+    fn request_body(old: u64, size: u64, fork: u8) -> String {
+        request_body_in(2026, old, size, fork)
     }
 
-    fn asks_in(year: u16, old: u64, size: u64, fork: u8) -> String {
+    fn request_body_in(year: u16, old: u64, size: u64, fork: u8) -> String {
         let (mut frontier, mut nodes) = (Frontier::default(), BTreeMap::new());
         for index in 0..size {
             nodes.extend(frontier.append(leaf_hash(&[index as u8, if index == 2 { fork } else { 0 }])));
@@ -158,18 +158,18 @@ mod tests {
     fn t09_the_next_year_of_a_log_is_watched_automatically_and_each_year_has_one_history() {
         let dir = tempfile::tempdir().expect("directory");
         let witness = open(dir.path(), "w.example").expect("opens");
-        assert!(witness.add(asks(0, 5, 0).as_bytes(), 7).is_ok());
-        assert!(witness.add(asks_in(2027, 0, 3, 0).as_bytes(), 8).is_ok());
+        assert!(witness.add(request_body(0, 5, 0).as_bytes(), 7).is_ok());
+        assert!(witness.add(request_body_in(2027, 0, 3, 0).as_bytes(), 8).is_ok());
         drop(witness);
         let again = open(dir.path(), "w.example").expect("opens");
         let status = |body: String| match again.add(body.as_bytes(), 9) {
             Err(NotCosigned::Refused(refused)) => Some(refused.status()),
             other => other.map(|_| None).expect("keeps it"),
         };
-        assert_eq!(status(asks_in(2027, 0, 4, 0)), Some(409), "it knows what it saw of the year");
-        assert_eq!(status(asks_in(2027, 3, 4, 1)), Some(422));
-        assert_eq!(status(asks_in(2027, 3, 4, 0)), None);
-        assert_eq!(status(asks(5, 6, 0)), None, "of another year it saw something else");
+        assert_eq!(status(request_body_in(2027, 0, 4, 0)), Some(409), "it knows what it saw of the year");
+        assert_eq!(status(request_body_in(2027, 3, 4, 1)), Some(422));
+        assert_eq!(status(request_body_in(2027, 3, 4, 0)), None);
+        assert_eq!(status(request_body(5, 6, 0)), None, "of another year it saw something else");
         let other = SignerKey::new("log.example/2028", SignatureKind::Log, &[2; 32]).expect("named");
         let forged = Checkpoint { origin: "log.example/2028".into(), size: 1, root: [0; 32] }.signed(&other);
         assert_eq!(status(AddCheckpoint { old: 0, proof: Vec::new(), note: forged }.to_string()), Some(403));
@@ -184,7 +184,7 @@ mod tests {
             Err(NotCosigned::Refused(refused)) => refused,
             other => panic!("{other:?}"),
         };
-        let body = asks(0, 3, 0);
+        let body = request_body(0, 3, 0);
         let signature = witness.add(body.as_bytes(), 7).expect("cosigns");
         let note = AddCheckpoint::parse(body.as_bytes()).expect("parses").note.with(signature);
         assert_eq!(key.verify(&note), Ok(Some(7)));
@@ -192,12 +192,12 @@ mod tests {
         drop(witness);
         let again = open(dir.path(), "w.example").expect("opens");
         assert_eq!(again.key(), key);
-        assert_eq!(refused(&again, &asks(0, 2, 0)), Refused::Conflict(3));
-        assert_eq!(refused(&again, &asks(3, 5, 1)).status(), 422);
-        assert!(again.add(asks(3, 5, 0).as_bytes(), 8).is_ok());
+        assert_eq!(refused(&again, &request_body(0, 2, 0)), Refused::Conflict(3));
+        assert_eq!(refused(&again, &request_body(3, 5, 1)).status(), 422);
+        assert!(again.add(request_body(3, 5, 0).as_bytes(), 8).is_ok());
         let other =
             Witness::open(dir.path().join("b").as_path(), "w", Vec::new(), &SystemEntropy::open().expect("entropy"));
-        assert_eq!(refused(&other.expect("opens"), &asks(0, 3, 0)), Refused::UnknownLog);
+        assert_eq!(refused(&other.expect("opens"), &request_body(0, 3, 0)), Refused::UnknownLog);
         drop(again);
         assert!(open(dir.path(), "other.example").is_err(), "a key is of one name");
         let kept = dir.path().join(file_of("log.example"));

@@ -35,21 +35,21 @@ const CONNECTED_SEARCH_TIMEOUT: Duration = Duration::from_millis(300);
 /// How complete a response is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Quality {
-    Whole,
+    Complete,
     /// From a node without a quorum. If the client is cut off too, no better response exists, so it does not wait for
     /// one.
     Island,
     /// Lacks the data of at least one group.
-    Part,
+    Partial,
 }
 
 impl Quality {
     /// Classifies a primary inspection response.
     pub(crate) fn of(partial: bool, as_of: &Option<v1::AsOf>) -> Self {
         match as_of {
-            _ if partial => Self::Part,
+            _ if partial => Self::Partial,
             Some(as_of) if as_of.mode == metadata::ISLAND => Self::Island,
-            _ => Self::Whole,
+            _ => Self::Complete,
         }
     }
 }
@@ -92,7 +92,7 @@ pub(crate) struct Plan {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Effect {
     /// Read-only: safe to retry, and the outcome is never unknown.
-    Question,
+    Read,
     /// Retried with the same request id, which makes it idempotent.
     Write(RequestId),
     /// Not idempotent: an attempt that may have been executed is not retried.
@@ -110,7 +110,7 @@ impl OutcomeTracker {
         if let Effect::Write(id) = self.effect {
             error.request_id = Some(id);
         }
-        error.outcome_unknown = self.effect != Effect::Question && self.maybe_done && !settled;
+        error.outcome_unknown = self.effect != Effect::Read && self.maybe_done && !settled;
         error
     }
 }
@@ -118,8 +118,8 @@ impl OutcomeTracker {
 /// The delay that a node requested, doubled on each of the first two repeats, plus up to 50% jitter so that clients do
 /// not retry together.
 fn retry_delay(ms: u64, earlier_retries: u32, random: u8) -> Duration {
-    let asked = Duration::from_millis(ms) * 2_u32.pow(earlier_retries.min(2));
-    asked + asked / 2 * u32::from(random) / 255
+    let requested = Duration::from_millis(ms) * 2_u32.pow(earlier_retries.min(2));
+    requested + requested / 2 * u32::from(random) / 255
 }
 
 /// The pause before the next round over all endpoints.
@@ -145,24 +145,24 @@ impl Client {
     /// The plan for a read.
     pub(crate) fn read(&self) -> Plan {
         let config = &self.shared.config;
-        let (effect, kind) = (Effect::Question, Kind::Reading);
+        let (effect, kind) = (Effect::Read, Kind::Read);
         let (attempt, deadline) = (config.attempt, config.deadline);
         Plan { attempt, deadline, effect, kind, session: true, signature: None, has_new_id: false }
     }
 
     /// The plan for a status call. It needs no session, because the status must be visible when none can be started.
-    pub(crate) fn look(&self) -> Plan {
+    pub(crate) fn status_plan(&self) -> Plan {
         Plan { session: false, kind: Kind::Control, ..self.read() }
     }
 
     /// The plan for a query about a person.
-    pub(crate) fn question(&self) -> Plan {
-        Plan { kind: if self.gives_way { Kind::Batch } else { Kind::Question }, ..self.read() }
+    pub(crate) fn query_plan(&self) -> Plan {
+        Plan { kind: if self.is_low_priority { Kind::Batch } else { Kind::Query }, ..self.read() }
     }
 
     /// The same for a large entity: one attempt may use the whole deadline.
-    pub(crate) fn long_question(&self) -> Plan {
-        Plan { attempt: self.shared.config.deadline, ..self.question() }
+    pub(crate) fn long_query_plan(&self) -> Plan {
+        Plan { attempt: self.shared.config.deadline, ..self.query_plan() }
     }
 
     /// The plan for a write.
@@ -187,7 +187,7 @@ impl Client {
         for (name, value) in identity {
             fields.insert(*name, value.clone());
         }
-        if self.gives_way {
+        if self.is_low_priority {
             fields.insert(metadata::PRIORITY, MetadataValue::from_static(metadata::BATCH));
         }
         if self.follows_partners {
@@ -206,8 +206,8 @@ impl Client {
     /// ignored.
     pub(crate) fn note_silence(&self, at: usize, failure: &Failure, begun: Instant) {
         let slow = self.shared.config.connect.min(self.shared.config.attempt) / 2;
-        if failure.said || begun.elapsed() >= slow {
-            self.shared.endpoints.set_silent(at, !failure.said);
+        if failure.from_node || begun.elapsed() >= slow {
+            self.shared.endpoints.set_silent(at, !failure.from_node);
         }
     }
 
@@ -218,13 +218,13 @@ impl Client {
         message: M,
         rpc: Rpc<M, R>,
     ) -> Result<R, ClientError> {
-        self.decoded(plan, rpc.path, message.encode_to_vec().into(), |_| Quality::Whole).await
+        self.decoded(plan, rpc.path, message.encode_to_vec().into(), |_| Quality::Complete).await
     }
 
     /// Like [`Self::unary`], but returns a partial response only if no other endpoint gives a complete one within one
     /// more attempt timeout: a slow or newly started node may lack data that its peers have. An island's response is
     /// returned unless a connected node is found quickly.
-    pub(crate) async fn unary_whole<M: Message, R: Answer + Message + Default>(
+    pub(crate) async fn unary_complete<M: Message, R: Answer + Message + Default>(
         &self,
         plan: Plan,
         message: M,
@@ -285,32 +285,33 @@ impl Client {
         let mut at = endpoints.current();
         let mut round = Round::default();
         // The last error that a node returned. It is more informative than a transport failure.
-        let mut said: Option<ClientError> = None;
+        let mut node_error: Option<ClientError> = None;
         // The last failure of each endpoint that gave no answer.
         let mut unanswered = std::collections::BTreeMap::new();
         // The first incomplete response, and the number of endpoints tried since.
-        let mut part: Option<usize> = None;
-        let mut elsewhere = 0;
+        let mut incomplete: Option<usize> = None;
+        let mut extra_attempts = 0;
         // The endpoint of that response, if it is an island.
         let mut island: Option<usize> = None;
         // The endpoints at which the session was renewed. An island's session is valid only on that island.
         let (mut renewed, mut proved) = (Vec::new(), false);
-        let mut told_to_wait = 0;
+        let mut delayed_retries = 0;
         loop {
-            let asked_enough = || elsewhere > EXTRA_ENDPOINTS_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
-            if let Some(part) = part.take_if(|_| asked_enough()) {
+            let tried_enough =
+                || extra_attempts > EXTRA_ENDPOINTS_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
+            if let Some(incomplete) = incomplete.take_if(|_| tried_enough()) {
                 island.into_iter().for_each(|at| endpoints.stay_with_island(at));
-                return Ok(part);
+                return Ok(incomplete);
             }
             let turn = match endpoints.turn(at, kind, until).await {
                 Ok(turn) => turn,
                 // Every endpoint has reported overload, to this call or another, and may not be retried in time.
                 Err(again) => {
-                    if let Some(part) = part.take() {
-                        return Ok(part);
+                    if let Some(incomplete) = incomplete.take() {
+                        return Ok(incomplete);
                     }
                     let busy = || ClientError::busy(again.saturating_duration_since(Instant::now()));
-                    return Err(tracker.finish(said.unwrap_or_else(busy), false));
+                    return Err(tracker.finish(node_error.unwrap_or_else(busy), false));
                 }
             };
             at = turn.at();
@@ -337,8 +338,8 @@ impl Client {
                     self.shared.clock.learn(&headers);
                     turn.report_accepted();
                     let is_final =
-                        quality == Quality::Whole || (quality == Quality::Island && endpoints.stays_with_island());
-                    match (is_final, part) {
+                        quality == Quality::Complete || (quality == Quality::Island && endpoints.stays_with_island());
+                    match (is_final, incomplete) {
                         (true, None) => endpoints.worked(at),
                         (true, Some(_)) => endpoints.move_to(at),
                         (false, _) => endpoints.prepare_fallbacks(),
@@ -351,15 +352,15 @@ impl Client {
                     }
                     if quality == Quality::Island {
                         until = until.min(Instant::now() + CONNECTED_SEARCH_TIMEOUT);
-                        (part, island) = (Some(answer), Some(at));
+                        (incomplete, island) = (Some(answer), Some(at));
                         // Pick at random, because the next endpoint may be the one that never responds.
                         let skipped = usize::from(self.shared.entropy.sixteen()[0]) % (endpoints.len() - 1).max(1);
                         at = endpoints.step(at, skipped);
-                    } else if part.is_none() {
+                    } else if incomplete.is_none() {
                         until = until.min(Instant::now() + plan.attempt);
-                        part = Some(answer);
+                        incomplete = Some(answer);
                     }
-                    elsewhere += 1;
+                    extra_attempts += 1;
                     at = endpoints.step(at, 1);
                     continue;
                 }
@@ -375,10 +376,10 @@ impl Client {
             match again(0).filter(|_| failure.error.code == BUSY) {
                 // Other calls wait for the node's hint only, not for this call's increased delay.
                 Some(hint) => turn.report_overloaded(Instant::now() + hint),
-                None if failure.said && failure.error.code != BUSY => turn.report_accepted(),
+                None if failure.from_node && failure.error.code != BUSY => turn.report_accepted(),
                 None => drop(turn),
             }
-            let again = again(told_to_wait);
+            let again = again(delayed_retries);
             // An earlier attempt may have taken effect, whether or not the session can be renewed.
             let may_renew = plan.session && renewed.iter().filter(|endpoint| **endpoint == at).count() < RENEWALS_MAX;
             if failure.error.code == SESSION_NEEDED && may_renew {
@@ -389,7 +390,7 @@ impl Client {
                     until = end.min(Instant::now() + plan.attempt);
                 }
                 match self.renew(session, failure.error, until).await {
-                    Err(error) if part.is_none() => return Err(tracker.finish(error, false)),
+                    Err(error) if incomplete.is_none() => return Err(tracker.finish(error, false)),
                     Err(_) => until = Instant::now(),
                     Ok(()) => at = endpoints.current(),
                 }
@@ -402,8 +403,8 @@ impl Client {
                 continue;
             }
             tracing::debug!(endpoint = &*address, code = failure.error.code, retry = failure.retry, "attempt failed");
-            if part.is_some() {
-                elsewhere += 1;
+            if incomplete.is_some() {
+                extra_attempts += 1;
                 at = endpoints.step(at, 1);
                 continue;
             }
@@ -423,9 +424,9 @@ impl Client {
             }
             // The last attempt gets only the rest of the deadline, so its timeout must not hide an earlier error.
             let cut_short = failure.error.code == DEADLINE && timeout < plan.attempt;
-            if failure.said && !(cut_short && said.is_some()) {
-                said = Some(failure.error.clone());
-            } else if !failure.said {
+            if failure.from_node && !(cut_short && node_error.is_some()) {
+                node_error = Some(failure.error.clone());
+            } else if !failure.from_node {
                 unanswered.insert(address.to_string(), failure.error.clone());
             }
             let mut pause = Duration::ZERO;
@@ -433,12 +434,12 @@ impl Client {
                 pause = backoff.pause(self.shared.entropy.sixteen()[0]);
             }
             if let Some(again) = again {
-                told_to_wait += 1;
+                delayed_retries += 1;
                 pause = pause.max(again);
             }
             if Instant::now() + pause >= until {
                 return Err(
-                    tracker.finish(said.unwrap_or_else(|| ClientError::of_all(unanswered.into_values())), false)
+                    tracker.finish(node_error.unwrap_or_else(|| ClientError::of_all(unanswered.into_values())), false)
                 );
             }
             if failure.error.code == BUSY {

@@ -28,14 +28,14 @@ impl Client {
     /// Groups and nodes as one node sees them.
     pub async fn status(&self) -> Result<v1::StatusResponse, ClientError> {
         let message = v1::StatusRequest {};
-        let plan = self.look();
+        let plan = self.status_plan();
         self.unary(plan, message, rpc::cluster::STATUS).await
     }
 
     /// Lists the data encryption keys.
     pub async fn list_keys(&self) -> Result<v1::KeysResponse, ClientError> {
         let message = v1::ListKeysRequest {};
-        let plan = self.look();
+        let plan = self.status_plan();
         self.unary(plan, message, rpc::cluster::LIST_KEYS).await
     }
 }

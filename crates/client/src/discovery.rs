@@ -53,8 +53,13 @@ impl Client {
             loop {
                 sleep(LEARN_EVERY).await;
                 let Some(shared) = shared.upgrade() else { return };
-                let client =
-                    Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None };
+                let client = Self {
+                    shared,
+                    is_low_priority: false,
+                    follows_partners: false,
+                    is_background: false,
+                    receipts: None,
+                };
                 if client.shared.endpoints.wants_members()
                     && let Err(error) = client.banner().await
                 {
@@ -98,7 +103,7 @@ pub(crate) async fn probe_all(endpoints: Arc<Endpoints>) {
 
 async fn probe(channel: Channel, connect: Duration) -> Probed {
     let begun = Instant::now();
-    let mut is_serving = |bytes: &[u8]| Ok((usize::from(bytes == SERVING), Quality::Whole));
+    let mut is_serving = |bytes: &[u8]| Ok((usize::from(bytes == SERVING), Quality::Complete));
     match timeout(connect * 2, send(channel, HEALTH, Request::new(Bytes::new()), &mut is_serving)).await {
         Ok(Ok((1, ..))) => Probed::Serving,
         Ok(Ok(_)) => Probed::Answering,

@@ -28,6 +28,6 @@ impl Client {
         &self,
         message: v1::CheckDocumentRequest,
     ) -> Result<v1::CheckDocumentResponse, ClientError> {
-        self.unary(self.question(), message, rpc::documents::CHECK).await
+        self.unary(self.query_plan(), message, rpc::documents::CHECK).await
     }
 }

@@ -106,11 +106,11 @@ pub(crate) struct Turn<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     /// A primary inspection or subject query.
-    Question,
+    Query,
     /// A low-priority query.
     Batch,
     /// Records, lists and the audit.
-    Reading,
+    Read,
     Write,
     /// People, sessions and the cluster.
     Control,
@@ -229,7 +229,7 @@ impl Endpoints {
     /// Stores the addresses from a response. Ports, partitioned nodes and older versions send none.
     pub(crate) fn learn(&self, members: Option<&str>) {
         let Some(learned) = &self.learned else { return };
-        learned.note_asked();
+        learned.note_requested();
         let Some(members) = members else { return };
         let (current, first) = (self.current(), self.seeds.len());
         let (address, _) = self.get(current);
@@ -451,7 +451,7 @@ mod tests {
     }
 
     fn turn(endpoints: &Endpoints, now: Instant) -> Turn<'_> {
-        turn_of(endpoints, Kind::Question, now)
+        turn_of(endpoints, Kind::Query, now)
     }
 
     fn turn_of(endpoints: &Endpoints, kind: Kind, now: Instant) -> Turn<'_> {
@@ -460,7 +460,7 @@ mod tests {
 
     /// Counts the permits available at once, dropping them without a result.
     fn turns(endpoints: &Endpoints, now: Instant) -> usize {
-        let taken: Vec<_> = (0..100).map_while(|_| endpoints.turn_from(0, Kind::Question, now).ok()).collect();
+        let taken: Vec<_> = (0..100).map_while(|_| endpoints.turn_from(0, Kind::Query, now).ok()).collect();
         taken.len()
     }
 
@@ -491,21 +491,21 @@ mod tests {
         turn(&endpoints, now).report_overloaded(now + SECOND);
         assert_eq!((turns(&endpoints, now), turns(&endpoints, now + SECOND)), (0, 1));
         // This holds however many calls were admitted before the rejection and succeed after it.
-        let before: Vec<_> = (0..8).map_while(|_| endpoints.turn_from(0, Kind::Reading, now).ok()).collect();
-        turn_of(&endpoints, Kind::Reading, now).report_overloaded(now);
+        let before: Vec<_> = (0..8).map_while(|_| endpoints.turn_from(0, Kind::Read, now).ok()).collect();
+        turn_of(&endpoints, Kind::Read, now).report_overloaded(now);
         drop(before);
         let early: Vec<_> = (0..4)
             .map(|_| {
-                turn_of(&endpoints, Kind::Reading, now).report_accepted();
-                turn_of(&endpoints, Kind::Reading, now)
+                turn_of(&endpoints, Kind::Read, now).report_accepted();
+                turn_of(&endpoints, Kind::Read, now)
             })
             .collect();
         assert_eq!(early.len(), 4);
-        turn_of(&endpoints, Kind::Reading, now).report_overloaded(now + SECOND);
+        turn_of(&endpoints, Kind::Read, now).report_overloaded(now + SECOND);
         early.into_iter().for_each(Turn::report_accepted);
         let later = now + SECOND;
-        let first = turn_of(&endpoints, Kind::Reading, later);
-        assert!(endpoints.turn_from(0, Kind::Reading, later).is_err(), "one at a time");
+        let first = turn_of(&endpoints, Kind::Read, later);
+        assert!(endpoints.turn_from(0, Kind::Read, later).is_err(), "one at a time");
         drop(first);
         let later = now + SECOND;
         let hangs = turn(&endpoints, later);
@@ -520,7 +520,7 @@ mod tests {
         turn(&endpoints, now).report_overloaded(now);
         // Start it in the future, so that no other call is let through soon.
         let first = turn(&endpoints, now + 60 * SECOND);
-        let waits = endpoints.turn(0, Kind::Question, now + 120 * SECOND);
+        let waits = endpoints.turn(0, Kind::Query, now + 120 * SECOND);
         let (second, ()) = tokio::join!(waits, async { first.report_accepted() });
         assert!(second.is_ok() && now.elapsed() < 30 * SECOND);
     }

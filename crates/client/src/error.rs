@@ -174,7 +174,7 @@ pub(crate) struct Failure {
     /// Another attempt may succeed.
     pub retry: bool,
     /// The error came from a node, so it is more informative than a connection failure.
-    pub said: bool,
+    pub from_node: bool,
     /// The write may have been applied.
     pub maybe_done: bool,
     /// The refusal is final for this request id, so it also settles the outcome of earlier attempts.
@@ -214,13 +214,13 @@ impl Failure {
         let maybe_done = error.outcome_unknown || broke || forgotten || (verdict.is_none() && connected && retry);
         let settles = !retry && refusal.is_some_and(is_final);
         let wait_ms = value(status, metadata::RETRY_MS).and_then(|ms| ms.parse().ok());
-        Self { error, retry, said: verdict.is_some(), maybe_done, settles, wait_ms }
+        Self { error, retry, from_node: verdict.is_some(), maybe_done, settles, wait_ms }
     }
 
     /// An attempt that timed out.
     pub(crate) fn timed_out(address: &str, after: std::time::Duration) -> Self {
         let error = ClientError::unavailable(format!("{address} did not answer within {} ms", after.as_millis()));
-        Self { error, retry: true, said: false, maybe_done: true, settles: false, wait_ms: None }
+        Self { error, retry: true, from_node: false, maybe_done: true, settles: false, wait_ms: None }
     }
 }
 

@@ -17,7 +17,7 @@ use crate::call::{Plan, Quality};
 use crate::faces::PHOTOGRAPHS_WAIT_MS;
 use crate::federation::{VERIFICATION_WAIT_MS, WAIT_MS_MAX};
 use crate::macros::calls;
-use crate::session::Keeper;
+use crate::session::SessionState;
 use crate::{Client, ClientError, Config, ConfigError, InMemory, Shared};
 
 /// Whom a client acts for.
@@ -58,10 +58,10 @@ impl Client {
                 MetadataValue::try_from(value).map_err(|_| Invalid::new(name, "is not a valid header value".into()))?;
             identity.push((name, value));
         }
-        let keeper = Arc::new(Keeper::new(Arc::new(InMemory::default())));
+        let keeper = Arc::new(SessionState::new(Arc::new(InMemory::default())));
         let (endpoints, clock, entropy) = (endpoints.clone(), clock.clone(), entropy.clone());
         let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
-        Ok(Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None })
+        Ok(Self { shared, is_low_priority: false, follows_partners: false, is_background: false, receipts: None })
     }
 
     /// Makes a unary call with an encoded message, with retries and failover. `write` is the request id in the message; a
@@ -82,9 +82,9 @@ impl Client {
             }
             Some(id) => Plan { signature, ..self.write(id) },
             None if is_entity && v1::ScreenEntityRequest::decode(&*message).is_ok_and(|it| is_long(&it)) => {
-                self.long_question()
+                self.long_query_plan()
             }
-            None if inspects || screens => self.question(),
+            None if inspects || screens => self.query_plan(),
             None if path == rpc::reports::GENERATE.path || path == rpc::trends::COUNT.path => self.reporting(),
             None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),
             None if path == rpc::faces::PHOTOGRAPHS.path => self.read().after_waiting(PHOTOGRAPHS_WAIT_MS),
@@ -96,7 +96,7 @@ impl Client {
             let quality = match (inspects, screens) {
                 (true, _) => v1::InspectResponse::decode(bytes).map(|it| Quality::of(it.partial, &it.as_of))?,
                 (_, true) => v1::ScreenResponse::decode(bytes).map(|it| Quality::of(it.partial, &it.as_of))?,
-                _ => Quality::Whole,
+                _ => Quality::Complete,
             };
             answers.push(bytes.to_vec());
             Ok((answers.len() - 1, quality))

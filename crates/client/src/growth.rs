@@ -35,7 +35,7 @@ calls! { slots:
 impl Client {
     /// The state of the nodes, and the remaining steps of the last applied placement.
     pub async fn placement_status(&self) -> Result<v1::PlacementResponse, ClientError> {
-        let plan = self.look();
+        let plan = self.status_plan();
         // It waits for every node that does not answer.
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::PlacementStatusRequest {}, rpc::placement::STATUS)
             .await
@@ -43,13 +43,13 @@ impl Client {
 
     /// What each node stores.
     pub async fn shares(&self) -> Result<v1::SharesResponse, ClientError> {
-        let plan = self.look();
+        let plan = self.status_plan();
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::SharesRequest {}, rpc::placement::SHARES).await
     }
 
     /// What automatic repair is doing or waiting for.
     pub async fn repair_status(&self) -> Result<v1::RepairResponse, ClientError> {
-        let plan = self.look();
+        let plan = self.status_plan();
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::RepairStatusRequest {}, rpc::repair::STATUS).await
     }
 
@@ -65,7 +65,7 @@ impl Client {
 
     /// The cluster's feature level, and which levels its nodes know.
     pub async fn upgrade_status(&self) -> Result<v1::UpgradeResponse, ClientError> {
-        let plan = self.look();
+        let plan = self.status_plan();
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::UpgradeStatusRequest {}, rpc::upgrades::STATUS).await
     }
 
@@ -76,7 +76,7 @@ impl Client {
 
     /// The assignment of slots to groups, and the progress of the last move.
     pub async fn slots_status(&self) -> Result<v1::SlotsResponse, ClientError> {
-        self.unary(self.look(), v1::SlotsStatusRequest {}, rpc::slots::STATUS).await
+        self.unary(self.status_plan(), v1::SlotsStatusRequest {}, rpc::slots::STATUS).await
     }
 
     /// Cancels the rest of the current move.
@@ -86,7 +86,7 @@ impl Client {
 
     /// The backup status of the responding node. Use [`Self::per_endpoint`] to choose the node.
     pub async fn backup_status(&self) -> Result<v1::BackupsResponse, ClientError> {
-        self.unary(self.look(), v1::BackupStatusRequest {}, rpc::backups::STATUS).await
+        self.unary(self.status_plan(), v1::BackupStatusRequest {}, rpc::backups::STATUS).await
     }
 
     /// Starts a backup on the responding node.
@@ -96,12 +96,12 @@ impl Client {
 
     /// The full health report of the responding node.
     pub async fn report(&self) -> Result<v1::ReportResponse, ClientError> {
-        let plan = self.look();
+        let plan = self.status_plan();
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::ReportRequest {}, rpc::watch::REPORT).await
     }
 
     /// The cluster events that the responding node has seen.
     pub async fn events(&self, message: v1::NodeEventsRequest) -> Result<v1::NodeEventsResponse, ClientError> {
-        self.unary(self.look(), message, rpc::watch::EVENTS).await
+        self.unary(self.status_plan(), message, rpc::watch::EVENTS).await
     }
 }

@@ -270,7 +270,7 @@ impl<E: Entry> ImportSession<E> {
         if let Some(stream) = &self.stream
             && stream.requests.send(E::batch(batch.clone())).await.is_err()
         {
-            self.broke();
+            self.drop_stream();
         }
         let first = batch.entries.first().map(E::reference).or(batch.kept.first().map(String::as_str));
         self.named = first.map(str::to_string).or(self.named.take());
@@ -306,11 +306,11 @@ impl<E: Entry> ImportSession<E> {
         if let Some(stream) = &self.stream
             && stream.requests.send(E::finish()).await.is_err()
         {
-            self.broke();
+            self.drop_stream();
         }
     }
 
-    fn broke(&mut self) {
+    fn drop_stream(&mut self) {
         if let Some(stream) = self.stream.take() {
             self.repeated = true;
             self.client.shared.endpoints.after_failure_of(stream.at, &[]);
@@ -338,7 +338,7 @@ impl<E: Entry> ImportSession<E> {
                 Ok(Err(status)) => Failure::of(&status, &address),
                 Err(_) => Failure::timed_out(&address, timeout),
             };
-            self.broke();
+            self.drop_stream();
             let pause = backoff.pause(self.client.shared.entropy.sixteen()[0]);
             // An expired session is renewed when the stream is reopened.
             let retry = failure.retry || failure.error.code == SESSION_NEEDED;

@@ -19,7 +19,7 @@ calls! { islands:
 impl Client {
     /// One node's island status, and what it knows about other islands.
     pub async fn island_status(&self) -> Result<v1::IslandStatusResponse, ClientError> {
-        self.unary(self.look(), v1::IslandStatusRequest {}, rpc::islands::STATUS).await
+        self.unary(self.status_plan(), v1::IslandStatusRequest {}, rpc::islands::STATUS).await
     }
 
     /// Starts a drill that disconnects the nodes of a port or region.

@@ -50,6 +50,6 @@ impl Client {
 
     /// The plan of a call without a session that may be repeated, and that audits and writes in several steps.
     fn idempotent(&self) -> Plan {
-        Plan { attempt: self.shared.config.attempt_write * 2, ..self.look() }
+        Plan { attempt: self.shared.config.attempt_write * 2, ..self.status_plan() }
     }
 }

@@ -52,7 +52,7 @@ impl Learned {
         self.state().asked.is_none_or(|at| at.elapsed() >= LEARN_EVERY)
     }
 
-    pub(crate) fn note_asked(&self) {
+    pub(crate) fn note_requested(&self) {
         self.state().asked = Some(Instant::now());
     }
 

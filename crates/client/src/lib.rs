@@ -108,7 +108,7 @@ use endpoints::Endpoints;
 #[derive(Clone)]
 pub struct Client {
     shared: Arc<Shared>,
-    gives_way: bool,
+    is_low_priority: bool,
     follows_partners: bool,
     is_background: bool,
     /// None if receipts are not kept.
@@ -121,7 +121,7 @@ struct Shared {
     endpoints: Arc<Endpoints>,
     clock: Arc<cluster_clock::ClusterClock>,
     entropy: Arc<dyn Entropy>,
-    keeper: Arc<session::Keeper>,
+    keeper: Arc<session::SessionState>,
 }
 
 impl Client {
@@ -148,10 +148,10 @@ impl Client {
         // Clients start at random endpoints, which spreads the load without coordination.
         let start = usize::from(entropy.sixteen()[0]);
         let endpoints = Arc::new(Endpoints::new(&config, network, start)?);
-        let keeper = Arc::new(session::Keeper::new(sessions));
+        let keeper = Arc::new(session::SessionState::new(sessions));
         let clock = Arc::new(cluster_clock::ClusterClock::new(clock));
         let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
-        Ok(Self { shared, gives_way: false, follows_partners: false, is_background: false, receipts: None })
+        Ok(Self { shared, is_low_priority: false, follows_partners: false, is_background: false, receipts: None })
     }
 
     /// One client for each configured endpoint, sharing the connections but with its own deadline. Use it to compare
@@ -167,7 +167,7 @@ impl Client {
 
     /// The same client with low-priority queries, which nodes answer after all others.
     pub fn giving_way(&self) -> Self {
-        Self { gives_way: true, ..self.clone() }
+        Self { is_low_priority: true, ..self.clone() }
     }
 
     /// The same client, whose inspections and screenings return the local result at once. If partners have yet to answer,

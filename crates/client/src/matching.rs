@@ -20,7 +20,7 @@ calls! { matching:
 impl Client {
     /// Runs one query under two sets of policies. The answer is partial only if two more nodes had no complete one.
     pub async fn compare(&self, message: v1::CompareRequest) -> Result<v1::CompareResponse, ClientError> {
-        self.unary_whole(self.read(), message, rpc::matching::COMPARE, |answer| {
+        self.unary_complete(self.read(), message, rpc::matching::COMPARE, |answer| {
             Quality::of(answer.partial, &answer.as_of)
         })
         .await

@@ -33,7 +33,7 @@ pub enum Members<'a> {
 }
 
 /// An endpoint, and its status if it gave one.
-struct Asked {
+struct EndpointStatus {
     address: Arc<str>,
     channel: Channel,
     status: Result<v1::StatusResponse, ClientError>,
@@ -51,7 +51,7 @@ impl Client {
         let asked = self.find_members(deadline.min(ASK_MAX)).await?;
         let Some(view) = best_view(&asked) else { return Ok(self.per_endpoint(deadline)) };
         let (mut chosen, mut covered) = (Vec::new(), BTreeSet::new());
-        for Asked { address, channel, status } in asked.iter().take(endpoints.seeds().len()) {
+        for EndpointStatus { address, channel, status } in asked.iter().take(endpoints.seeds().len()) {
             // A seed may be another name for a member's address.
             let member = view.nodes.iter().find(|member| match status {
                 Ok(status) => member.node == status.node,
@@ -73,7 +73,7 @@ impl Client {
     }
 
     /// Asks the seeds, and further nodes until a ready one has answered. The seeds come first in the result.
-    async fn find_members(&self, within: Duration) -> Result<Vec<Asked>, ClientError> {
+    async fn find_members(&self, within: Duration) -> Result<Vec<EndpointStatus>, ClientError> {
         let endpoints = &self.shared.endpoints;
         let (mut asked, mut next) = (Vec::new(), endpoints.seeds().to_vec());
         for _ in 0..ROUNDS_MAX {
@@ -99,13 +99,13 @@ impl Client {
     }
 
     /// One attempt at each endpoint, all at once after the first has answered. The result has their order.
-    async fn ask_each(&self, endpoints: Vec<(Arc<str>, Channel)>, within: Duration) -> Vec<Asked> {
+    async fn ask_each(&self, endpoints: Vec<(Arc<str>, Channel)>, within: Duration) -> Vec<EndpointStatus> {
         let (mut asking, turns) = (JoinSet::new(), Arc::new(Turns::default()));
         for (at, (address, channel)) in endpoints.into_iter().enumerate() {
             let (request, turns) = (self.request(Bytes::new(), within), turns.clone());
             asking.spawn(async move {
                 let status = turns.take(ask(channel.clone(), address.clone(), request, within)).await;
-                (at, Asked { address, channel, status })
+                (at, EndpointStatus { address, channel, status })
             });
         }
         let mut asked = asking.join_all().await;
@@ -121,7 +121,7 @@ async fn ask(
     within: Duration,
 ) -> Result<v1::StatusResponse, ClientError> {
     let mut answer = v1::StatusResponse::default();
-    let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Quality::Whole));
+    let mut decode = |bytes: &[u8]| answer.merge(bytes).map(|()| (0, Quality::Complete));
     let sent = timeout(within, send(channel, rpc::cluster::STATUS.path, request, &mut decode)).await;
     match sent {
         Ok(Ok(_)) => Ok(answer),
@@ -142,7 +142,7 @@ impl Members<'_> {
 }
 
 /// The answer with the newest directory, among those of the same cluster as the first one.
-fn best_view(asked: &[Asked]) -> Option<&v1::StatusResponse> {
+fn best_view(asked: &[EndpointStatus]) -> Option<&v1::StatusResponse> {
     let mut views = asked.iter().filter_map(|it| it.status.as_ref().ok()).filter(|it| !it.nodes.is_empty()).peekable();
     let first = *views.peek()?;
     let applied =

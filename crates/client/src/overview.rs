@@ -29,10 +29,11 @@ impl Client {
     }
 
     async fn ask_overview(&self) -> Result<v1::OverviewResponse, ClientError> {
-        let plan = self.look();
-        let quality = |answer: &v1::OverviewResponse| if answer.connected { Quality::Whole } else { Quality::Part };
+        let plan = self.status_plan();
+        let quality =
+            |answer: &v1::OverviewResponse| if answer.connected { Quality::Complete } else { Quality::Partial };
         // It waits for every node that does not answer.
         let plan = Plan { attempt: plan.attempt * 2, ..plan };
-        self.unary_whole(plan, v1::OverviewRequest {}, rpc::overview::GET, quality).await
+        self.unary_complete(plan, v1::OverviewRequest {}, rpc::overview::GET, quality).await
     }
 }

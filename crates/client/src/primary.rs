@@ -41,7 +41,7 @@ impl Client {
     /// Inspects all travellers and objects at a lane. The answer is partial only if two more nodes also gave partial
     /// ones.
     pub async fn inspect(&self, message: v1::InspectRequest) -> Result<v1::InspectResponse, ClientError> {
-        self.unary_whole(self.question(), message, rpc::primary::INSPECT, |answer| {
+        self.unary_complete(self.query_plan(), message, rpc::primary::INSPECT, |answer| {
             Quality::of(answer.partial, &answer.as_of)
         })
         .await
@@ -53,7 +53,7 @@ impl Client {
         if message.scans.is_empty() {
             return self.inspect(message.inspection.unwrap_or_default()).await;
         }
-        self.unary_whole(self.question(), message, rpc::primary::EXAMINE, |answer| {
+        self.unary_complete(self.query_plan(), message, rpc::primary::EXAMINE, |answer| {
             Quality::of(answer.partial, &answer.as_of)
         })
         .await

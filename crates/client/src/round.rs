@@ -56,7 +56,7 @@ async fn probe(endpoints: &Endpoints, within: Duration) {
     for at in endpoints.usable() {
         let (_, channel) = endpoints.get(at);
         probes.spawn(async move {
-            let mut ignore = |_: &[u8]| Ok((0, Quality::Whole));
+            let mut ignore = |_: &[u8]| Ok((0, Quality::Complete));
             (at, timeout(within, send(channel, HEALTH, Request::new(Bytes::new()), &mut ignore)).await.is_err())
         });
     }

@@ -10,7 +10,7 @@ impl Client {
     /// Screens a traveller, document, vehicle, vessel or aircraft against the lookouts. Use one call per query, so that
     /// each fails over independently. The answer is partial only if two more nodes had no complete one.
     pub async fn screen(&self, message: v1::ScreenRequest) -> Result<v1::ScreenResponse, ClientError> {
-        self.unary_whole(self.question(), message, rpc::screening::SCREEN, |answer| {
+        self.unary_complete(self.query_plan(), message, rpc::screening::SCREEN, |answer| {
             Quality::of(answer.partial, &answer.as_of)
         })
         .await
@@ -18,8 +18,8 @@ impl Client {
 
     /// Screens a whole entity, with all its names, dates, nationalities and numbers, in one audited query.
     pub async fn screen_entity(&self, message: v1::ScreenEntityRequest) -> Result<v1::ScreenResponse, ClientError> {
-        let plan = if is_long(&message) { self.long_question() } else { self.question() };
-        self.unary_whole(plan, message, rpc::entities::SCREEN, |answer| Quality::of(answer.partial, &answer.as_of))
+        let plan = if is_long(&message) { self.long_query_plan() } else { self.query_plan() };
+        self.unary_complete(plan, message, rpc::entities::SCREEN, |answer| Quality::of(answer.partial, &answer.as_of))
             .await
     }
 
@@ -29,8 +29,9 @@ impl Client {
         &self,
         message: v1::ScreenWithRecordsRequest,
     ) -> Result<v1::ScreenWithRecordsResponse, ClientError> {
-        let plan = if message.entity.as_ref().is_some_and(is_long) { self.long_question() } else { self.question() };
-        self.unary_whole(plan, message, rpc::entities::SCREEN_WITH_RECORDS, |answer| {
+        let plan =
+            if message.entity.as_ref().is_some_and(is_long) { self.long_query_plan() } else { self.query_plan() };
+        self.unary_complete(plan, message, rpc::entities::SCREEN_WITH_RECORDS, |answer| {
             Quality::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
         })
         .await
@@ -39,7 +40,7 @@ impl Client {
     /// As [`Self::screen`], with a sex and places of birth.
     #[doc(hidden)]
     pub async fn screen_person(&self, message: v1::ScreenPersonRequest) -> Result<v1::ScreenResponse, ClientError> {
-        self.unary_whole(self.question(), message, rpc::person_screening::SCREEN, |answer| {
+        self.unary_complete(self.query_plan(), message, rpc::person_screening::SCREEN, |answer| {
             Quality::of(answer.partial, &answer.as_of)
         })
         .await
@@ -52,8 +53,8 @@ impl Client {
         message: v1::ScreenPersonWithRecordsRequest,
     ) -> Result<v1::ScreenWithRecordsResponse, ClientError> {
         let entity = message.question.as_ref().and_then(|question| question.entity.as_ref());
-        let plan = if entity.is_some_and(is_long) { self.long_question() } else { self.question() };
-        self.unary_whole(plan, message, rpc::person_screening::SCREEN_WITH_RECORDS, |answer| {
+        let plan = if entity.is_some_and(is_long) { self.long_query_plan() } else { self.query_plan() };
+        self.unary_complete(plan, message, rpc::person_screening::SCREEN_WITH_RECORDS, |answer| {
             Quality::of(answer.screen.as_ref().is_none_or(|screen| screen.partial), &answer.as_of)
         })
         .await
@@ -66,6 +67,6 @@ impl Client {
 
     /// Explains why a record does or does not match a query.
     pub async fn explain(&self, message: v1::ExplainRequest) -> Result<v1::ExplainResponse, ClientError> {
-        self.unary(self.question(), message, rpc::screening::EXPLAIN).await
+        self.unary(self.query_plan(), message, rpc::screening::EXPLAIN).await
     }
 }

@@ -8,7 +8,7 @@ use crate::{Client, ClientError};
 impl Client {
     /// The latest results of every node's self-test.
     pub async fn self_test(&self) -> Result<v1::SelfTestResponse, ClientError> {
-        let plan = self.look();
+        let plan = self.status_plan();
         // It waits for every node that does not answer.
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::SelfTestRequest {}, rpc::self_test::GET).await
     }

@@ -61,14 +61,14 @@ impl SessionStore for InMemory {
 }
 
 /// The session of a client and its clones.
-pub(crate) struct Keeper {
+pub(crate) struct SessionState {
     store: Arc<dyn SessionStore>,
     /// The handle as a metadata value. The outer None means that it has not been loaded yet.
     current: Mutex<Option<Option<MetadataValue<Ascii>>>>,
     logging_on: tokio::sync::Mutex<()>,
 }
 
-impl Keeper {
+impl SessionState {
     pub(crate) fn new(store: Arc<dyn SessionStore>) -> Self {
         Self { store, current: Mutex::default(), logging_on: tokio::sync::Mutex::default() }
     }
@@ -237,9 +237,14 @@ impl Client {
         let id = self.new_request_id();
         let banner_sha256 = banner_sha256.to_string();
         let message = v1::LogOnRequest { request_id: id.to_string(), banner_sha256, factors };
-        let quality = |begun: &v1::LogOnResponse| if begun.island { Quality::Island } else { Quality::Whole };
+        let quality = |begun: &v1::LogOnResponse| if begun.island { Quality::Island } else { Quality::Complete };
         let begun = self
-            .unary_whole(Plan { session: false, deadline, ..self.write(id) }, message, rpc::sessions::LOG_ON, quality)
+            .unary_complete(
+                Plan { session: false, deadline, ..self.write(id) },
+                message,
+                rpc::sessions::LOG_ON,
+                quality,
+            )
             .await?;
         self.shared.keeper.set(header(Some(begun.session.clone())));
         self.shared.keeper.store.save(Some(&begun.session)).map_err(|error| unusable(&error))?;

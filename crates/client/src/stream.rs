@@ -62,5 +62,5 @@ impl Client {
 /// The failure of a stream that the node closed before answering everything.
 pub(crate) fn broken_off() -> Failure {
     let error = ClientError::unavailable("the node ended the stream");
-    Failure { error, retry: true, said: false, maybe_done: true, settles: false, wait_ms: None }
+    Failure { error, retry: true, from_node: false, maybe_done: true, settles: false, wait_ms: None }
 }

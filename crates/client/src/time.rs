@@ -8,7 +8,7 @@ use crate::{Client, ClientError};
 impl Client {
     /// Cluster time beside one machine's clock, and whether expiry is held.
     pub async fn time_status(&self) -> Result<v1::TimeResponse, ClientError> {
-        self.unary(self.look(), v1::TimeStatusRequest {}, rpc::cluster_time::STATUS).await
+        self.unary(self.status_plan(), v1::TimeStatusRequest {}, rpc::cluster_time::STATUS).await
     }
 
     /// Confirms that the machines' clocks are right, and sets cluster time to them.

@@ -33,7 +33,7 @@ impl Client {
         for at in order {
             let (address, channel) = endpoints.get(at);
             let mut state = v1::WorkState::default();
-            let mut decode = |bytes: &[u8]| state.merge(bytes).map(|()| (0, Quality::Whole));
+            let mut decode = |bytes: &[u8]| state.merge(bytes).map(|()| (0, Quality::Complete));
             let sent = send(channel, rpc::work::WAIT.path, self.request(message.clone(), limit), &mut decode);
             let answer = timeout(limit, Box::pin(sent)).await;
             let failure = match answer {
@@ -44,7 +44,7 @@ impl Client {
             if !failure.retry && !failure.error.is_unknown_call() {
                 return Err(failure.error);
             }
-            if failure.retry && !failure.said {
+            if failure.retry && !failure.from_node {
                 endpoints.after_failure_of(at, &[]);
             }
             errors.push(failure.error);

@@ -151,7 +151,10 @@ async fn draft(globals: &Globals, args: Draft) -> Result<(), CliError> {
         let message = v1::DraftAgreementRequest { request_id, agency, agreement, terms, expected_version };
         client.draft_agreement(message).await
     };
-    named.versioned.send(globals, &client, expected_version, send, |put| named.told("drafted", put.version)).await
+    named
+        .versioned
+        .send(globals, &client, expected_version, send, |put| named.confirmation("drafted", put.version))
+        .await
 }
 
 /// Parses `SYSTEM` or `SYSTEM=CERTIFICATE`.
@@ -192,12 +195,12 @@ async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliErro
         let message = v1::AdvanceAgreementRequest { request_id, agency, agreement, step, expected_version };
         client.advance_agreement(message).await
     };
-    let told = |put: &crate::view::record::Change| named.told(&format!("{step} of"), put.version);
+    let told = |put: &crate::view::record::Change| named.confirmation(&format!("{step} of"), put.version);
     named.versioned.send(globals, &client, expected_version, send, told).await
 }
 
 impl Named {
-    fn told(&self, what: &str, version: u64) -> String {
+    fn confirmation(&self, what: &str, version: u64) -> String {
         format!("{what} {} with {}, version {version}", self.agreement, self.agency)
     }
 }

@@ -39,11 +39,11 @@ impl FactorArgs {
         }
         let password = match &self.password_file {
             Some(file) => first_line(file)?,
-            None => asked("Password: ", "--password-file")?,
+            None => prompt_for("Password: ", "--password-file")?,
         };
         let code = match &self.totp_file {
             Some(file) => code_of(file)?,
-            None => asked("Code: ", "--totp-file")?.replace(' ', ""),
+            None => prompt_for("Code: ", "--totp-file")?.replace(' ', ""),
         };
         Ok(Some(v1::Factors { password, code }))
     }
@@ -96,8 +96,8 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
     let new_password = match &args.new_password_file {
         Some(file) => first_line(file)?,
         None => {
-            let new = asked("New password: ", "--new-password-file")?;
-            if asked("Repeat the password: ", "--new-password-file")? != new {
+            let new = prompt_for("New password: ", "--new-password-file")?;
+            if prompt_for("Repeat the password: ", "--new-password-file")? != new {
                 return Err(CliError::Failed("the passwords do not match; nothing was changed".into()));
             }
             new
@@ -123,7 +123,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
     })
 }
 
-fn asked(prompt: &str, flag: &str) -> Result<String, CliError> {
+fn prompt_for(prompt: &str, flag: &str) -> Result<String, CliError> {
     if !std::io::stdin().is_terminal() {
         return Err(CliError::Usage(format!("cannot prompt without a terminal: give {flag}")));
     }

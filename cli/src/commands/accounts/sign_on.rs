@@ -91,7 +91,7 @@ struct Ended {
 
 /// The caller's identity and privileges.
 #[derive(Debug, Serialize)]
-struct Who {
+struct Caller {
     user: String,
     agency: String,
     category: String,
@@ -107,7 +107,7 @@ struct Who {
     background_until: String,
 }
 
-impl From<v1::WhoAmIResponse> for Who {
+impl From<v1::WhoAmIResponse> for Caller {
     fn from(answer: v1::WhoAmIResponse) -> Self {
         Self {
             user: answer.user,
@@ -127,7 +127,7 @@ impl From<v1::WhoAmIResponse> for Who {
     }
 }
 
-impl Who {
+impl Caller {
     fn to_text(&self) -> String {
         let mut text = format!("{} of {} ({}), at {}\n", self.user, self.agency, self.category, self.station);
         let mut line = |name: &str, value: String| {
@@ -213,8 +213,8 @@ pub async fn logout(globals: &Globals, args: LogoutArgs) -> Result<(), CliError>
 }
 
 pub async fn whoami(globals: &Globals) -> Result<(), CliError> {
-    let who = Who::from(globals.client()?.who_am_i().await?);
-    globals.output.show(&who, Who::to_text)
+    let who = Caller::from(globals.client()?.who_am_i().await?);
+    globals.output.show(&who, Caller::to_text)
 }
 
 /// Lists or ends sessions.

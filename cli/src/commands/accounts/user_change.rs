@@ -305,17 +305,17 @@ pub async fn stations(globals: &Globals, args: Stations) -> Result<(), CliError>
     change(globals, args.user, wanted, &args.versioned, "set the stations of").await
 }
 
-fn what(role: Option<String>, function: Option<String>) -> v1::Grant {
+fn grant_of(role: Option<String>, function: Option<String>) -> v1::Grant {
     v1::Grant { what: role.map(What::Role).or(function.map(What::Function)) }
 }
 
 pub async fn grant(globals: &Globals, args: Grant) -> Result<(), CliError> {
-    let wanted = Wanted::Grant(what(args.role, args.function));
+    let wanted = Wanted::Grant(grant_of(args.role, args.function));
     change(globals, args.user, wanted, &args.versioned, "granted to").await
 }
 
 pub async fn revoke(globals: &Globals, args: Grant) -> Result<(), CliError> {
-    let wanted = Wanted::Revoke(what(args.role, args.function));
+    let wanted = Wanted::Revoke(grant_of(args.role, args.function));
     change(globals, args.user, wanted, &args.versioned, "revoked from").await
 }
 

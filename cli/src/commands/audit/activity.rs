@@ -75,7 +75,7 @@ pub struct Activity {
     kinds: BTreeMap<String, u64>,
     sessions: Vec<SessionActivity>,
     refused: Vec<RefusedAct>,
-    asked: Vec<Asked>,
+    asked: Vec<QueriedValue>,
     found: Vec<Found>,
     /// Records that the user requested and may not see.
     denied: Vec<Found>,
@@ -114,7 +114,7 @@ struct RefusedAct {
 }
 
 #[derive(Debug, Serialize)]
-struct Asked {
+struct QueriedValue {
     field: String,
     value: String,
     times: u64,
@@ -210,7 +210,7 @@ impl Activity {
 
     fn finish(mut self) -> Self {
         let asked = std::mem::take(&mut self.asked_times).into_iter();
-        self.asked = asked.map(|((field, value), times)| Asked { field, value, times }).collect();
+        self.asked = asked.map(|((field, value), times)| QueriedValue { field, value, times }).collect();
         self.asked.sort_by_key(|asked| std::cmp::Reverse(asked.times));
         self.found = most_often_first(std::mem::take(&mut self.found_times));
         self.denied = most_often_first(std::mem::take(&mut self.denied_times));

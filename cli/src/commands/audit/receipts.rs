@@ -141,7 +141,7 @@ async fn prove(
     log: &YearLog,
     Checkpoint { size, root }: Checkpoint,
     receipts: &[Hash],
-    mut stands: impl FnMut(&Hash, u64),
+    mut on_leaf: impl FnMut(&Hash, u64),
 ) -> Result<(), CliError> {
     let (group, year, receipts) = (log.group.clone(), log.year.into(), receipts.iter().map(hex).collect());
     let message = v1::ProveAllRequest { group, year, size, indexes: Vec::new(), receipts };
@@ -150,7 +150,7 @@ async fn prove(
         let path = path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
         let path = path.map_err(|_| wrong("its proof is invalid".into()))?;
         check_inclusion(leaf_hash(&leaf), place, size, &path, root).map_err(|error| wrong(error.to_string()))?;
-        stands(&receipt_of(&leaf), place);
+        on_leaf(&receipt_of(&leaf), place);
     }
     Ok(())
 }

@@ -260,7 +260,7 @@ pub(super) async fn checkpoint(
 mod tests {
     use super::*;
 
-    fn away() -> Root {
+    fn unreachable_root() -> Root {
         Err(CliError::Failed("does not answer".into()))
     }
 
@@ -271,9 +271,9 @@ mod tests {
 
     #[test]
     fn matching_replicas_verify_even_if_one_is_unreachable() {
-        let (ok, root) = judged(vec![Ok([1; 32]), away(), Ok([1; 32])]);
+        let (ok, root) = judged(vec![Ok([1; 32]), unreachable_root(), Ok([1; 32])]);
         assert_eq!((ok, root.expect("verifies")), (vec![true, false, true], [1; 32]));
-        let (ok, root) = judged(vec![away(), away()]);
+        let (ok, root) = judged(vec![unreachable_root(), unreachable_root()]);
         assert_eq!((ok, root.is_err_and(|error| matches!(error, CliError::Failed(_)))), (vec![false; 2], true));
     }
 

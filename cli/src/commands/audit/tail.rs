@@ -51,7 +51,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             Ok(())
         };
         let message = v1::ReadAuditRequest { group: group.to_string(), from: None, limit, receipt: String::new() };
-        let mut reading = Reading::new(client.read_audit(message).await?, &mut own, &mut keep)?;
+        let mut reading = LogCursor::new(client.read_audit(message).await?, &mut own, &mut keep)?;
         reading.read_on(&client, group, &mut own, &mut keep).await?;
         readings.insert(group, reading);
     }
@@ -98,7 +98,7 @@ fn only_event(events: Vec<v1::AuditEvent>, receipt: &str) -> Result<v1::AuditEve
 
 /// How far a log was read.
 #[derive(Default)]
-struct Reading {
+struct LogCursor {
     next: u64,
     /// The size of the log at the last poll.
     size: u64,
@@ -109,7 +109,7 @@ type Own = BTreeSet<String>;
 
 type Show<'a> = dyn FnMut(v1::AuditEvent) -> Result<(), CliError> + 'a;
 
-impl Reading {
+impl LogCursor {
     /// Begins where the first page does.
     fn new(page: v1::ReadAuditResponse, own: &mut Own, show: &mut Show<'_>) -> Result<Self, CliError> {
         let next = page.events.first().map_or(page.size, |event| event.index);
@@ -177,7 +177,7 @@ mod tests {
             shown.push(event.index);
             Ok(())
         };
-        let mut reading = Reading::new(page(5..7, 10, "r10"), own, &mut show).expect("reads");
+        let mut reading = LogCursor::new(page(5..7, 10, "r10"), own, &mut show).expect("reads");
         assert_eq!((reading.next, reading.size), (7, 10));
         reading.page(page(7..8, 11, "r11"), own, &mut show).expect("reads");
         // The log has grown, and events after the start of the command are not wanted.
@@ -194,7 +194,7 @@ mod tests {
         );
         assert!(reading.page(page(15..16, 16, "r17"), own, &mut show).is_err(), "an event is left out");
         assert_eq!(shown, [5, 6, 7, 8, 9, 13]);
-        assert!(Reading::new(page(0..0, 0, "r0"), own, &mut |_| Ok(())).is_ok_and(|reading| reading.next == 0));
+        assert!(LogCursor::new(page(0..0, 0, "r0"), own, &mut |_| Ok(())).is_ok_and(|reading| reading.next == 0));
     }
 
     #[test]

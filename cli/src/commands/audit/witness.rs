@@ -50,7 +50,7 @@ pub struct Args {
 }
 
 #[derive(Serialize)]
-struct Told {
+struct WitnessInfo {
     name: String,
     key: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,7 +65,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let logs = args.log.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     let witness = Arc::new(Witness::open(&args.dir, &args.name, logs.clone(), &entropy)?);
-    let mut told = Told {
+    let mut told = WitnessInfo {
         name: args.name,
         key: witness.key().to_string(),
         address: None,

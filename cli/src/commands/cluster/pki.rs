@@ -131,7 +131,7 @@ impl To {
 }
 
 #[derive(Serialize)]
-struct Made {
+struct CreatedAuthority {
     cluster_id: ClusterId,
     authority: PathBuf,
     revoked: PathBuf,
@@ -177,7 +177,8 @@ pub fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Init { dir, cluster } => {
             let cluster = cluster.unwrap_or_else(|| ClusterId(entropy.sixteen()));
             let authority = Authority::create(&dir, cluster, now)?;
-            let made = Made { cluster_id: cluster, authority: authority.certificate(), revoked: authority.list() };
+            let made =
+                CreatedAuthority { cluster_id: cluster, authority: authority.certificate(), revoked: authority.list() };
             globals.output.show(&made, |made| format!("authority of cluster {} in {}", made.cluster_id, dir.display()))
         }
         Command::Issue { dir, to } => {

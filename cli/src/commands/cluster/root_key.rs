@@ -74,13 +74,13 @@ pub struct Change {
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let failed = |error: root_key::RootKeyError| CliError::io("root key", std::io::Error::other(error.to_string()));
     let (keys, out, service) = match command {
-        Command::Create { out, key_service } => (RootKeys::first(*drawn()?), out, key_service),
+        Command::Create { out, key_service } => (RootKeys::first(*random_key()?), out, key_service),
         Command::Keep { file, out, key_service } => {
             (root_key::read(&file, Some(&key_service)).await.map_err(failed)?, out, Some(key_service))
         }
         Command::Replace(Change { file, out, key_service }) => {
             let keys = root_key::read(&file, key_service.as_deref()).await.map_err(failed)?;
-            (keys.followed_by(*drawn()?)?, out, key_service)
+            (keys.followed_by(*random_key()?)?, out, key_service)
         }
         Command::Forget(Change { file, out, key_service }) => {
             (root_key::read(&file, key_service.as_deref()).await.map_err(failed)?.alone(), out, key_service)
@@ -104,7 +104,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     })
 }
 
-fn drawn() -> Result<Secret, CliError> {
+fn random_key() -> Result<Secret, CliError> {
     let mut key = Secret::default();
     SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?.fill(&mut *key);
     Ok(key)

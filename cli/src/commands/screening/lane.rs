@@ -68,7 +68,7 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
     let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
     note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
     let nobody = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
-    let (mut stands, mut entered) = (nobody.clone(), Vec::<String>::new());
+    let (mut waiting_party, mut entered) = (nobody.clone(), Vec::<String>::new());
     note("\nNext:");
     let mut last_line = Instant::now();
     while let Some(line) = next_line().await? {
@@ -84,9 +84,9 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
             }
             continue;
         }
-        take_all(&mut stands, &std::mem::take(&mut entered));
-        if stands != nobody {
-            match serve(globals, &asks, &records, std::mem::replace(&mut stands, nobody.clone()), strict).await {
+        take_all(&mut waiting_party, &std::mem::take(&mut entered));
+        if waiting_party != nobody {
+            match serve(globals, &asks, &records, std::mem::replace(&mut waiting_party, nobody.clone()), strict).await {
                 // Each further attempt would count towards a suspension.
                 Err(CliError::Client(error)) if error.counts_against_account() => {
                     return Err(ClientError { text: format!("NOT CHECKED: {}", error.text), ..error }.into());
@@ -97,8 +97,8 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
             note("\nNext:");
         }
     }
-    take_all(&mut stands, &entered);
-    if stands != nobody {
+    take_all(&mut waiting_party, &entered);
+    if waiting_party != nobody {
         return Err(CliError::Failed(
             "NOT CHECKED: the input ended before the empty line that submits the query".into(),
         ));
@@ -131,50 +131,56 @@ async fn next_line() -> Result<Option<String>, CliError> {
 }
 
 /// Adds the lines of a party, of which a barcode has many.
-fn take_all(stands: &mut v1::InspectRequest, entered: &[String]) {
+fn take_all(waiting_party: &mut v1::InspectRequest, entered: &[String]) {
     let text = licence::condense_all(&entered.join("\n"));
     for line in text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty()) {
         if licence::is_barcode(line) {
-            stands.device = "scanner".into();
-            stands.travellers.push(v1::Traveller { mrz: licence::condensed(line), ..Default::default() });
+            waiting_party.device = "scanner".into();
+            waiting_party.travellers.push(v1::Traveller { mrz: licence::condensed(line), ..Default::default() });
         } else {
-            model::identity::reader::lines(line).iter().for_each(|line| take(stands, line));
+            model::identity::reader::lines(line).iter().for_each(|line| take(waiting_party, line));
         }
     }
 }
 
 /// Adds a line to the party.
-fn take(stands: &mut v1::InspectRequest, line: &str) {
+fn take(waiting_party: &mut v1::InspectRequest, line: &str) {
     if let Some((_, plate)) =
         line.split_once(' ').filter(|(word, _)| word.eq_ignore_ascii_case("plate") && !line.contains(';'))
     {
-        match stands.plate.is_empty() {
-            true => stands.plate = plate.trim().to_string(),
+        match waiting_party.plate.is_empty() {
+            true => waiting_party.plate = plate.trim().to_string(),
             // A trailer has its own plate. The node screens each, or says that it could not.
-            false => stands.plate = format!("{}; {}", stands.plate, plate.trim()),
+            false => waiting_party.plate = format!("{}; {}", waiting_party.plate, plate.trim()),
         }
         return;
     }
     let redress = line.split_once(':').filter(|(word, _)| word.eq_ignore_ascii_case("redress"));
     if let Some((_, number)) = redress.filter(|_| !line.contains([';', '<'])) {
-        match stands.travellers.last_mut() {
+        match waiting_party.travellers.last_mut() {
             Some(last) => last.redress_number = number.trim().to_string(),
             None => note("The redress number was left out: enter it after its traveller."),
         }
         return;
     }
     let is_typed = line.contains([' ', ';']);
-    match stands.travellers.last_mut() {
+    match waiting_party.travellers.last_mut() {
         Some(last) if !is_typed && lacks_a_line(&last.mrz) => last.mrz = format!("{}\n{line}", last.mrz),
         _ if line.contains('<') => {
-            stands.device = "reader".into();
-            stands.travellers.push(v1::Traveller { mrz: line.to_string(), ..Default::default() });
+            waiting_party.device = "reader".into();
+            waiting_party.travellers.push(v1::Traveller { mrz: line.to_string(), ..Default::default() });
         }
         _ => {
             let line = with_semicolons(line);
             let mut fields = line.splitn(4, ';').map(|field| field.trim().to_string());
             let [name, birth_date, nationality, document] = std::array::from_fn(|_| fields.next().unwrap_or_default());
-            stands.travellers.push(v1::Traveller { name, birth_date, nationality, document, ..Default::default() });
+            waiting_party.travellers.push(v1::Traveller {
+                name,
+                birth_date,
+                nationality,
+                document,
+                ..Default::default()
+            });
         }
     }
 }
@@ -197,11 +203,11 @@ async fn serve(
     globals: &Globals,
     asks: &Client,
     records: &Client,
-    stands: v1::InspectRequest,
+    waiting_party: v1::InspectRequest,
     strict: bool,
 ) -> Result<(), CliError> {
-    let answer = asks.following_partners().inspect(stands.clone()).await?;
-    let v1::InspectRequest { lane, direction, mode, travellers, plate, .. } = stands;
+    let answer = asks.following_partners().inspect(waiting_party.clone()).await?;
+    let v1::InspectRequest { lane, direction, mode, travellers, plate, .. } = waiting_party;
     let encounter = answer.encounter.clone();
     let has_bad_field =
         answer.travellers.iter().flat_map(|one| &one.warnings).any(|it| it.text.starts_with(Warning::NOT_CHECKED));

@@ -155,7 +155,7 @@ struct Summary {
 
 /// A row that could not be compared.
 #[derive(Debug, Serialize)]
-struct Unasked {
+struct SkippedRow {
     row: u64,
     error: String,
 }
@@ -187,7 +187,7 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
             Err(error) => {
                 summary.errors += 1;
                 match globals.output.form() {
-                    Form::Json => globals.output.line(&json(&Unasked { row, error })?)?,
+                    Form::Json => globals.output.line(&json(&SkippedRow { row, error })?)?,
                     Form::Text => globals.output.line(&format!("Row {row}: {error}"))?,
                 }
             }

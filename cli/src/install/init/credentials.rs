@@ -38,7 +38,7 @@ const PERSON_DAYS: u64 = 365;
 const HTTPS_DAYS: i64 = 825;
 pub(in crate::install) const PURPOSE: &str = "administration";
 
-pub(super) struct Made {
+pub(super) struct CreatedCredentials {
     pub(super) cluster: ClusterId,
     pub(super) portal_sha256: Option<String>,
 }
@@ -56,7 +56,7 @@ pub(in crate::install) struct Issuer<'a> {
     entropy: &'a SystemEntropy,
 }
 
-pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Made, CliError> {
+pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<CreatedCredentials, CliError> {
     let Plan { options, folder, .. } = plan;
     let mut issuer = Issuer::new(plan, entropy)?;
     let node = Order { bearer: Bearer::Node(NodeId(NODE_ID)), hosts: options.hosts.clone(), days: RENEWED_DAYS };
@@ -98,7 +98,7 @@ pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Made,
         let usual = context(plan, user, station.map_or(options.station(), String::as_str));
         write_context(plan, &dir, &Context { signing_key: Some(SIGNING_KEY.into()), ..usual })?;
     }
-    Ok(Made { cluster: issuer.cluster, portal_sha256 })
+    Ok(CreatedCredentials { cluster: issuer.cluster, portal_sha256 })
 }
 
 impl<'a> Issuer<'a> {

@@ -26,7 +26,7 @@ pub(crate) use options::{Administrator, Options, REFRESH_USER};
 use super::config::{Config, Kind, absolute};
 use super::folder::{ADMINS, Folder, create_private};
 use super::sections;
-use credentials::Made;
+use credentials::CreatedCredentials;
 use plan::Plan;
 
 const UNFINISHED: &str = "portcullis.toml.unfinished";
@@ -65,7 +65,7 @@ pub(crate) struct Person {
 /// An installation that has its credentials. Its node has not run, and its file is not written.
 pub(crate) struct Draft {
     plan: Plan,
-    made: Made,
+    made: CreatedCredentials,
     entropy: SystemEntropy,
 }
 

@@ -17,7 +17,7 @@ pub fn page(header: &[&str], rows: Vec<Vec<String>>, next_page_token: &str, none
     }
 }
 
-fn who(case: &v1::CaseRecord) -> String {
+fn traveller_text(case: &v1::CaseRecord) -> String {
     match case.people.as_slice() {
         [] => String::new(),
         [only] if only.name.is_empty() => only.document.clone(),
@@ -49,7 +49,14 @@ fn summary(case: &v1::CaseRecord) -> String {
 /// Cases of one kind.
 pub fn list(list: &v1::ListCasesResponse) -> String {
     let rows = list.cases.iter().map(|it| {
-        vec![it.number.clone(), it.created_at.clone(), it.port.clone(), it.state.clone(), who(it), summary(it)]
+        vec![
+            it.number.clone(),
+            it.created_at.clone(),
+            it.port.clone(),
+            it.state.clone(),
+            traveller_text(it),
+            summary(it),
+        ]
     });
     page(&["number", "created", "port", "state", "name", "summary"], rows.collect(), &list.next_page_token, "No cases.")
 }
@@ -61,7 +68,7 @@ pub fn queue(list: &v1::ListCasesResponse) -> String {
             Some(Of::Secondary(it)) => (waited(it.waited_seconds), it.officer.clone()),
             _ => Default::default(),
         };
-        vec![case.number.clone(), wait, case.state.clone(), officer, who(case), summary(case)]
+        vec![case.number.clone(), wait, case.state.clone(), officer, traveller_text(case), summary(case)]
     });
     let header = ["number", "waited", "state", "officer", "name", "summary"];
     page(&header, rows.collect(), &list.next_page_token, "No open inspections.")
@@ -81,7 +88,7 @@ pub fn timeline(timeline: &v1::TimelineResponse) -> String {
         }
         if let Some(it) = &entry.case {
             let (record, what) = (format!("{} {}", it.kind, it.number), joined(&[&it.state, &summary(it)]));
-            rows.push(vec![it.created_at.clone(), it.port.clone(), record, who(it), what]);
+            rows.push(vec![it.created_at.clone(), it.port.clone(), record, traveller_text(it), what]);
         }
     }
     let unchecked: String =

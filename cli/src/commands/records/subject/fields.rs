@@ -83,7 +83,7 @@ pub struct Model {
     /// Year of a vehicle's model.
     #[arg(long, value_name = "YEAR")]
     pub year: Option<u32>,
-    /// Who made a vehicle, as NCIC writes it (VMA), such as FORD.
+    /// Vehicle make as an NCIC code (VMA), such as FORD.
     #[arg(long, value_name = "M")]
     pub make: Option<String>,
     /// Model of a vehicle (VMO).

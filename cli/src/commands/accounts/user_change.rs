@@ -58,7 +58,7 @@ pub struct Standing {
     pub versioned: Versioned,
 }
 
-/// Whether somebody is a national.
+/// A person's nationality status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum NationalityFlag {
     National,

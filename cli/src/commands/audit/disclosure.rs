@@ -243,7 +243,7 @@ pub struct Request {
     /// What information is needed.
     #[arg(long, value_name = "N")]
     need: String,
-    /// What it is to be used for.
+    /// Intended use.
     #[arg(long = "use", value_name = "U")]
     intended_use: String,
     /// Recipient's legal authority.

@@ -12,7 +12,7 @@ use super::verb::{
 const REVISE: &str = "Replace the given fields; the others stay";
 
 const MOIR_FIELDS: &[Flag] = &[
-    must("category", "C", "What it is about, such as smuggling"),
+    must("category", "C", "Category, such as smuggling"),
     must("narrative", "T", "The information received"),
     today("occurred", "When it happened"),
     may("place", "T", "Where it happened"),

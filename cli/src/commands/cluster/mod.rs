@@ -33,7 +33,7 @@ use crate::view::shares::Shares;
 /// The commands about the cluster.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Groups and nodes as one node sees them.
+    /// Show groups and nodes from one node's point of view.
     Status,
     /// List each group's voters and learners.
     Members,

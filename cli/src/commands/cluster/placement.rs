@@ -22,7 +22,7 @@ const LOOK: Duration = Duration::from_millis(300);
 pub enum Command {
     /// Show node locations, voters and remaining placement steps.
     Status,
-    /// The steps that `apply` would take with the same flags; nothing changes.
+    /// Preview the steps of `apply` with the same flags.
     Plan(Wish),
     /// Apply a placement one safe step at a time and wait for completion.
     Apply {

@@ -78,7 +78,7 @@ pub(crate) struct CompareArgs {
     /// The id of that image.
     #[arg(long, value_name = "ID", requires = "record")]
     image: Option<String>,
-    /// The interface to ask, if several compare faces.
+    /// The interface to use, if several compare faces.
     #[arg(long, value_name = "NAME")]
     partner: Option<String>,
     /// The inspection, for the audit log.

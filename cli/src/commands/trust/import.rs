@@ -28,7 +28,7 @@ const REPEAT: &str =
 
 pub(super) const HELP: &str = r#"It shows what the files hold, and asks before it changes anything. Links, signers and revocation lists that verify
 under an approved root count at once. New roots become a proposal, which a second person approves with
-`portcullis approve`; what is under them counts from then on.
+`portcullis approve`; certificates under them are trusted from then on.
 
 Files of more than 3 MB together, such as a download of the ICAO directory, are sent in parts and without document
 signers. Repeat such an import once its new roots are approved.

@@ -58,7 +58,7 @@ pub struct Target {
 pub struct Correct {
     #[command(flatten)]
     pub target: Target,
-    /// What was decided: a code of the table `dispositions`, except referred.
+    /// The decision: a code of the table `dispositions`, except referred.
     #[arg(long, value_name = "CODE")]
     pub disposition: Option<String>,
     /// The class of admission, such as B2.

@@ -56,7 +56,7 @@ pub enum Command {
     },
     /// Permanently delete the records that are due, and print the certificate.
     Purge(purge::Args),
-    /// Stop a running purge. What it has purged stays purged.
+    /// Stop a running purge; purged records are not restored.
     Stop {
         /// The number of its certificate.
         number: u64,

@@ -44,7 +44,7 @@ settled."#;
 #[derive(Debug, clap::Args)]
 #[command(after_help = NOTES_HELP)]
 pub struct List {
-    /// The record's id; left out, the notes on all records of your agency.
+    /// The record's id [default: all records of your agency].
     pub id: Option<String>,
     #[command(flatten)]
     pub paging: Paging,

@@ -21,7 +21,7 @@ use crate::view::table::{Table, Tables};
 pub enum Command {
     /// List tables with their size and last update.
     List,
-    /// What the codes of a table mean.
+    /// Show a table's codes and their meanings.
     #[command(after_help = SHOW_HELP)]
     Show(Show),
     /// Replace a table from a file.

@@ -87,7 +87,7 @@ pub struct List {
     pub lookout: String,
 }
 
-const LIST_HELP: &str = r#"States: in-force; waiting (for `override approve`); ended (manually); expired; void (no longer applies, because the lookout now contains the
+const LIST_HELP: &str = r#"States: in-force; waiting (for `lookout override approve`); ended (manually); expired; void (no longer applies, because the lookout now contains the
 traveller's document or a compatible date of birth).
 JSON: {"overrides":[{"id","state","name","nationality","birth_date","documents","reason","expires","recorded_at",
 "recorded_by","agency","lookout_version","ended_at","ended_by","void_because"}],"audit"}.

@@ -36,7 +36,7 @@ fn is_due(not_before: UnixMillis, not_after: UnixMillis, now: UnixMillis) -> boo
 /// Fails unless the authority of the CA with this digest answers.
 pub(crate) async fn probe(address: &str, ca_sha256: &[u8]) -> Result<(), CliError> {
     let pins = Vec::from_iter(<[u8; 32]>::try_from(ca_sha256).ok());
-    wire::ask((address, pins.as_slice()), None, &Request::List { number: 0 }).await.map(drop)
+    wire::ask(address, pins.as_slice(), None, &Request::List { number: 0 }).await.map(drop)
 }
 
 impl Credentials {
@@ -46,7 +46,7 @@ impl Credentials {
 
     async fn ask(&self, identity: Option<(&Path, &Path)>, request: &Request) -> Result<Answer, CliError> {
         let pins = Vec::from_iter(certificates_in(&self.ca)?.iter().map(|ca| ca.sha256));
-        wire::ask((self.authority.as_str(), pins.as_slice()), identity, request).await
+        wire::ask(self.authority.as_str(), pins.as_slice(), identity, request).await
     }
 
     /// Replaces the certificate with one rename. The key changes only if it is in the same file, since two files cannot be
@@ -55,7 +55,9 @@ impl Credentials {
         let (present, is_one_file) = (self.present()?, is_same_file(&self.certificate, &self.key));
         if present.not_after <= SystemClock.now() {
             let (file, at) = (self.certificate.display(), present.not_after.rfc3339_seconds());
-            return Err(wire::refused(format!("{file} expired at {at}; `portcullis pki rotate` issues another one")));
+            return Err(wire::refused(format!(
+                "{file} expired at {at}; `portcullis key pki rotate` issues another one"
+            )));
         }
         let unreadable = |error: rcgen::Error| CliError::Failed(format!("{}: {error}", self.key.display()));
         let key = if is_one_file { new_key()? } else { KeyPair::from_pem(&text_of(&self.key)?).map_err(unreadable)? };
@@ -70,7 +72,7 @@ impl Credentials {
         if !(new.not_before..new.not_after).contains(&SystemClock.now()) {
             return Err(wire::refused(
                 "the new certificate is not valid by this machine's clock, so the old one stays; compare the clock with \
-                 `portcullis time`".into(),
+                 `portcullis cluster time`".into(),
             ));
         }
         match is_one_file {

@@ -53,7 +53,7 @@ pub struct Named {
     pub versioned: Versioned,
 }
 
-/// Flags of `agreement draft`.
+/// Flags of `access agreement draft`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = DRAFT_HELP)]
 pub struct Draft {
@@ -89,9 +89,9 @@ pub struct Draft {
 }
 
 const DRAFT_HELP: &str = r#"Examples:
-  portcullis agreement draft FBI moa-1 --kind moa --function subject-query --function record-view --dataset tecs --level 1 \
+  portcullis access agreement draft FBI moa-1 --kind moa --function subject-query --function record-view --dataset tecs --level 1 \
     --authority "28 U.S.C. 533" --effective 2027-01-01 --expires 2030-01-01
-  portcullis agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --level 1 --system vetting \
+  portcullis access agreement draft TSA isa-1 --kind isa --function batch-vetting --dataset tecs --level 1 --system vetting \
     --authority "49 U.S.C. 114" --effective 2027-01-01 --expires 2028-01-01"#;
 
 /// Runs the subcommand.
@@ -151,7 +151,10 @@ async fn draft(globals: &Globals, args: Draft) -> Result<(), CliError> {
         let message = v1::DraftAgreementRequest { request_id, agency, agreement, terms, expected_version };
         client.draft_agreement(message).await
     };
-    named.versioned.send(globals, &client, expected_version, send, |put| named.told("drafted", put.version)).await
+    named
+        .versioned
+        .send(globals, &client, expected_version, send, |put| named.confirmation("drafted", put.version))
+        .await
 }
 
 /// Parses `SYSTEM` or `SYSTEM=CERTIFICATE`.
@@ -192,12 +195,12 @@ async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliErro
         let message = v1::AdvanceAgreementRequest { request_id, agency, agreement, step, expected_version };
         client.advance_agreement(message).await
     };
-    let told = |put: &crate::view::record::Change| named.told(&format!("{step} of"), put.version);
+    let told = |put: &crate::view::record::Change| named.confirmation(&format!("{step} of"), put.version);
     named.versioned.send(globals, &client, expected_version, send, told).await
 }
 
 impl Named {
-    fn told(&self, what: &str, version: u64) -> String {
+    fn confirmation(&self, what: &str, version: u64) -> String {
         format!("{what} {} with {}, version {version}", self.agreement, self.agency)
     }
 }

@@ -87,7 +87,7 @@ pub(crate) struct Add {
     #[arg(required_unless_present = "file")]
     user: Option<String>,
     /// officer, secondary-officer, analyst, supervisor, data-manager, auditor, operator or administrator (see
-    /// `role built-in`), or a role of this cluster, such as screener or list-manager under the screening profile.
+    /// `access role built-in`), or a role of this cluster, such as screener or list-manager under the screening profile.
     #[arg(long, value_name = "ROLE", required_unless_present = "file")]
     role: Option<String>,
     /// A port where the user works (repeatable); officers and supervisors need one [default: yours].
@@ -185,7 +185,7 @@ struct Invitation {
 }
 
 impl Invitation {
-    fn new(portal: Option<&str>, (user, agency, port): (&str, &str, Option<&String>), secret: String) -> Self {
+    fn new(portal: Option<&str>, user: &str, agency: &str, port: Option<&String>, secret: String) -> Self {
         let link = portal.zip(port).map(|(url, port)| portal::invitation::link(url, user, agency, port, &secret));
         Self { user: user.into(), link, secret }
     }
@@ -200,7 +200,7 @@ impl Invitation {
 }
 
 const NO_PORTAL: &str = "No portal is known (see --portal). The holder saves the secret in a file and, with a context of \
-                         their own, runs:\n  portcullis password --enrolment FILE";
+                         their own, runs:\n  portcullis account password --enrolment FILE";
 
 #[derive(Serialize)]
 struct Invited {
@@ -312,8 +312,8 @@ async fn add(
     for (_, invitee) in &sheet.invitees {
         let secret = invites.then(|| invitees::new_secret(entropy));
         let account = invitee.account(proposer, secret.as_deref());
-        let holder = (account.user.as_str(), account.agency.as_str(), account.stations.first());
-        invitations.extend(secret.map(|secret| Invitation::new(portal, holder, secret)));
+        let port = account.stations.first();
+        invitations.extend(secret.map(|secret| Invitation::new(portal, &account.user, &account.agency, port, secret)));
         accounts.push(account);
     }
     // Saved first: an invitation that is lost must be replaced one account at a time.
@@ -383,6 +383,6 @@ async fn invite(
     let secret = invitees::new_secret(entropy);
     let bundle = v1::ProposedInvitation { user: user.clone(), invitation: invitees::digest_of(&secret) };
     let progress = propose(&client, Bundle::Invitation(bundle)).await?;
-    let invitation = Invitation::new(portal, (&user, &account.agency, account.stations.first()), secret);
+    let invitation = Invitation::new(portal, &user, &account.agency, account.stations.first(), secret);
     Ok(Invited { progress, invitations: vec![invitation], file: None })
 }

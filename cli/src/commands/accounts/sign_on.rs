@@ -1,4 +1,4 @@
-//! `login`, `logout`, `whoami`, `session`: a person's session.
+//! `login`, `account logout`, `account whoami`, `session`: a person's session.
 
 use std::io::{BufRead, IsTerminal};
 
@@ -23,7 +23,7 @@ pub struct LoginArgs {
 
 pub const LOGIN_HELP: &str = "\
 Asks you to acknowledge the banner, then starts a session shared by all commands that use this context on this
-machine. It ends after 15 idle minutes, after 12 hours, or on `portcullis logout`. A context with the banner's
+machine. It ends after 15 idle minutes, after 12 hours, or on `portcullis account logout`. A context with the banner's
 digest in \"acknowledges\" logs on automatically.
 
 Without a personal certificate, put the terminal's certificate in the context and log on with a password and
@@ -35,7 +35,7 @@ Examples:
   portcullis login --password
   portcullis login --acknowledge 5d41402a...";
 
-/// Flags of `logout`.
+/// Flags of `account logout`.
 #[derive(Debug, clap::Args)]
 pub struct LogoutArgs {
     /// End your sessions on all machines.
@@ -66,9 +66,9 @@ Unlock with the credentials you logged on with: a certificate, or a password and
 \"acknowledges\" re-authenticates automatically, but does not unlock a session that you locked.
 
 Examples:
-  portcullis session lock
-  portcullis session unlock
-  portcullis session unlock --password";
+  portcullis account session lock
+  portcullis account session unlock
+  portcullis account session unlock --password";
 
 #[derive(Serialize)]
 struct Proved {
@@ -91,7 +91,7 @@ struct Ended {
 
 /// The caller's identity and privileges.
 #[derive(Debug, Serialize)]
-struct Who {
+struct Caller {
     user: String,
     agency: String,
     category: String,
@@ -107,7 +107,7 @@ struct Who {
     background_until: String,
 }
 
-impl From<v1::WhoAmIResponse> for Who {
+impl From<v1::WhoAmIResponse> for Caller {
     fn from(answer: v1::WhoAmIResponse) -> Self {
         Self {
             user: answer.user,
@@ -127,7 +127,7 @@ impl From<v1::WhoAmIResponse> for Who {
     }
 }
 
-impl Who {
+impl Caller {
     fn to_text(&self) -> String {
         let mut text = format!("{} of {} ({}), at {}\n", self.user, self.agency, self.category, self.station);
         let mut line = |name: &str, value: String| {
@@ -213,8 +213,8 @@ pub async fn logout(globals: &Globals, args: LogoutArgs) -> Result<(), CliError>
 }
 
 pub async fn whoami(globals: &Globals) -> Result<(), CliError> {
-    let who = Who::from(globals.client()?.who_am_i().await?);
-    globals.output.show(&who, Who::to_text)
+    let who = Caller::from(globals.client()?.who_am_i().await?);
+    globals.output.show(&who, Caller::to_text)
 }
 
 /// Lists or ends sessions.
@@ -251,7 +251,7 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
             let locked = Proved { user: client.config().user.clone(), state: "locked" };
             globals
                 .output
-                .show(&locked, |it| format!("the session of {} is locked: portcullis session unlock", it.user))
+                .show(&locked, |it| format!("the session of {} is locked: portcullis account session unlock", it.user))
         }
         SessionCommand::Unlock(factors) => {
             let client = globals.client()?;

@@ -25,8 +25,8 @@ signed, so HTTP is sufficient; a proxy is optional.
 JSON, once it listens: {\"name\",\"key\",\"address\",\"logs\"}. Exit codes are listed in `portcullis --help`.
 
 Examples:
-  portcullis witness --dir /var/lib/witness --name witness.example.gov --show-key
-  portcullis witness --dir /var/lib/witness --name witness.example.gov --listen 0.0.0.0:7300 \\
+  portcullis service witness --dir /var/lib/witness --name witness.example.gov --show-key
+  portcullis service witness --dir /var/lib/witness --name witness.example.gov --listen 0.0.0.0:7300 \\
     --log portcullis/0123.../audit-0+1a2b3c4d+AX...";
 
 /// Flags of `witness`.
@@ -50,7 +50,7 @@ pub struct Args {
 }
 
 #[derive(Serialize)]
-struct Told {
+struct WitnessInfo {
     name: String,
     key: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,7 +65,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let logs = args.log.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     let witness = Arc::new(Witness::open(&args.dir, &args.name, logs.clone(), &entropy)?);
-    let mut told = Told {
+    let mut told = WitnessInfo {
         name: args.name,
         key: witness.key().to_string(),
         address: None,

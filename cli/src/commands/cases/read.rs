@@ -45,7 +45,7 @@ pub async fn resolve_parent(
     parent: &mut String,
 ) -> Result<(), CliError> {
     if !parent.is_empty() && parent.parse::<RecordId>().is_err() {
-        globals.require(client, (own, Function::RecordView), "give the id in --parent").await?;
+        globals.require(client, own, Function::RecordView, "give the id in --parent").await?;
         *parent = get(client, "--parent", v1::GetCaseRequest { id: parent.clone(), version: 0 }).await?.id;
     }
     Ok(())
@@ -70,11 +70,11 @@ pub async fn case_of(
             answer => return Ok(answer?),
         }
     }
-    globals.require(client, (function_of(typed), Function::RecordView), ASK).await?;
+    globals.require(client, function_of(typed), Function::RecordView, ASK).await?;
     let case = get(client, "CASE", request).await?;
     if case.kind != typed.kind.code() {
         let command = KINDS.iter().find(|it| it.kind.code() == case.kind).map_or(case.kind.as_str(), |it| it.name);
-        return Err(CliError::flag("CASE", format!("is another kind of case: use `portcullis {command}`")));
+        return Err(CliError::flag("CASE", format!("is another kind of case: use `portcullis case {command}`")));
     }
     Ok(case)
 }
@@ -111,7 +111,7 @@ pub async fn one(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     }
 }
 
-/// `list`, `overstays`, `queue` and `timeline`.
+/// `list`, `overstays`, `queue` and `case timeline`.
 pub async fn page(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let request = typed.fill(json!({ "page_size": PAGE_SHOWN }))?;
     match typed.verb.action {

@@ -22,11 +22,11 @@ certificates must carry these names:
   portcullis://cluster/CLUSTER-ID/portal/NAME     of a web portal; it grants no access by itself
 
 Examples:
-  portcullis pki init ./pki
-  portcullis pki issue ./pki node --id 1 --host node-1.example --host 10.0.0.1
-  portcullis pki issue ./pki user officer-7
+  portcullis key pki init ./pki
+  portcullis key pki issue ./pki node --id 1 --host node-1.example --host 10.0.0.1
+  portcullis key pki issue ./pki user officer-7
   portcullis-node --tls-certificate pki/node-1.pem --tls-key pki/node-1.key --tls-ca pki/ca.pem --tls-crl pki/revoked.pem ...
-  portcullis pki revoke ./pki user/officer-7      nodes that are given the new revoked.pem close the user's connections in seconds";
+  portcullis key pki revoke ./pki user/officer-7      nodes that are given the new revoked.pem close the user's connections in seconds";
 
 /// The commands of the authority.
 #[derive(Debug, clap::Subcommand)]
@@ -131,7 +131,7 @@ impl To {
 }
 
 #[derive(Serialize)]
-struct Made {
+struct CreatedAuthority {
     cluster_id: ClusterId,
     authority: PathBuf,
     revoked: PathBuf,
@@ -177,7 +177,8 @@ pub fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Init { dir, cluster } => {
             let cluster = cluster.unwrap_or_else(|| ClusterId(entropy.sixteen()));
             let authority = Authority::create(&dir, cluster, now)?;
-            let made = Made { cluster_id: cluster, authority: authority.certificate(), revoked: authority.list() };
+            let made =
+                CreatedAuthority { cluster_id: cluster, authority: authority.certificate(), revoked: authority.list() };
             globals.output.show(&made, |made| format!("authority of cluster {} in {}", made.cluster_id, dir.display()))
         }
         Command::Issue { dir, to } => {

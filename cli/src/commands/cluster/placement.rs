@@ -22,7 +22,7 @@ const LOOK: Duration = Duration::from_millis(300);
 pub enum Command {
     /// Show node locations, voters and remaining placement steps.
     Status,
-    /// The steps that `apply` would take with the same flags; nothing changes.
+    /// Preview the steps of `apply` with the same flags.
     Plan(Wish),
     /// Apply a placement one safe step at a time and wait for completion.
     Apply {
@@ -65,8 +65,8 @@ until they have it. Audit groups cannot be removed, and permanent loss of the re
 JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
 
 Examples:
-  portcullis placement add-audit-group audit-1 --region west --dry-run
-  portcullis placement add-audit-group audit-1 --region west";
+  portcullis cluster placement add-audit-group audit-1 --region west --dry-run
+  portcullis cluster placement add-audit-group audit-1 --region west";
 
 const HELP: &str =
     "Every node replicates every group until the first `cluster rebalance`; after it, only the voters do.
@@ -75,8 +75,8 @@ at ports are a last resort, and current voters win ties. New voters catch up bef
 placement continues even if this command or the coordinating node stops.
 
 Examples:
-  portcullis placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
-  portcullis placement replace 3 --with 10.1.0.9:7000";
+  portcullis cluster placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
+  portcullis cluster placement apply --add 10.1.0.9:7000";
 
 /// The requested placement.
 #[derive(Debug, Default, clap::Args)]
@@ -127,10 +127,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let placement = match command {
         Command::Status => client.placement_status().await?.into(),
         Command::Plan(wish) => client.plan_placement(wish.into()).await?.into(),
-        Command::Apply { wish, wait } => apply(&client, (context, path), wish, wait).await?,
+        Command::Apply { wish, wait } => apply(&client, context, path, wish, wait).await?,
         Command::Replace { node, with, wait } => {
-            apply(&client, (context, path), Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait)
-                .await?
+            apply(&client, context, path, Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait).await?
         }
         Command::AddAuditGroup { group, region, dry_run, wait } => {
             let added =
@@ -153,22 +152,23 @@ pub(super) async fn check_wait(globals: &Globals, client: &Client, seconds: u64)
     if seconds == 0 {
         return Ok(());
     }
-    let functions = (Function::ClusterAdministration, Function::ClusterStatus);
-    globals.require(client, functions, "it waits for the result unless you give --wait 0").await
+    let (own, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(client, own, helper, "it waits for the result unless you give --wait 0").await
 }
 
-async fn apply(client: &Client, context: (Context, &Path), wish: Wish, wait: Wait) -> Result<Placement, CliError> {
+async fn apply(client: &Client, context: Context, path: &Path, wish: Wish, wait: Wait) -> Result<Placement, CliError> {
     let (added, removed) = (wish.add.clone(), wish.remove.clone());
     let applied = Placement::from(client.apply_placement(wish.into()).await?);
     let silent = applied.nodes.iter().filter(|it| !it.alive && removed.contains(&it.node));
     silent.for_each(|it| note(super::rebalance::unchecked_spools(it.node)));
-    follow(applied, context, &added, wait).await
+    follow(applied, context, path, &added, wait).await
 }
 
 /// Waits until a placement is reached. `added` holds `ADDRESS` or `ID=ADDRESS`.
 pub(super) async fn follow(
     applied: Placement,
-    (mut context, path): (Context, &Path),
+    mut context: Context,
+    path: &Path,
     added: &[String],
     Wait { wait }: Wait,
 ) -> Result<Placement, CliError> {
@@ -202,7 +202,7 @@ pub(super) async fn follow(
         tokio::time::sleep(LOOK).await;
     }
     Err(CliError::Failed(format!(
-        "not reached after {wait} s ({left}); it continues in the background: see `portcullis placement status`"
+        "not reached after {wait} s ({left}); it continues in the background: see `portcullis cluster placement status`"
     )))
 }
 
@@ -229,7 +229,7 @@ async fn add_audit_group(
         if begun.elapsed().as_secs() >= wait {
             let text = format!(
                 "{group} does not have all members after {wait} s; it continues in the background: see \
-                     `portcullis placement status`"
+                     `portcullis cluster placement status`"
             );
             return Err(CliError::Failed(text));
         }

@@ -42,10 +42,10 @@ pub enum Command {
     Compare(CompareArgs),
 }
 
-/// Flags of `matcher compare`.
+/// Flags of `lookout matcher compare`.
 #[derive(Debug, clap::Args)]
 pub struct CompareArgs {
-    /// Policy set; give exactly two. Each is `in-force`, a version number, or a file as for `matcher set`.
+    /// Policy set; give exactly two. Each is `in-force`, a version number, or a file as for `lookout matcher set`.
     #[arg(long = "policy", value_name = "P", num_args = 1, required = true)]
     policies: Vec<String>,
     /// CSV with a header as for `batch`: columns name, dob, nationality, document.
@@ -56,7 +56,7 @@ pub struct CompareArgs {
     purpose: Option<String>,
 }
 
-const SET_HELP: &str = r#"The file has the format of `matcher policies --output json`:
+const SET_HELP: &str = r#"The file has the format of `lookout matcher policies --output json`:
   {"version":3,"policies":[
     {"name":"visa","lists":["ofac-sdn"],"purposes":["visa"],"threshold":0.6},
     {"name":"no-weak","lists":["un"],"threshold":0.8,"weak_aliases":false,"birth_date":true,"nationality":true}]}
@@ -68,9 +68,9 @@ or the same command. No policy hides the same number, or the same whole name and
 Every version is kept, and each response and its audit event name the version used.
 
 Example:
-  portcullis matcher policies --output json > policies.json
-  portcullis matcher compare --policy in-force --policy policies.json --queries last-week.csv
-  portcullis matcher set policies.json"#;
+  portcullis lookout matcher policies --output json > policies.json
+  portcullis lookout matcher compare --policy in-force --policy policies.json --queries last-week.csv
+  portcullis lookout matcher set policies.json"#;
 
 const COMPARE_HELP: &str = r#"Both sets run against the same records at the same moment; neither is activated. Each query is audited.
 Hits that the second set adds are marked +, lost hits -, and hits with a different score ~.
@@ -78,7 +78,7 @@ JSON: a line for each row that differs, {"row","asked","added":[{"id","name","so
 {"row","error"} for a row that failed, and at the end {"rows","differing","added","lost","rescored","errors"}.
 
 Example:
-  portcullis matcher compare --policy in-force --policy stricter.json --queries travellers.csv --purpose primary"#;
+  portcullis lookout matcher compare --policy in-force --policy stricter.json --queries travellers.csv --purpose primary"#;
 
 impl Command {
     /// The function that the command requires.
@@ -155,7 +155,7 @@ struct Summary {
 
 /// A row that could not be compared.
 #[derive(Debug, Serialize)]
-struct Unasked {
+struct SkippedRow {
     row: u64,
     error: String,
 }
@@ -174,7 +174,7 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
         let (first, second, purpose) = (first.clone(), second.clone(), purpose.clone());
         async move {
             let Row { number, question } = row?;
-            Ok((number, ask(client, number, question, (first, second, purpose)).await?))
+            Ok((number, ask(client, number, question, first, second, purpose).await?))
         }
     });
     let at_once = globals.at_once(client, Function::MatchingCompare, CONCURRENCY).await;
@@ -187,7 +187,7 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
             Err(error) => {
                 summary.errors += 1;
                 match globals.output.form() {
-                    Form::Json => globals.output.line(&json(&Unasked { row, error })?)?,
+                    Form::Json => globals.output.line(&json(&SkippedRow { row, error })?)?,
                     Form::Text => globals.output.line(&format!("Row {row}: {error}"))?,
                 }
             }
@@ -219,7 +219,9 @@ async fn ask(
     client: &Client,
     row: u64,
     question: Result<RowQuery, String>,
-    (first, second, purpose): (v1::Policies, v1::Policies, String),
+    first: v1::Policies,
+    second: v1::Policies,
+    purpose: String,
 ) -> Result<Result<Difference, String>, CliError> {
     let question = match question {
         Ok(asked) => asked.message,

@@ -56,7 +56,7 @@ pub struct Wanted {
     pub period: Period,
 }
 
-/// Flags of `query list`.
+/// Flags of `primary query list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct List {
@@ -72,16 +72,16 @@ pub struct List {
 }
 
 const HELP: &str = r#"Examples:
-  portcullis query list --lane 4
-  portcullis query list --document L898902C3 --from 2026-11-01
-  portcullis query list --officer smith --port 2404
+  portcullis primary query list --lane 4
+  portcullis primary query list --document L898902C3 --from 2026-11-01
+  portcullis primary query list --officer smith --port 2404
 All given filters must match. Lookouts hidden from you, and referrals caused by them, are omitted. A short or empty
 page may not be the last: continue with its token.
 JSON: {"queries":[{"encounter","at","port","lane","device","officer","travellers":[{"mrz","name","birth_date",
 "nationality","document","document_kind","document_country"}],"plate","referred","reason","hits":[ids],"overridden",
 "dispositions":[],"micros"}],"next_page_token","audit"}."#;
 
-/// Flags of `query report`.
+/// Flags of `primary query report`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = REPORT_HELP)]
 pub struct Report {
@@ -93,8 +93,8 @@ pub struct Report {
 }
 
 const REPORT_HELP: &str = r#"Example:
-  portcullis query report --port 2404 --from 2026-11-01 --to 2026-11-02 --out november-1.csv
-Each query counts towards your daily record quota, as in `query list`.
+  portcullis primary query report --port 2404 --from 2026-11-01 --to 2026-11-02 --out november-1.csv
+Each query counts towards your daily record quota, as in `primary query list`.
 JSON: {"queries","travellers","referred","without_disposition"}."#;
 
 impl From<Wanted> for v1::QueriesRequest {
@@ -120,7 +120,7 @@ pub(crate) async fn run_with(globals: &Globals, command: Command, dob: Option<Bi
             warn_of_behind(&page.behind);
             globals.output.show(&page, Page::to_text)
         }
-        Command::Report(Report { wanted, out }) => report(globals, (wanted.into(), dob), &out).await,
+        Command::Report(Report { wanted, out }) => report(globals, wanted.into(), dob, &out).await,
     }
 }
 
@@ -143,7 +143,8 @@ fn may_be_born(traveller: &v1::Traveller, wanted: BirthDate) -> bool {
 
 async fn report(
     globals: &Globals,
-    (mut message, dob): (v1::QueriesRequest, Option<BirthDate>),
+    mut message: v1::QueriesRequest,
+    dob: Option<BirthDate>,
     out: &Path,
 ) -> Result<(), CliError> {
     let (client, failed) = (globals.client_for(Function::QueryHistory)?, |error| CliError::path(out, error));

@@ -1,4 +1,4 @@
-//! `trust import`: previews files, stores their usable items, and proposes the new roots of that preview.
+//! `document trust import`: previews files, stores their usable items, and proposes the new roots of that preview.
 
 use std::collections::BTreeMap;
 use std::io::IsTerminal;
@@ -28,7 +28,7 @@ const REPEAT: &str =
 
 pub(super) const HELP: &str = r#"It shows what the files hold, and asks before it changes anything. Links, signers and revocation lists that verify
 under an approved root count at once. New roots become a proposal, which a second person approves with
-`portcullis approve`; what is under them counts from then on.
+`portcullis approve`; certificates under them are trusted from then on.
 
 Files of more than 3 MB together, such as a download of the ICAO directory, are sent in parts and without document
 signers. Repeat such an import once its new roots are approved.
@@ -39,8 +39,8 @@ JSON: {"proposal","version","files":[...],"entries":[{"item","outcome","cause"}]
 "outcome" is needs-approval, new, known, superseded, distrusted or unusable.
 
 Examples:
-  portcullis trust import masterlist.ml --dry-run
-  portcullis trust import crls/"#;
+  portcullis document trust import masterlist.ml --dry-run
+  portcullis document trust import crls/"#;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

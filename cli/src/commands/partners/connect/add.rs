@@ -40,7 +40,7 @@ Examples:
     --protocol portcullis --token-file north.key"#;
 
 const FEDERATED: &str = "Warning: once this is approved, no traveller gets GO until the partner answers, and only officers \
-                         with ncic-query can ask it. Certify them first. To stop it, run `portcullis interface disable";
+                         with ncic-query can ask it. Certify them first. To stop it, run `portcullis partner interface disable";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -83,8 +83,8 @@ pub(super) async fn run(globals: &Globals, args: &Args) -> Result<(), CliError> 
     let dir = secrets_dir(args, &site, declaration.is_some(), &id)?;
 
     let context = globals.acting_for(Function::AgreementDraft)?;
-    let system = (system_certificate(&context, &plan.agency, &id)?, to_hex(&digest_of(&secrets.key)));
-    let bundle = plan.bundle(declaration, system, SystemClock.now())?;
+    let certificate = system_certificate(&context, &plan.agency, &id)?;
+    let bundle = plan.bundle(declaration, certificate, to_hex(&digest_of(&secrets.key)), SystemClock.now())?;
     let progress = propose(&context.client(path)?, Bundle::Partner(bundle)).await?;
 
     // The proposal exists now, so a secret that cannot be saved is shown instead.

@@ -40,7 +40,7 @@ pub struct SubjectFields {
     /// Additional remarks.
     #[arg(long, value_name = "TEXT")]
     pub remarks: Option<String>,
-    /// The content from a JSON file, or from stdin (`-`), as `subject show --output json` prints it, whole or only its
+    /// The content from a JSON file, or from stdin (`-`), as `record subject show --output json` prints it, whole or only its
     /// "subject"; flags given beside it replace its fields.
     #[arg(long, value_name = "FILE")]
     pub from: Option<PathBuf>,
@@ -83,7 +83,7 @@ pub struct Model {
     /// Year of a vehicle's model.
     #[arg(long, value_name = "YEAR")]
     pub year: Option<u32>,
-    /// Who made a vehicle, as NCIC writes it (VMA), such as FORD.
+    /// Vehicle make as an NCIC code (VMA), such as FORD.
     #[arg(long, value_name = "M")]
     pub make: Option<String>,
     /// Model of a vehicle (VMO).

@@ -55,6 +55,11 @@ impl Form {
         }
     }
 
+    /// As [`Self::number`], for a 32-bit field.
+    pub fn small_number(&self, name: &str) -> Result<u32, Error> {
+        self.number(name)?.try_into().map_err(|_| Error::invalid(name, "is too large"))
+    }
+
     pub(super) fn parse(encoded: &[u8]) -> Result<Self, Error> {
         let mut form = Self::default();
         form_urlencoded::parse(encoded).try_for_each(|(name, value)| form.push(&name, &value))?;

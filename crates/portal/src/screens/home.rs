@@ -1,17 +1,19 @@
 //! The start page: the user's work, and the state of the port as far as the user may see it.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use axum::http::StatusCode;
 use client::rpc::{arrivals, finding_queue, secondary, sources, work};
+use client::v1;
 use model::access::function::Function::{
     self, CaseApprove, CaseWrite, DocumentFeed, FindingsRead, IslandAuthorise, ListImport, LookoutApprove,
     ManifestView, QueryHistory, RecordList, RedressCase, SecondaryInspect,
 };
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 
 use super::approvals::count_waiting;
-use super::records::{items, text};
 use crate::sign_in::refresh;
 use crate::web::{Cx, Error, Reply, Routes};
 
@@ -41,6 +43,46 @@ const INSPECTIONS_MAX: u32 = 200;
 const FLIGHTS_PER_CALL: u32 = 100;
 const FLIGHT_CALLS_MAX: usize = 2;
 
+/// A part of the page. It is empty if the user may not see it or the node does not know its call.
+#[derive(Serialize)]
+struct Section<T> {
+    #[serde(flatten)]
+    content: Option<T>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    failed: bool,
+}
+
+#[derive(Serialize)]
+struct Desk {
+    #[serde(flatten)]
+    work: Option<Work>,
+    findings: Section<v1::ListFindingsResponse>,
+}
+
+#[derive(Serialize)]
+struct Work {
+    #[serde(flatten)]
+    summary: Section<v1::WorkSummary>,
+    /// By topic. It replaces the summary's list.
+    counts: BTreeMap<String, v1::WorkCount>,
+    queue: Section<Queue>,
+    arriving: Section<Arriving>,
+    topics: BTreeMap<&'static str, &'static str>,
+}
+
+#[derive(Serialize)]
+struct Queue {
+    members: Vec<v1::PartyMember>,
+    is_cut: bool,
+}
+
+#[derive(Serialize)]
+struct Arriving {
+    flights: Vec<v1::FlightRecord>,
+    /// The hits that are assigned to the user.
+    mine: u32,
+}
+
 pub fn routes(routes: Routes) -> Routes {
     routes.get("/", &[], home)
 }
@@ -55,96 +97,82 @@ async fn home(cx: Cx) -> Reply {
     cx.page("home.html", values)
 }
 
-async fn source_alerts(cx: &Cx) -> Result<Value, Error> {
-    if ![ListImport, DocumentFeed, LookoutApprove].into_iter().any(|function| cx.may(function)) {
-        return Ok(json!({}));
-    }
-    section(cx, cx.call(sources::ALERTS, json!({}))).await
+async fn source_alerts(cx: &Cx) -> Result<Section<v1::SourceAlertsResponse>, Error> {
+    let is_wanted = cx.may(ListImport) || cx.may(DocumentFeed) || cx.may(LookoutApprove);
+    section(cx, is_wanted, cx.send(sources::ALERTS, v1::SourceAlertsRequest {})).await
 }
 
-/// A section's answer. On a page that is already shown, a failure keeps the section as it is.
-async fn section(cx: &Cx, read: impl Future<Output = Result<Value, Error>>) -> Result<Value, Error> {
+/// Reads a section, if it is wanted. On a page that is already shown, a failure keeps the section as it is.
+async fn section<T>(
+    cx: &Cx,
+    is_wanted: bool,
+    read: impl Future<Output = Result<T, Error>>,
+) -> Result<Section<T>, Error> {
+    let empty = |failed| Ok(Section { content: None, failed });
+    if !is_wanted {
+        return empty(false);
+    }
     let late = || Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The cluster is not answering.".into());
     match tokio::time::timeout(SECTION_WAIT, read).await.unwrap_or_else(|_| Err(late())) {
-        Err(Error::Api(error)) if error.is_unknown_call() && !cx.is_background() => Ok(json!({})),
-        Err(Error::Api(_) | Error::Http(..) | Error::StepUp | Error::Passkey) if !cx.is_background() => {
-            Ok(json!({ "failed": true }))
-        }
-        answer => answer,
+        Err(Error::Api(error)) if error.is_unknown_call() && !cx.is_background() => empty(false),
+        Err(Error::Api(_) | Error::Http(..) | Error::StepUp | Error::Passkey) if !cx.is_background() => empty(true),
+        answer => Ok(Section { content: Some(answer?), failed: false }),
     }
 }
 
-async fn desk(cx: &Cx) -> Result<Value, Error> {
-    let (desk, findings) = tokio::join!(pending_work(cx), section(cx, open_findings(cx)));
-    let mut desk = desk?;
-    desk["findings"] = findings?;
-    Ok(desk)
-}
-
-/// The count of the signs of misuse that wait for the user.
-async fn open_findings(cx: &Cx) -> Result<Value, Error> {
-    if !cx.may(FindingsRead) || !cx.wants("my-work") {
-        return Ok(json!({}));
-    }
-    cx.call(finding_queue::LIST, json!({ "count_only": true })).await
+async fn desk(cx: &Cx) -> Result<Desk, Error> {
+    let count = cx.send(finding_queue::LIST, v1::ListFindingsRequest { count_only: true, ..Default::default() });
+    let findings = section(cx, cx.may(FindingsRead) && cx.wants("my-work"), count);
+    let (work, findings) = tokio::join!(pending_work(cx), findings);
+    Ok(Desk { work: work?, findings: findings? })
 }
 
 /// The summary names the topics that the user may follow, so no later call is refused.
-async fn pending_work(cx: &Cx) -> Result<Value, Error> {
+async fn pending_work(cx: &Cx) -> Result<Option<Work>, Error> {
     if !WORKERS.iter().any(|function| cx.may(*function)) {
-        return Ok(json!({}));
+        return Ok(None);
     }
-    let topics = Vec::from_iter(SECTIONS.iter().filter(|(id, _)| cx.wants(id)).flat_map(|(_, all)| all.split(' ')));
-    let mut desk = section(cx, cx.call(work::SUMMARY, json!({ "topics": topics }))).await?;
-    let mut counts = json!({});
-    for count in items(&desk["counts"]) {
-        counts[text(&count["topic"])] = count.clone();
-    }
-    let inspects = counts["secondary"].is_object() && cx.may(SecondaryInspect);
-    let with_hits = counts["flights"]["count"].as_u64().unwrap_or(0);
-    let (open, expected) = tokio::join!(section(cx, queue(cx, inspects)), section(cx, arriving(cx, with_hits)));
-    (desk["queue"], desk["arriving"]) = (open?, expected?);
-    desk["counts"] = counts;
-    desk["topics"] = SECTIONS.into_iter().collect();
-    Ok(desk)
+    let topics =
+        SECTIONS.iter().filter(|(id, _)| cx.wants(id)).flat_map(|(_, all)| all.split(' ')).map(String::from).collect();
+    let summary = section(cx, true, cx.send(work::SUMMARY, v1::WorkSummaryRequest { topics })).await?;
+    let counts: BTreeMap<_, _> =
+        summary.content.iter().flat_map(|it| &it.counts).map(|it| (it.topic.clone(), it.clone())).collect();
+    let inspects = counts.contains_key("secondary") && cx.may(SecondaryInspect);
+    let with_hits = counts.get("flights").map_or(0, |it| it.count);
+    let (open, expected) = tokio::join!(section(cx, inspects, queue(cx)), section(cx, true, arriving(cx, with_hits)));
+    Ok(Some(Work { summary, counts, queue: open?, arriving: expected?, topics: SECTIONS.into() }))
 }
 
 /// The open inspections, longest wait first.
-async fn queue(cx: &Cx, inspects: bool) -> Result<Value, Error> {
-    if !inspects {
-        return Ok(json!({}));
-    }
-    let page = cx.call(secondary::PARTIES, json!({ "page_size": INSPECTIONS_MAX })).await?;
-    let members = Vec::from_iter(items(&page["parties"]).iter().flat_map(|party| items(&party["members"])));
-    Ok(json!({ "members": members, "is_cut": page["next_page_token"] != "" }))
+async fn queue(cx: &Cx) -> Result<Queue, Error> {
+    let request = v1::QueueRequest { page_size: INSPECTIONS_MAX, ..Default::default() };
+    let page = cx.send(secondary::PARTIES, request).await?;
+    let members = page.parties.into_iter().flat_map(|party| party.members).collect();
+    Ok(Queue { members, is_cut: !page.next_page_token.is_empty() })
 }
 
-/// The expected flights with hits, of which there are `count`, in the board's order, and how many hits are assigned to the
-/// user. The board counts only visible hits.
-async fn arriving(cx: &Cx, count: u64) -> Result<Value, Error> {
-    let (mut found, mut token, now) = (Vec::<Value>::new(), String::new(), cx.now().rfc3339_seconds());
+/// The expected flights with hits, of which there are `count`, in the board's order. The board counts only visible hits.
+async fn arriving(cx: &Cx, count: u32) -> Result<Arriving, Error> {
+    let (mut flights, mut page_token, now) = (Vec::new(), String::new(), cx.now().rfc3339_seconds());
     let mut mine = 0;
     for _ in 0..FLIGHT_CALLS_MAX {
-        if found.len() as u64 >= count {
+        if flights.len() >= count as usize {
             break;
         }
-        let page = cx.call(arrivals::LIST, json!({ "page_size": FLIGHTS_PER_CALL, "page_token": token })).await?;
-        found.extend(
-            items(&page["flights"]).iter().map(|row| &row["flight"]).filter(|flight| has_hits(flight, &now)).cloned(),
-        );
-        mine = page["work"]["mine"].as_u64().unwrap_or(0);
-        token = text(&page["next_page_token"]).into();
-        if token.is_empty() {
+        let request = v1::ListArrivalsRequest { page_size: FLIGHTS_PER_CALL, page_token, ..Default::default() };
+        let page = cx.send(arrivals::LIST, request).await?;
+        flights.extend(page.flights.into_iter().filter_map(|row| row.flight).filter(|it| has_hits(it, &now)));
+        (mine, page_token) = (page.work.map_or(0, |it| it.mine), page.next_page_token);
+        if page_token.is_empty() {
             break;
         }
     }
-    Ok(json!({ "flights": found, "mine": mine }))
+    Ok(Arriving { flights, mine })
 }
 
 /// As the topic `flights` counts.
-fn has_hits(flight: &Value, now: &str) -> bool {
-    let is_set = |name: &str| flight["counts"][name].as_u64().is_some_and(|count| count > 0);
-    flight["state"] != "cancelled"
-        && text(&flight["watched_until"]) > now
-        && (is_set("open_hits") || is_set("do_not_board") || is_set("review"))
+fn has_hits(flight: &v1::FlightRecord, now: &str) -> bool {
+    flight.state != "cancelled"
+        && flight.watched_until.as_str() > now
+        && flight.counts.is_some_and(|it| it.open_hits > 0 || it.do_not_board > 0 || it.review > 0)
 }

@@ -1,10 +1,10 @@
 //! Explains why a person's records are together, and takes an analyst's corrections.
 
 use axum::http::StatusCode;
-use client::rpc;
-use serde_json::{Value, json};
+use client::{rpc, v1};
+use serde_json::Value;
 
-use super::{Target, get};
+use super::{Target, View, get};
 use crate::screens::search;
 use crate::web::{Cx, Error, Reply};
 
@@ -26,23 +26,24 @@ async fn candidates(cx: &Cx) -> Result<Value, Error> {
 pub async fn find(cx: Cx) -> Reply {
     let mut values = Target::of(&cx)?.load(&cx).await?;
     match candidates(&cx).await {
-        Ok(results) => values["results"] = results,
+        Ok(results) => values.results = Some(results),
         Err(error) => return cx.page_with_error(PAGE, values, error),
     }
     cx.page(PAGE, values)
 }
 
 /// The two records that a correction is about, each by itself.
-async fn sides(cx: &Cx, target: &Target) -> Result<Value, Error> {
+async fn sides(cx: &Cx, target: &Target) -> Result<View, Error> {
     let (form, mut sides) = (cx.form(), Vec::new());
     if ![SAME, DIFFERENT].contains(&form.get("verdict")) {
         return Err(Error::not_found());
     }
     for (id, place) in [("record", "record_place"), ("other", "other_place")] {
-        let request = json!({ "id": form.get(id), "place": form.number(place)?, "alone": true });
+        let request =
+            v1::GetPersonRequest { id: form.get(id).into(), place: form.small_number(place)?, limit: 0, alone: true };
         sides.push(get(cx, request).await?);
     }
-    Ok(target.locate(json!({ "sides": sides })))
+    Ok(View { sides, ..target.view() })
 }
 
 pub async fn confirm(cx: Cx) -> Reply {
@@ -52,10 +53,12 @@ pub async fn confirm(cx: Cx) -> Reply {
 
 pub async fn correct(cx: Cx) -> Reply {
     let target = Target::of(&cx)?;
-    let [verdict, record, other, reason] = ["verdict", "record", "other", "reason"].map(|field| cx.form().get(field));
-    let request = json!({ "verdict": verdict, "record": record, "other": other, "reason": reason });
-    match cx.call(rpc::persons::CORRECT, request).await {
-        Ok(_) if verdict == SAME => cx.done(&target.grouping_url(), "The records were marked as the same person."),
+    let [verdict, record, other, reason] =
+        ["verdict", "record", "other", "reason"].map(|it| cx.form().get(it).to_owned());
+    let is_same = verdict == SAME;
+    let request = v1::CorrectGroupingRequest { verdict, record, other, reason, ..Default::default() };
+    match cx.send(rpc::persons::CORRECT, request).await {
+        Ok(_) if is_same => cx.done(&target.grouping_url(), "The records were marked as the same person."),
         Ok(_) => cx.done(&target.grouping_url(), "The records were marked as different people."),
         // Reading a missing record again would count as a second attempt.
         Err(error) if error.interrupts() || error.status() == StatusCode::NOT_FOUND => Err(error),
@@ -68,7 +71,7 @@ pub async fn correct(cx: Cx) -> Reply {
 
 pub async fn undo(cx: Cx) -> Reply {
     let target = Target::of(&cx)?;
-    match cx.call(rpc::links::END, json!({ "id": cx.param("link") })).await {
+    match cx.send(rpc::links::END, v1::EndLinkRequest { id: cx.param("link").into(), ..Default::default() }).await {
         Ok(_) => cx.done(&target.grouping_url(), "The correction was undone."),
         Err(error) if error.interrupts() || error.status() == StatusCode::NOT_FOUND => Err(error),
         Err(error) => {

@@ -3,10 +3,11 @@
 mod grouping;
 
 use axum::http::StatusCode;
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function::{QueryHistory, RecordCreate, RecordRemove, RecordView, SubjectQuery};
 use model::base::ids::RecordId;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::records::images::content_of;
 use crate::web::{Cx, Error, Reply, Routes};
@@ -28,34 +29,48 @@ pub fn routes(routes: Routes) -> Routes {
 /// The record and the person in it that the request names.
 struct Target {
     id: RecordId,
-    place: u64,
+    place: u32,
+}
+
+#[derive(Default, Serialize)]
+struct View {
+    here: String,
+    place: u32,
+    #[serde(flatten)]
+    person: Option<v1::GetPersonResponse>,
+    /// The two records that a correction is about.
+    sides: Vec<v1::GetPersonResponse>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    results: Option<Value>,
 }
 
 impl Target {
     fn of(cx: &Cx) -> Result<Self, Error> {
-        Ok(Self { id: cx.param("id").parse().map_err(|_| Error::not_found())?, place: cx.form().number("person")? })
+        Ok(Self {
+            id: cx.param("id").parse().map_err(|_| Error::not_found())?,
+            place: cx.form().small_number("person")?,
+        })
     }
 
     fn grouping_url(&self) -> String {
         format!("/persons/of/{}/grouping?person={}", self.id, self.place)
     }
 
-    /// Adds what the templates need for their links.
-    fn locate(&self, mut values: Value) -> Value {
-        values["here"] = json!(format!("/persons/of/{}", self.id));
-        values["place"] = json!(self.place);
-        values
+    /// What the templates need for their links.
+    fn view(&self) -> View {
+        View { here: format!("/persons/of/{}", self.id), place: self.place, ..View::default() }
     }
 
-    async fn load(&self, cx: &Cx) -> Result<Value, Error> {
+    async fn load(&self, cx: &Cx) -> Result<View, Error> {
         let limit = if cx.form().get("more").is_empty() { 0 } else { MORE };
-        Ok(self.locate(get(cx, json!({ "id": self.id, "place": self.place, "limit": limit })).await?))
+        let request = v1::GetPersonRequest { id: self.id.to_string(), place: self.place, limit, alone: false };
+        Ok(View { person: Some(get(cx, request).await?), ..self.view() })
     }
 }
 
-async fn get(cx: &Cx, request: Value) -> Result<Value, Error> {
+async fn get(cx: &Cx, request: v1::GetPersonRequest) -> Result<v1::GetPersonResponse, Error> {
     cx.needs_any(&[SubjectQuery])?;
-    match cx.call(rpc::persons::GET, request).await {
+    match cx.send(rpc::persons::GET, request).await {
         Err(Error::Api(error)) if error.is_unknown_call() => {
             let text = "Person pages are available once the cluster has been upgraded.";
             Err(Error::Http(StatusCode::SERVICE_UNAVAILABLE, text.into()))

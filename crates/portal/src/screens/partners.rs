@@ -1,11 +1,15 @@
 //! Partners' answers beside a local result. The browser fetches them afterwards, so they never delay it.
 
 use client::rpc::federation;
+use client::v1;
 use model::access::function::Function::{NcicQuery, StandingRecord};
+use model::base::ids::RequestId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::accounts::input::encoded;
+use super::lane::Encounter;
+use super::lane::partners::{Followed, followed};
 use crate::web::{Cx, Error, Reply, Routes};
 
 const PAGE: &str = "partners/page.html";
@@ -15,13 +19,31 @@ const WAIT_MS: u32 = 5_000;
 /// Travels sealed in the panel's forms.
 #[derive(Default, Serialize, Deserialize)]
 struct State {
-    /// An `AskPartnersRequest`.
-    request: Value,
+    request: Option<v1::AskPartnersRequest>,
     /// Empty until it is sent.
     id: String,
     /// At a lane: the token for `Federation.Follow`, which replaces the request, and the encounter.
     follow: String,
-    encounter: Value,
+    encounter: Option<Encounter>,
+}
+
+/// The values of `partners/start.html`.
+#[derive(Serialize)]
+pub struct Panel {
+    names: Vec<String>,
+    on_request: Vec<String>,
+    /// Why partners cannot be asked; empty if they can.
+    obstacle: &'static str,
+    state: String,
+    /// The page's own request id belongs to its other forms.
+    request_ids: [RequestId; 2],
+}
+
+#[derive(Serialize)]
+struct Answers {
+    result: Option<v1::FederatedResult>,
+    state: String,
+    lane: Option<Followed>,
 }
 
 pub fn routes(routes: Routes) -> Routes {
@@ -33,25 +55,25 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/accounts/{user}/verify", &[StandingRecord], verify)
 }
 
-/// The values of `partners/start.html` for a `PartnerCoverage`.
-fn panel(cx: &Cx, coverage: &Value, state: &State) -> Result<Value, Error> {
+fn panel(cx: &Cx, coverage: &v1::PartnerCoverage, state: &State) -> Result<Panel, Error> {
     let client = &cx.portal.settings.client;
-    Ok(json!({
-        "names": coverage["names"], "on_request": coverage["on_request"],
-        "obstacle": if coverage["certified"] == true && cx.may(NcicQuery) { "" } else { "not-certified" },
-        "state": cx.seal(SEALED_AS, state)?,
-        // The page's own request id belongs to its other forms.
-        "request_ids": [client.new_request_id(), client.new_request_id()],
-    }))
+    Ok(Panel {
+        names: coverage.names.clone(),
+        on_request: coverage.on_request.clone(),
+        obstacle: if coverage.certified && cx.may(NcicQuery) { "" } else { "not-certified" },
+        state: cx.seal(SEALED_AS, state)?,
+        request_ids: [client.new_request_id(), client.new_request_id()],
+    })
 }
 
 /// The panel beside an inspection.
-pub fn lane_panel(cx: &Cx, coverage: &Value, encounter: Value) -> Result<Value, Error> {
-    let follow = coverage["follow"].as_str().unwrap_or_default().into();
-    let state = State { follow, encounter, ..State::default() };
+pub fn lane_panel(cx: &Cx, coverage: &v1::PartnerCoverage, encounter: &Encounter) -> Result<Panel, Error> {
+    let state = State { follow: coverage.follow.clone(), encounter: Some(encounter.clone()), ..State::default() };
     let mut panel = panel(cx, coverage, &state)?;
-    if state.follow.is_empty() && panel["obstacle"] == "" {
-        panel["obstacle"] = json!("failed");
+    if encounter.offline {
+        panel.obstacle = "offline";
+    } else if state.follow.is_empty() && panel.obstacle.is_empty() {
+        panel.obstacle = "failed";
     }
     Ok(panel)
 }
@@ -61,12 +83,15 @@ pub fn beside_search(cx: &Cx, coverage: &Value, terms: &Value) -> Result<Value, 
     if coverage.is_null() {
         return Ok(Value::Null);
     }
-    let term = |field: &'static str| (field, terms[field].as_str().unwrap_or_default());
-    let has_person = ["name", "document", "mrz"].into_iter().any(|field| !term(field).1.is_empty());
-    let person: Value = ["name", "birth_date", "nationality", "document", "mrz"].into_iter().map(term).collect();
-    let mut request: Value = ["plate", "registration"].into_iter().map(term).collect();
-    request["travellers"] = has_person.then_some(person).into_iter().collect();
-    panel(cx, coverage, &State { request, ..State::default() })
+    let coverage = v1::PartnerCoverage::deserialize(coverage).map_err(Error::internal)?;
+    let [name, birth_date, nationality, document, mrz, plate, registration] =
+        ["name", "birth_date", "nationality", "document", "mrz", "plate", "registration"]
+            .map(|field| terms[field].as_str().unwrap_or_default().to_owned());
+    let has_person = !name.is_empty() || !document.is_empty() || !mrz.is_empty();
+    let person = v1::Traveller { name, birth_date, nationality, document, mrz, ..Default::default() };
+    let travellers = Vec::from_iter(has_person.then_some(person));
+    let request = Some(v1::AskPartnersRequest { travellers, plate, registration, ..Default::default() });
+    Ok(json!(panel(cx, &coverage, &State { request, ..State::default() })?))
 }
 
 async fn show(cx: Cx) -> Reply {
@@ -90,42 +115,46 @@ async fn update(cx: Cx) -> Reply {
 async fn send(cx: &Cx, state: &mut State) -> Result<Option<u32>, Error> {
     let form = cx.form();
     if state.id.is_empty() && state.follow.is_empty() {
-        let mut request = state.request.take();
+        let mut request = state.request.take().unwrap_or_default();
         if !form.get("purpose_code").is_empty() {
-            request["purpose_code"] = json!(form.get("purpose_code"));
-            request["reason"] = json!(form.get("reason"));
+            (request.purpose_code, request.reason) = (form.get("purpose_code").into(), form.get("reason").into());
         }
-        state.id = cx.call(federation::ASK, request).await?["id"].as_str().unwrap_or_default().into();
+        state.id = cx.send(federation::ASK, request).await?.id;
         return Ok(Some(0));
     }
     if !form.get("priority").is_empty() {
-        let [partner, reference, priority] = ["partner", "reference", "priority"].map(|field| form.get(field));
-        let request = json!({ "id": state.id, "partner": partner, "reference": reference, "priority": priority });
-        cx.call(federation::CONFIRM, request).await?;
+        let [partner, reference, priority] = ["partner", "reference", "priority"].map(|it| form.get(it).to_owned());
+        let request =
+            v1::ConfirmHitRequest { id: state.id.clone(), partner, reference, priority, ..Default::default() };
+        cx.send(federation::CONFIRM, request).await?;
     }
     Ok(form.get("seen").parse().ok())
 }
 
-async fn read(cx: &Cx, state: &mut State, seen: Option<u32>) -> Result<Value, Error> {
-    let mut request = json!({ "wait_ms": seen.map_or(0, |_| WAIT_MS), "seen": seen.unwrap_or_default() });
+async fn read(cx: &Cx, state: &mut State, seen: Option<u32>) -> Result<Answers, Error> {
+    let (wait_ms, seen) = seen.map_or((0, 0), |seen| (WAIT_MS, seen));
     let (result, lane) = if state.follow.is_empty() {
-        request["id"] = json!(state.id);
-        (cx.call(federation::GET, request).await?, Value::Null)
+        let request = v1::GetFederatedRequest { id: state.id.clone(), wait_ms, seen };
+        (Some(cx.send(federation::GET, request).await?), None)
     } else {
-        request["token"] = json!(state.follow);
-        let mut response = cx.call(federation::FOLLOW, request).await?;
-        (response["partners"].take(), super::lane::partners::followed(cx, &state.encounter, &response)?)
+        let request = v1::FollowPartnersRequest { token: state.follow.clone(), wait_ms, seen };
+        let response = cx.send(federation::FOLLOW, request).await?;
+        let encounter = state.encounter.clone().ok_or_else(|| Error::internal("the encounter is missing"))?;
+        let lane = followed(cx, encounter, &response)?;
+        (response.partners, Some(lane))
     };
-    state.id = result["id"].as_str().unwrap_or_default().into();
-    Ok(json!({ "result": result, "state": cx.seal(SEALED_AS, state)?, "lane": lane }))
+    state.id = result.as_ref().map(|it| it.id.clone()).unwrap_or_default();
+    Ok(Answers { result, state: cx.seal(SEALED_AS, state)?, lane })
 }
 
 async fn verify(cx: Cx) -> Reply {
     let user = cx.param("user");
-    let asked = cx.call(federation::ASK_PERSONNEL, json!({ "user": user })).await?;
-    let filed = cx.call(federation::RECORD_VERIFICATION, json!({ "id": asked["id"] })).await?;
+    let request = v1::AskPersonnelRequest { user: user.into(), ..Default::default() };
+    let id = cx.send(federation::ASK_PERSONNEL, request).await?.id;
+    let request = v1::RecordVerificationRequest { id, ..Default::default() };
+    let filed = cx.send(federation::RECORD_VERIFICATION, request).await?;
     let account = format!("/accounts/{}", encoded(user));
-    match filed["warnings"][0]["text"].as_str() {
+    match filed.warnings.first().map(|it| &it.text) {
         None => cx.done(&account, "The personnel security system confirms the investigation."),
         Some(text) => cx.page("partners/difference.html", json!({ "difference": text, "account": account })),
     }

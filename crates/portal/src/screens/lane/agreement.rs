@@ -1,46 +1,54 @@
 //! Asks the scorer how a referred traveller compares with a lookout, so that secondary says what the lane said.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::rpc::screening;
+use client::v1;
 use futures_util::future::join_all;
 use model::access::function::Function;
-use serde_json::{Value, json};
+use model::records::case::MatchVerdict;
+use model::records::kind::RecordKind;
+use serde::Serialize;
 
 use super::compare::name_label;
-use crate::screens::records::{items, text};
 use crate::web::Cx;
 
 /// After this time the page falls back to a literal comparison.
 const WAIT: Duration = Duration::from_secs(2);
 
-/// Adds `agreement`, by field, to those `lookouts` of an inspection's page that are still to be decided. Each is an
-/// audited query, and only about a lookout that the user has just read.
-pub async fn add_to_lookouts(cx: &Cx, page: &mut Value) {
-    if page["case"]["kind"] != "secondary" || !cx.may(Function::SubjectQuery) {
-        return;
-    }
-    let person = &page["case"]["people"][0];
-    let question: Value =
-        ["name", "birth_date", "nationality", "document"].into_iter().map(|it| (it, text(&person[it]))).collect();
-    let mut ids = Vec::new();
-    for found in items(&page["case"]["matches"]) {
-        let id = text(&found["lookout"]);
-        if found["verdict"] == "undecided" && found["vehicle"] != true && page["lookouts"][id]["state"] == "active" {
-            ids.push(id.to_owned());
-        }
-    }
-    let asked: Vec<_> = ids.iter().map(|id| agreement(cx, json!({ "question": question, "record": id }))).collect();
-    let answers = join_all(asked).await;
-    for (id, answer) in ids.iter().zip(answers) {
-        page["lookouts"][id]["agreement"] = json!(answer);
-    }
+#[derive(Serialize)]
+#[serde(untagged)]
+pub enum Likeness {
+    Label(&'static str),
+    Score(f64),
 }
 
-async fn agreement(cx: &Cx, request: Value) -> Option<Value> {
-    let answer = tokio::time::timeout(WAIT, cx.call(screening::EXPLAIN, request)).await.ok()?.ok()?;
+/// By field.
+pub type Agreement = BTreeMap<String, Likeness>;
+
+/// The agreement with those `active` lookouts of an inspection that are still to be decided, by ID. Each is an audited
+/// query, and only about a lookout that the user has just read.
+pub async fn with_lookouts(cx: &Cx, case: &v1::CaseRecord, active: &[String]) -> Vec<(String, Agreement)> {
+    if case.kind != RecordKind::Secondary.code() || !cx.may(Function::SubjectQuery) {
+        return Vec::new();
+    }
+    let v1::CasePerson { name, birth_date, nationality, document, .. } =
+        case.people.first().cloned().unwrap_or_default();
+    let query = v1::ScreenRequest { name, birth_date, nationality, document, ..Default::default() };
+    let mut calls = Vec::new();
+    for found in &case.matches {
+        if found.verdict == MatchVerdict::Undecided.code() && !found.vehicle && active.contains(&found.lookout) {
+            calls.push(agreement(cx, query.clone(), found.lookout.clone()));
+        }
+    }
+    join_all(calls).await.into_iter().flatten().collect()
+}
+
+async fn agreement(cx: &Cx, query: v1::ScreenRequest, id: String) -> Option<(String, Agreement)> {
+    let request = v1::ExplainRequest { question: Some(query), record: id.clone() };
+    let answer = tokio::time::timeout(WAIT, cx.send(screening::EXPLAIN, request)).await.ok()?.ok()?;
+    let likeness = |it: &v1::Evidence| name_label(it).map_or(Likeness::Score(it.agreement), Likeness::Label);
     // The first entry about a field is its comparison.
-    let evidence = items(&answer["explanation"]).iter().rev();
-    let compared = |it: &Value| name_label(it).map_or_else(|| it["agreement"].clone(), Value::from);
-    Some(evidence.map(|it| (text(&it["field"]), compared(it))).collect())
+    Some((id, answer.explanation.iter().rev().map(|it| (it.field.clone(), likeness(it))).collect()))
 }

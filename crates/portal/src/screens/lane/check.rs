@@ -1,30 +1,54 @@
 //! Checks a party with one call, and renders the verdict.
 
 use client::rpc::primary;
-use serde_json::{Value, json};
+use client::v1;
+use model::screening::primary::Advice;
+use serde::Serialize;
+use serde_json::Value;
 
+use super::classes::Admission;
 use super::decide::{Advised, Encounter, SEALED_AS};
 use super::party::{self, Party, Traveller};
-use super::{compare, faces, roster, scans, template};
+use super::{compare, faces, partners, roster, scans, template};
+use crate::screens::partners::Panel;
 use crate::web::{Cx, Error, Reply};
+
+#[derive(Serialize)]
+struct View {
+    lines: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    roster: Option<Value>,
+    /// Without it the page says NOT CHECKED.
+    #[serde(flatten)]
+    checked: Option<Checked>,
+}
+
+#[derive(Serialize)]
+struct Checked {
+    answer: compare::MarkedAnswer,
+    sealed: String,
+    covered: String,
+    encounter: Encounter,
+    partners: Option<Panel>,
+    faces: Vec<Option<faces::Offer>>,
+    file_notes: Vec<Vec<String>>,
+    admission: Admission,
+}
 
 pub async fn check(cx: Cx) -> Reply {
     let (template, lines) = (template(&cx, "lane/result.html"), party::lines(cx.form()));
     let party = match Party::parse(&lines) {
         Ok(party) => party,
-        Err(error) => return cx.page_with_error(template, json!({ "lines": lines }), error),
+        Err(error) => return cx.page_with_error(template, View { lines, roster: None, checked: None }, error),
     };
-    let roster = roster::of(&party, cx.form(), cx.now());
+    let roster = Some(roster::of(&party, cx.form(), cx.now()));
     match inspect(&cx, party).await {
-        Ok(mut values) => {
-            (values["lines"], values["roster"]) = (json!(lines), roster);
-            cx.page(template, super::classes::offer(&cx, values))
-        }
-        Err(error) => cx.page_with_error(template, json!({ "lines": lines, "roster": roster }), error),
+        Ok(checked) => cx.page(template, View { lines, roster, checked: Some(checked) }),
+        Err(error) => cx.page_with_error(template, View { lines, roster, checked: None }, error),
     }
 }
 
-async fn inspect(cx: &Cx, mut party: Party) -> Result<Value, Error> {
+async fn inspect(cx: &Cx, mut party: Party) -> Result<Checked, Error> {
     party.validate()?;
     // Checked without them, the holder of a forged chip would get a GO.
     if let Some(place) = party.travellers.iter().position(|it| scans::are_lost(cx.form(), it)) {
@@ -34,38 +58,52 @@ async fn inspect(cx: &Cx, mut party: Party) -> Result<Value, Error> {
     }
     let [lane, direction, mode] = ["lane", "direction", "mode"].map(|field| cx.form().get(field).to_owned());
     let device = if party.travellers.iter().all(|it| it.mrz.is_empty()) { "keyboard" } else { "reader" };
-    let request = json!({
-        "lane": lane, "direction": direction, "mode": mode, "device": device,
-        "travellers": party.travellers, "plate": party.plate, "conveyance": party.conveyance,
-    });
-    let (scans, notes) = scans::of(cx.form(), &party);
+    let request = v1::InspectRequest {
+        lane: lane.clone(),
+        direction: direction.clone(),
+        mode: mode.clone(),
+        device: device.into(),
+        travellers: party.travellers.iter().map(Traveller::to_message).collect(),
+        plate: party.plate.clone(),
+        conveyance: party.conveyance.clone(),
+        ..Default::default()
+    };
+    let (scans, file_notes) = scans::of(cx.form(), &party);
     let mut answer = send(cx, request, scans).await?;
     // The node has screened a typed traveller by the chip's zone too, and needs it with the decision.
-    for (place, traveller) in party.travellers.iter_mut().enumerate().filter(|(_, it)| it.mrz.is_empty()) {
-        traveller.mrz = text(&answer["travellers"][place]["chip"]["mrz"]).into();
+    for (traveller, own) in party.travellers.iter_mut().zip(&answer.travellers) {
+        if let Some(chip) = own.chip.as_ref().filter(|_| traveller.mrz.is_empty()) {
+            traveller.mrz.clone_from(&chip.mrz);
+        }
     }
-    compare::mark_differences(&mut answer);
-    if answer["verdict"].is_null() {
-        answer["verdict"] = verdict_of_old_node(&answer);
+    if answer.verdict.is_none() {
+        answer.verdict = Some(verdict_of_old_node(&answer));
     }
     let advised = party.travellers.iter().enumerate().map(|(place, it)| advised(it, place, &answer)).collect();
-    let (id, referral) = (text(&answer["encounter"]).into(), text(&answer["referral"]).into());
-    let offline = answer["as_of"]["mode"] == "island";
+    let (id, referral) = (answer.encounter.clone(), answer.referral.clone());
+    let offline = answer.as_of.as_ref().is_some_and(|it| it.mode == "island");
     let encounter = Encounter { id, lane, direction, mode, party, advised, referral, offline };
-    let partners = super::partners::panel(cx, &answer, &encounter)?;
-    let sealed = cx.seal(SEALED_AS, &encounter)?;
-    let faces = faces::offer(cx, &answer, &encounter)?;
-    Ok(json!({
-        "answer": answer, "sealed": sealed, "covered": encounter.covered(), "encounter": encounter,
-        "partners": partners, "faces": faces, "file_notes": notes,
-    }))
+    Ok(Checked {
+        partners: partners::panel(cx, &answer, &encounter)?,
+        sealed: cx.seal(SEALED_AS, &encounter)?,
+        faces: faces::offer(cx, &answer, &encounter)?,
+        covered: encounter.covered(),
+        admission: Admission::of(cx, &encounter.party),
+        answer: compare::mark_differences(answer),
+        encounter,
+        file_notes,
+    })
 }
 
-async fn send(cx: &Cx, inspection: Value, scans: Vec<Value>) -> Result<Value, Error> {
+async fn send(
+    cx: &Cx,
+    inspection: v1::InspectRequest,
+    scans: Vec<v1::DocumentScan>,
+) -> Result<v1::InspectResponse, Error> {
     if scans.is_empty() {
-        return cx.call(primary::INSPECT, inspection).await;
+        return cx.send(primary::INSPECT, inspection).await;
     }
-    match cx.call(primary::EXAMINE, json!({ "inspection": inspection, "scans": scans })).await {
+    match cx.send(primary::EXAMINE, v1::ExamineRequest { inspection: Some(inspection), scans }).await {
         Err(Error::Api(error)) if error.is_unknown_call() => Err(Error::invalid(
             "party",
             "This node is too old to check chips, seals and visas. Remove them to check the printed page alone.",
@@ -75,38 +113,50 @@ async fn send(cx: &Cx, inspection: Value, scans: Vec<Value>) -> Result<Value, Er
 }
 
 /// During a rolling upgrade a node may answer without a verdict. Its advice leaves out partners.
-fn verdict_of_old_node(answer: &Value) -> Value {
-    let lacks_partners = !answer["as_of"]["partners"]["names"][0].is_null() && answer["advice"] != "refer";
-    let state = if lacks_partners { "ask-again" } else { text(&answer["advice"]) };
-    json!({
-        "advice": state, "state": state, "reason": answer["reason"], "referral": answer["referral"], "safety": answer["safety"],
-    })
+fn verdict_of_old_node(answer: &v1::InspectResponse) -> v1::Verdict {
+    let lacks_partners = partners::coverage(answer).is_some() && answer.advice != Advice::Refer.code();
+    let state = if lacks_partners { Advice::AskAgain.code() } else { answer.advice.as_str() };
+    let (reason, referral, safety) = (answer.reason.clone(), answer.referral.clone(), answer.safety.clone());
+    v1::Verdict { advice: state.into(), state: state.into(), reason, referral, safety, ..Default::default() }
 }
 
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
+/// A verdict that is missing, or whose advice is unknown, is no GO.
+pub fn is_go(verdict: Option<&v1::Verdict>) -> bool {
+    verdict.is_some_and(|it| it.advice == Advice::Go.code())
 }
 
-fn advised(traveller: &Traveller, place: usize, answer: &Value) -> Advised {
-    let own = &answer["travellers"][place];
-    let scanned = own["document_checks"].as_array().into_iter().flatten().find(|check| check["field"] == "name");
-    let names = [&*traveller.name, scanned.map_or("", |check| text(&check["value"])), &traveller.document];
+fn advised(traveller: &Traveller, place: usize, answer: &v1::InspectResponse) -> Advised {
+    let own = answer.travellers.get(place);
+    let scanned = own.and_then(|own| own.document_checks.iter().find(|check| check.field == "name"));
+    let names = [&*traveller.name, scanned.map_or("", |check| check.value.as_str()), &traveller.document];
     Advised {
         name: names.into_iter().find(|name| !name.is_empty()).unwrap_or("Unreadable document").into(),
-        clear: own["verdict"]["advice"] == "go" || answer["verdict"]["advice"] == "go",
+        clear: is_go(own.and_then(|own| own.verdict.as_ref())) || is_go(answer.verdict.as_ref()),
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
     fn the_go_of_a_node_without_verdicts_counts_only_without_partners() {
         let state = |advice: &str, partners: &[&str]| {
-            verdict_of_old_node(&json!({ "advice": advice, "as_of": { "partners": { "names": partners } } }))["state"]
-                .take()
+            let answer = json!({ "advice": advice, "as_of": { "partners": { "names": partners } } });
+            verdict_of_old_node(&serde_json::from_value(answer).expect("an answer")).state
         };
         assert_eq!([state("go", &[]), state("go", &["ncic"]), state("refer", &["ncic"])], ["go", "ask-again", "refer"]);
+    }
+
+    #[test]
+    fn an_empty_or_unknown_answer_clears_nobody() {
+        for advice in ["", "new-advice"] {
+            let mut answer = v1::InspectResponse { advice: advice.into(), ..Default::default() };
+            assert!(!advised(&Traveller::default(), 0, &answer).clear);
+            answer.verdict = Some(verdict_of_old_node(&answer));
+            assert!(!advised(&Traveller::default(), 0, &answer).clear);
+        }
     }
 }

@@ -8,10 +8,10 @@ use client::convert::reference::entry_from;
 use client::v1;
 use model::access::reference::{Entry, TableName, built_in};
 use model::records::admission::class_of_nationality;
-use serde_json::{Value, json};
+use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::screens::records::{items, text};
+use super::party::{Party, Traveller};
 use crate::web::Cx;
 
 const TABLE: TableName = TableName::ClassesOfAdmission;
@@ -51,21 +51,27 @@ pub fn refresh(cx: &Cx) {
 }
 
 /// The classes in force, as pairs of code and label.
-pub fn options(cx: &Cx) -> Value {
+pub fn options(cx: &Cx) -> Vec<(String, String)> {
     refresh(cx);
     let (copy, today) = (cx.portal.classes.lock(), cx.now().day());
     let in_force = copy.0.iter().filter(|entry| today.is_none_or(|today| entry.is_in_force(today)));
-    in_force.map(|entry| json!([entry.code, format!("{}: {}", entry.code, entry.text)])).collect()
+    in_force.map(|entry| (entry.code.clone(), format!("{}: {}", entry.code, entry.text))).collect()
 }
 
-/// Adds what the decision form needs to a page's values: the classes, and each traveller's preset.
-pub fn offer(cx: &Cx, mut values: Value) -> Value {
-    let preset = |traveller: &Value| {
-        let scanned = || model::identity::mrz::read(text(&traveller["mrz"]), cx.now()).ok()?.nationality;
-        let typed = Some(text(&traveller["nationality"]).to_string()).filter(|it| !it.is_empty());
-        typed.or_else(scanned).as_deref().and_then(class_of_nationality).unwrap_or_default()
-    };
-    let presets: Vec<&str> = items(&values["encounter"]["party"]["travellers"]).iter().map(preset).collect();
-    values["admission"] = json!({ "classes": options(cx), "presets": presets });
-    values
+/// What the decision form offers: the classes, and each traveller's preset.
+#[derive(Serialize)]
+pub struct Admission {
+    classes: Vec<(String, String)>,
+    presets: Vec<&'static str>,
+}
+
+impl Admission {
+    pub fn of(cx: &Cx, party: &Party) -> Self {
+        let preset = |traveller: &Traveller| {
+            let scanned = || model::identity::mrz::read(&traveller.mrz, cx.now()).ok()?.nationality;
+            let typed = Some(traveller.nationality.clone()).filter(|it| !it.is_empty());
+            typed.or_else(scanned).as_deref().and_then(class_of_nationality).unwrap_or_default()
+        };
+        Self { classes: options(cx), presets: party.travellers.iter().map(preset).collect() }
+    }
 }

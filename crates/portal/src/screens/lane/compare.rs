@@ -1,56 +1,92 @@
 //! Marks where a traveller's details differ from a lookout's.
 
+use std::mem::take;
+
+use client::v1;
 use model::screening::name_label::NameLabel;
 use model::screening::screen::{Evidence, Score, WordHow, WordMet};
-use serde_json::{Value, json};
+use serde::Serialize;
 
-/// Adds `asked_parts` and `found_parts` to the evidence of every hit: pairs of a text and whether it differs.
-pub fn mark_differences(answer: &mut Value) {
-    for traveller in items(&mut answer["travellers"]) {
-        ["hits", "possible"].iter().for_each(|list| mark_hits(&mut traveller[list]));
-    }
-    ["vehicle", "vehicle_possible"].iter().for_each(|list| mark_hits(&mut answer[list]));
+/// Pairs of a text and whether it differs.
+type Parts = Vec<(String, bool)>;
+
+/// An answer with the differences of every hit. Here and below, the marked lists replace those of the message.
+#[derive(Serialize)]
+pub struct MarkedAnswer {
+    #[serde(flatten)]
+    answer: v1::InspectResponse,
+    travellers: Vec<MarkedTraveller>,
+    vehicle: Vec<MarkedHit>,
+    vehicle_possible: Vec<MarkedHit>,
 }
 
-fn items(list: &mut Value) -> impl Iterator<Item = &mut Value> {
-    list.as_array_mut().into_iter().flatten()
+#[derive(Serialize)]
+struct MarkedTraveller {
+    #[serde(flatten)]
+    answer: v1::TravellerAnswer,
+    hits: Vec<MarkedHit>,
+    possible: Vec<MarkedHit>,
 }
 
-/// The same for one list of hits.
-pub fn mark_hits(hits: &mut Value) {
-    for evidence in items(hits).flat_map(|hit| items(&mut hit["explanation"])) {
-        let [field, asked, found] = ["field", "asked", "found"].map(|key| evidence[key].as_str().unwrap_or_default());
-        let marked = [(asked, found), (found, asked)].map(|(text, other)| match field {
-            "name" => json!(by_word(text, other)),
-            "birth_date" => json!(by_character(text, other)),
-            // The same country or number, perhaps written differently.
-            _ if evidence["agreement"] == 1.0 => json!([(text, false)]),
-            // One place has many names, so its note says what is known.
-            "birth_place" => json!([(text, false)]),
-            "nationality" | "sex" => json!([(text, text != other)]),
-            _ => json!(by_character(text, other)),
-        });
-        [evidence["asked_parts"], evidence["found_parts"]] = marked;
-        evidence["label"] = json!(name_label(evidence));
-    }
+#[derive(Serialize)]
+pub struct MarkedHit {
+    #[serde(flatten)]
+    hit: v1::Hit,
+    explanation: Vec<MarkedEvidence>,
+}
+
+#[derive(Serialize)]
+struct MarkedEvidence {
+    #[serde(flatten)]
+    evidence: v1::Evidence,
+    asked_parts: Parts,
+    found_parts: Parts,
+    label: Option<&'static str>,
+}
+
+pub fn mark_differences(mut answer: v1::InspectResponse) -> MarkedAnswer {
+    let traveller = |mut answer: v1::TravellerAnswer| {
+        let (hits, possible) = (take_marked(&mut answer.hits), take_marked(&mut answer.possible));
+        MarkedTraveller { answer, hits, possible }
+    };
+    let travellers = take(&mut answer.travellers).into_iter().map(traveller).collect();
+    let (vehicle, vehicle_possible) = (take_marked(&mut answer.vehicle), take_marked(&mut answer.vehicle_possible));
+    MarkedAnswer { answer, travellers, vehicle, vehicle_possible }
+}
+
+/// Takes the hits out of a message's list, and marks their differences.
+pub fn take_marked(hits: &mut Vec<v1::Hit>) -> Vec<MarkedHit> {
+    let marked = |mut hit: v1::Hit| {
+        let explanation = take(&mut hit.explanation).into_iter().map(mark).collect();
+        MarkedHit { hit, explanation }
+    };
+    take(hits).into_iter().map(marked).collect()
+}
+
+fn mark(evidence: v1::Evidence) -> MarkedEvidence {
+    let parts = |text: &str, other: &str| match evidence.field.as_str() {
+        "name" => by_word(text, other),
+        "birth_date" => by_character(text, other),
+        // The same country or number, perhaps written differently.
+        _ if evidence.agreement == 1.0 => vec![(text.to_owned(), false)],
+        // One place has many names, so its note says what is known.
+        "birth_place" => vec![(text.to_owned(), false)],
+        "nationality" | "sex" => vec![(text.to_owned(), text != other)],
+        _ => by_character(text, other),
+    };
+    let (asked_parts, found_parts) = (parts(&evidence.asked, &evidence.found), parts(&evidence.found, &evidence.asked));
+    MarkedEvidence { label: name_label(&evidence), evidence, asked_parts, found_parts }
 }
 
 /// What the comparison of two names reads. None for other fields, and without word matches.
-pub(super) fn name_label(evidence: &Value) -> Option<&'static str> {
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
-    let word = |it: &Value| {
-        let how = WordHow::from_code(it["how"].as_str()?)?;
-        Some(WordMet { asked: text(&it["asked"]), found: text(&it["found"]), how, edits: 0, bits: 0, swapped: false })
+pub(super) fn name_label(evidence: &v1::Evidence) -> Option<&'static str> {
+    let v1::Evidence { field, asked, found, agreement, note, words, .. } = evidence.clone();
+    let word = |it: v1::WordMet| {
+        let how = WordHow::from_code(&it.how)?;
+        Some(WordMet { asked: it.asked, found: it.found, how, edits: 0, bits: 0, swapped: false })
     };
-    let name = Evidence {
-        field: text(&evidence["field"]),
-        asked: text(&evidence["asked"]),
-        found: text(&evidence["found"]),
-        agreement: Score::from_fraction(evidence["agreement"].as_f64().unwrap_or_default()),
-        weight: 0,
-        note: text(&evidence["note"]),
-        words: evidence["words"].as_array()?.iter().map(word).collect::<Option<_>>()?,
-    };
+    let words = words.into_iter().map(word).collect::<Option<_>>()?;
+    let name = Evidence { field, asked, found, agreement: Score::from_fraction(agreement), weight: 0, note, words };
     Some(match NameLabel::of(&name)? {
         NameLabel::Same => "= Same",
         NameLabel::WeakAlias => "≈ Weak alias",
@@ -61,7 +97,7 @@ pub(super) fn name_label(evidence: &Value) -> Option<&'static str> {
 }
 
 /// Whole words, in any order. Marking single letters would break up a joined script.
-fn by_word(text: &str, other: &str) -> Vec<(String, bool)> {
+fn by_word(text: &str, other: &str) -> Parts {
     let separates = |letter: char| letter.is_whitespace() || matches!(letter, ',' | '-');
     let others: Vec<_> = other.split(separates).map(str::to_uppercase).collect();
     let words = runs(text.chars().map(|letter| (letter, !separates(letter)))).into_iter();
@@ -69,15 +105,15 @@ fn by_word(text: &str, other: &str) -> Vec<(String, bool)> {
 }
 
 /// Letters and digits by position, ignoring punctuation.
-fn by_character(text: &str, other: &str) -> Vec<(String, bool)> {
+fn by_character(text: &str, other: &str) -> Parts {
     let mut others = other.chars().filter(|it| it.is_alphanumeric());
     let mut differs = |own: char| others.next().is_none_or(|other| !other.eq_ignore_ascii_case(&own));
     runs(text.chars().map(|own| (own, own.is_alphanumeric() && differs(own))))
 }
 
 /// Joins neighbours with the same flag.
-fn runs(letters: impl Iterator<Item = (char, bool)>) -> Vec<(String, bool)> {
-    let mut runs = Vec::<(String, bool)>::new();
+fn runs(letters: impl Iterator<Item = (char, bool)>) -> Parts {
+    let mut runs = Parts::new();
     for (letter, flag) in letters {
         match runs.last_mut() {
             Some((text, last)) if *last == flag => text.push(letter),
@@ -89,9 +125,11 @@ fn runs(letters: impl Iterator<Item = (char, bool)>) -> Vec<(String, bool)> {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
 
-    fn shown(parts: Vec<(String, bool)>) -> String {
+    fn shown(parts: Parts) -> String {
         parts.into_iter().map(|(text, differs)| if differs { format!("[{text}]") } else { text }).collect()
     }
 
@@ -104,8 +142,9 @@ mod tests {
         ]);
         let name =
             json!({ "asked": "Harish Gopadhara", "found": "Harish Rajarangan", "agreement": 0.9, "words": words });
-        let mut hits = json!([{ "explanation": [name, { "field": "nationality", "agreement": 1.0, "words": [] }] }]);
-        mark_hits(&mut hits);
+        let hits = json!([{ "explanation": [name, { "field": "nationality", "agreement": 1.0, "words": [] }] }]);
+        let mut hits: Vec<v1::Hit> = serde_json::from_value(hits).expect("hits");
+        let hits = json!(take_marked(&mut hits));
         assert_eq!(hits[0]["explanation"][0]["label"], "≠ Partly the same");
         assert_eq!(hits[0]["explanation"][1]["label"], Value::Null);
     }

@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use client::rpc::primary;
+use client::v1;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
-use super::party::Party;
-use super::{classes, template};
+use super::classes::Admission;
+use super::party::{Party, Traveller};
+use super::template;
 use crate::screens::search::dates;
 use crate::web::{Cx, Error, Form, Reply};
 
@@ -17,7 +18,7 @@ pub const SEALED_AS: &str = "encounter";
 const WAIT: Duration = Duration::from_secs(6);
 
 /// What was checked. The form carries it sealed, so a decision is about exactly these travellers and this advice.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Encounter {
     pub id: String,
     pub lane: String,
@@ -30,47 +31,67 @@ pub struct Encounter {
     pub offline: bool,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Advised {
     pub name: String,
     /// Whether the traveller can be admitted without a reason.
     pub clear: bool,
 }
 
+#[derive(Serialize)]
+struct Recorded {
+    encounter: Encounter,
+    decided: Vec<v1::Disposition>,
+    recorded: v1::DisposeResponse,
+}
+
+#[derive(Serialize)]
+struct Retry<'a> {
+    encounter: Encounter,
+    sealed: &'a str,
+    /// With the same request id, another attempt cannot record the party twice.
+    request_id: &'a str,
+    admission: Admission,
+}
+
 pub async fn decide(cx: Cx) -> Reply {
     let (template, sealed) = (template(&cx, "lane/outcome.html"), cx.form().get("encounter"));
     let encounter: Encounter = cx.unseal(SEALED_AS, sealed)?;
     match record(&cx, &encounter).await {
-        Ok((decided, recorded)) => {
-            cx.page(template, json!({ "encounter": encounter, "decided": decided, "recorded": recorded }))
-        }
+        Ok((decided, recorded)) => cx.page(template, Recorded { encounter, decided, recorded }),
         Err(error) => {
-            // With the same request id, another attempt cannot record the party twice.
-            let values = json!({ "encounter": encounter, "sealed": sealed, "request_id": cx.form().get("request_id") });
-            cx.page_with_error(template, classes::offer(&cx, values), error)
+            let (request_id, admission) = (cx.form().get("request_id"), Admission::of(&cx, &encounter.party));
+            cx.page_with_error(template, Retry { encounter, sealed, request_id, admission }, error)
         }
     }
 }
 
-async fn record(cx: &Cx, encounter: &Encounter) -> Result<(Vec<Value>, Value), Error> {
-    let Encounter { id, lane, direction, mode, party, advised, .. } = encounter;
-    let decided = (0..advised.len()).map(|place| disposition(cx.form(), encounter, place));
+async fn record(cx: &Cx, encounter: &Encounter) -> Result<(Vec<v1::Disposition>, v1::DisposeResponse), Error> {
+    let decided = (0..encounter.advised.len()).map(|place| disposition(cx.form(), encounter, place));
     let decided = decided.collect::<Result<Vec<_>, _>>()?;
-    let request = json!({
-        "encounter": id, "lane": lane, "direction": direction, "mode": mode,
-        "travellers": decided, "plate": party.plate, "conveyance": party.conveyance,
-    });
+    let Encounter { id, lane, direction, mode, party: Party { plate, conveyance, .. }, .. } = encounter.clone();
+    let travellers = decided.clone();
+    let request = v1::DisposeRequest {
+        encounter: id,
+        lane,
+        direction,
+        mode,
+        travellers,
+        plate,
+        conveyance,
+        ..Default::default()
+    };
     let late = |_| Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The cluster did not answer in time.".into());
     let recorded = tokio::time::timeout(WAIT, send(cx, request)).await.map_err(late)??;
     Ok((decided, recorded))
 }
 
 /// Records a decision. The node asks for what it lacks, unless it is of an earlier release.
-pub async fn send(cx: &Cx, request: Value) -> Result<Value, Error> {
-    match cx.call(primary::DECIDE, request.clone()).await {
+pub async fn send(cx: &Cx, request: v1::DisposeRequest) -> Result<v1::DisposeResponse, Error> {
+    match cx.send(primary::DECIDE, request.clone()).await {
         Err(Error::Api(error)) if error.is_unknown_call() => {
             cx.reuse_request_id();
-            cx.call(primary::DISPOSE, request).await
+            cx.send(primary::DISPOSE, request).await
         }
         answer => answer,
     }
@@ -81,7 +102,7 @@ pub fn admit_until(field: &str, text: &str) -> Result<String, Error> {
     Ok(dates::read_field(field, text)?.unwrap_or_else(|| text.into()))
 }
 
-fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value, Error> {
+fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<v1::Disposition, Error> {
     let [own, class, until] = ["decision", "class", "until"].map(|field| form.get(&format!("{field}-{place}")));
     let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
         "admit" if encounter.direction == "outbound" => ("departed", "", ""),
@@ -92,10 +113,12 @@ fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value
         _ => return Err(Error::invalid("decision", "must be admit, refer, refuse or withdraw")),
     };
     let until = if disposition == "admitted" { until } else { "" };
-    let until = admit_until(&format!("travellers[{place}].admit_until"), until)?;
-    Ok(json!({
-        "traveller": encounter.party.travellers.get(place), "disposition": disposition,
-        "class_of_admission": class, "referral": referral, "comment": form.get("comment"),
-        "admit_until": until,
-    }))
+    Ok(v1::Disposition {
+        traveller: encounter.party.travellers.get(place).map(Traveller::to_message),
+        disposition: disposition.into(),
+        class_of_admission: class.into(),
+        referral: referral.into(),
+        comment: form.get("comment").into(),
+        admit_until: admit_until(&format!("travellers[{place}].admit_until"), until)?,
+    })
 }

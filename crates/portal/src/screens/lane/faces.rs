@@ -1,16 +1,17 @@
 //! A traveller's photographs side by side, and their comparison by a partner. Both are loaded after the verdict.
 
+use std::collections::BTreeMap;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use client::rpc::faces;
+use client::v1;
 use model::access::function::Function;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::decide::Encounter;
 use super::scans;
-use crate::screens::records::{items, text};
 use crate::web::{Cx, Error, Reply};
 
 const SEALED_AS: &str = "faces";
@@ -41,35 +42,50 @@ struct Chip {
     differs: bool,
 }
 
-/// For each traveller, what `lane/traveller.html` needs to load the photographs; null if there can be none.
-pub fn offer(cx: &Cx, answer: &Value, encounter: &Encounter) -> Result<Vec<Value>, Error> {
+/// What `lane/traveller.html` needs to load the photographs.
+#[derive(Serialize)]
+pub struct Offer {
+    sealed: String,
+    files: String,
+    eager: bool,
+}
+
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    found: v1::PhotographsResponse,
+    titles: BTreeMap<String, String>,
+    chip: Option<Chip>,
+}
+
+/// An offer for each traveller who can have photographs.
+pub fn offer(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Result<Vec<Option<Offer>>, Error> {
     // A node's refusal would count towards a suspension.
     let opens = !encounter.offline && cx.may(Function::RecordView);
-    let pair = |it: &Value, field: &str| (text(&it["id"]).to_owned(), text(&it[field]).to_owned());
     let mut offers = Vec::new();
-    for (traveller, own) in encounter.party.travellers.iter().zip(items(&answer["travellers"])) {
+    for (traveller, own) in encounter.party.travellers.iter().zip(&answer.travellers) {
         let chip = scans::face(cx.form(), &traveller.files).map(|group| Chip {
             files: traveller.files.clone(),
             digest: Sha256::digest(group).into(),
-            is_proved: own["chip"]["result"] == "valid",
-            differs: own["chip"]["zone"] == "differs",
+            is_proved: own.chip.as_ref().is_some_and(|it| it.result == "valid"),
+            differs: own.chip.as_ref().is_some_and(|it| it.zone == "differs"),
         });
-        let warnings = items(&own["possible"]).iter().filter(|it| it["action"] == "armed-and-dangerous");
+        let warnings = own.possible.iter().filter(|it| it.action == "armed-and-dangerous");
         // A hit without a reason is withheld.
-        let hits = items(&own["hits"]).iter().chain(warnings).filter(|it| opens && !text(&it["reason"]).is_empty());
-        let crossings = items(&own["crossings"]).iter().filter(|_| opens && cx.may(Function::QueryHistory));
+        let hits = own.hits.iter().chain(warnings).filter(|it| opens && !it.reason.is_empty());
+        let crossings = own.crossings.iter().filter(|_| opens && cx.may(Function::QueryHistory));
         let sources = Sources {
             encounter: encounter.id.clone(),
             chip,
-            document: if opens { text(&own["document"]["id"]).into() } else { String::new() },
-            lookouts: hits.take(LOOKOUTS_MAX).map(|it| pair(it, "name")).collect(),
-            crossings: crossings.map(|it| pair(it, "at")).filter(|(id, _)| !id.is_empty()).collect(),
+            document: own.document.as_ref().filter(|_| opens).map(|it| it.id.clone()).unwrap_or_default(),
+            lookouts: hits.take(LOOKOUTS_MAX).map(|it| (it.id.clone(), it.name.clone())).collect(),
+            crossings: crossings.filter(|it| !it.id.is_empty()).map(|it| (it.id.clone(), it.at.clone())).collect(),
         };
         let is_eager = sources.chip.is_some() || !sources.document.is_empty();
         offers.push(if is_eager || !sources.crossings.is_empty() {
-            json!({ "sealed": cx.seal(SEALED_AS, &sources)?, "files": traveller.files, "eager": is_eager })
+            Some(Offer { sealed: cx.seal(SEALED_AS, &sources)?, files: traveller.files.clone(), eager: is_eager })
         } else {
-            Value::Null
+            None
         });
     }
     Ok(offers)
@@ -80,41 +96,40 @@ impl Sources {
         cx.unseal(SEALED_AS, cx.form().get("sources"))
     }
 
-    /// The chip's data group 2 in base64; empty without a chip.
-    fn face(&self, cx: &Cx) -> Result<String, Error> {
-        let Some(chip) = &self.chip else { return Ok(String::new()) };
+    /// The chip's data group 2; empty without a chip.
+    fn face(&self, cx: &Cx) -> Result<Vec<u8>, Error> {
+        let Some(chip) = &self.chip else { return Ok(Vec::new()) };
         let group = scans::face(cx.form(), &chip.files).filter(|group| Sha256::digest(group)[..] == chip.digest[..]);
         let changed = || Error::invalid("files", "are not those that were checked; check the traveller again");
-        group.map(|group| STANDARD.encode(group)).ok_or_else(changed)
+        group.map(<[u8]>::to_vec).ok_or_else(changed)
     }
 }
 
 pub async fn show(cx: Cx) -> Reply {
     let sources = Sources::of(&cx)?;
     let ids = |pairs: &[(String, String)]| Vec::from_iter(pairs.iter().map(|(id, _)| id.clone()));
-    let request = json!({
-        "encounter": sources.encounter, "dg2": sources.face(&cx)?, "document": sources.document,
-        "lookouts": ids(&sources.lookouts), "crossings": ids(&sources.crossings),
-    });
-    let mut values = cx.call(faces::PHOTOGRAPHS, request).await?;
-    values["titles"] = sources.lookouts.iter().chain(&sources.crossings).cloned().collect();
-    values["chip"] = json!(sources.chip);
-    cx.page("lane/faces.html", values)
+    let (dg2, lookouts, crossings) = (sources.face(&cx)?, ids(&sources.lookouts), ids(&sources.crossings));
+    let request =
+        v1::PhotographsRequest { encounter: sources.encounter, dg2, document: sources.document, lookouts, crossings };
+    let found = cx.send(faces::PHOTOGRAPHS, request).await?;
+    let titles = sources.lookouts.into_iter().chain(sources.crossings).collect();
+    cx.page("lane/faces.html", View { found, titles, chip: sources.chip })
 }
 
 pub async fn compare(cx: Cx) -> Reply {
     let template = "lane/face_comparison.html";
     match comparison(&cx).await {
         Ok(values) => cx.page(template, values),
-        Err(error) => cx.page_with_error(template, json!({}), error),
+        Err(error) => cx.page_with_error(template, (), error),
     }
 }
 
-async fn comparison(cx: &Cx) -> Result<Value, Error> {
+async fn comparison(cx: &Cx) -> Result<v1::FaceComparison, Error> {
     let sources = Sources::of(cx)?;
-    let [live, record, image] = ["live", "record", "image"].map(|field| cx.form().get(field));
-    let chip = if record.is_empty() { sources.face(cx)? } else { String::new() };
+    let [record, image] = ["record", "image"].map(|field| cx.form().get(field).to_owned());
+    let dg2 = if record.is_empty() { sources.face(cx)? } else { Vec::new() };
+    let live = STANDARD.decode(cx.form().get("live")).map_err(|_| Error::invalid("live", "is not base64"))?;
     let request =
-        json!({ "encounter": sources.encounter, "live": live, "dg2": chip, "record": record, "image": image });
-    cx.call(faces::COMPARE, request).await
+        v1::CompareFacesRequest { encounter: sources.encounter, live, dg2, record, image, ..Default::default() };
+    cx.send(faces::COMPARE, request).await
 }

@@ -14,8 +14,8 @@ mod roster;
 mod scans;
 
 use model::access::function::Function;
-use serde_json::json;
 
+pub(super) use self::decide::Encounter;
 use crate::web::{Cx, Routes};
 
 const PAGE: &str = "lane/page.html";
@@ -25,7 +25,7 @@ pub fn routes(routes: Routes) -> Routes {
         // It waits for no call, so it also loads on an island.
         .get("/lane", &[Function::PrimaryQuery], |cx: Cx| async move {
             classes::refresh(&cx);
-            cx.page(PAGE, json!({}))
+            cx.page(PAGE, ())
         })
         .post_up_to(scans::REQUEST_BYTES_MAX, "/lane", &[Function::PrimaryQuery], check::check)
         .post_up_to(scans::REQUEST_BYTES_MAX, "/lane/faces", &[Function::PrimaryQuery], faces::show)

@@ -1,35 +1,40 @@
 //! The partners' panel at a lane, and the verdict that the node gives as their answers arrive.
 
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
 
+use super::check::is_go;
 use super::decide::{Encounter, SEALED_AS};
-use crate::screens::partners::lane_panel;
+use crate::screens::partners::{Panel, lane_panel};
 use crate::web::{Cx, Error};
 
-/// The panel, or null if partners have no part in the answer.
-pub fn panel(cx: &Cx, answer: &Value, encounter: &Encounter) -> Result<Value, Error> {
-    let (coverage, party) = (&answer["as_of"]["partners"], &encounter.party);
+/// The partners that the node names in an answer, if there are any.
+pub(super) fn coverage(answer: &v1::InspectResponse) -> Option<&v1::PartnerCoverage> {
+    answer.as_of.as_ref()?.partners.as_ref().filter(|it| !it.names.is_empty())
+}
+
+/// The panel, if partners have a part in the answer.
+pub fn panel(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Result<Option<Panel>, Error> {
     // Partners are not asked about flights and vessels.
-    if coverage["names"][0].is_null() || (party.travellers.is_empty() && party.plate.is_empty()) {
-        return Ok(Value::Null);
-    }
-    let mut panel = lane_panel(cx, coverage, json!(encounter))?;
-    if encounter.offline {
-        panel["obstacle"] = json!("offline");
-    }
-    Ok(panel)
+    let is_asked = !encounter.party.travellers.is_empty() || !encounter.party.plate.is_empty();
+    coverage(answer).filter(|_| is_asked).map(|coverage| lane_panel(cx, coverage, encounter)).transpose()
 }
 
 /// What changes on the lane's page with a response of `Federation.Follow`.
-pub fn followed(cx: &Cx, encounter: &Value, response: &Value) -> Result<Value, Error> {
-    let mut encounter: Encounter = serde_json::from_value(encounter.clone()).map_err(Error::internal)?;
+#[derive(Serialize)]
+pub struct Followed {
+    verdict: Option<v1::Verdict>,
+    covered: String,
+    encounter: Encounter,
+    sealed: String,
+}
+
+pub fn followed(cx: &Cx, mut encounter: Encounter, response: &v1::FollowPartnersResponse) -> Result<Followed, Error> {
     for (place, advised) in encounter.advised.iter_mut().enumerate() {
-        advised.clear = response["travellers"][place]["advice"] == "go";
+        advised.clear = is_go(response.travellers.get(place));
     }
     let sealed = cx.seal(SEALED_AS, &encounter)?;
-    Ok(
-        json!({ "verdict": response["verdict"], "covered": encounter.covered(), "encounter": encounter, "sealed": sealed }),
-    )
+    Ok(Followed { verdict: response.verdict.clone(), covered: encounter.covered(), encounter, sealed })
 }
 
 impl Encounter {

@@ -1,5 +1,6 @@
 //! Reads the lines of the scan box as travellers and a vehicle.
 
+use client::v1;
 use model::base::limits::TRAVELLERS_MAX;
 use model::base::time::UnixMillis;
 use model::identity::fields::DocumentKind;
@@ -20,8 +21,8 @@ const ZONE_CHARS_MIN: usize = 72;
 /// Zones are only compared with each other here, so any day serves to complete their years.
 const ANY_DAY: UnixMillis = UnixMillis(1_800_000_000_000);
 
-/// Serialises as the API's `Traveller`. Beside a zone, the other fields are corrections; the node screens both.
-#[derive(Default, Serialize, Deserialize)]
+/// Beside a zone, the other fields are corrections; the node screens both.
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Traveller {
     pub mrz: String,
     pub name: String,
@@ -39,6 +40,11 @@ pub struct Traveller {
 }
 
 impl Traveller {
+    pub fn to_message(&self) -> v1::Traveller {
+        let Self { mrz, name, birth_date, nationality, document, redress_number, .. } = self.clone();
+        v1::Traveller { mrz, name, birth_date, nationality, document, redress_number, ..Default::default() }
+    }
+
     pub fn lacks_a_line(&self) -> bool {
         match self.mrz.lines().map(|line| line.chars().count()).collect::<Vec<_>>()[..] {
             _ if licence::is_barcode(&self.mrz) => false,
@@ -89,7 +95,7 @@ fn verified(scan: &str) -> Option<Mrz> {
 }
 
 /// All who cross together.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Party {
     pub travellers: Vec<Traveller>,
     pub plate: String,

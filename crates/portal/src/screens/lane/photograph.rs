@@ -1,27 +1,34 @@
 //! A lookout's newest image, loaded after the verdict.
 
 use client::rpc::images;
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
 
 use crate::web::{Cx, Error, Reply};
 
-pub async fn photograph(cx: Cx) -> Reply {
-    let values = match newest(&cx).await {
-        // Re-authenticating here would take the verdict off the screen.
-        Err(Error::StepUp) => json!({ "needs_step_up": true }),
-        Err(Error::Passkey) => json!({ "needs_passkey": true }),
-        other => other?,
-    };
-    cx.page("lane/photograph.html", values)
+#[derive(Default, Serialize)]
+struct View {
+    #[serde(flatten)]
+    newest: Option<v1::GetImageResponse>,
+    older: usize,
+    needs_step_up: bool,
+    needs_passkey: bool,
 }
 
-async fn newest(cx: &Cx) -> Result<Value, Error> {
-    let record = cx.param("id");
-    let listed = cx.call(images::LIST, json!({ "record": record })).await?;
-    let Some((newest, older)) = listed["images"].as_array().and_then(|all| all.split_last()) else {
-        return Ok(json!({}));
+pub async fn photograph(cx: Cx) -> Reply {
+    let view = match newest(&cx).await {
+        // Re-authenticating here would take the verdict off the screen.
+        Err(Error::StepUp) => View { needs_step_up: true, ..View::default() },
+        Err(Error::Passkey) => View { needs_passkey: true, ..View::default() },
+        other => other?,
     };
-    let mut values = cx.call(images::GET, json!({ "record": record, "image": newest["id"] })).await?;
-    values["older"] = older.len().into();
-    Ok(values)
+    cx.page("lane/photograph.html", view)
+}
+
+async fn newest(cx: &Cx) -> Result<View, Error> {
+    let record = cx.param("id").to_owned();
+    let mut images = cx.send(images::LIST, v1::ListImagesRequest { record: record.clone() }).await?.images;
+    let Some(image) = images.pop() else { return Ok(View::default()) };
+    let newest = cx.send(images::GET, v1::GetImageRequest { record, image: image.id }).await?;
+    Ok(View { newest: Some(newest), older: images.len(), ..View::default() })
 }

@@ -1,8 +1,6 @@
 //! Sorts the files of a traveller's readers into the parts of a `DocumentScan`. Only the node judges their content.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use serde_json::{Value, json};
+use client::v1;
 
 use super::party::{Party, Traveller};
 use crate::web::{Form, Upload};
@@ -52,26 +50,25 @@ pub fn are_lost(form: &Form, traveller: &Traveller) -> bool {
 }
 
 /// The scans of a party, and for each traveller what the officer must know about single files.
-pub fn of(form: &Form, party: &Party) -> (Vec<Value>, Vec<Vec<String>>) {
+pub fn of(form: &Form, party: &Party) -> (Vec<v1::DocumentScan>, Vec<Vec<String>>) {
     let (mut scans, mut notes) = (Vec::new(), Vec::new());
-    for (place, traveller) in party.travellers.iter().enumerate() {
+    for (number, traveller) in (1..).zip(&party.travellers) {
         let files = files(form, &traveller.files);
-        let (mut scan, own_notes) = sorted(&files);
+        let (scan, own_notes) = sorted(&files);
         notes.push(own_notes);
         if !files.is_empty() || !traveller.visa.is_empty() {
-            (scan["traveller"], scan["visa"]) = (json!(place + 1), json!(traveller.visa));
-            scans.push(scan);
+            scans.push(v1::DocumentScan { traveller: number, visa: traveller.visa.clone(), ..scan });
         }
     }
     (scans, notes)
 }
 
-fn sorted(files: &[&Upload]) -> (Value, Vec<String>) {
-    let (mut sod, mut groups, mut seals, mut notes) = (String::new(), Vec::new(), Vec::new(), Vec::new());
+fn sorted(files: &[&Upload]) -> (v1::DocumentScan, Vec<String>) {
+    let (mut sod, mut groups, mut seals, mut notes) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     let mut others = Vec::new();
     let has = |kind: Kind| files.iter().any(|it| kind_of(&it.content) == kind);
     for file in files {
-        let (content, kind) = (STANDARD.encode(&file.content), kind_of(&file.content));
+        let (content, kind) = (file.content.to_vec(), kind_of(&file.content));
         let mut note = |text: &str| notes.push(format!("“{}” {text}.", file.name));
         if file.content.len() > FILE_BYTES_MAX {
             note(&format!("is larger than {} KiB, and so cannot be read", FILE_BYTES_MAX / 1024));
@@ -95,11 +92,13 @@ fn sorted(files: &[&Upload]) -> (Value, Vec<String>) {
     }
     // The node checks only the first few.
     seals.append(&mut others);
-    (json!({ "sod": sod, "data_groups": groups, "seals": seals }), notes)
+    (v1::DocumentScan { sod, data_groups: groups, seals, ..Default::default() }, notes)
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     fn form(files: &[(&str, &[u8])]) -> Form {
@@ -129,7 +128,8 @@ mod tests {
     fn a_file_that_fits_nowhere_is_named_and_still_sent() {
         let party = Party::parse("Bo Ek;\nfiles: b").expect("valid");
         let (scans, notes) = of(&form(&[("b", b"\x77"), ("b", b"\x77\x01"), ("b", b"%PDF"), ("b", b"")]), &party);
-        assert_eq!((&scans[0]["sod"], &scans[0]["seals"]), (&json!("dw=="), &json!(["dwE=", "JVBERg==", ""])));
+        assert_eq!(scans[0].sod, [0x77_u8]);
+        assert_eq!(scans[0].seals, [b"\x77\x01".to_vec(), b"%PDF".to_vec(), Vec::new()]);
         assert_eq!(notes[0].len(), 3);
     }
 
@@ -137,9 +137,9 @@ mod tests {
     fn a_security_object_without_its_tag_is_checked_unless_another_has_it() {
         let party = Party::parse("Bo Ek;\nfiles: b").expect("valid");
         let (scans, notes) = of(&form(&[("b", b"\x60"), ("b", b"\x30")]), &party);
-        assert_eq!((&scans[0]["sod"], notes[0].len()), (&json!("MA=="), 0));
+        assert_eq!((&scans[0].sod, notes[0].len()), (&vec![0x30_u8], 0));
         let (scans, notes) = of(&form(&[("b", b"\x30"), ("b", b"\x77")]), &party);
-        assert_eq!((&scans[0]["sod"], notes[0].len()), (&json!("dw=="), 1));
+        assert_eq!((&scans[0].sod, notes[0].len()), (&vec![0x77_u8], 1));
     }
 
     #[test]

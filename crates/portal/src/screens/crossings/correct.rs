@@ -1,48 +1,43 @@
 //! Corrects or voids a crossing.
 
 use client::rpc::{primary, reference};
+use client::v1;
 use model::access::function::Function;
 use model::records::admission::passes;
 use model::records::case::secondary::REFERRED;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::id;
 use crate::screens::lane::classes;
-use crate::screens::records::{items, rename_field, text};
+use crate::screens::records::rename_field;
 use crate::web::wording::plain;
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "crossings/correct.html";
-const FIELDS: [&str; 11] = [
-    "disposition",
-    "class_of_admission",
-    "direction",
-    "mode",
-    "name",
-    "birth_date",
-    "nationality",
-    "document",
-    "plate",
-    "conveyance",
-    "comment",
-];
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let mut values = cx.call(primary::CROSSING_VERSIONS, json!({ "id": id(cx)? })).await?;
-    let table = cx.call(reference::GET, json!({ "table": "dispositions" })).await?;
-    let now = &values["versions"][0]["crossing"];
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    history: v1::CrossingVersionsResponse,
+    dispositions: Vec<String>,
+    classes: Vec<(String, String)>,
+}
+
+async fn load(cx: &Cx) -> Result<View, Error> {
+    let history = cx.send(primary::CROSSING_VERSIONS, v1::GetCrossingRequest { id: id(cx)?.to_string() }).await?;
+    let request = v1::GetTableRequest { table: "dispositions".into(), ..Default::default() };
+    let table = cx.send(reference::GET, request).await?;
     // The present values stay on offer, even if their codes have lapsed.
-    let (disposition, class) = (text(&now["disposition"]), text(&now["class_of_admission"]));
-    let others = items(&table["entries"]).iter().map(|entry| text(&entry["code"]));
-    let dispositions: Vec<&str> =
-        [disposition].into_iter().chain(others.filter(|code| ![disposition, REFERRED].contains(code))).collect();
-    let mut classes = items(&classes::options(cx)).to_vec();
-    if !class.is_empty() && classes.iter().all(|option| option[0] != class) {
-        classes.push(json!([class, class]));
+    let v1::CrossingRecord { disposition, class_of_admission: class, .. } =
+        history.versions.first().and_then(|it| it.crossing.clone()).unwrap_or_default();
+    let others = table.entries.into_iter().map(|entry| entry.code);
+    let mut dispositions = Vec::from_iter(others.filter(|code| *code != disposition && code != REFERRED));
+    dispositions.insert(0, disposition);
+    let mut classes = classes::options(cx);
+    if !class.is_empty() && classes.iter().all(|(code, _)| *code != class) {
+        classes.push((class.clone(), class));
     }
-    let dispositions = json!(dispositions);
-    (values["dispositions"], values["classes"]) = (dispositions, classes.into());
-    Ok(values)
+    Ok(View { history, dispositions, classes })
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -56,21 +51,31 @@ pub async fn correct(cx: Cx) -> Reply {
     }
     let (values, form) = (load(&cx).await?, cx.form());
     let version = form.number("version")?;
-    let shown = items(&values["versions"]).iter().find(|it| it["version"] == version).ok_or_else(Error::not_found)?;
-    let mut request = json!({ "reason": form.get("reason"), "admit_until": form.get("admit_until") });
-    for field in FIELDS {
-        let value = form.get(field).replace("\r\n", "\n");
-        if value != text(&shown["crossing"][field]) {
-            request[field] = value.into();
-        }
-    }
-    if request.get("disposition").is_some() && passes(form.get("disposition")) {
-        request["class_of_admission"] = form.get("class_of_admission").into();
+    let shown = values.history.versions.iter().find(|it| it.version == version).ok_or_else(Error::not_found)?;
+    let shown = shown.crossing.clone().unwrap_or_default();
+    let changed = |field: &str, old: &str| Some(form.get(field).replace("\r\n", "\n")).filter(|new| new != old);
+    let mut request = v1::CorrectCrossingRequest {
+        reason: form.get("reason").into(),
+        admit_until: form.get("admit_until").into(),
+        disposition: changed("disposition", &shown.disposition),
+        class_of_admission: changed("class_of_admission", &shown.class_of_admission),
+        direction: changed("direction", &shown.direction),
+        mode: changed("mode", &shown.mode),
+        name: changed("name", &shown.name),
+        birth_date: changed("birth_date", &shown.birth_date),
+        nationality: changed("nationality", &shown.nationality),
+        document: changed("document", &shown.document),
+        plate: changed("plate", &shown.plate),
+        conveyance: changed("conveyance", &shown.conveyance),
+        comment: changed("comment", &shown.comment),
+        ..Default::default()
+    };
+    if request.disposition.is_some() && passes(form.get("disposition")) {
+        request.class_of_admission = Some(form.get("class_of_admission").into());
     }
     match send(&cx, request).await {
         Ok(answer) => {
-            let notes: String =
-                items(&answer["warnings"]).iter().map(|it| [" Note: ", text(&it["text"]), "."].concat()).collect();
+            let notes: String = answer.warnings.iter().map(|it| [" Note: ", it.text.as_str(), "."].concat()).collect();
             cx.done(&format!("/crossings/{}", id(&cx)?), format!("The crossing was corrected.{}", plain(&notes)))
         }
         Err(error) => cx.page_with_error(PAGE, values, error),
@@ -78,7 +83,8 @@ pub async fn correct(cx: Cx) -> Reply {
 }
 
 pub async fn void(cx: Cx) -> Reply {
-    match send(&cx, json!({ "void": true, "reason": cx.form().get("void_reason") })).await {
+    let reason = cx.form().get("void_reason").to_owned();
+    match send(&cx, v1::CorrectCrossingRequest { void: true, reason, ..Default::default() }).await {
         Ok(_) => cx.done(&format!("/crossings/{}", id(&cx)?), "The crossing was voided."),
         Err(error) if error.interrupts() || !cx.may(Function::QueryHistory) => Err(error),
         Err(error) => {
@@ -88,7 +94,7 @@ pub async fn void(cx: Cx) -> Reply {
     }
 }
 
-async fn send(cx: &Cx, mut request: Value) -> Result<Value, Error> {
-    (request["id"], request["expected_version"]) = (json!(id(cx)?), json!(cx.form().number("version")?));
-    cx.call(primary::CORRECT_CROSSING, request).await
+async fn send(cx: &Cx, mut request: v1::CorrectCrossingRequest) -> Result<v1::ChangeResponse, Error> {
+    (request.id, request.expected_version) = (id(cx)?.to_string(), cx.form().number("version")?);
+    cx.send(primary::CORRECT_CROSSING, request).await
 }

@@ -3,9 +3,10 @@
 mod correct;
 
 use client::rpc::{images, primary};
+use client::v1;
 use model::access::function::Function::{CrossingRecord, QueryHistory};
 use model::base::ids::RecordId;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::records::images::{attach_to, content_of};
 use crate::web::{Cx, Error, Reply, Routes};
@@ -29,19 +30,29 @@ fn id(cx: &Cx) -> Result<RecordId, Error> {
     cx.param("id").parse().map_err(|_| Error::not_found())
 }
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let request = json!({ "id": id(cx)? });
-    let history = match cx.call(primary::CROSSING_VERSIONS, request.clone()).await {
-        Err(Error::Api(error)) if error.is_unknown_call() => Value::Null,
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    current: v1::GetCrossingResponse,
+    void: bool,
+    versions: Vec<v1::CrossingVersion>,
+    can_correct: bool,
+}
+
+async fn load(cx: &Cx) -> Result<View, Error> {
+    let request = v1::GetCrossingRequest { id: id(cx)?.to_string() };
+    let history = match cx.send(primary::CROSSING_VERSIONS, request.clone()).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => v1::CrossingVersionsResponse::default(),
         answer => answer?,
     };
     // Only its versions are left of a void crossing.
-    let mut values = match history["versions"][0]["void"] == true {
-        true => json!({ "crossing": history["versions"][0]["crossing"], "void": true }),
-        false => cx.call(primary::GET_CROSSING, request).await?,
+    let voided = history.versions.first().filter(|newest| newest.void);
+    let current = match voided {
+        Some(newest) => v1::GetCrossingResponse { crossing: newest.crossing.clone(), ..Default::default() },
+        None => cx.send(primary::GET_CROSSING, request).await?,
     };
-    (values["versions"], values["can_correct"]) = (history["versions"].clone(), history["can_correct"].clone());
-    Ok(values)
+    let void = voided.is_some();
+    Ok(View { current, void, versions: history.versions, can_correct: history.can_correct })
 }
 
 async fn show(cx: Cx) -> Reply {
@@ -52,7 +63,7 @@ async fn photograph(cx: Cx) -> Reply {
     content_of(&cx, &id(&cx)?.to_string()).await
 }
 
-async fn changed(cx: &Cx, result: Result<Value, Error>, message: &str) -> Reply {
+async fn changed<T>(cx: &Cx, result: Result<T, Error>, message: &str) -> Reply {
     match result {
         Ok(_) => cx.done(&format!("/crossings/{}", id(cx)?), message),
         Err(error) if error.interrupts() || !cx.may(QueryHistory) => Err(error),
@@ -65,17 +76,21 @@ async fn attach(cx: Cx) -> Reply {
 }
 
 async fn detach(cx: Cx) -> Reply {
-    let request = json!({ "record": id(&cx)?, "image": cx.param("image") });
-    changed(&cx, cx.call(images::DETACH, request).await, "The photograph was detached.").await
+    let request =
+        v1::DetachImageRequest { record: id(&cx)?.to_string(), image: cx.param("image").into(), ..Default::default() };
+    changed(&cx, cx.send(images::DETACH, request).await, "The photograph was detached.").await
 }
 
 async fn add_biometric(cx: Cx) -> Reply {
-    let [modality, system, reference] = ["modality", "system", "reference"].map(|field| cx.form().get(field));
-    let request = json!({ "crossing": id(&cx)?, "modality": modality, "system": system, "reference": reference });
-    changed(&cx, cx.call(primary::ADD_BIOMETRIC, request).await, "The reference was recorded.").await
+    let [modality, system, reference] =
+        ["modality", "system", "reference"].map(|field| cx.form().get(field).to_owned());
+    let crossing = id(&cx)?.to_string();
+    let request = v1::AddBiometricRequest { crossing, modality, system, reference, ..Default::default() };
+    changed(&cx, cx.send(primary::ADD_BIOMETRIC, request).await, "The reference was recorded.").await
 }
 
 async fn remove_biometric(cx: Cx) -> Reply {
-    let request = json!({ "crossing": id(&cx)?, "biometric": cx.param("biometric") });
-    changed(&cx, cx.call(primary::REMOVE_BIOMETRIC, request).await, "The reference was removed.").await
+    let (crossing, biometric) = (id(&cx)?.to_string(), cx.param("biometric").to_owned());
+    let request = v1::RemoveBiometricRequest { crossing, biometric, ..Default::default() };
+    changed(&cx, cx.send(primary::REMOVE_BIOMETRIC, request).await, "The reference was removed.").await
 }

@@ -1,44 +1,48 @@
 //! One flight: its travellers with hits first, by booking or by seat, and the search among them.
 
 use client::rpc::{arrivals, flights};
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
 
-use super::{as_travellers, paged, seats};
+use super::{ROWS, as_travellers, fields, seats};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "flights/flight.html";
 const SEALED: &str = "flight-search";
 const SEARCH_CHARS_MAX: usize = 100;
 
-async fn load(cx: &Cx, search: &str) -> Result<Value, Error> {
-    let mut request = paged(cx, &["order", "only"]);
-    request["id"] = cx.param("id").into();
-    request["search"] = search.into();
-    if cx.form().get("only").is_empty() {
-        request["only"] = cx.form().get("result").into();
-    }
-    let only = request["only"].clone();
-    match cx.call(arrivals::GET, request).await {
-        Err(Error::Api(error)) if error.is_unknown_call() => load_by_name(cx).await,
-        Err(error) => Err(error),
-        Ok(mut answer) => {
-            answer["cabin"] = seats::cabin(&answer["seats"]);
-            answer["search"] = search.into();
-            answer["only"] = only;
-            Ok(answer)
-        }
-    }
+#[derive(Default, Serialize)]
+struct View {
+    #[serde(flatten)]
+    arrival: v1::GetArrivalResponse,
+    cabin: Option<seats::Cabin>,
+    search: String,
+    only: String,
+    by_name: bool,
+}
+
+async fn load(cx: &Cx, search: &str) -> Result<View, Error> {
+    let [order, only, result, page_token] = fields(cx, ["order", "only", "result", "after"]);
+    let (id, only) = (cx.param("id").to_owned(), if only.is_empty() { result } else { only });
+    let request =
+        v1::GetArrivalRequest { id, order, only: only.clone(), search: search.into(), page_size: ROWS, page_token };
+    let arrival = match cx.send(arrivals::GET, request).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => return load_by_name(cx).await,
+        answer => answer?,
+    };
+    Ok(View { cabin: seats::cabin(&arrival.seats), arrival, search: search.into(), only, by_name: false })
 }
 
 /// All that a node of an earlier release can list.
-async fn load_by_name(cx: &Cx) -> Result<Value, Error> {
-    let mut request = paged(cx, &["result"]);
-    request["id"] = cx.param("id").into();
-    let mut answer = cx.call(flights::GET, request).await?;
-    answer["travellers"] = as_travellers(&answer);
-    answer["flight"] = json!({ "flight": answer["flight"] });
-    answer["by_name"] = true.into();
-    Ok(answer)
+async fn load_by_name(cx: &Cx) -> Result<View, Error> {
+    let [result, page_token] = fields(cx, ["result", "after"]);
+    let request = v1::GetFlightRequest { id: cx.param("id").into(), result, page_size: ROWS, page_token };
+    let v1::GetFlightResponse { flight, passengers, next_page_token, audit, missing_groups } =
+        cx.send(flights::GET, request).await?;
+    let (flight, travellers) = (Some(v1::ArrivalFlight { flight, ..Default::default() }), as_travellers(passengers));
+    let arrival =
+        v1::GetArrivalResponse { flight, travellers, next_page_token, audit, missing_groups, ..Default::default() };
+    Ok(View { arrival, by_name: true, ..View::default() })
 }
 
 pub async fn show(cx: Cx) -> Reply {

@@ -1,10 +1,12 @@
 //! Submitting a manifest, and correcting or dismissing an EDIFACT message in the quarantine.
 
 use axum::http::StatusCode;
-use base64::prelude::{BASE64_STANDARD, Engine};
 use client::rpc::{flights, manifests};
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
+use serde_json::json;
 
+use super::fields;
 use crate::screens::batch::reading::{self, with_files};
 use crate::web::{Cx, Error, Reply};
 
@@ -13,7 +15,7 @@ const MESSAGE: &str = "flights/message.html";
 const SHOWN_BYTES_MAX: usize = 200_000;
 
 pub async fn form(cx: Cx) -> Reply {
-    cx.page(SUBMIT, json!({}))
+    cx.page(SUBMIT, ())
 }
 
 /// Sent as EDIFACT, it would only fill the quarantine.
@@ -32,34 +34,46 @@ pub async fn submit(cx: Cx) -> Reply {
             let text = "That file is a spreadsheet. Submit it with the second form, as a crew or passenger list.";
             Err(Error::Http(StatusCode::UNPROCESSABLE_ENTITY, text.into()))
         }
-        Some(file) => cx.call(manifests::SUBMIT, json!({ "edifact": BASE64_STANDARD.encode(&file.content) })).await,
+        Some(file) => {
+            let request = v1::SubmitManifestRequest { edifact: file.content.to_vec(), ..Default::default() };
+            cx.send(manifests::SUBMIT, request).await
+        }
         None => Err(Error::invalid(if is_table { "table" } else { "edifact" }, "choose a file that is not empty")),
     };
     match answer {
         Ok(answer) => cx.page(SUBMIT, json!({ "answer": answer })),
-        Err(error) => cx.page_with_error(SUBMIT, json!({}), error),
+        Err(error) => cx.page_with_error(SUBMIT, (), error),
     }
 }
 
-async fn submit_table(cx: &Cx, file: Vec<u8>) -> Result<Value, Error> {
-    let (form, layout) = (cx.form(), reading::layout(cx.form()));
+async fn submit_table(cx: &Cx, file: Vec<u8>) -> Result<v1::SubmitManifestResponse, Error> {
+    let layout = reading::layout(cx.form());
     let list = with_files(cx, move |files| files.read_manifest(file, &layout)).await?;
-    let fields = ["mode", "number", "origin", "destination", "departure", "arrival"];
-    let journey = Value::from_iter(fields.map(|name| (name, form.get(name))));
-    let manifest = json!({ "journey": journey, "travellers": list.travellers });
-    let mut answer = cx.call(manifests::SUBMIT, json!({ "manifest": manifest })).await?;
-    let warnings = answer["warnings"].as_array().into_iter().flatten().cloned();
-    answer["warnings"] = warnings.chain(list.warnings.into_iter().map(Value::from)).collect();
+    let [mode, number, origin, destination, departure, arrival] =
+        fields(cx, ["mode", "number", "origin", "destination", "departure", "arrival"]);
+    let journey = Some(v1::Journey { mode, number, origin, destination, departure, arrival, ..Default::default() });
+    let travellers =
+        serde_json::from_value(list.travellers.into()).map_err(|error| Error::invalid("request", error.to_string()))?;
+    let manifest = Some(v1::Manifest { journey, travellers, ..Default::default() });
+    let mut answer = cx.send(manifests::SUBMIT, v1::SubmitManifestRequest { manifest, ..Default::default() }).await?;
+    answer.warnings.extend(list.warnings);
     Ok(answer)
 }
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let answer = cx.call(flights::GET_QUARANTINED, json!({ "id": cx.param("id") })).await?;
-    let bytes = BASE64_STANDARD.decode(answer["edifact"].as_str().unwrap_or_default()).map_err(Error::internal)?;
-    let text = String::from_utf8_lossy(&bytes[..bytes.len().min(SHOWN_BYTES_MAX)]);
+#[derive(Serialize)]
+struct Quarantined {
+    message: Option<v1::QuarantinedMessage>,
+    text: String,
+    editable: bool,
+}
+
+async fn load(cx: &Cx) -> Result<Quarantined, Error> {
+    let request = v1::GetQuarantinedRequest { id: cx.param("id").into() };
+    let v1::GetQuarantinedResponse { message, edifact, .. } = cx.send(flights::GET_QUARANTINED, request).await?;
+    let text = String::from_utf8_lossy(&edifact[..edifact.len().min(SHOWN_BYTES_MAX)]).into_owned();
     // Editing a cut or wrongly decoded copy would lose travellers or change their names.
-    let editable = text.as_bytes() == bytes.as_slice() && !bytes.contains(&0);
-    Ok(json!({ "message": answer["message"], "text": text, "editable": editable }))
+    let editable = text.as_bytes() == edifact.as_slice() && !edifact.contains(&0);
+    Ok(Quarantined { message, text, editable })
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -67,19 +81,21 @@ pub async fn show(cx: Cx) -> Reply {
 }
 
 pub async fn resolve(cx: Cx) -> Reply {
-    let (form, id) = (cx.form(), cx.param("id"));
+    let (form, id) = (cx.form(), cx.param("id").to_owned());
     let (outcome, done) = if form.get("step") == "dismiss" {
+        let request = v1::DismissQuarantinedRequest { id, reason: form.get("reason").into() };
         (
-            cx.call(flights::DISMISS, json!({ "id": id, "reason": form.get("reason") })).await,
+            cx.send(flights::DISMISS, request).await.map(|_| Vec::<v1::ManifestReceipt>::new()),
             "The message was dismissed.",
         )
     } else {
-        let request = json!({ "id": id, "edifact": BASE64_STANDARD.encode(form.raw("edifact")) });
-        (cx.call(flights::RESUBMIT, request).await, "The message was read. Its sender gets the results as updates.")
+        let request = v1::ResubmitQuarantinedRequest { id, edifact: form.raw("edifact").into() };
+        let receipts = cx.send(flights::RESUBMIT, request).await.map(|answer| answer.receipts);
+        (receipts, "The message was read. Its sender gets the results as updates.")
     };
     match outcome {
-        Ok(answer) => {
-            let next = answer["receipts"][0]["flight"].as_str().unwrap_or("quarantine");
+        Ok(receipts) => {
+            let next = receipts.first().map_or("quarantine", |it| it.flight.as_str());
             cx.done(&format!("/flights/{next}"), done)
         }
         Err(error) if error.interrupts() => Err(error),

@@ -7,12 +7,13 @@ mod passenger;
 mod seats;
 
 use client::rpc::flights;
+use client::v1;
 use model::access::function::Function::{ManifestSubmit, ManifestView};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::web::{Cx, Error, Reply, Routes};
 
-const ROWS: usize = 50;
+const ROWS: u32 = 50;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -32,41 +33,36 @@ pub fn routes(routes: Routes) -> Routes {
         .upload("/flights/quarantine/{id}", &[ManifestSubmit], messages::resolve)
 }
 
-/// A request for one page, with these fields of the query as filters.
-fn paged(cx: &Cx, filters: &[&str]) -> Value {
-    let mut request = json!({ "page_size": ROWS, "page_token": cx.form().get("after") });
-    for filter in filters {
-        request[*filter] = cx.form().get(filter).into();
-    }
-    request
+/// These fields of the query or form.
+fn fields<const N: usize>(cx: &Cx, names: [&str; N]) -> [String; N] {
+    names.map(|name| cx.form().get(name).to_owned())
 }
 
 /// Shows an answer, or its error beside the filters.
-fn render(cx: &Cx, template: &str, answer: Result<Value, Error>) -> Reply {
+fn render(cx: &Cx, template: &str, answer: Result<impl Serialize, Error>) -> Reply {
     match answer {
         Ok(answer) => cx.page(template, answer),
-        Err(error) => cx.page_with_error(template, json!({}), error),
+        Err(error) => cx.page_with_error(template, (), error),
     }
 }
 
-async fn show(cx: &Cx, template: &str, path: &'static str, request: Value) -> Reply {
-    render(cx, template, cx.call_as(cx.session(), path, request).await)
-}
-
 /// The passengers in an answer of `Flights`, as `Arrivals` lists them. A node of an earlier release lacks that service.
-fn as_travellers(answer: &Value) -> Value {
-    answer["passengers"].as_array().into_iter().flatten().map(|entry| json!({ "entry": entry })).collect()
+fn as_travellers(passengers: Vec<v1::PassengerRecord>) -> Vec<v1::ArrivalTraveller> {
+    passengers.into_iter().map(|entry| v1::ArrivalTraveller { entry: Some(entry), ..Default::default() }).collect()
 }
 
 async fn all(cx: Cx) -> Reply {
-    show(&cx, "flights/all.html", flights::LIST.path, paged(&cx, &["day", "carrier", "number", "place"])).await
+    let [day, carrier, number, place, page_token] = fields(&cx, ["day", "carrier", "number", "place", "after"]);
+    let request = v1::ListFlightsRequest { day, carrier, number, place, page_size: ROWS, page_token };
+    render(&cx, "flights/all.html", cx.send(flights::LIST, request).await)
 }
 
 async fn quality(cx: Cx) -> Reply {
-    let request = json!({ "from": cx.form().get("from"), "to": cx.form().get("to") });
-    show(&cx, "flights/quality.html", flights::QUALITY.path, request).await
+    let [from, to] = fields(&cx, ["from", "to"]);
+    render(&cx, "flights/quality.html", cx.send(flights::QUALITY, v1::CarrierQualityRequest { from, to }).await)
 }
 
 async fn quarantine(cx: Cx) -> Reply {
-    show(&cx, "flights/quarantine.html", flights::QUARANTINE.path, paged(&cx, &[])).await
+    let request = v1::ListQuarantineRequest { page_size: ROWS, page_token: cx.form().get("after").into() };
+    render(&cx, "flights/quarantine.html", cx.send(flights::QUARANTINE, request).await)
 }

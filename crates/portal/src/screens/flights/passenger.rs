@@ -1,28 +1,39 @@
 //! One traveller of a flight beside the matching lookouts: the boarding decision, the assignment and the meeting.
 
 use client::rpc::{arrivals, flights};
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
+use serde_json::Value;
 
-use crate::screens::lane::compare::mark_hits;
+use super::fields;
+use crate::screens::lane::compare::{MarkedHit, take_marked};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "flights/passenger.html";
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let request = json!({ "id": cx.param("id") });
-    let mut answer = cx.call(flights::GET_PASSENGER, request.clone()).await?;
-    mark_hits(&mut answer["hits"]);
-    match cx.call(arrivals::GET_TRAVELLER, request).await {
-        Ok(mut desk) => {
-            answer["arrival"] = desk["traveller"].take();
-            answer["companions"] = desk["companions"].take();
-        }
+#[derive(Default, Serialize)]
+struct View {
+    #[serde(flatten)]
+    answer: v1::GetPassengerResponse,
+    hits: Vec<MarkedHit>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    arrival: Option<v1::ArrivalTraveller>,
+    companions: Vec<v1::ArrivalTraveller>,
+    arrival_error: Option<Value>,
+}
+
+async fn load(cx: &Cx) -> Result<View, Error> {
+    let id = cx.param("id");
+    let mut answer = cx.send(flights::GET_PASSENGER, v1::GetPassengerRequest { id: id.into() }).await?;
+    let mut view = View { hits: take_marked(&mut answer.hits), answer, ..View::default() };
+    match cx.send(arrivals::GET_TRAVELLER, v1::GetArrivalTravellerRequest { id: id.into() }).await {
+        Ok(desk) => (view.arrival, view.companions) = (desk.traveller, desk.companions),
         Err(error) if error.interrupts() => return Err(error),
         Err(Error::Api(error)) if error.is_unknown_call() => {}
         // The hits can still be decided.
-        Err(error) => answer["arrival_error"] = error.view(),
+        Err(error) => view.arrival_error = Some(error.view()),
     }
-    Ok(answer)
+    Ok(view)
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -35,13 +46,12 @@ fn is_no_colleague(error: &Error) -> bool {
 }
 
 /// User names can differ only in case, so the name as typed comes first, and the confirmation says who has the hit.
-async fn assign(cx: &Cx, mut request: Value) -> Result<String, Error> {
+async fn assign(cx: &Cx, request: v1::AssignArrivalRequest) -> Result<String, Error> {
     let typed = cx.form().get("officer");
     let mut names = vec![typed.to_owned(), typed.to_ascii_lowercase()];
     names.dedup();
     for name in names {
-        request["officer"] = json!(name);
-        match cx.call_as(cx.session(), arrivals::ASSIGN.path, request.clone()).await {
+        match cx.send(arrivals::ASSIGN, v1::AssignArrivalRequest { officer: name.clone(), ..request.clone() }).await {
             Err(error) if is_no_colleague(&error) => {}
             answer => return answer.map(|_| format!("The hit is assigned to {name}.")),
         }
@@ -51,38 +61,40 @@ async fn assign(cx: &Cx, mut request: Value) -> Result<String, Error> {
 
 /// Makes the change that the form's `step` names, and returns the confirmation.
 async fn apply(cx: &Cx) -> Result<String, Error> {
-    let (form, step) = (cx.form(), cx.form().get("step"));
-    let mut request = json!({ "id": cx.param("id"), "expected_version": form.number("version")? });
-    let (path, done) = match step {
+    let (id, expected_version) = (cx.param("id").to_owned(), cx.form().number("version")?);
+    let assignment = v1::AssignArrivalRequest { id: id.clone(), expected_version, ..Default::default() };
+    let meeting = v1::MeetArrivalRequest { id: id.clone(), expected_version, ..Default::default() };
+    let done = match cx.form().get("step") {
         "take" => {
-            request["officer"] = json!(cx.session()?.user);
-            (arrivals::ASSIGN.path, "The hit is assigned to you.")
+            let officer = cx.session()?.user;
+            cx.send(arrivals::ASSIGN, v1::AssignArrivalRequest { officer, ..assignment }).await?;
+            "The hit is assigned to you."
         }
-        "assign" => return assign(cx, request).await,
+        "assign" => return assign(cx, assignment).await,
         "release" => {
-            request["release"] = true.into();
-            (arrivals::ASSIGN.path, "The hit is no longer assigned.")
+            cx.send(arrivals::ASSIGN, v1::AssignArrivalRequest { release: true, ..assignment }).await?;
+            "The hit is no longer assigned."
         }
         "meet" => {
-            request["place"] = form.get("place").into();
-            request["note"] = form.get("note").into();
-            (arrivals::MEET.path, "The meeting is saved.")
+            let [place, note] = fields(cx, ["place", "note"]);
+            let answer = cx.send(arrivals::MEET, v1::MeetArrivalRequest { place, note, ..meeting }).await?;
+            if let Some(warning) = answer.warnings.first() {
+                return Ok(format!("The meeting is saved, but {}.", warning.text));
+            }
+            "The meeting is saved."
         }
         "end-meeting" => {
-            request["end"] = true.into();
-            (arrivals::MEET.path, "The meeting is ended. Lanes no longer show it.")
+            cx.send(arrivals::MEET, v1::MeetArrivalRequest { end: true, ..meeting }).await?;
+            "The meeting is ended. Lanes no longer show it."
         }
         _ => {
-            request["result"] = form.get("result").into();
-            request["reason"] = form.get("reason").into();
-            (flights::DECIDE.path, "The decision is recorded.")
+            let [result, reason] = fields(cx, ["result", "reason"]);
+            let request = v1::DecideBoardingRequest { id, expected_version, result, reason, ..Default::default() };
+            cx.send(flights::DECIDE, request).await?;
+            "The decision is recorded."
         }
     };
-    let answer = cx.call_as(cx.session(), path, request).await?;
-    Ok(match answer["warnings"][0]["text"].as_str() {
-        Some(warning) if step == "meet" => format!("The meeting is saved, but {warning}."),
-        _ => done.to_string(),
-    })
+    Ok(done.into())
 }
 
 pub async fn change(cx: Cx) -> Reply {

@@ -2,10 +2,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
 
 /// The most urgent first. A shared seat, as with an infant, shows its most urgent traveller.
 const MARKS: [&str; 5] = ["safety", "hit", "meeting", "not-cleared", "companion"];
+
+#[derive(Serialize)]
+pub struct Cabin {
+    rows: Vec<u8>,
+    lines: Vec<Line>,
+    unmapped: usize,
+}
+
+/// The seats with one letter, with a cell for each row.
+#[derive(Serialize)]
+struct Line {
+    letter: char,
+    after_aisle: bool,
+    cells: Vec<Option<v1::ArrivalSeat>>,
+}
 
 /// The row and letter of a seat such as `12A`.
 fn position(seat: &str) -> Option<(u8, char)> {
@@ -15,15 +31,15 @@ fn position(seat: &str) -> Option<(u8, char)> {
     (1..=99).contains(&row).then_some((row, letter))
 }
 
-fn rank(seat: &Value) -> usize {
-    MARKS.iter().position(|mark| seat["attention"] == *mark).unwrap_or(MARKS.len())
+fn rank(seat: &v1::ArrivalSeat) -> usize {
+    MARKS.iter().position(|mark| seat.attention == *mark).unwrap_or(MARKS.len())
 }
 
-/// The cabin as one line for each letter, with a cell for each row. Null if no seat has a row and a letter.
-pub fn cabin(seats: &Value) -> Value {
-    let (mut taken, mut unmapped) = (BTreeMap::<(u8, char), &Value>::new(), 0);
-    for seat in seats.as_array().into_iter().flatten() {
-        let Some(at) = seat["seat"].as_str().and_then(position) else {
+/// None if no seat has a row and a letter.
+pub fn cabin(seats: &[v1::ArrivalSeat]) -> Option<Cabin> {
+    let (mut taken, mut unmapped) = (BTreeMap::<(u8, char), &v1::ArrivalSeat>::new(), 0);
+    for seat in seats {
+        let Some(at) = position(&seat.seat) else {
             unmapped += 1;
             continue;
         };
@@ -31,7 +47,7 @@ pub fn cabin(seats: &Value) -> Value {
             taken.insert(at, seat);
         }
     }
-    let (Some(first), Some(last)) = (taken.keys().next(), taken.keys().next_back()) else { return Value::Null };
+    let (first, last) = (taken.keys().next()?, taken.keys().next_back()?);
     let rows = Vec::from_iter(first.0..=last.0);
     let mut letters = BTreeSet::from_iter(taken.keys().map(|(_, letter)| *letter));
     let (usual, after_aisle) = match letters.last() {
@@ -41,11 +57,11 @@ pub fn cabin(seats: &Value) -> Value {
     };
     letters.extend(usual.chars());
     let line = |letter: char| {
-        let cells = Vec::from_iter(rows.iter().map(|row| taken.get(&(*row, letter)).copied()));
-        json!({ "letter": letter, "after_aisle": after_aisle.contains(letter), "cells": cells })
+        let cells = Vec::from_iter(rows.iter().map(|row| taken.get(&(*row, letter)).copied().cloned()));
+        Line { letter, after_aisle: after_aisle.contains(letter), cells }
     };
     let lines = Vec::from_iter(letters.into_iter().map(line));
-    json!({ "rows": rows, "lines": lines, "unmapped": unmapped })
+    Some(Cabin { rows, lines, unmapped })
 }
 
 #[cfg(test)]
@@ -55,11 +71,16 @@ mod tests {
     #[test]
     fn seats_take_their_places_and_a_shared_one_shows_its_hit() {
         let seats = [("012a", ""), ("12A", "hit"), ("12 A", "companion"), ("14F", ""), ("4021", "hit"), ("9Ä", "")];
-        let map = cabin(&Value::from_iter(seats.map(|(seat, mark)| json!({ "seat": seat, "attention": mark }))));
-        assert_eq!((&map["rows"], &map["unmapped"]), (&json!([12, 13, 14]), &json!(2)));
-        assert_eq!(map["lines"][0]["cells"], json!([{ "seat": "12A", "attention": "hit" }, null, null]));
-        assert_eq!((&map["lines"][3]["letter"], &map["lines"][3]["after_aisle"]), (&json!("D"), &json!(true)));
-        assert_eq!(map["lines"][5]["cells"][2]["seat"], "14F");
-        assert_eq!(cabin(&json!([{ "seat": "4021" }])), Value::Null);
+        let seat = |seat: &str, mark: &str| v1::ArrivalSeat {
+            seat: seat.into(),
+            attention: mark.into(),
+            ..Default::default()
+        };
+        let map = cabin(&seats.map(|(number, mark)| seat(number, mark))).expect("a map");
+        assert_eq!((map.rows, map.unmapped), (vec![12, 13, 14], 2));
+        assert_eq!(map.lines[0].cells, [Some(seat("12A", "hit")), None, None]);
+        assert_eq!((map.lines[3].letter, map.lines[3].after_aisle), ('D', true));
+        assert_eq!(map.lines[5].cells[2], Some(seat("14F", "")));
+        assert!(cabin(&[seat("4021", "")]).is_none());
     }
 }

@@ -10,7 +10,7 @@ use client::{Client, ErrorKind, v1};
 use futures_util::{StreamExt, stream};
 use serde_json::{Map, Value, json};
 
-use super::streams::Place;
+use super::streams::Permit;
 use crate::web::{Cx, Error, Reply};
 
 const TOPICS_MAX: usize = 32;
@@ -27,7 +27,7 @@ struct Follower {
     client: Client,
     request: v1::WaitForWorkRequest,
     pause: Duration,
-    _place: Place,
+    _permit: Permit,
 }
 
 impl Follower {
@@ -70,7 +70,7 @@ pub async fn follow(cx: Cx) -> Reply {
         client: cx.client()?,
         request: v1::WaitForWorkRequest { topics, wait_ms: 0 },
         pause: Duration::ZERO,
-        _place: streams.enter(&session.user)?,
+        _permit: streams.enter(&session.user)?,
     };
     let events = stream::unfold(Some(follower), |follower: Option<Follower>| async move {
         let mut follower = follower?;

@@ -22,20 +22,20 @@ pub struct Streams {
 }
 
 /// A stream that is open until this is dropped.
-pub(super) struct Place {
+pub(super) struct Permit {
     open: ByUser,
     user: String,
 }
 
 impl Streams {
-    pub(super) fn enter(&self, user: &str) -> Result<Place, Error> {
+    pub(super) fn enter(&self, user: &str) -> Result<Permit, Error> {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         let own = open.get(user).copied().unwrap_or(0);
         if own >= USER_STREAMS_MAX || open.values().sum::<usize>() >= STREAMS_MAX {
             return Err(Error::Http(StatusCode::TOO_MANY_REQUESTS, "Too many pages are live.".into()));
         }
         open.insert(user.into(), own + 1);
-        Ok(Place { open: self.open.clone(), user: user.into() })
+        Ok(Permit { open: self.open.clone(), user: user.into() })
     }
 
     pub fn close_all(&self) {
@@ -43,7 +43,7 @@ impl Streams {
     }
 }
 
-impl Drop for Place {
+impl Drop for Permit {
     fn drop(&mut self) {
         let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(own @ 2..) = open.remove(&self.user) {

@@ -2,63 +2,75 @@
 
 use std::collections::BTreeMap;
 
-use client::rpc;
-use serde_json::{Value, json};
+use client::v1::case_details::Of;
+use client::{rpc, v1};
+use serde::Serialize;
+use serde_json::json;
 
+use super::page::Inputs;
 use super::step::{can_reload, offer_retry};
-use super::{Case, after_upgrade};
-use crate::screens::records::{items, text};
+use super::{Case, Frame, after_upgrade, details};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "cases/access.html";
 
-async fn load(cx: &Cx, case: &Case) -> Result<Value, Error> {
-    let mut values = case.frame(cx, 0).await?;
-    if values["case"]["details"]["redress"]["request"] != "access" {
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    frame: Frame,
+    #[serde(flatten)]
+    inputs: Option<Inputs>,
+    identities: Vec<Identity>,
+    gathered: v1::GatherRecordsResponse,
+    page: String,
+}
+
+#[derive(Serialize)]
+struct Identity {
+    person: Option<v1::CasePerson>,
+    certain: bool,
+    count: usize,
+    keys: String,
+}
+
+async fn load(cx: &Cx, case: &Case) -> Result<View, Error> {
+    let frame = case.load(cx, 0).await?;
+    if !matches!(details(&frame.case), Some(Of::Redress(it)) if it.request == "access") {
         return Err(Error::not_found());
     }
-    let page = cx.form().get("page");
-    let request = json!({ "id": case.id, "page_token": page });
-    let gathered = cx.call(rpc::access_requests::GATHER, request).await.map_err(after_upgrade)?;
-    values["identities"] = undecided_identities(items(&gathered["records"]));
-    values["gathered"] = gathered;
-    values["page"] = json!(page);
-    Ok(values)
+    let page = cx.form().get("page").to_owned();
+    let request = v1::GatherRecordsRequest { id: case.id.clone(), page_token: page.clone() };
+    let gathered = cx.send(rpc::access_requests::GATHER, request).await.map_err(after_upgrade)?;
+    Ok(View { frame, inputs: None, identities: undecided_identities(&gathered.records), gathered, page })
 }
 
 /// The undecided records by whom they name, so that one decision covers an identity. The requester's own comes first.
-fn undecided_identities(records: &[Value]) -> Value {
-    let mut groups = BTreeMap::<(bool, String), Vec<&Value>>::new();
-    for record in records.iter().filter(|it| it["decision"] == "") {
-        let is_doubtful = record["certain"] != true;
-        let identity = if is_doubtful { record["person"].to_string() } else { String::new() };
-        groups.entry((is_doubtful, identity)).or_default().push(record);
+fn undecided_identities(records: &[v1::GatheredRecord]) -> Vec<Identity> {
+    let mut groups = BTreeMap::<(bool, String), Vec<&v1::GatheredRecord>>::new();
+    for record in records.iter().filter(|it| it.decision.is_empty()) {
+        let identity = if record.certain { String::new() } else { json!(record.person).to_string() };
+        groups.entry((!record.certain, identity)).or_default().push(record);
     }
     let described = groups.into_values().map(|group| {
-        let keys = Vec::from_iter(group.iter().map(|it| text(&it["key"])));
-        let first = group[0];
-        json!({ "person": first["person"], "certain": first["certain"], "count": keys.len(), "keys": keys.join(" ") })
+        let keys = Vec::from_iter(group.iter().map(|it| it.key.as_str())).join(" ");
+        Identity { person: group[0].person.clone(), certain: group[0].certain, count: group.len(), keys }
     });
     described.collect()
 }
 
 pub async fn show(cx: Cx) -> Reply {
-    let mut values = load(&cx, &Case::of(&cx)?).await?;
-    // A link cannot fill in the form.
-    values["form"] = json!({});
-    values["form_lists"] = json!({});
-    cx.page(PAGE, values)
+    let view = load(&cx, &Case::of(&cx)?).await?;
+    cx.page(PAGE, View { inputs: Some(Inputs::default()), ..view })
 }
 
 pub async fn submit(cx: Cx) -> Reply {
     let (case, form) = (Case::of(&cx)?, cx.form());
-    let (decision, version) = (form.get("decision"), form.number("version")?);
-    let keys = Vec::from_iter(form.all("records").into_iter().flat_map(str::split_whitespace));
-    let request = json!({
-        "id": case.id, "expected_version": version, "records": keys, "decision": decision,
-        "exemption": form.get("exemption"), "reason": form.get("reason"),
-    });
-    let error = match cx.call(rpc::access_requests::REVIEW, request).await {
+    let (id, expected_version) = (case.id.clone(), form.number("version")?);
+    let [decision, exemption, reason] = ["decision", "exemption", "reason"].map(|field| form.get(field).to_owned());
+    let records = form.all("records").into_iter().flat_map(str::split_whitespace).map(str::to_owned).collect();
+    let request =
+        v1::ReviewRecordsRequest { id, expected_version, records, decision, exemption, reason, ..Default::default() };
+    let error = match cx.send(rpc::access_requests::REVIEW, request).await {
         Ok(_) => {
             let page: String = form_urlencoded::byte_serialize(form.get("page").as_bytes()).collect();
             return cx.done(&format!("{}/records?page={page}", case.url()), "The decision was recorded.");

@@ -1,18 +1,36 @@
 //! The case that a URL names.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::base::ids::RecordId;
+use model::records::case::CaseState;
 use model::records::kind::RecordKind;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::screens::records::{items, require};
+use crate::screens::records::require;
 use crate::web::{Cx, Error, Reply};
 
 pub struct Case {
     pub id: String,
     /// Opened from the port's queue, where no daily quota applies.
     in_queue: bool,
+}
+
+/// What the heading of every tab needs.
+#[derive(Default, Serialize)]
+pub struct Frame {
+    here: String,
+    may_change: bool,
+    is_old: bool,
+    area: String,
+    pub has_images: bool,
+    pub case: v1::CaseRecord,
+}
+
+/// The part of a case that depends on its kind.
+pub fn details(case: &v1::CaseRecord) -> Option<&v1::case_details::Of> {
+    case.details.as_ref()?.of.as_ref()
 }
 
 impl Case {
@@ -30,7 +48,7 @@ impl Case {
     }
 
     /// Reads a version; 0 is the newest.
-    pub(super) async fn get(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
+    pub(super) async fn get(&self, cx: &Cx, version: u64) -> Result<v1::CaseRecord, Error> {
         if version != 0 {
             require(cx, Function::RecordHistory)?;
         }
@@ -39,27 +57,32 @@ impl Case {
             false => (Function::RecordView, rpc::cases::GET),
         };
         require(cx, function)?;
-        cx.call(call, json!({ "id": self.id, "version": version })).await
+        cx.send(call, v1::GetCaseRequest { id: self.id.clone(), version }).await
     }
 
-    /// What the heading of every tab needs.
-    pub async fn frame(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
+    pub async fn load(&self, cx: &Cx, version: u64) -> Result<Frame, Error> {
         let case = self.get(cx, version).await?;
-        let kind = case["kind"].as_str().and_then(RecordKind::from_code);
-        let may_change =
-            case["owner"] == cx.session()?.agency && case["state"] != "void" && cx.may(Function::CaseWrite);
-        // A requester's documents have a tab of their own, and stay off the overview and its printout.
-        let has_images = kind.is_some_and(|kind| kind.spec().has_images && kind != RecordKind::Redress);
-        Ok(json!({
-            "here": self.url(), "may_change": may_change, "is_old": version != 0,
-            "area": if case["kind"] == "redress" { "redress" } else { cx.area() },
-            "has_images": has_images, "case": case,
-        }))
+        let kind = RecordKind::from_code(&case.kind);
+        let is_ours = case.owner == cx.session()?.agency;
+        Ok(Frame {
+            here: self.url(),
+            may_change: is_ours && case.state != CaseState::Void.code() && cx.may(Function::CaseWrite),
+            is_old: version != 0,
+            area: if kind == Some(RecordKind::Redress) { "redress" } else { cx.area() }.into(),
+            // A requester's documents have a tab of their own, and stay off the overview and its printout.
+            has_images: kind.is_some_and(|kind| kind.spec().has_images && kind != RecordKind::Redress),
+            case,
+        })
     }
 
-    /// Leads to the case after a change, by way of the `ChangeResponse`'s warnings if it has any.
-    pub(super) fn saved(&self, cx: &Cx, answer: &Value, message: &str) -> Reply {
-        match items(&answer["warnings"]) {
+    /// As [`Self::load`], for the tabs that cases share with other records.
+    pub async fn frame(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
+        self.load(cx, version).await.map(|frame| json!(frame))
+    }
+
+    /// Leads to the case after a change, by way of its warnings if it has any.
+    pub(super) fn saved(&self, cx: &Cx, answer: &v1::ChangeResponse, message: &str) -> Reply {
+        match answer.warnings.as_slice() {
             [] => cx.done(&self.url(), message),
             warnings => cx.page("cases/warnings.html", json!({ "here": self.url(), "warnings": warnings })),
         }

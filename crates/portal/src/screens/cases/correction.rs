@@ -1,14 +1,24 @@
 //! Ties an edit in the record editor to the redress case that it was made for.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use super::Case;
-use crate::screens::records::{items, rename_field, require, text};
+use crate::screens::records::{rename_field, require};
 use crate::web::{Cx, Error, Reply};
 
 pub struct Correction(Case);
+
+#[derive(Serialize)]
+struct Unlogged<'a> {
+    here: String,
+    correction: v1::RecordCorrection,
+    warnings: &'a [v1::Warning],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    case: Option<v1::CaseRecord>,
+}
 
 impl Correction {
     /// None unless the editor was opened from a case.
@@ -25,35 +35,38 @@ impl Correction {
 
     /// Logs the `ChangeResponse` of the edit. The record is already saved, so a failure offers this part again.
     pub async fn finish(&self, cx: &Cx, saved: &Value) -> Reply {
-        if saved["change"] == "unchanged" {
+        let saved = v1::ChangeResponse::deserialize(saved).map_err(Error::internal)?;
+        if saved.change == "unchanged" {
             return cx.done(&self.0.url(), "The record was not changed, so no correction was logged.");
         }
-        let waits = if saved["change"] == "submitted" { " (waits for a supervisor's approval)" } else { "" };
+        let waits = if saved.change == "submitted" { " (waits for a supervisor's approval)" } else { "" };
         let what = cx.form().get("corrected");
-        let what = if what.is_empty() { String::new() } else { format!("{what}{waits}") };
-        let correction = json!({ "record": saved["id"], "version": saved["version"], "text": what });
-        let mut values = json!({ "here": self.0.url(), "correction": correction, "warnings": saved["warnings"] });
-        let logged = async {
-            values["case"] = self.0.get(cx, 0).await?;
-            log(cx, &values["case"], &correction).await
+        let text = if what.is_empty() { String::new() } else { format!("{what}{waits}") };
+        let correction = v1::RecordCorrection { record: saved.id.clone(), version: saved.version, text };
+        let mut case: Option<v1::CaseRecord> = None;
+        let logged = match self.0.get(cx, 0).await {
+            Ok(found) => log(cx, case.insert(found), &correction).await,
+            Err(error) => Err(error),
         };
-        match logged.await {
-            Ok(()) => self.0.saved(cx, saved, "The record was corrected, and the correction was logged in this case."),
+        match logged {
+            Ok(()) => self.0.saved(cx, &saved, "The record was corrected, and the correction was logged in this case."),
             Err(error) => {
                 let error = rename_field(error, |field| field.trim_start_matches("steps[0].").into());
-                cx.page_with_error("cases/unlogged.html", values, error)
+                let view = Unlogged { here: self.0.url(), correction, warnings: &saved.warnings, case };
+                cx.page_with_error("cases/unlogged.html", view, error)
             }
         }
     }
 }
 
 /// Adds the correction to the log, unless the same form has done so before.
-async fn log(cx: &Cx, case: &Value, correction: &Value) -> Result<(), Error> {
-    let wording = format!("Version {}: {}", correction["version"], text(&correction["text"]));
-    if !items(&case["log"]).iter().any(|it| it["record"] == correction["record"] && it["text"] == wording) {
-        let steps = json!([{ "correction": correction }]);
-        cx.call(rpc::redress::CHANGE, json!({ "id": case["id"], "expected_version": case["version"], "steps": steps }))
-            .await?;
+async fn log(cx: &Cx, case: &v1::CaseRecord, correction: &v1::RecordCorrection) -> Result<(), Error> {
+    let wording = format!("Version {}: {}", correction.version, correction.text);
+    if !case.log.iter().any(|it| it.record == correction.record && it.text == wording) {
+        let steps = vec![v1::CaseStep { step: Some(v1::case_step::Step::Correction(correction.clone())) }];
+        let (id, expected_version) = (case.id.clone(), case.version);
+        let request = v1::ChangeCaseRequest { id, expected_version, steps, ..Default::default() };
+        cx.send(rpc::redress::CHANGE, request).await?;
     }
     Ok(())
 }

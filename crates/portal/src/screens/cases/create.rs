@@ -1,18 +1,33 @@
 //! The form that creates a case, alone or as a follow-up of the case in the URL.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::records::kind::RecordKind;
+use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::page::Inputs;
 use super::{Case, draft};
-use crate::screens::records::{hidden_from_creator, labels, rename_field, require, text};
+use crate::screens::records::{hidden_from_creator, labels, rename_field, require};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "cases/new.html";
 
+#[derive(Default, Serialize)]
+struct View {
+    kind: String,
+    area: String,
+    parent_url: Option<String>,
+    #[serde(flatten)]
+    inputs: Inputs,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    parent: Option<v1::CaseRecord>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    draft: Option<Value>,
+}
+
 /// Checks that the user may create the kind, and returns what its page always needs.
-fn frame(cx: &Cx) -> Result<Value, Error> {
+fn frame(cx: &Cx) -> Result<View, Error> {
     let has_form = |kind: &RecordKind| kind.case_spec().is_some_and(|spec| !spec.is_opened_by_referral);
     let kind = RecordKind::CASES.into_iter().filter(has_form).find(|kind| kind.code() == cx.param("kind"));
     let (function, area) = match kind.ok_or_else(Error::not_found)? {
@@ -20,39 +35,40 @@ fn frame(cx: &Cx) -> Result<Value, Error> {
         _ => (Function::CaseWrite, cx.area()),
     };
     require(cx, function)?;
-    let parent = if cx.param("id").is_empty() { None } else { Some(Case::of(cx)?.url()) };
-    Ok(json!({ "kind": cx.param("kind"), "area": area, "parent_url": parent, "form": {}, "form_lists": {} }))
+    let parent_url = if cx.param("id").is_empty() { None } else { Some(Case::of(cx)?.url()) };
+    Ok(View { kind: cx.param("kind").into(), area: area.into(), parent_url, ..View::default() })
 }
 
 pub async fn show(cx: Cx) -> Reply {
     let mut values = frame(&cx)?;
     if !cx.param("id").is_empty() {
-        values["parent"] = Case::of(&cx)?.get(&cx, 0).await?;
+        values.parent = Some(Case::of(&cx)?.get(&cx, 0).await?);
     }
     cx.page(PAGE, values)
 }
 
 pub async fn submit(cx: Cx) -> Reply {
     let (mut values, form) = (frame(&cx)?, cx.form());
-    values["draft"] = draft::read(&cx, "CreateCaseRequest", "")?;
-    values["form"] = json!({ "shared_with": form.get("shared_with"), "follows": form.get("follows") });
+    let inputs = draft::read(&cx, "CreateCaseRequest", "")?;
+    values.draft = Some(inputs.clone());
+    values.inputs.form = ["shared_with", "follows"].map(|field| (field, form.get(field).to_owned())).into();
     if draft::is_unfinished(form) {
         return cx.page(PAGE, values);
     }
-    match create(&cx, values["draft"].clone()).await {
-        Ok(answer) if cx.may(Function::RecordView) => match hidden_from_creator(&cx, &answer).await {
+    match create(&cx, &inputs).await {
+        Ok(answer) if cx.may(Function::RecordView) => match hidden_from_creator(&cx, &json!(answer)).await {
             Some(reply) => reply,
-            None => Case::with_id(text(&answer["id"]))?.saved(&cx, &answer, "The case was created."),
+            None => Case::with_id(&answer.id)?.saved(&cx, &answer, "The case was created."),
         },
         Ok(_) => cx.done("/", "The case was created. Your account cannot open it."),
         Err(error) => cx.page_with_error(PAGE, values, error),
     }
 }
 
-async fn create(cx: &Cx, mut request: Value) -> Result<Value, Error> {
-    request["parent"] = json!(cx.param("id"));
-    request["labels"] = json!(labels(cx.form())?);
+async fn create(cx: &Cx, inputs: &Value) -> Result<v1::ChangeResponse, Error> {
+    let (parent, labels) = (cx.param("id").to_owned(), labels(cx.form())?);
+    let request = v1::CreateCaseRequest { parent, labels, ..draft::to_message(inputs)? };
     let call = if cx.param("kind") == "redress" { rpc::redress::OPEN } else { rpc::cases::CREATE };
     let input = |field: &str| String::from(if field.starts_with("labels") { "shared_with" } else { field });
-    cx.call(call, request).await.map_err(|error| rename_field(error, input))
+    cx.send(call, request).await.map_err(|error| rename_field(error, input))
 }

@@ -1,22 +1,30 @@
 //! The tab with scans of what a requester of redress has sent.
 
-use client::rpc;
-use serde_json::{Value, json};
+use client::{rpc, v1};
+use model::records::kind::RecordKind;
+use serde::Serialize;
+use serde_json::Value;
 
-use super::Case;
 use super::step::can_reload;
+use super::{Case, Frame};
 use crate::screens::records::images;
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "cases/documents.html";
 
-async fn load(cx: &Cx, case: &Case) -> Result<Value, Error> {
-    let mut values = case.frame(cx, 0).await?;
-    if values["case"]["kind"] != "redress" {
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    frame: Frame,
+    images: Value,
+}
+
+async fn load(cx: &Cx, case: &Case) -> Result<View, Error> {
+    let frame = case.load(cx, 0).await?;
+    if frame.case.kind != RecordKind::Redress.code() {
         return Err(Error::not_found());
     }
-    values["images"] = images::list(cx, &case.id).await?;
-    Ok(values)
+    Ok(View { frame, images: images::list(cx, &case.id).await? })
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -31,11 +39,13 @@ pub async fn attach(cx: Cx) -> Reply {
 
 pub async fn detach(cx: Cx) -> Reply {
     let case = Case::of(&cx)?;
-    let answer = cx.call(rpc::images::DETACH, json!({ "record": case.id, "image": cx.param("image") })).await;
+    let request =
+        v1::DetachImageRequest { record: case.id.clone(), image: cx.param("image").into(), ..Default::default() };
+    let answer = cx.send(rpc::images::DETACH, request).await;
     finish(&cx, &case, answer, "The document was detached.").await
 }
 
-async fn finish(cx: &Cx, case: &Case, answer: Result<Value, Error>, done: &str) -> Reply {
+async fn finish<T>(cx: &Cx, case: &Case, answer: Result<T, Error>, done: &str) -> Reply {
     match answer {
         Ok(_) => cx.done(&format!("{}/documents", case.url()), done),
         Err(error) if can_reload(&error) => cx.page_with_error(PAGE, load(cx, case).await?, error),

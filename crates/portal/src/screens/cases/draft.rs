@@ -1,6 +1,7 @@
 //! Reads a form into an API message. An input is named by its path, such as `details.seizure.items[0].unit`.
 
 use prost_reflect::{Kind, MessageDescriptor};
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use crate::web::{Cx, Error, Form};
@@ -13,6 +14,11 @@ pub fn read(cx: &Cx, name: &str, prefix: &str) -> Result<Value, Error> {
     let method = cx.portal.methods.0.values().next();
     let of = method.and_then(|it| it.parent_pool().get_message_by_name(&format!("portcullis.v1.{name}")));
     message(cx.form(), &of.ok_or_else(|| Error::internal(format!("unknown message {name}")))?, prefix)
+}
+
+/// The message that a draft stands for. A page shows the draft itself, in which an absent input differs from an empty one.
+pub fn to_message<M: DeserializeOwned>(draft: &Value) -> Result<M, Error> {
+    M::deserialize(draft).map_err(|error| Error::invalid("request", error.to_string()))
 }
 
 /// Whether the user pressed a button that changes the form and saves nothing.

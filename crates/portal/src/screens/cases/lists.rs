@@ -1,52 +1,81 @@
 //! The secondary queue, the redress backlog, and cases by kind or number.
 
-use client::rpc;
-use model::access::function::Function;
-use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
-use super::draft;
-use super::page::optional;
+use client::v1::case_details::Of;
+use client::{rpc, v1};
+use model::access::function::Function;
+use serde::Serialize;
+
+use super::{Part, details, draft};
 use crate::screens::live::alerts;
-use crate::screens::records::{items, require, text};
+use crate::screens::records::require;
 use crate::web::{Cx, Error, Reply};
 
+const QUEUE: &str = "cases/queue.html";
 const LIST: &str = "cases/list.html";
 const PAGE_SIZE: u32 = 25;
 /// For lists of pending work, which should fit on one page.
 const WORK_PAGE_SIZE: u32 = 200;
 
+#[derive(Serialize)]
+struct Queue {
+    #[serde(flatten)]
+    page: v1::ListPartiesResponse,
+    members: Vec<v1::PartyMember>,
+    escalated: Part<v1::ListCasesResponse>,
+    alerts: BTreeMap<String, v1::SafetyAlert>,
+}
+
 pub async fn queue(cx: Cx) -> Reply {
     if !cx.may(Function::SecondaryInspect) {
         return cx.redirect("/cases?kind=secondary&state=submitted");
     }
-    let request = json!({ "page_size": WORK_PAGE_SIZE, "page_token": cx.form().get("page") });
-    let mut found = match cx.call(rpc::secondary::PARTIES, request.clone()).await {
-        Err(Error::Api(error)) if error.is_unknown_call() => cx.call(rpc::secondary::QUEUE, request).await.map(singly),
+    let request = v1::QueueRequest { page_size: WORK_PAGE_SIZE, page_token: cx.form().get("page").into() };
+    let found = match cx.send(rpc::secondary::PARTIES, request.clone()).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => cx.send(rpc::secondary::QUEUE, request).await.map(singly),
         found => found,
     };
-    if let Ok(values) = &mut found {
-        values["members"] = items(&values["parties"]).iter().flat_map(|it| items(&it["members"])).cloned().collect();
-        values["escalated"] = optional(cx.call(rpc::secondary::ESCALATIONS, json!({ "page_size": 1 })).await)?;
-        values["alerts"] = alerts::by_inspection(&cx, items(&values["parties"])).await?;
-    }
-    show(&cx, "cases/queue.html", found)
+    let page = match found {
+        Ok(page) => page,
+        Err(error) => return cx.page_with_error(QUEUE, (), error),
+    };
+    let members = page.parties.iter().flat_map(|it| &it.members).cloned().collect();
+    let request = v1::QueueRequest { page_size: 1, ..Default::default() };
+    let escalated = Part::of(cx.send(rpc::secondary::ESCALATIONS, request).await)?;
+    let alerts = alerts::by_inspection(&cx, &page.parties).await?;
+    cx.page(QUEUE, Queue { page, members, escalated, alerts })
 }
 
 /// The queue of a node that is not upgraded yet, as parties of one.
-fn singly(queue: Value) -> Value {
-    let party = |case: &Value| {
-        let (mut member, inspection) = (case.clone(), &case["details"]["secondary"]);
-        (member["person"], member["inspection"]) = (case["people"][0].clone(), inspection.clone());
-        json!({ "members": [member], "safety": inspection["safety"], "vehicles": [inspection["plate"]] })
+fn singly(queue: v1::ListCasesResponse) -> v1::ListPartiesResponse {
+    let party = |case: v1::CaseRecord| {
+        let inspection = if let Some(Of::Secondary(it)) = details(&case) { Some(it.clone()) } else { None };
+        let v1::SecondaryDetails { safety, plate, .. } = inspection.clone().unwrap_or_default();
+        let v1::CaseRecord { id, number, version, state, people, unchecked_partners, steps, review_steps, .. } = case;
+        let person = people.into_iter().next();
+        let member = v1::PartyMember {
+            id,
+            number,
+            version,
+            state,
+            person,
+            inspection,
+            unchecked_partners,
+            steps,
+            review_steps,
+            ..Default::default()
+        };
+        v1::CaseParty { members: vec![member], safety, vehicles: vec![plate], ..Default::default() }
     };
-    let parties = Vec::from_iter(items(&queue["cases"]).iter().map(party));
-    json!({ "parties": parties, "next_page_token": queue["next_page_token"] })
+    let v1::ListCasesResponse { cases, next_page_token, audit } = queue;
+    v1::ListPartiesResponse { parties: cases.into_iter().map(party).collect(), next_page_token, audit }
 }
 
 pub async fn escalations(cx: Cx) -> Reply {
     let call = if cx.may(Function::SecondaryInspect) { rpc::secondary::ESCALATIONS } else { rpc::cases::ESCALATIONS };
-    let request = json!({ "page_size": WORK_PAGE_SIZE, "page_token": cx.form().get("page") });
-    show(&cx, "cases/escalations.html", cx.call(call, request).await)
+    let request = v1::QueueRequest { page_size: WORK_PAGE_SIZE, page_token: cx.form().get("page").into() };
+    show(&cx, "cases/escalations.html", cx.send(call, request).await)
 }
 
 pub async fn backlog(cx: Cx) -> Reply {
@@ -54,36 +83,40 @@ pub async fn backlog(cx: Cx) -> Reply {
         "" => ("open", WORK_PAGE_SIZE),
         state => (state, PAGE_SIZE),
     };
-    cx.page("cases/backlog.html", list(&cx, json!({ "kind": "redress", "state": state }), size).await?)
+    let request = v1::ListCasesRequest { kind: "redress".into(), state: state.into(), ..Default::default() };
+    cx.page("cases/backlog.html", list(&cx, request, size).await?)
 }
 
 pub async fn cases(cx: Cx) -> Reply {
     match (cx.form().get("kind"), cx.form().get("parent")) {
-        ("", "") => cx.page(LIST, json!({})),
+        ("", "") => cx.page(LIST, ()),
         ("redress", _) => cx.redirect("/redress"),
-        _ => show(&cx, LIST, list(&cx, draft::read(&cx, "ListCasesRequest", "")?, PAGE_SIZE).await),
+        _ => {
+            let request = draft::to_message(&draft::read(&cx, "ListCasesRequest", "")?)?;
+            show(&cx, LIST, list(&cx, request, PAGE_SIZE).await)
+        }
     }
 }
 
 /// A POST, because an admission or redress number identifies a person.
 pub async fn by_number(cx: Cx) -> Reply {
-    let found = list(&cx, json!({ "number": cx.form().get("number") }), PAGE_SIZE).await;
-    if let Ok([case]) = found.as_ref().map(|it| items(&it["cases"])) {
-        return cx.redirect(&format!("/cases/{}", text(&case["id"])));
+    let request = v1::ListCasesRequest { number: cx.form().get("number").into(), ..Default::default() };
+    let found = list(&cx, request, PAGE_SIZE).await;
+    if let Ok([case]) = found.as_ref().map(|it| it.cases.as_slice()) {
+        return cx.redirect(&format!("/cases/{}", case.id));
     }
     show(&cx, LIST, found)
 }
 
-async fn list(cx: &Cx, mut request: Value, size: u32) -> Result<Value, Error> {
+async fn list(cx: &Cx, request: v1::ListCasesRequest, page_size: u32) -> Result<v1::ListCasesResponse, Error> {
     require(cx, Function::RecordList)?;
-    request["page_size"] = json!(size);
-    request["page_token"] = json!(cx.form().get("page"));
-    cx.call(rpc::cases::LIST, request).await
+    let page_token = cx.form().get("page").to_owned();
+    cx.send(rpc::cases::LIST, v1::ListCasesRequest { page_size, page_token, ..request }).await
 }
 
-fn show(cx: &Cx, template: &str, found: Result<Value, Error>) -> Reply {
+fn show(cx: &Cx, template: &str, found: Result<v1::ListCasesResponse, Error>) -> Reply {
     match found {
         Ok(values) => cx.page(template, values),
-        Err(error) => cx.page_with_error(template, json!({}), error),
+        Err(error) => cx.page_with_error(template, (), error),
     }
 }

@@ -14,11 +14,11 @@ mod timeline;
 
 use axum::http::StatusCode;
 use model::access::function::Function;
-use serde_json::json;
 
 use crate::web::{Cx, Error, Routes};
-pub use case::Case;
+pub use case::{Case, Frame, details};
 pub use correction::Correction;
+pub use page::Part;
 
 pub fn routes(routes: Routes) -> Routes {
     use Function::*;
@@ -43,7 +43,7 @@ pub fn routes(routes: Routes) -> Routes {
         .upload("/cases/{id}/documents", &[RedressCase], documents::attach)
         .post("/cases/{id}/documents/{image}/detach", &[RedressCase], documents::detach)
         .get("/redress", &[RedressCase], lists::backlog)
-        .get("/redress/fact-sheet", &[], |cx: Cx| async move { cx.page("cases/fact_sheet.html", json!({})) })
+        .get("/redress/fact-sheet", &[], |cx: Cx| async move { cx.page("cases/fact_sheet.html", ()) })
         .get("/timeline", &[SubjectQuery], timeline::show)
         .post("/timeline", &[SubjectQuery], timeline::submit)
 }

@@ -1,11 +1,17 @@
 //! The page of a case, with the records around it.
 
-use client::rpc;
-use model::access::function::Function;
-use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
-use super::{Case, party};
-use crate::screens::records::{items, text};
+use client::{rpc, v1};
+use model::access::function::Function;
+use model::records::case::MatchVerdict;
+use model::records::kind::RecordKind;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{Case, Frame, party};
+use crate::screens::lane::agreement::{self, Agreement};
+use crate::screens::lane::classes;
 use crate::web::{Cx, Error, Reply};
 
 pub const PAGE: &str = "cases/case.html";
@@ -13,63 +19,126 @@ pub const PAGE: &str = "cases/case.html";
 const COMPARED: usize = 3;
 const FOLLOW_UPS: u32 = 20;
 
+/// A part that a page can do without: its failure is shown in its place.
+#[derive(Serialize)]
+pub struct Part<T> {
+    #[serde(flatten)]
+    content: Option<T>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<Value>,
+}
+
+impl<T> Part<T> {
+    pub fn of(answer: Result<T, Error>) -> Result<Self, Error> {
+        match answer {
+            Err(error @ (Error::Api(_) | Error::Http(..) | Error::StepUp | Error::Passkey)) => {
+                Ok(Self { content: None, error: Some(error.view()) })
+            }
+            other => Ok(Self { content: Some(other?), error: None }),
+        }
+    }
+}
+
+/// Replaces the request's form: a link can choose a step, but cannot fill in its form.
+#[derive(Default, Serialize)]
+pub struct Inputs {
+    pub form: BTreeMap<&'static str, String>,
+    form_lists: BTreeMap<&'static str, Vec<String>>,
+}
+
+#[derive(Default, Serialize)]
+pub struct View {
+    #[serde(flatten)]
+    frame: Frame,
+    #[serde(flatten)]
+    pub inputs: Inputs,
+    chosen: BTreeMap<&'static str, String>,
+    party_steps: BTreeMap<&'static str, party::OpenStep>,
+    lookouts: BTreeMap<String, Compared>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gallery: Option<Part<v1::ListImagesResponse>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stops: Option<Part<v1::StopsResponse>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    follow_ups: Option<Part<v1::ListCasesResponse>>,
+    classes: Vec<(String, String)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dispositions: Option<v1::ReferenceTable>,
+    /// The rest is the user's input after a step that was not applied.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub typed: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub draft: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub results: Option<Part<Value>>,
+}
+
+#[derive(Serialize)]
+struct Compared {
+    #[serde(flatten)]
+    record: Part<v1::LookoutRecord>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gallery: Option<Part<v1::ListImagesResponse>>,
+    agreement: Option<Agreement>,
+}
+
 pub async fn show(cx: Cx) -> Reply {
     cx.page(PAGE, load(&cx, &Case::of(&cx)?, cx.form().number("version")?).await?)
 }
 
-/// A part that the page can do without: its failure is shown in its place.
-pub fn optional(answer: Result<Value, Error>) -> Result<Value, Error> {
-    match answer {
-        Err(error @ (Error::Api(_) | Error::Http(..) | Error::StepUp | Error::Passkey)) => {
-            Ok(json!({ "error": error.view() }))
-        }
-        other => other,
+pub async fn load(cx: &Cx, case: &Case, version: u64) -> Result<View, Error> {
+    let (mut view, form) = (View { frame: case.load(cx, version).await?, ..View::default() }, cx.form());
+    if version != 0 || view.frame.case.result_only {
+        return Ok(view);
     }
-}
-
-pub async fn load(cx: &Cx, case: &Case, version: u64) -> Result<Value, Error> {
-    let (mut values, form) = (case.frame(cx, version).await?, cx.form());
-    // A link can choose a step, but cannot fill in its form.
-    values["form"] = json!({});
-    values["form_lists"] = json!({});
-    if version != 0 || values["case"]["result_only"] == true {
-        return Ok(values);
-    }
-    values["chosen"] = json!({ "step": form.get("step"), "lookout": form.get("lookout"), "item": form.get("item"), "party": form.get("party") });
-    values["party_steps"] = party::open_steps(&values["case"]["party"]);
+    view.chosen = ["step", "lookout", "item", "party"].map(|field| (field, form.get(field).to_owned())).into();
+    view.party_steps = view.frame.case.party.as_ref().map(party::open_steps).unwrap_or_default();
     if cx.may(Function::RecordView) {
-        values["lookouts"] = lookouts(cx, items(&values["case"]["matches"])).await?;
-        crate::screens::lane::agreement::add_to_lookouts(cx, &mut values).await;
+        view.lookouts = lookouts(cx, &view.frame.case).await?;
+        if view.frame.has_images {
+            view.gallery = Some(gallery(cx, &case.id).await?);
+        }
     }
-    if values["has_images"] == true && cx.may(Function::RecordView) {
-        values["gallery"] = optional(cx.call(rpc::images::LIST, json!({ "record": case.id })).await)?;
-    }
-    if values["case"]["kind"] == "redress" {
+    if view.frame.case.kind == RecordKind::Redress.code() {
         if cx.may(Function::QueryHistory) {
-            values["stops"] = optional(cx.call(rpc::redress::STOPS, json!({ "id": case.id })).await)?;
+            let request = v1::GetCaseRequest { id: case.id.clone(), version: 0 };
+            view.stops = Some(Part::of(cx.send(rpc::redress::STOPS, request).await)?);
         }
     } else if cx.may(Function::RecordList) {
-        let request = json!({ "parent": case.id, "page_size": FOLLOW_UPS });
-        values["follow_ups"] = optional(cx.call(rpc::cases::LIST, request).await)?;
+        let request = v1::ListCasesRequest { parent: case.id.clone(), page_size: FOLLOW_UPS, ..Default::default() };
+        view.follow_ups = Some(Part::of(cx.send(rpc::cases::LIST, request).await)?);
     }
     if [form.get("step"), form.get("party")].contains(&"conclude") {
-        values["classes"] = crate::screens::lane::classes::options(cx);
-        values["dispositions"] = cx.call(rpc::reference::GET, json!({ "table": "dispositions" })).await?;
+        view.classes = classes::options(cx);
+        let request = v1::GetTableRequest { table: "dispositions".into(), ..Default::default() };
+        view.dispositions = Some(cx.send(rpc::reference::GET, request).await?);
     }
-    Ok(values)
+    Ok(view)
+}
+
+async fn gallery(cx: &Cx, id: &str) -> Result<Part<v1::ListImagesResponse>, Error> {
+    Part::of(cx.send(rpc::images::LIST, v1::ListImagesRequest { record: id.into() }).await)
 }
 
 /// Lookouts by ID, with their images: first the one that the user chose, then the undecided ones.
-async fn lookouts(cx: &Cx, matches: &[Value]) -> Result<Value, Error> {
-    let mut readable: Vec<_> = matches.iter().filter(|it| it["restricted"] != true).collect();
-    readable.sort_by_key(|it| (it["lookout"] != cx.form().get("lookout"), it["verdict"] != "undecided"));
-    let mut all = json!({});
+async fn lookouts(cx: &Cx, case: &v1::CaseRecord) -> Result<BTreeMap<String, Compared>, Error> {
+    let mut readable: Vec<_> = case.matches.iter().filter(|it| !it.restricted).collect();
+    readable.sort_by_key(|it| (it.lookout != cx.form().get("lookout"), it.verdict != MatchVerdict::Undecided.code()));
+    let (mut all, mut active) = (BTreeMap::new(), Vec::new());
     for found in readable.into_iter().take(COMPARED) {
-        let id = text(&found["lookout"]);
-        all[id] = optional(cx.call(rpc::lookouts::GET, json!({ "id": id })).await)?;
-        if all[id]["state"] == "active" {
-            all[id]["gallery"] = optional(cx.call(rpc::images::LIST, json!({ "record": id })).await)?;
+        let id = &found.lookout;
+        let record = Part::of(cx.send(rpc::lookouts::GET, v1::GetLookoutRequest { id: id.clone(), version: 0 }).await)?;
+        let mut compared = Compared { record, gallery: None, agreement: None };
+        if compared.record.content.as_ref().is_some_and(|it| it.state == "active") {
+            compared.gallery = Some(gallery(cx, id).await?);
+            active.push(id.clone());
         }
+        all.insert(id.clone(), compared);
+    }
+    for (id, agreement) in agreement::with_lookouts(cx, case, &active).await {
+        all.entry(id).and_modify(|it| it.agreement = Some(agreement));
     }
     Ok(all)
 }
@@ -80,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_part_that_needs_a_passkey_does_not_stop_the_page() {
-        assert!(optional(Err(Error::Passkey)).is_ok_and(|part| part["error"].is_object()));
-        assert!(optional(Err(Error::Locked)).is_err());
+        assert!(Part::<()>::of(Err(Error::Passkey)).is_ok_and(|part| part.error.is_some_and(|it| it.is_object())));
+        assert!(Part::<()>::of(Err(Error::Locked)).is_err());
     }
 }

@@ -1,7 +1,10 @@
 //! Steps for a whole party in secondary, and the escalation and decision of hits.
 
-use client::rpc;
+use std::collections::BTreeMap;
+
+use client::{rpc, v1};
 use model::access::function::Function;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::page::{self, PAGE};
@@ -19,16 +22,24 @@ const STEPS: [(&str, &str); 5] = [
     ("send_back", "The party was sent back."),
 ];
 
-/// For each step that is open for some of a party: those members, and whether it is a supervisor's.
-pub fn open_steps(party: &Value) -> Value {
-    let mut open = json!({});
-    for ((step, _), list) in STEPS.into_iter().flat_map(|step| [(step, "review_steps"), (step, "steps")]) {
-        let is_ready = |it: &Value| step != "conclude" || (it["undecided_hits"] == 0 && it["escalated"] != true);
-        let members =
-            items(&party["members"]).iter().filter(|it| items(&it[list]).contains(&json!(step)) && is_ready(it));
-        let members = Vec::from_iter(members);
+#[derive(Serialize)]
+pub struct OpenStep {
+    members: Vec<v1::PartyMember>,
+    /// Whether it is a supervisor's step.
+    reviews: bool,
+}
+
+/// The steps that are open for some of a party.
+pub fn open_steps(party: &v1::CaseParty) -> BTreeMap<&'static str, OpenStep> {
+    let mut open = BTreeMap::new();
+    for (step, reviews) in STEPS.into_iter().flat_map(|(step, _)| [(step, true), (step, false)]) {
+        let can_take = |it: &&v1::PartyMember| {
+            let offered = if reviews { &it.review_steps } else { &it.steps };
+            offered.iter().any(|code| code == step) && (step != "conclude" || (it.undecided_hits == 0 && !it.escalated))
+        };
+        let members = Vec::from_iter(party.members.iter().filter(can_take).cloned());
         if !members.is_empty() {
-            open[step] = json!({ "members": members, "reviews": list == "review_steps" });
+            open.insert(step, OpenStep { members, reviews });
         }
     }
     open
@@ -50,22 +61,26 @@ pub async fn submit(cx: &Cx, case: &Case) -> Reply {
     for member in items(&members) {
         typed[text(&member["id"])] = member["steps"][0]["conclude"].clone();
     }
-    let answer = cx.call(call, json!({ "members": members })).await;
+    let answer = match draft::to_message(&members) {
+        Ok(members) => cx.send(call, v1::ChangePartyRequest { members, ..Default::default() }).await,
+        Err(error) => Err(error),
+    };
     let input = |field: &str| if step == "conclude" { field.to_owned() } else { "text".into() };
-    finish(cx, case, (answer.map_err(|error| rename_field(error, input)), done), typed).await
+    finish(cx, case, answer.map_err(|error| rename_field(error, input)), done, typed).await
 }
 
 pub async fn submit_hit(cx: &Cx, case: &Case) -> Reply {
     let form = cx.form();
-    let mut request = json!({
-        "id": case.id, "expected_version": form.number("version")?, "reason": form.get("reason"),
-        "lookout": form.get("lookout"), "partner_hit": form.number("partner_hit")?,
-    });
-    let typed = request.clone();
-    let outcome = match form.get("hit") {
+    let (id, expected_version, partner_hit) =
+        (case.id.clone(), form.number("version")?, form.small_number("partner_hit")?);
+    let [lookout, reason] = ["lookout", "reason"].map(|field| form.get(field).to_owned());
+    let typed = json!({ "lookout": lookout, "partner_hit": partner_hit, "reason": reason });
+    let (answer, done) = match form.get("hit") {
         "escalate" => {
             require(cx, Function::SecondaryInspect)?;
-            (cx.call(rpc::secondary::ESCALATE, request).await, "Escalated to those who can see the record.")
+            let request =
+                v1::EscalateHitRequest { id, expected_version, lookout, partner_hit, reason, ..Default::default() };
+            (cx.send(rpc::secondary::ESCALATE, request).await, "Escalated to those who can see the record.")
         }
         verdict => {
             let (function, call) = match cx.may(Function::SecondaryInspect) {
@@ -73,15 +88,25 @@ pub async fn submit_hit(cx: &Cx, case: &Case) -> Reply {
                 false => (Function::CaseApprove, rpc::cases::DECIDE_ESCALATION),
             };
             require(cx, function)?;
-            request["verdict"] = json!(verdict);
-            (cx.call(call, request).await, if verdict == "confirmed" { "Match confirmed." } else { "Match rejected." })
+            let (verdict, done) =
+                (verdict.to_owned(), if verdict == "confirmed" { "Match confirmed." } else { "Match rejected." });
+            let request = v1::DecideHitRequest {
+                id,
+                expected_version,
+                lookout,
+                partner_hit,
+                verdict,
+                reason,
+                ..Default::default()
+            };
+            (cx.send(call, request).await, done)
         }
     };
-    finish(cx, case, outcome, typed).await
+    finish(cx, case, answer, done, typed).await
 }
 
 /// Leads to the case, or shows the error with what was typed.
-async fn finish(cx: &Cx, case: &Case, (answer, done): (Result<Value, Error>, &str), typed: Value) -> Reply {
+async fn finish(cx: &Cx, case: &Case, answer: Result<v1::ChangeResponse, Error>, done: &str, typed: Value) -> Reply {
     let error = match answer {
         Ok(answer) => return case.saved(cx, &answer, done),
         Err(error) => error,
@@ -89,7 +114,7 @@ async fn finish(cx: &Cx, case: &Case, (answer, done): (Result<Value, Error>, &st
     if can_reload(&error)
         && let Ok(mut values) = page::load(cx, case, 0).await
     {
-        values["typed"] = typed;
+        values.typed = Some(typed);
         return cx.page_with_error(PAGE, values, error);
     }
     offer_retry(cx, case, error)

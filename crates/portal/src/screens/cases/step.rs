@@ -1,11 +1,11 @@
 //! Applies one step to a case. Whatever goes wrong, the user's input is shown again.
 
 use axum::http::StatusCode;
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use serde_json::{Value, json};
 
-use super::page::{self, PAGE};
+use super::page::{self, PAGE, Part, View};
 use super::{Case, draft, party};
 use crate::screens::records::{rename_field, require};
 use crate::screens::search;
@@ -48,13 +48,12 @@ pub(super) fn can_reload(error: &Error) -> bool {
     !error.interrupts() && error.status().is_client_error() && error.status() != StatusCode::NOT_FOUND
 }
 
-async fn apply(cx: &Cx, case: &Case, step: &Value) -> Result<Value, Error> {
-    let mut request = step.get(OVERRIDE).cloned().unwrap_or_else(|| json!({ "steps": [step] }));
-    request["id"] = json!(case.id);
-    request["expected_version"] = json!(cx.form().number("version")?);
-    if step.get(OVERRIDE).is_some() {
+async fn apply(cx: &Cx, case: &Case, step: &Value) -> Result<v1::ChangeResponse, Error> {
+    let (id, expected_version) = (case.id.clone(), cx.form().number("version")?);
+    if let Some(inputs) = step.get(OVERRIDE) {
         require(cx, Function::OverrideRecord)?;
-        let answer = cx.call(rpc::cases::OVERRIDE_MATCH, request).await;
+        let request = v1::OverrideMatchRequest { id, expected_version, ..draft::to_message(inputs)? };
+        let answer = cx.send(rpc::cases::OVERRIDE_MATCH, request).await;
         let input = |field: &str| format!("override.{}", field.trim_start_matches("override."));
         return answer.map_err(|error| rename_field(error, input));
     }
@@ -65,33 +64,37 @@ async fn apply(cx: &Cx, case: &Case, step: &Value) -> Result<Value, Error> {
         _ => (Function::CaseWrite, rpc::cases::CHANGE),
     };
     require(cx, function)?;
+    let steps = vec![draft::to_message(step)?];
+    let request = v1::ChangeCaseRequest { id, expected_version, steps, ..Default::default() };
     let answer = match function {
         Function::SecondaryInspect if cx.form().get("step") == "conclude" => conclude(cx, request).await,
-        _ => cx.call(call, request).await,
+        _ => cx.send(call, request).await,
     };
     let input = |field: &str| field.trim_start_matches("members[0].").trim_start_matches("steps[0].").to_owned();
     answer.map_err(|error| rename_field(error, input))
 }
 
 /// The call for a party asks for a missing class of admission. A node of an earlier release does not have it.
-async fn conclude(cx: &Cx, change: Value) -> Result<Value, Error> {
-    match cx.call(rpc::secondary::CHANGE_PARTY, json!({ "members": [change] })).await {
+async fn conclude(cx: &Cx, change: v1::ChangeCaseRequest) -> Result<v1::ChangeResponse, Error> {
+    let v1::ChangeCaseRequest { id, expected_version, steps, .. } = change.clone();
+    let members = vec![v1::MemberChange { id, expected_version, steps }];
+    match cx.send(rpc::secondary::CHANGE_PARTY, v1::ChangePartyRequest { members, ..Default::default() }).await {
         Err(Error::Api(error)) if error.is_unknown_call() => {
             cx.reuse_request_id();
-            cx.call(rpc::secondary::CHANGE, change).await
+            cx.send(rpc::secondary::CHANGE, change).await
         }
         answer => answer,
     }
 }
 
 /// The newest version, with the user's input and the version and log length that it was based on.
-async fn reload(cx: &Cx, case: &Case, step: &Value) -> Result<Value, Error> {
+async fn reload(cx: &Cx, case: &Case, step: &Value) -> Result<View, Error> {
     let (mut values, form) = (page::load(cx, case, 0).await?, cx.form());
-    values["draft"] = step.clone();
-    values["base"] = json!({ "version": form.number("version")?, "entries": form.get("entries") });
+    values.draft = Some(step.clone());
+    values.base = Some(json!({ "version": form.number("version")?, "entries": form.get("entries") }));
     if !form.get("search").is_empty() {
-        values["form"] = json!({ "search": form.get("search") });
-        values["results"] = page::optional(search::run(cx, &search::posted_terms(cx)?).await)?;
+        values.inputs.form.insert("search", form.get("search").into());
+        values.results = Some(Part::of(search::run(cx, &search::posted_terms(cx)?).await)?);
     }
     Ok(values)
 }

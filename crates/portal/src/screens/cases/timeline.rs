@@ -1,7 +1,8 @@
 //! A traveller's crossings and cases. The terms travel encrypted in the URL.
 
-use client::rpc;
-use serde_json::{Value, json};
+use client::{rpc, v1};
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::web::{Cx, Error, Reply};
 
@@ -11,11 +12,20 @@ const TERMS: [&str; 3] = ["name", "birth_date", "document"];
 /// All terms must fit into a URL.
 const TERM_BYTES_MAX: usize = 1_000;
 
+#[derive(Serialize)]
+struct View<'a> {
+    form: v1::TimelineRequest,
+    q: &'a str,
+    page: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    timeline: Option<v1::TimelineResponse>,
+}
+
 pub async fn submit(cx: Cx) -> Reply {
     let terms = TERMS.map(|name| (name, cx.form().get(name)));
     if let Some((name, _)) = terms.iter().find(|(_, value)| value.len() > TERM_BYTES_MAX) {
         let error = Error::invalid(name, format!("is longer than {TERM_BYTES_MAX} bytes"));
-        return cx.page_with_error(PAGE, json!({}), error);
+        return cx.page_with_error(PAGE, (), error);
     }
     cx.redirect(&format!("/timeline?q={}", cx.seal("timeline", &Value::from_iter(terms))?))
 }
@@ -23,15 +33,13 @@ pub async fn submit(cx: Cx) -> Reply {
 pub async fn show(cx: Cx) -> Reply {
     let (sealed, page) = (cx.form().get("q"), cx.form().get("page"));
     if sealed.is_empty() {
-        return cx.page(PAGE, json!({}));
+        return cx.page(PAGE, ());
     }
-    let mut request: Value = cx.unseal("timeline", sealed)?;
-    let mut values = json!({ "form": request, "q": sealed, "page": page });
-    request["page_size"] = json!(PAGE_SIZE);
-    request["page_token"] = json!(page);
-    match cx.call(rpc::cases::TIMELINE, request).await {
-        Ok(timeline) => values["timeline"] = timeline,
-        Err(error) => return cx.page_with_error(PAGE, values, error),
+    let form: v1::TimelineRequest = cx.unseal("timeline", sealed)?;
+    let request = v1::TimelineRequest { page_size: PAGE_SIZE, page_token: page.into(), ..form.clone() };
+    let view = View { form, q: sealed, page, timeline: None };
+    match cx.send(rpc::cases::TIMELINE, request).await {
+        Ok(timeline) => cx.page(PAGE, View { timeline: Some(timeline), ..view }),
+        Err(error) => cx.page_with_error(PAGE, view, error),
     }
-    cx.page(PAGE, values)
 }

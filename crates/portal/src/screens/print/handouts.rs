@@ -1,114 +1,135 @@
 //! Printouts for a member of the public. Their templates get only the fields that are listed here.
 
-use client::rpc;
+use client::v1::case_details::Of;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::access::reference::TableName;
+use model::records::case::CaseState;
 use model::records::case::letter::APPEALS_FIELD;
+use model::records::kind::RecordKind;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{meaning, print};
-use crate::screens::cases::Case;
-use crate::screens::records::{items, require, text};
+use super::{look_up, meaning, print};
+use crate::screens::cases::{Case, details};
+use crate::screens::records::require;
 use crate::web::{Cx, Error, Reply};
 
+/// A document of a case.
+#[derive(Serialize)]
+struct Handout {
+    agency: String,
+    number: String,
+    port: String,
+    port_name: String,
+    #[serde(flatten)]
+    body: Value,
+}
+
+/// Something that is sent to a requester.
+#[derive(Serialize)]
+struct Correspondence<'a, L> {
+    agency: &'a str,
+    letter: &'a L,
+    lacks_appeal_address: bool,
+    is_continued: bool,
+}
+
 /// The newest version of the case in the URL, if it is of this kind and counts.
-async fn case_of(cx: &Cx, kind: &str) -> Result<Value, Error> {
-    let case = Case::of(cx)?.frame(cx, 0).await?["case"].take();
-    if case["kind"] != kind {
+async fn case_of(cx: &Cx, kind: RecordKind) -> Result<v1::CaseRecord, Error> {
+    let case = Case::of(cx)?.load(cx, 0).await?.case;
+    if case.kind != kind.code() {
         return Err(Error::not_found());
     }
-    if case["state"] == "void" {
+    if case.state == CaseState::Void.code() {
         return Err(Error::invalid("case", "is void, so nothing can be issued from it"));
     }
     Ok(case)
 }
 
-/// Some fields of an object.
-fn only(object: &Value, fields: &[&str]) -> Value {
-    fields.iter().map(|field| (*field, object[*field].clone())).collect()
-}
-
 /// Such as `Boston, MA`. Empty if the table of ports does not have it or cannot be read.
 async fn port_name(cx: &Cx, code: &str) -> String {
-    let found =
-        cx.call(rpc::reference::GET, json!({ "table": TableName::Ports, "prefix": code })).await.unwrap_or_default();
-    let Some(port) = items(&found["entries"]).iter().find(|it| text(&it["code"]).eq_ignore_ascii_case(code)) else {
-        return String::new();
-    };
-    let (name, state) = (text(&port["text"]), items(&port["fields"]).iter().find(|it| it["name"] == "state"));
-    state.map_or_else(|| name.to_owned(), |state| format!("{name}, {}", text(&state["value"])))
+    let port = look_up(cx, TableName::Ports, code).await.unwrap_or_default();
+    match port.fields.iter().find(|it| it.name == "state") {
+        Some(state) => format!("{}, {}", port.text, state.value),
+        None => port.text,
+    }
 }
 
-/// What every document of a case begins with.
-async fn heading(cx: &Cx, case: &Value) -> Value {
-    let port_name = port_name(cx, text(&case["port"])).await;
-    json!({ "agency": case["owner"], "number": case["number"], "port": case["port"], "port_name": port_name })
+async fn hand_out(cx: &Cx, template: &str, title: &str, case: v1::CaseRecord, body: Value) -> Reply {
+    let (port_name, what) = (port_name(cx, &case.port).await, format!("{title}, version {}", case.version));
+    let view = Handout { agency: case.owner, number: case.number, port: case.port, port_name, body };
+    print(cx, template, view, &what, vec![case.id]).await
 }
 
 pub async fn slip(cx: Cx) -> Reply {
-    let case = case_of(&cx, "i94").await?;
-    let (holder, stay) = (&case["people"][0], &case["details"]["i94"]);
-    let country = meaning(&cx, TableName::Countries, text(&holder["nationality"])).await;
-    let class = meaning(&cx, TableName::ClassesOfAdmission, text(&stay["class_of_admission"])).await;
-    let mut values = heading(&cx, &case).await;
-    values["holder"] = only(holder, &["name", "birth_date", "nationality", "document"]);
-    values["stay"] = only(stay, &["form", "arrived", "class_of_admission", "admit_until", "conveyance"]);
-    values["names"] = json!({ "country": country, "class": class });
-    values["has_departed"] = json!(case["state"] == "departed");
-    let copy = json!({ "what": format!("I-94 slip, version {}", case["version"]), "records": [case["id"]] });
-    print(&cx, "print/slip.html", values, copy).await
+    let case = case_of(&cx, RecordKind::I94).await?;
+    let holder = case.people.first().cloned().unwrap_or_default();
+    let stay = if let Some(Of::I94(it)) = details(&case) { it.clone() } else { v1::I94Details::default() };
+    let country = meaning(&cx, TableName::Countries, &holder.nationality).await;
+    let class = meaning(&cx, TableName::ClassesOfAdmission, &stay.class_of_admission).await;
+    let body = json!({
+        "holder": {
+            "name": holder.name, "birth_date": holder.birth_date, "nationality": holder.nationality,
+            "document": holder.document,
+        },
+        "stay": {
+            "form": stay.form, "arrived": stay.arrived, "class_of_admission": stay.class_of_admission,
+            "admit_until": stay.admit_until, "conveyance": stay.conveyance,
+        },
+        "names": { "country": country, "class": class }, "has_departed": case.state == CaseState::Departed.code(),
+    });
+    hand_out(&cx, "print/slip.html", "I-94 slip", case, body).await
 }
 
 /// A receipt names one person, because the others in a seizure may be suspects.
 pub async fn receipt(cx: Cx) -> Reply {
-    let (case, number) = (case_of(&cx, "seizure").await?, cx.form().number("person")?);
-    if case["version"] != cx.form().number("version")? {
+    let (case, number) = (case_of(&cx, RecordKind::Seizure).await?, cx.form().number("person")?);
+    if case.version != cx.form().number("version")? {
         return Err(Error::invalid("case", "has changed since you opened it: go back, reload it and print again"));
     }
     let person = number.checked_sub(1).map(|at| {
-        let person = usize::try_from(at).ok().and_then(|at| items(&case["people"]).get(at));
+        let person = usize::try_from(at).ok().and_then(|at| case.people.get(at));
         person.ok_or_else(|| Error::invalid("person", "is not named in this case"))
     });
-    let (person, seizure) = (person.transpose()?, &case["details"]["seizure"]);
-    let mut values = heading(&cx, &case).await;
-    values["person"] = json!(person.map(|it| only(it, &["name", "address"])));
-    values["seizure"] = only(seizure, &["seized", "statute"]);
-    values["property"] = items(&seizure["items"]).iter().map(receipt_item).collect();
-    let copy = json!({ "what": format!("custody receipt, version {}", case["version"]), "records": [case["id"]] });
-    print(&cx, "print/receipt.html", values, copy).await
+    let person = person.transpose()?.map(|it| json!({ "name": it.name, "address": it.address }));
+    let seizure = if let Some(Of::Seizure(it)) = details(&case) { it.clone() } else { v1::SeizureDetails::default() };
+    let body = json!({
+        "person": person, "seizure": { "seized": seizure.seized, "statute": seizure.statute },
+        "property": Vec::from_iter(seizure.items.iter().map(receipt_item)),
+    });
+    hand_out(&cx, "print/receipt.html", "custody receipt", case, body).await
 }
 
 /// Who holds an item, and where, is internal. Only its return is not.
-fn receipt_item(item: &Value) -> Value {
-    let mut shown = only(item, &["description", "quantity", "unit"]);
-    shown["is_returned"] = json!(items(&item["custody"]).last().is_some_and(|last| last["disposal"] == "returned"));
-    shown
+fn receipt_item(item: &v1::SeizedItem) -> Value {
+    let is_returned = item.custody.last().is_some_and(|last| last.disposal == "returned");
+    json!({ "description": item.description, "quantity": item.quantity, "unit": item.unit, "is_returned": is_returned })
 }
 
 pub async fn letter(cx: Cx) -> Reply {
     require(&cx, Function::RedressCase)?;
     let id = Case::of(&cx)?.id;
-    let letter = cx.call(rpc::redress::LETTER, json!({ "id": id })).await?;
-    let values = correspondence(&cx, letter).await?;
-    print(&cx, "print/letter.html", values, json!({ "what": "redress letter", "records": [id] })).await
+    let letter = cx.send(rpc::redress::LETTER, v1::GetCaseRequest { id: id.clone(), version: 0 }).await?;
+    let lacks_appeal_address = !has_appeal_address(&cx).await?;
+    let view = Correspondence { agency: &letter.agency, letter: &letter, lacks_appeal_address, is_continued: false };
+    print(&cx, "print/letter.html", view, "redress letter", vec![id]).await
 }
 
 pub async fn bundle(cx: Cx) -> Reply {
     require(&cx, Function::RedressCase)?;
     let (id, part) = (Case::of(&cx)?.id, cx.form().get("part"));
-    let bundle = cx.call(rpc::access_requests::BUNDLE, json!({ "id": id, "page_token": part })).await?;
-    let ids = Vec::from_iter(items(&bundle["records"]).iter().map(|it| text(&it["id"])).chain([id.as_str()]));
-    let copy = json!({ "what": "records for an access request", "records": ids });
-    let mut values = correspondence(&cx, bundle).await?;
-    values["is_continued"] = json!(!part.is_empty());
-    print(&cx, "print/bundle.html", values, copy).await
+    let request = v1::GatherRecordsRequest { id: id.clone(), page_token: part.into() };
+    let bundle = cx.send(rpc::access_requests::BUNDLE, request).await?;
+    let ids = bundle.records.iter().map(|it| it.id.clone()).chain([id]).collect();
+    let (lacks_appeal_address, is_continued) = (!has_appeal_address(&cx).await?, !part.is_empty());
+    let view = Correspondence { agency: &bundle.agency, letter: &bundle, lacks_appeal_address, is_continued };
+    print(&cx, "print/bundle.html", view, "records for an access request", ids).await
 }
 
-/// The values of something that is sent to a requester, and whether the agency has an address for appeals.
-async fn correspondence(cx: &Cx, letter: Value) -> Result<Value, Error> {
+async fn has_appeal_address(cx: &Cx) -> Result<bool, Error> {
     let field = format!("{APPEALS_FIELD}{}", cx.session()?.agency);
-    let ports = cx.call(rpc::reference::GET, json!({ "table": TableName::Ports })).await?;
-    let mut fields = items(&ports["entries"]).iter().flat_map(|port| items(&port["fields"]));
-    let has_address = fields.any(|it| text(&it["name"]).eq_ignore_ascii_case(&field));
-    Ok(json!({ "agency": letter["agency"], "letter": letter, "lacks_appeal_address": !has_address }))
+    let request = v1::GetTableRequest { table: TableName::Ports.to_string(), ..Default::default() };
+    let ports = cx.send(rpc::reference::GET, request).await?;
+    Ok(ports.entries.iter().flat_map(|port| &port.fields).any(|it| it.name.eq_ignore_ascii_case(&field)))
 }

@@ -4,13 +4,15 @@ mod handouts;
 
 use std::collections::BTreeSet;
 
-use client::rpc;
+use client::v1::case_details::Of;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::access::reference::TableName;
 use model::records::case::party::is_about_companion;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 
-use super::cases::Case;
+use super::cases::{Case, Frame};
 use super::records::{self, Record, items, text};
 use super::search;
 use crate::web::{Cx, Reply, Routes};
@@ -27,72 +29,90 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/print/cases/{id}/receipt", &[Function::Print], handouts::receipt)
 }
 
+#[derive(Serialize)]
+struct Printout<V> {
+    #[serde(flatten)]
+    view: V,
+    copy: v1::CopyResponse,
+}
+
+#[derive(Serialize)]
+struct CaseSheet {
+    #[serde(flatten)]
+    frame: Frame,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gallery: Option<v1::ListImagesResponse>,
+}
+
+/// None if the table does not have the code or cannot be read.
+async fn look_up(cx: &Cx, table: TableName, code: &str) -> Option<v1::ReferenceEntry> {
+    let request = v1::GetTableRequest { table: table.to_string(), prefix: code.into(), version: 0 };
+    let found = cx.send(rpc::reference::GET, request).await.ok()?;
+    found.entries.into_iter().find(|it| it.code.eq_ignore_ascii_case(code))
+}
+
 /// What a code of a reference table stands for. Empty if that is unknown, so that the code is shown instead.
 pub async fn meaning(cx: &Cx, table: TableName, code: &str) -> String {
     if code.is_empty() {
         return String::new();
     }
-    let found = cx.call(rpc::reference::GET, json!({ "table": table, "prefix": code })).await.unwrap_or_default();
-    let entry = items(&found["entries"]).iter().find(|it| text(&it["code"]).eq_ignore_ascii_case(code));
-    entry.map_or("", |it| text(&it["text"])).to_owned()
+    look_up(cx, table, code).await.map(|it| it.text).unwrap_or_default()
 }
 
-async fn print(cx: &Cx, template: &str, mut values: Value, copy: Value) -> Reply {
-    values["copy"] = cx.call(rpc::copies::PRINT, copy).await?;
-    cx.page(template, values)
+async fn print(cx: &Cx, template: &str, view: impl Serialize, what: &str, records: Vec<String>) -> Reply {
+    let copy = cx.send(rpc::copies::PRINT, v1::CopyRequest { what: what.into(), records }).await?;
+    cx.page(template, Printout { view, copy })
 }
 
 async fn record(cx: Cx) -> Reply {
     let record = Record::of(&cx)?;
     let values = records::overview(&cx, &record, cx.form().number("version")?).await?;
-    let copy = json!({ "what": format!("record, version {}", values["shown"]["version"]), "records": [record.id] });
-    print(&cx, "print/record.html", values, copy).await
+    let what = format!("record, version {}", values["shown"]["version"]);
+    print(&cx, "print/record.html", values, &what, vec![record.id]).await
 }
 
 async fn case(cx: Cx) -> Reply {
     let (case, version) = (Case::of(&cx)?, cx.form().number("version")?);
-    let mut values = case.frame(&cx, version).await?;
-    if values["has_images"] == true && version == 0 {
-        values["gallery"] = cx.call(rpc::images::LIST, json!({ "record": case.id })).await?;
+    let (mut frame, mut gallery) = (case.load(&cx, version).await?, None);
+    if frame.has_images && version == 0 {
+        gallery = Some(cx.send(rpc::images::LIST, v1::ListImagesRequest { record: case.id.clone() }).await?);
     }
-    leave_out_restricted(&mut values["case"]);
+    leave_out_restricted(&mut frame.case);
     // The sheet names these records, so its marking must cover them.
-    let lookouts = items(&values["case"]["matches"]).iter().map(|it| text(&it["lookout"]));
-    let logged = items(&values["case"]["log"]).iter().map(|it| text(&it["record"])).filter(|id| !id.is_empty());
-    let ids: BTreeSet<_> = lookouts.chain(logged).chain([case.id.as_str()]).collect();
-    let copy = json!({ "what": format!("case, version {}", values["case"]["version"]), "records": ids });
-    print(&cx, "print/case.html", values, copy).await
+    let mut ids = BTreeSet::from([case.id]);
+    ids.extend(frame.case.matches.iter().map(|it| it.lookout.clone()));
+    ids.extend(frame.case.log.iter().map(|it| it.record.clone()).filter(|id| !id.is_empty()));
+    let what = format!("case, version {}", frame.case.version);
+    print(&cx, "print/case.html", CaseSheet { frame, gallery }, &what, Vec::from_iter(ids)).await
 }
 
 /// A port sees that a restricted lookout matched, but no marking could cover that on paper.
-fn leave_out_restricted(case: &mut Value) {
-    let matches = case["matches"].take();
-    let (restricted, open): (Vec<_>, Vec<_>) = items(&matches).iter().partition(|it| it["restricted"] == true);
-    case["matches"] = json!(open);
-    if let Some(log) = case["log"].as_array_mut() {
-        log.retain(|entry| restricted.iter().all(|it| it["lookout"] != entry["record"]));
-    }
+fn leave_out_restricted(case: &mut v1::CaseRecord) {
+    let (restricted, open): (Vec<_>, Vec<_>) =
+        std::mem::take(&mut case.matches).into_iter().partition(|it| it.restricted);
+    case.matches = open;
+    case.log.retain(|entry| restricted.iter().all(|it| it.lookout != entry.record));
+    let Some(v1::CaseDetails { of: Some(Of::Secondary(inspection)) }) = &mut case.details else { return };
     // A companion's lookout may be restricted too.
-    let inspection = &case["details"]["secondary"];
-    let tells = |it: &Value| is_about_companion(text(it));
-    if !restricted.is_empty() || tells(&inspection["reason"]) || items(&inspection["safety"]).iter().any(tells) {
-        case["details"]["secondary"]["reason"] = json!("");
-        case["details"]["secondary"]["safety"] = json!([]);
+    let is_telling =
+        is_about_companion(&inspection.reason) || inspection.safety.iter().any(|it| is_about_companion(it));
+    if !restricted.is_empty() || is_telling {
+        inspection.reason.clear();
+        inspection.safety.clear();
     }
 }
 
 async fn list(cx: Cx) -> Reply {
     let values = records::listing(&cx).await?;
-    let ids: Vec<_> = items(&values["records"]).iter().map(|record| &record["id"]).collect();
-    let copy = json!({ "what": "list of records", "records": ids });
-    print(&cx, "print/list.html", values, copy).await
+    let ids = items(&values["records"]).iter().map(|record| text(&record["id"]).to_owned()).collect();
+    print(&cx, "print/list.html", values, "list of records", ids).await
 }
 
 async fn results(cx: Cx) -> Reply {
     let results = search::by_person(&cx, &search::sealed_terms(&cx)?).await?;
     // A lane query is an audit event, not a record; the event of the search names those that were shown.
     let (queries, records): (Vec<_>, Vec<_>) = items(&results["found"]).iter().partition(|row| row["kind"] == "query");
-    let ids: Vec<_> = records.iter().map(|row| &row["id"]).collect();
-    let copy = json!({ "what": format!("search results with {} lane queries", queries.len()), "records": ids });
-    print(&cx, "print/results.html", json!({ "results": results }), copy).await
+    let ids = records.iter().map(|row| text(&row["id"]).to_owned()).collect();
+    let what = format!("search results with {} lane queries", queries.len());
+    print(&cx, "print/results.html", json!({ "results": results }), &what, ids).await
 }

@@ -1,9 +1,10 @@
 //! Imports that are held because they would harm too much of their source.
 
 use client::rpc::sources;
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
 
-use super::queue::{CALLS_MAX, ROWS, finish, take};
+use super::queue::{CALLS_MAX, ROWS, finish};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "supervisor/imports.html";
@@ -12,17 +13,23 @@ pub async fn show(cx: Cx) -> Reply {
     cx.page(PAGE, load(&cx).await?)
 }
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let (mut rows, mut next) = (Vec::new(), json!(cx.form().get("page")));
+#[derive(Serialize)]
+struct View {
+    rows: Vec<v1::SourceInfo>,
+    next: String,
+}
+
+async fn load(cx: &Cx) -> Result<View, Error> {
+    let (mut rows, mut next) = (Vec::new(), cx.form().get("page").to_owned());
     for _ in 0..CALLS_MAX {
-        let mut page = cx.call(sources::LIST, json!({ "after": next })).await?;
-        rows.extend(take(&mut page["sources"]).into_iter().filter(|source| source["pending"].is_object()));
-        next = page["next"].take();
-        if next == "" || rows.len() >= ROWS {
+        let page = cx.send(sources::LIST, v1::ListSourcesRequest { after: next }).await?;
+        rows.extend(page.sources.into_iter().filter(|source| source.pending.is_some()));
+        next = page.next;
+        if next.is_empty() || rows.len() >= ROWS as usize {
             break;
         }
     }
-    Ok(json!({ "rows": rows, "next": next }))
+    Ok(View { rows, next })
 }
 
 pub async fn review(cx: Cx) -> Reply {
@@ -32,9 +39,8 @@ pub async fn review(cx: Cx) -> Reply {
         "reject" => (false, "The import is rejected. Its removals and weakenings are not applied."),
         _ => return Err(Error::invalid("step", "must be approve or reject")),
     };
-    let request = json!({
-        "source": form.get("source"), "import_id": form.get("import_id"), "harmed": form.number("harmed")?,
-        "approve": approve,
-    });
-    finish(&cx, cx.call(sources::REVIEW, request).await.map(|_| message), PAGE, load(&cx)).await
+    let [source, import_id] = ["source", "import_id"].map(|field| form.get(field).to_owned());
+    let harmed = form.number("harmed")?;
+    let request = v1::ReviewImportRequest { source, import_id, harmed, approve, ..Default::default() };
+    finish(&cx, cx.send(sources::REVIEW, request).await.map(|_| message), PAGE, load(&cx)).await
 }

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use client::rpc::{islands, late_hit_reviews};
+use client::v1;
 use model::access::function::Function;
 use model::screening::verdict::Flag;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::queue::{ROWS, finish, take};
+use super::queue::{ROWS, finish};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "supervisor/late_hits.html";
@@ -20,26 +21,37 @@ pub async fn show(cx: Cx) -> Reply {
     cx.page(PAGE, load(&cx).await?)
 }
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let request = json!({ "page_size": ROWS, "page_token": cx.form().get("page") });
-    let mut values = match cx.call(late_hit_reviews::LIST, request.clone()).await {
-        Err(Error::Api(error)) if error.is_unknown_call() => unmarked(cx.call(islands::LATE_HITS, request).await?),
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    page: v1::LateHitReviewsResponse,
+    reasons: BTreeMap<&'static str, &'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<v1::IslandStatusResponse>,
+    terms: [(String, String); TERMS_IN_HOURS.len()],
+}
+
+async fn load(cx: &Cx) -> Result<View, Error> {
+    let request = v1::LateHitsRequest { page_size: ROWS, page_token: cx.form().get("page").into() };
+    let page = match cx.send(late_hit_reviews::LIST, request.clone()).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => unmarked(cx.send(islands::LATE_HITS, request).await?),
         found => found?,
     };
-    values["reasons"] = json!(BTreeMap::from_iter(Flag::ALL.iter().map(|flag| (flag.code(), flag.line()))));
+    let reasons = Flag::ALL.iter().map(|flag| (flag.code(), flag.line())).collect();
+    let mut status = None;
     if cx.may(Function::ClusterStatus) && cx.wants("authorisation") {
-        values["status"] = cx.call(islands::STATUS, json!({})).await?;
+        status = Some(cx.send(islands::STATUS, v1::IslandStatusRequest {}).await?);
     }
     // The form sends the end of the term, so that the request is the same before and after it is signed.
     let term = |hours| (cx.now().after(hours * HOUR_MS - MARGIN_MS).rfc3339_seconds(), format!("{hours} hours"));
-    values["terms"] = json!(TERMS_IN_HOURS.map(term));
-    Ok(values)
+    Ok(View { page, reasons, status, terms: TERMS_IN_HOURS.map(term) })
 }
 
 /// The late hits of a node that is not upgraded yet.
-fn unmarked(mut page: Value) -> Value {
-    page["reviews"] = take(&mut page["answers"]).into_iter().map(|answer| json!({ "answer": answer })).collect();
-    page
+fn unmarked(page: v1::LateHitsResponse) -> v1::LateHitReviewsResponse {
+    let v1::LateHitsResponse { answers, next_page_token, audit } = page;
+    let review = |answer| v1::LateHitReview { answer: Some(answer), ..Default::default() };
+    v1::LateHitReviewsResponse { reviews: answers.into_iter().map(review).collect(), next_page_token, audit }
 }
 
 pub async fn submit(cx: Cx) -> Reply {
@@ -55,7 +67,8 @@ async fn mark(cx: &Cx) -> Result<&'static str, Error> {
     if outcome.is_empty() {
         return Err(Error::invalid("outcome", "choose what was done about the late hit"));
     }
-    cx.call(late_hit_reviews::MARK, json!({ "id": id, "outcome": outcome })).await?;
+    let request = v1::MarkLateHitRequest { id: id.into(), outcome: outcome.into(), ..Default::default() };
+    cx.send(late_hit_reviews::MARK, request).await?;
     Ok(if outcome == "open" { "The late hit is open again." } else { "The late hit is marked as handled." })
 }
 
@@ -66,6 +79,7 @@ async fn authorise(cx: Cx) -> Reply {
         (_, "") => return Err(Error::invalid("until", "is missing")),
         (_, until) => (until, format!("Port {port} may work offline until {}.", cx.local_time().show(until))),
     };
-    let outcome = cx.call(islands::AUTHORISE, json!({ "port": port, "until": until })).await;
+    let request = v1::AuthoriseIslandRequest { port, until: until.into(), ..Default::default() };
+    let outcome = cx.send(islands::AUTHORISE, request).await;
     finish(&cx, outcome.map(|_| message), PAGE, load(&cx)).await
 }

@@ -1,9 +1,11 @@
 //! Lookouts that wait for approval, for removal or for recertification.
 
 use client::rpc::{lookout_edits, lookouts};
+use client::v1;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::queue::{CALLS_MAX, ROWS, finish, take};
+use super::queue::{CALLS_MAX, ROWS, finish};
 use crate::screens::records::pending;
 use crate::web::{Cx, Error, Reply};
 
@@ -22,57 +24,69 @@ pub async fn act(cx: Cx) -> Reply {
     finish(&cx, apply(&cx).await, PAGE, load(&cx)).await
 }
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
+#[derive(Serialize)]
+struct View {
+    queue: String,
+    edits: Vec<Value>,
+    rows: Vec<v1::LookoutRecord>,
+    next: String,
+    days: u64,
+}
+
+async fn load(cx: &Cx) -> Result<View, Error> {
     let days = match cx.form().number("days")? {
         0 => DAYS_DEFAULT,
         days @ 1..=DAYS_MAX => days,
         _ => return Err(Error::invalid("days", format!("must be at most {DAYS_MAX}"))),
     };
-    let mut request = match cx.param("queue") {
-        "approvals" => json!({ "stage": "provisional" }),
-        "removals" => json!({ "proposed_removal": true }),
-        "expiring" => json!({ "stage": "approved", "due_within_s": days * DAY_SECONDS }),
+    let (queue, mut request) = (cx.param("queue").to_owned(), v1::ListLookoutsRequest::default());
+    match queue.as_str() {
+        "approvals" => request.stage = "provisional".into(),
+        "removals" => request.proposed_removal = true,
+        "expiring" => (request.stage, request.due_within_s) = ("approved".into(), days * DAY_SECONDS),
         _ => return Err(Error::not_found()),
-    };
-    let (is_approvals, mut token, mut edits) = (cx.param("queue") == "approvals", cx.form().get("page"), Vec::new());
+    }
+    let (is_approvals, mut token) = (queue == "approvals", cx.form().get("page"));
+    let (mut edits, mut edited, mut rows) = (Vec::new(), Vec::new(), Vec::new());
     if is_approvals && (token.is_empty() || token.starts_with(EDITS)) {
-        let request = json!({ "page_token": token.trim_start_matches(EDITS), "page_size": ROWS });
-        let mut page = match cx.call(lookout_edits::LIST, request).await {
-            Err(Error::Api(error)) if error.is_unknown_call() => json!({ "edits": [] }),
+        let request =
+            v1::ListLookoutEditsRequest { page_token: token.trim_start_matches(EDITS).into(), page_size: ROWS };
+        let page = match cx.send(lookout_edits::LIST, request).await {
+            Err(Error::Api(error)) if error.is_unknown_call() => v1::ListLookoutEditsResponse::default(),
             page => page?,
         };
-        for edit in take(&mut page["edits"]) {
-            edits.push(pending::described(cx, edit)?);
+        for edit in page.edits {
+            edits.push(pending::described(cx, json!(edit))?);
+            edited.extend(edit.record.map(|record| record.id));
         }
-        if let Some(next) = page["next_page_token"].as_str().filter(|next| !next.is_empty()) {
-            return Ok(json!({ "queue": "approvals", "edits": edits, "rows": [], "next": format!("{EDITS}{next}") }));
+        if !page.next_page_token.is_empty() {
+            return Ok(View { queue, edits, rows, next: format!("{EDITS}{}", page.next_page_token), days });
         }
         token = "";
     }
-    let (mut rows, mut next) = (Vec::new(), json!(token));
+    let mut next = token.to_owned();
     for _ in 0..CALLS_MAX {
-        (request["page_token"], request["page_size"]) = (next, json!(ROWS - rows.len()));
-        let mut page = cx.call(lookouts::LIST, request.clone()).await?;
-        for record in take(&mut page["lookouts"]) {
+        (request.page_token, request.page_size) = (next, ROWS - rows.len() as u32);
+        let page = cx.send(lookouts::LIST, request.clone()).await?;
+        for record in page.lookouts {
             // One with unapproved additions has the card of its edit instead.
-            let has_card = edits.iter().any(|edit| edit["record"]["id"] == record["id"]);
-            if !has_card && (!is_approvals || pending::of(cx, &record).await?.is_null()) {
+            if !edited.contains(&record.id) && (!is_approvals || pending::of(cx, &json!(record)).await?.is_null()) {
                 rows.push(record);
             }
         }
-        next = page["next_page_token"].take();
-        if next == "" || rows.len() >= ROWS {
+        next = page.next_page_token;
+        if next.is_empty() || rows.len() >= ROWS as usize {
             break;
         }
     }
-    Ok(json!({ "queue": cx.param("queue"), "edits": edits, "rows": rows, "next": next, "days": days }))
+    Ok(View { queue, edits, rows, next, days })
 }
 
 async fn apply(cx: &Cx) -> Result<&'static str, Error> {
     let form = cx.form();
-    let (step, version, reason) = (form.get("step"), form.number("version")?, form.get("reason"));
+    let (step, expected_version, reason) = (form.get("step"), form.number("version")?, form.get("reason"));
     // To a node, 0 means any version, including one that the supervisor has not seen.
-    if version == 0 {
+    if expected_version == 0 {
         return Err(Error::invalid("version", "is missing; reload the queue"));
     }
     if pending::is_decision(cx) {
@@ -81,14 +95,16 @@ async fn apply(cx: &Cx) -> Result<&'static str, Error> {
     if reason.is_empty() && matches!(step, "off-primary" | "remove") {
         return Err(Error::invalid("reason", "is needed to remove a lookout or take it off primary"));
     }
-    let mut request = json!({ "id": form.get("id"), "expected_version": version, "reason": reason });
+    let (id, reason) = (form.get("id").to_owned(), reason.to_owned());
     let answer = if step == "remove" {
-        cx.call(lookouts::REMOVE, request).await?
+        let request = v1::RemoveLookoutRequest { id, expected_version, reason, ..Default::default() };
+        cx.send(lookouts::REMOVE, request).await?
     } else {
-        request["step"] = step.into();
-        cx.call(lookouts::ADVANCE, request).await?
+        let request =
+            v1::AdvanceLookoutRequest { id, step: step.into(), expected_version, reason, ..Default::default() };
+        cx.send(lookouts::ADVANCE, request).await?
     };
-    Ok(match answer["change"].as_str().unwrap_or_default() {
+    Ok(match answer.change.as_str() {
         "approved" => "The lookout is approved for a year.",
         "recertified" => "The lookout is recertified for a year.",
         "off-primary" => "The lookout is off primary. Lanes no longer see it.",

@@ -1,8 +1,10 @@
 //! Notices about the lookouts of the user and of those whom the user supervises.
 
 use client::rpc::notices;
+use client::v1;
 use model::base::limits::PAGE_MAX;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::queue::{ROWS, finish};
 use crate::web::{Cx, Error, Reply};
@@ -13,18 +15,25 @@ pub async fn show(cx: Cx) -> Reply {
     cx.page(PAGE, load(&cx).await?)
 }
 
+#[derive(Serialize)]
+struct View {
+    #[serde(flatten)]
+    page: v1::ListNoticesResponse,
+    resets: Value,
+    longer: Option<u32>,
+}
+
 /// The API has no pages of notices, so older ones are reached by a longer list.
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    let (size, show) = (cx.form().number("size")?.max(ROWS as u64), cx.form().get("show"));
-    let request = json!({ "page_size": size, "own": show == "own", "read": show == "all" });
-    let mut values = cx.call(notices::LIST, request).await?;
-    values["resets"] = crate::screens::resets::own(cx).await?;
-    values["longer"] = json!((size < PAGE_MAX as u64).then(|| (size * 4).min(PAGE_MAX as u64)));
-    Ok(values)
+async fn load(cx: &Cx) -> Result<View, Error> {
+    let (page_size, show) = (cx.form().small_number("size")?.max(ROWS), cx.form().get("show"));
+    let request = v1::ListNoticesRequest { page_size, own: show == "own", read: show == "all" };
+    let page = cx.send(notices::LIST, request).await?;
+    let longer = (page_size < PAGE_MAX as u32).then(|| (page_size * 4).min(PAGE_MAX as u32));
+    Ok(View { page, resets: crate::screens::resets::own(cx).await?, longer })
 }
 
 pub async fn mark_read(cx: Cx) -> Reply {
-    let ids: Vec<_> = cx.form().get("ids").split_whitespace().collect();
-    let outcome = cx.call(notices::READ, json!({ "ids": ids })).await;
+    let ids = cx.form().get("ids").split_whitespace().map(str::to_owned).collect();
+    let outcome = cx.send(notices::READ, v1::ReadNoticesRequest { ids }).await;
     finish(&cx, outcome.map(|_| "Marked as read."), PAGE, load(&cx)).await
 }

@@ -1,19 +1,13 @@
 //! What the queues share: their limits, and the answer to an action.
 
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::web::{Cx, Error, Reply};
 
 /// Rows of a page. Each counts towards the user's daily quota of records.
-pub const ROWS: usize = 25;
+pub const ROWS: u32 = 25;
 /// Calls to fill one page, where a node may answer with few rows or none.
 pub const CALLS_MAX: usize = 10;
-
-/// Takes the elements out of a JSON array.
-pub fn take(list: &mut Value) -> Vec<Value> {
-    list.as_array_mut().map(std::mem::take).unwrap_or_default()
-}
 
 /// Returns to the same page of the queue with a confirmation, or shows the queue with the error.
 pub async fn finish(

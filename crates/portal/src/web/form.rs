@@ -47,12 +47,22 @@ impl Form {
         self.fields.iter().filter(|(field, _)| field == name).map(|(_, value)| value.trim()).collect()
     }
 
+    /// As [`Self::all`], for a request's repeated field.
+    pub fn strings(&self, name: &str) -> Vec<String> {
+        self.all(name).into_iter().map(String::from).collect()
+    }
+
     /// A whole number; 0 if the field is empty.
     pub fn number(&self, name: &str) -> Result<u64, Error> {
         match self.get(name) {
             "" => Ok(0),
             text => text.parse().map_err(|_| Error::invalid(name, "must be a whole number")),
         }
+    }
+
+    /// As [`Self::number`], for a 32-bit field.
+    pub fn small_number(&self, name: &str) -> Result<u32, Error> {
+        self.number(name)?.try_into().map_err(|_| Error::invalid(name, "is too large"))
     }
 
     pub(super) fn parse(encoded: &[u8]) -> Result<Self, Error> {

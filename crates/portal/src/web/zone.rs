@@ -6,8 +6,9 @@ use std::time::Duration;
 use client::rpc::{
     audit, audit_trail, cases, disclosures, flights, inquiries, narratives, overrides, persons, reference,
 };
+use client::v1;
 use model::access::reference::{TIME_ZONE, TableName, built_in};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{Cx, LocalTime};
 
@@ -31,7 +32,9 @@ impl Cx {
     /// Notes the zone of the session's port. Without an answer the built-in table is used, and the sign-in goes on.
     pub async fn look_up_time_zone(&self) {
         let Ok(port) = self.session().map(|session| session.station) else { return };
-        let call = self.call(reference::GET, json!({ "table": TableName::Ports.code(), "prefix": port }));
+        let request =
+            v1::GetTableRequest { table: TableName::Ports.code().into(), prefix: port.clone(), ..Default::default() };
+        let call = self.send(reference::GET, request);
         let table = tokio::time::timeout(LOOK_UP_WAIT, call).await.ok().and_then(Result::ok).unwrap_or_default();
         self.visitor().port_zone = zone_of(&port, &table);
     }
@@ -59,12 +62,10 @@ impl Cx {
 }
 
 /// As on the nodes, a port for which the table names no zone keeps its built-in one. Empty if it has none.
-fn zone_of(port: &str, table: &Value) -> String {
-    let entries = table["entries"].as_array().into_iter().flatten();
-    let own = entries.filter(|entry| entry["code"].as_str().is_some_and(|code| code.eq_ignore_ascii_case(port)));
-    let mut fields = own.filter_map(|entry| entry["fields"].as_array()).flatten();
-    match fields.find(|field| field["name"] == TIME_ZONE).and_then(|field| field["value"].as_str()) {
-        Some(zone) => zone.trim().into(),
+fn zone_of(port: &str, table: &v1::ReferenceTable) -> String {
+    let own = table.entries.iter().filter(|entry| entry.code.eq_ignore_ascii_case(port));
+    match own.flat_map(|entry| &entry.fields).find(|field| field.name == TIME_ZONE) {
+        Some(zone) => zone.value.trim().into(),
         None => {
             let ports = built_in(TableName::Ports);
             ports.entry(port).and_then(|entry| entry.fields.get(TIME_ZONE)).cloned().unwrap_or_default()
@@ -74,6 +75,8 @@ fn zone_of(port: &str, table: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
@@ -81,7 +84,8 @@ mod tests {
         let entry = |code: &str, zone: &str| json!({ "code": code, "fields": [{ "name": TIME_ZONE, "value": zone }] });
         let table =
             json!({ "entries": [entry("GUM2", "Asia/Tokyo"), entry("GUM", "Pacific/Guam"), { "code": "2404" }] });
+        let table: v1::ReferenceTable = serde_json::from_value(table).expect("a table");
         assert_eq!(["gum", "2404", "9999"].map(|port| zone_of(port, &table)), ["Pacific/Guam", "America/Denver", ""]);
-        assert_eq!(zone_of("2404", &Value::Null), "America/Denver");
+        assert_eq!(zone_of("2404", &v1::ReferenceTable::default()), "America/Denver");
     }
 }

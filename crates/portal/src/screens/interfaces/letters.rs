@@ -1,9 +1,9 @@
 //! Lists, shows, replays and discards the dead letters of an interface.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use client::rpc::interfaces;
-use serde_json::{Value, json};
+use client::v1;
+use serde::Serialize;
+use serde_json::json;
 
 use super::path_of;
 use crate::web::{Cx, Error, Reply};
@@ -11,11 +11,17 @@ use crate::web::{Cx, Error, Reply};
 const LIST: &str = "interfaces/letters.html";
 const ROWS: u32 = 50;
 
-async fn page(cx: &Cx) -> Result<Value, Error> {
-    let request = json!({ "interface": cx.param("name"), "page_size": ROWS, "page_token": cx.form().get("after") });
-    let mut page = cx.call(interfaces::LIST_DEAD_LETTERS, request).await?;
-    page["name"] = cx.param("name").into();
-    Ok(page)
+#[derive(Serialize)]
+struct ListView {
+    #[serde(flatten)]
+    page: v1::DeadLettersResponse,
+    name: String,
+}
+
+async fn page(cx: &Cx) -> Result<ListView, Error> {
+    let (name, page_token) = (cx.param("name").to_owned(), cx.form().get("after").into());
+    let request = v1::ListDeadLettersRequest { interface: name.clone(), page_size: ROWS, page_token };
+    Ok(ListView { page: cx.send(interfaces::LIST_DEAD_LETTERS, request).await?, name })
 }
 
 pub async fn list(cx: Cx) -> Reply {
@@ -24,10 +30,11 @@ pub async fn list(cx: Cx) -> Reply {
 
 pub async fn show(cx: Cx) -> Reply {
     let name = cx.param("name");
-    let found = cx.call(interfaces::GET_DEAD_LETTER, json!({ "interface": name, "id": cx.form().get("id") })).await?;
-    let letter = &found["letters"][0];
-    let payload = STANDARD.decode(letter["payload"].as_str().unwrap_or_default()).map_err(Error::internal)?;
-    let values = json!({ "name": name, "letter": letter, "payload": String::from_utf8_lossy(&payload) });
+    let request = v1::GetDeadLetterRequest { interface: name.into(), id: cx.form().get("id").into() };
+    let found = cx.send(interfaces::GET_DEAD_LETTER, request).await?;
+    let letter = found.letters.first();
+    let payload = letter.map(|it| String::from_utf8_lossy(&it.payload)).unwrap_or_default();
+    let values = json!({ "name": name, "letter": letter, "payload": payload });
     cx.page("interfaces/letter.html", values)
 }
 
@@ -42,11 +49,12 @@ pub async fn resolve(cx: Cx) -> Reply {
 async fn apply(cx: &Cx) -> Result<String, Error> {
     let form = cx.form();
     let (all, action) = (!form.get("all").is_empty(), form.get("action"));
-    let ids = if all { Vec::new() } else { form.all("ids") };
+    let ids = if all { Vec::new() } else { form.strings("ids") };
     if !all && ids.is_empty() {
         return Err(Error::invalid("selection", "tick at least one dead letter"));
     }
-    let request = json!({ "interface": cx.param("name"), "ids": ids, "all": all, "action": action, "reason": form.get("reason") });
-    let answer = cx.call(interfaces::RESOLVE_DEAD_LETTERS, request).await?;
-    Ok(format!("{} {}.", answer["count"], if action == "replay" { "marked for replay" } else { "discarded" }))
+    let (interface, reason) = (cx.param("name").into(), form.get("reason").into());
+    let request = v1::ResolveDeadLettersRequest { interface, ids, all, action: action.into(), reason };
+    let answer = cx.send(interfaces::RESOLVE_DEAD_LETTERS, request).await?;
+    Ok(format!("{} {}.", answer.count, if action == "replay" { "marked for replay" } else { "discarded" }))
 }

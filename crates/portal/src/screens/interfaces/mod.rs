@@ -4,8 +4,9 @@ mod declare;
 mod letters;
 
 use client::rpc::interfaces;
+use client::v1;
 use model::access::function::Function::InterfaceManage;
-use serde_json::{Value, json};
+use model::records::change::ChangeKind;
 
 use crate::web::{Cx, Error, Reply, Routes};
 
@@ -31,12 +32,12 @@ fn path_of(name: &str) -> String {
 }
 
 /// A version of the interface in the path; 0 is the newest.
-async fn get(cx: &Cx, version: u64) -> Result<Value, Error> {
-    cx.call(interfaces::GET, json!({ "name": cx.param("name"), "version": version })).await
+async fn get(cx: &Cx, version: u64) -> Result<v1::InterfaceRecord, Error> {
+    cx.send(interfaces::GET, v1::GetInterfaceRequest { name: cx.param("name").into(), version }).await
 }
 
 async fn list(cx: Cx) -> Reply {
-    cx.page("interfaces/list.html", cx.call(interfaces::LIST, json!({})).await?)
+    cx.page("interfaces/list.html", cx.send(interfaces::LIST, v1::ListInterfacesRequest {}).await?)
 }
 
 async fn show(cx: Cx) -> Reply {
@@ -52,11 +53,12 @@ async fn act(cx: Cx) -> Reply {
 }
 
 async fn change(cx: &Cx) -> Result<&'static str, Error> {
-    let (declaration, message) = match cx.form().get("action") {
-        "approve" => ("proposed", "The proposal is approved and in force."),
-        "withdraw" => ("interface", "The proposal is withdrawn."),
+    let (approves, message) = match cx.form().get("action") {
+        "approve" => (true, "The proposal is approved and in force."),
+        "withdraw" => (false, "The proposal is withdrawn."),
         "disable" => {
-            cx.call(interfaces::DISABLE, json!({ "name": cx.param("name") })).await?;
+            let request = v1::DisableInterfaceRequest { name: cx.param("name").into(), ..Default::default() };
+            cx.send(interfaces::DISABLE, request).await?;
             return Ok("The interface is disabled.");
         }
         _ => return Err(Error::invalid("action", "must be approve, withdraw or disable")),
@@ -64,7 +66,8 @@ async fn change(cx: &Cx) -> Result<&'static str, Error> {
     // The version that the user saw, so that a newer proposal is never approved unseen.
     let version = cx.form().number("version")?;
     let seen = get(cx, version).await?;
-    let answer =
-        cx.call(interfaces::PUT, json!({ "interface": seen[declaration], "expected_version": version })).await?;
-    Ok(if answer["change"] == "submitted" { declare::PROPOSED } else { message })
+    let interface = if approves { seen.proposed } else { seen.interface };
+    let request = v1::PutInterfaceRequest { request_id: String::new(), interface, expected_version: version };
+    let answer = cx.send(interfaces::PUT, request).await?;
+    Ok(if answer.change == ChangeKind::Submitted.code() { declare::PROPOSED } else { message })
 }

@@ -27,7 +27,8 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 async fn index(cx: Cx) -> Reply {
-    cx.page("lists/index.html", cx.call(client::rpc::sources::LIST, json!({ "after": cx.form().get("after") })).await?)
+    let request = v1::ListSourcesRequest { after: cx.form().get("after").into() };
+    cx.page("lists/index.html", cx.send(client::rpc::sources::LIST, request).await?)
 }
 
 /// Refuses here what a node would count as a denial.

@@ -1,6 +1,7 @@
 //! The official lists: which are switched on, and the switch.
 
 use client::rpc::sources;
+use client::v1;
 use model::records::source::official::{OFFICIAL_LISTS, OfficialList};
 use serde_json::json;
 
@@ -24,11 +25,13 @@ pub async fn show(cx: Cx) -> Reply {
 pub async fn switch(cx: Cx) -> Reply {
     let list = OfficialList::named(cx.form().get("source"));
     let OfficialList { source, url, .. } = list.ok_or_else(|| Error::invalid("source", "is not an official list"))?;
-    let (request, result) = match cx.form().get("state") {
-        "on" => (json!({ "source": source, "urls": [url] }), "is switched on. The next refresh downloads it."),
-        "off" => (json!({ "source": source, "clear_urls": true }), "is no longer refreshed. Its entries stay."),
+    let (urls, result) = match cx.form().get("state") {
+        "on" => (vec![url.to_string()], "is switched on. The next refresh downloads it."),
+        "off" => (Vec::new(), "is no longer refreshed. Its entries stay."),
         _ => return Err(Error::invalid("state", "must be on or off")),
     };
-    cx.call(sources::CONFIGURE, request).await?;
+    let clear_urls = urls.is_empty();
+    let request = v1::ConfigureSourceRequest { source: source.to_string(), urls, clear_urls, ..Default::default() };
+    cx.send(sources::CONFIGURE, request).await?;
     cx.done(PAGE, format!("The list {source} {result}"))
 }

@@ -1,6 +1,8 @@
 //! Expired data keys, and their destruction by two people.
 
 use client::rpc::retention;
+use client::v1;
+use model::records::change::ChangeKind;
 use serde_json::{Value, json};
 
 use super::retry;
@@ -9,19 +11,14 @@ use crate::web::{Cx, Error, Reply};
 const FORM: &str = "retention/key.html";
 
 pub async fn list(cx: Cx) -> Reply {
-    cx.page("retention/keys.html", cx.call(retention::LIST_KEYS, json!({})).await?)
+    cx.page("retention/keys.html", cx.send(retention::LIST_KEYS, v1::ListExpiredKeysRequest {}).await?)
 }
 
 async fn load(cx: &Cx) -> Result<Value, Error> {
     let number = cx.form().number("key")?;
-    let list = cx.call(retention::LIST_KEYS, json!({})).await?;
-    list["keys"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .find(|it| it["key"] == number)
-        .map(|it| json!({ "it": it }))
-        .ok_or_else(Error::not_found)
+    let list = cx.send(retention::LIST_KEYS, v1::ListExpiredKeysRequest {}).await?;
+    let key = list.keys.iter().find(|it| u64::from(it.key) == number).ok_or_else(Error::not_found)?;
+    Ok(json!({ "it": key }))
 }
 
 pub async fn form(cx: Cx) -> Reply {
@@ -31,10 +28,11 @@ pub async fn form(cx: Cx) -> Reply {
 pub async fn destroy(cx: Cx) -> Reply {
     let form = cx.form();
     let withdraw = !form.get("withdraw").is_empty();
-    let request = json!({ "key": form.number("key")?, "withdraw": withdraw, "reason": form.get("reason") });
-    let message = match cx.call(retention::DESTROY_KEY, request).await {
+    let (key, reason) = (form.small_number("key")?, form.get("reason").into());
+    let request = v1::DestroyKeyRequest { request_id: String::new(), key, withdraw, reason };
+    let message = match cx.send(retention::DESTROY_KEY, request).await {
         Ok(_) if withdraw => "The request is withdrawn.",
-        Ok(answer) if answer["change"] == "submitted" => {
+        Ok(answer) if answer.change == ChangeKind::Submitted.code() => {
             "The destruction is requested. A second person must approve it."
         }
         Ok(_) => "The destruction is approved. Records that still use the key are re-encrypted first.",

@@ -7,12 +7,12 @@ mod purge;
 mod schedule;
 
 use model::access::function::Function::{LegalHold, RetentionManage};
-use serde_json::Value;
+use serde::Serialize;
 
 use crate::web::{Cx, Error, Reply, Routes};
 
 /// The rows per page. Each record counts towards the user's daily quota.
-const ROWS: usize = 25;
+const ROWS: u32 = 25;
 /// Calls for one page, where a node may answer with few rows or none.
 const CALLS_MAX: usize = 10;
 
@@ -35,26 +35,33 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/retention/keys/destroy", &[RetentionManage], keys::destroy)
 }
 
-/// Shows the next page of a list whose field `rows` is not empty, or the error beside the list's filters.
-async fn list_page(cx: &Cx, template: &str, path: &'static str, mut request: Value, rows: &str) -> Reply {
-    let mut page = Value::Null;
-    request["page_size"] = ROWS.into();
-    request["page_token"] = cx.form().get("after").into();
+/// Shows the next page of a list that has rows, or the error beside the list's filters. `read` takes a page token, and
+/// `skip_to` gives the token that follows a page without rows.
+async fn list_page<R: Serialize + Default, F: Future<Output = Result<R, Error>>>(
+    cx: &Cx,
+    template: &str,
+    read: impl Fn(String) -> F,
+    skip_to: fn(&R) -> Option<String>,
+) -> Reply {
+    let (mut page, mut token) = (R::default(), cx.form().get("after").to_owned());
     for _ in 0..CALLS_MAX {
-        page = match cx.call_as(cx.session(), path, request.clone()).await {
+        page = match read(token).await {
             Ok(page) => page,
-            Err(error) => return cx.page_with_error(template, Value::Null, error),
+            Err(error) => return cx.page_with_error(template, (), error),
         };
-        if !page[rows][0].is_null() || page["next_page_token"] == "" {
-            break;
-        }
-        request["page_token"] = page["next_page_token"].clone();
+        let Some(next) = skip_to(&page).filter(|next| !next.is_empty()) else { break };
+        token = next;
     }
     cx.page(template, page)
 }
 
 /// Shows a form again with its error. If its data cannot be loaded, the first error is the one that matters.
-async fn retry(cx: &Cx, template: &str, values: impl Future<Output = Result<Value, Error>>, error: Error) -> Reply {
+async fn retry<V: Serialize>(
+    cx: &Cx,
+    template: &str,
+    values: impl Future<Output = Result<V, Error>>,
+    error: Error,
+) -> Reply {
     if error.interrupts() {
         return Err(error);
     }

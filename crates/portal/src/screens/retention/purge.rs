@@ -7,7 +7,7 @@ use client::v1;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{CALLS_MAX, list_page, retry, schedule};
+use super::{CALLS_MAX, ROWS, list_page, retry, schedule};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "retention/purge.html";
@@ -61,23 +61,31 @@ async fn count(cx: &Cx) -> Result<Preview, Error> {
 
 async fn values(cx: &Cx, preview: &Preview) -> Result<Value, Error> {
     let due: u64 = preview.counts.values().filter_map(|by_status| by_status.get("due")).sum();
-    let terms = schedule::load(cx, 0).await?["terms"].take();
+    let terms = schedule::load(cx, 0).await?.terms;
     Ok(json!({ "preview": preview, "due": due, "sealed": cx.seal(PURPOSE, preview)?, "terms": terms }))
 }
 
 pub async fn records(cx: Cx) -> Reply {
-    let request = json!({ "on": cx.form().get("on"), "classes": classes(&cx) });
-    list_page(&cx, "retention/records.html", retention::PREVIEW.path, request, "records").await
+    let read = |page_token: String| {
+        let (on, classes) = (cx.form().get("on").into(), classes(&cx));
+        let request = v1::PreviewPurgeRequest { on, classes, counts_only: false, page_size: ROWS, page_token };
+        cx.send(retention::PREVIEW, request)
+    };
+    let skip_to = |page: &v1::PreviewPurgeResponse| page.records.is_empty().then(|| page.next_page_token.clone());
+    list_page(&cx, "retention/records.html", read, skip_to).await
 }
 
 pub async fn start(cx: Cx) -> Reply {
     let preview: Preview = cx.unseal(PURPOSE, cx.form().get("preview"))?;
-    let request = json!({
-        "schedule_version": preview.schedule_version, "on": preview.on, "classes": preview.classes,
-        "reason": cx.form().get("reason"),
-    });
-    match cx.call(retention::START_PURGE, request).await {
-        Ok(answer) => cx.done(&format!("/retention/certificates/{}", answer["version"]), "The purge has started."),
+    let request = v1::StartPurgeRequest {
+        request_id: String::new(),
+        schedule_version: preview.schedule_version,
+        on: preview.on.clone(),
+        classes: preview.classes.clone(),
+        reason: cx.form().get("reason").into(),
+    };
+    match cx.send(retention::START_PURGE, request).await {
+        Ok(answer) => cx.done(&format!("/retention/certificates/{}", answer.version), "The purge has started."),
         Err(error) => retry(&cx, PAGE, values(&cx, &preview), error).await,
     }
 }

@@ -1,15 +1,16 @@
 //! The versions of the schedule, and changing one term.
 
 use client::rpc::retention;
-use serde_json::{Value, json};
+use client::v1;
+use model::records::change::ChangeKind;
 
 use super::retry;
 use crate::web::{Cx, Error, Reply};
 
 const FORM: &str = "retention/term.html";
 
-pub async fn load(cx: &Cx, version: u64) -> Result<Value, Error> {
-    cx.call(retention::GET_SCHEDULE, json!({ "version": version })).await
+pub async fn load(cx: &Cx, version: u64) -> Result<v1::RetentionSchedule, Error> {
+    cx.send(retention::GET_SCHEDULE, v1::GetScheduleRequest { version }).await
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -22,7 +23,7 @@ pub async fn form(cx: Cx) -> Reply {
 
 pub async fn set_term(cx: Cx) -> Reply {
     match send(&cx).await {
-        Ok(answer) if answer["change"] == "submitted" => {
+        Ok(answer) if answer.change == ChangeKind::Submitted.code() => {
             cx.done("/retention", "The shorter term is proposed. A second person must approve it.")
         }
         Ok(_) => cx.done("/retention", "The term is saved."),
@@ -30,15 +31,19 @@ pub async fn set_term(cx: Cx) -> Reply {
     }
 }
 
-async fn send(cx: &Cx) -> Result<Value, Error> {
+async fn send(cx: &Cx) -> Result<v1::ChangeResponse, Error> {
     let form = cx.form();
-    let number = |name| u32::try_from(form.number(name)?).map_err(|_| Error::invalid(name, "is too large"));
     if form.get("years").is_empty() {
         return Err(Error::invalid("years", "is missing"));
     }
-    let request = json!({
-        "expected_version": form.number("expected_version")?, "class": form.get("class"), "owner": form.get("owner"),
-        "years": number("years")?, "days": number("days")?, "reason": form.get("reason"),
-    });
-    cx.call(retention::SET_TERM, request).await
+    let request = v1::SetTermRequest {
+        request_id: String::new(),
+        expected_version: form.number("expected_version")?,
+        class: form.get("class").into(),
+        owner: form.get("owner").into(),
+        years: form.small_number("years")?,
+        days: form.small_number("days")?,
+        reason: form.get("reason").into(),
+    };
+    cx.send(retention::SET_TERM, request).await
 }

@@ -1,8 +1,9 @@
 //! The geometry of a report's charts. Every axis starts at zero and ends on a round number that is shown.
 
+use client::v1;
 use serde_json::{Value, json};
 
-use crate::screens::records::{items, text};
+use super::rows::Row;
 
 /// The rows that a chart of categories shows.
 const BARS_MAX: usize = 12;
@@ -12,7 +13,7 @@ const LABELS_MAX: usize = 6;
 
 /// One value of one row.
 struct Point<'a> {
-    row: &'a Value,
+    row: &'a Row,
     text: &'a str,
     size: f64,
 }
@@ -28,29 +29,29 @@ fn percent(share: f64) -> String {
 }
 
 /// A chart for each headline figure. The period that `now` falls in is marked as unfinished.
-pub fn all(report: &Value, now: &str) -> Value {
-    let columns = items(&report["columns"]).iter().enumerate();
-    columns.filter(|(_, column)| column["charted"] == true).map(|(at, _)| chart(report, at, now)).collect()
+pub fn all(report: &v1::ManagementReport, rows: &[Row], now: &str) -> Value {
+    let columns = report.columns.iter().enumerate();
+    columns.filter(|(_, column)| column.charted).map(|(at, _)| chart(report, rows, at, now)).collect()
 }
 
-fn chart(report: &Value, at: usize, now: &str) -> Value {
+fn chart(report: &v1::ManagementReport, rows: &[Row], at: usize, now: &str) -> Value {
     let mut points = Vec::new();
-    for row in items(&report["rows"]) {
-        let written = text(&row["values"][at]);
-        points.push(Point { row, text: written, size: written.parse().unwrap_or_default() });
+    for row in rows {
+        let text = row.counts.values.get(at).map_or("", String::as_str);
+        points.push(Point { row, text, size: text.parse().unwrap_or_default() });
     }
-    let (column, by) = (&report["columns"][at], text(&report["by"]));
-    let (is_share, over_time) = (text(&column["name"]).ends_with("_percent"), ["hour", "day", "month"].contains(&by));
+    let (column, by) = (&report.columns[at], report.by.as_str());
+    let (is_share, over_time) = (column.name.ends_with("_percent"), ["hour", "day", "month"].contains(&by));
     let top = points.iter().rev().max_by(|one, other| one.size.total_cmp(&other.size)).filter(|it| it.size > 0.0);
     // A bar's track reads as the whole, so a share is drawn against 100.
     let end = if is_share && !over_time { 100 } else { axis_end(top.map_or(0.0, |it| it.size)) };
     let mut chart = json!({
-        "title": column["title"], "total": report["total"][at], "unit": if is_share { "%" } else { "" },
-        "top": top.map(|it| json!({ "name": it.row["name"], "text": it.text })),
+        "title": column.title, "total": report.total.get(at), "unit": if is_share { "%" } else { "" },
+        "top": top.map(|it| json!({ "name": it.row.name, "text": it.text })),
         "end": end.to_string(), "half": (end / 2).to_string(),
     });
     if over_time {
-        chart["columns"] = columns(&points, end as f64, (by, now));
+        chart["columns"] = columns(&points, end as f64, by, now);
     } else {
         points.retain(|it| !it.text.is_empty());
         points.sort_by(|one, other| other.size.total_cmp(&one.size));
@@ -61,10 +62,10 @@ fn chart(report: &Value, at: usize, now: &str) -> Value {
 }
 
 fn bar(Point { row, text, size }: &Point<'_>, end: f64) -> Value {
-    json!({ "name": row["name"], "link": row["link"], "text": text, "width": percent(size / end) })
+    json!({ "name": row.name, "link": row.link, "text": text, "width": percent(size / end) })
 }
 
-fn columns(points: &[Point<'_>], end: f64, (by, now): (&str, &str)) -> Value {
+fn columns(points: &[Point<'_>], end: f64, by: &str, now: &str) -> Value {
     let slots = points.len().max(SLOTS_MIN);
     let step = match (by, slots.div_ceil(LABELS_MAX)) {
         ("hour", step @ 13..) => step.next_multiple_of(24),
@@ -75,11 +76,11 @@ fn columns(points: &[Point<'_>], end: f64, (by, now): (&str, &str)) -> Value {
     let width = 1.0 / slots as f64;
     let mut all = Vec::new();
     for (at, point) in points.iter().enumerate() {
-        let (key, left, height) = (text(&point.row["key"]), at as f64 * width, point.size / end);
+        let (key, left, height) = (point.row.counts.key.as_str(), at as f64 * width, point.size / end);
         let label = if by == "hour" { key.get("YYYY-".len()..).unwrap_or(key) } else { key };
         let is_labelled = at.is_multiple_of(step) && left < 0.93;
         all.push(json!({
-            "name": point.row["name"], "link": point.row["link"], "text": point.text,
+            "name": point.row.name, "link": point.row.link, "text": point.text,
             "slot": { "x": percent(left), "width": percent(width), "middle": percent(left + width / 2.0) },
             "x": percent(left + width / 10.0), "width": percent(width * 0.8),
             "y": percent(1.0 - height), "height": percent(height),
@@ -91,12 +92,17 @@ fn columns(points: &[Point<'_>], end: f64, (by, now): (&str, &str)) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use model::records::report::ReportKind;
 
-    fn report(by: &str, column: &str, rows: &[(&str, &str)]) -> Value {
-        let rows =
-            Vec::from_iter(rows.iter().map(|(key, value)| json!({ "key": key, "name": key, "values": [value] })));
-        json!({ "by": by, "columns": [{ "name": column, "charted": true }], "rows": rows })
+    use super::super::rows::describe;
+    use super::*;
+    use crate::screens::records::items;
+
+    fn charts(by: &str, column: &str, rows: &[(&str, &str)], now: &str) -> Value {
+        let rows = Vec::from_iter(rows.iter().map(|(key, value)| json!({ "key": key, "values": [value] })));
+        let report = json!({ "by": by, "columns": [{ "name": column, "charted": true }], "rows": rows });
+        let report: v1::ManagementReport = serde_json::from_value(report).expect("a report");
+        all(&report, &describe(&report, ReportKind::Traffic, false).rows, now)
     }
 
     #[test]
@@ -106,14 +112,14 @@ mod tests {
 
     #[test]
     fn a_share_is_drawn_against_the_whole() {
-        let charts = all(&report("port", "referred_percent", &[("0101", ""), ("0401", "47.0")]), "");
+        let charts = charts("port", "referred_percent", &[("0101", ""), ("0401", "47.0")], "");
         assert_eq!(charts[0]["bars"], json!([{ "name": "0401", "link": null, "text": "47.0", "width": "47.00%" }]));
     }
 
     #[test]
     fn a_trend_keeps_its_order_and_marks_the_period_that_has_not_ended() {
         let days = [("2026-03-01", "30"), ("2026-03-02", "0"), ("2026-03-03", "40")];
-        let charts = all(&report("day", "crossings", &days), "2026-03-03T09:00:00Z");
+        let charts = charts("day", "crossings", &days, "2026-03-03T09:00:00Z");
         let each = |field: &str| Value::from_iter(items(&charts[0]["columns"]).iter().map(|it| it[field].clone()));
         assert_eq!(each("height"), json!(["75.00%", "0.00%", "100.00%"]));
         assert_eq!(each("is_unfinished"), json!([false, false, true]));

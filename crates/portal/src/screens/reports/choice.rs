@@ -58,19 +58,15 @@ impl Choice {
         is_local(&self.by)
     }
 
-    pub fn request(&self) -> Value {
-        let Self { kind, by, port, first_day, last_day } = self;
-        json!({ "report": kind, "by": by, "port": port, "first_day": first_day, "last_day": last_day })
-    }
-
-    pub fn saved_as(&self, extension: &str) -> v1::ManagementReportRequest {
+    /// `saved_as` is the extension of a download; empty for a page.
+    pub fn request(&self, saved_as: &str) -> v1::ManagementReportRequest {
         v1::ManagementReportRequest {
             report: self.kind.to_string(),
             port: self.port.clone(),
             first_day: self.first_day.clone(),
             last_day: self.last_day.clone(),
             by: self.by.clone(),
-            saved_as: extension.into(),
+            saved_as: saved_as.into(),
         }
     }
 

@@ -6,17 +6,18 @@ mod rows;
 
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::IntoResponse;
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::access::reference::TableName;
 use model::records::report::{Grouping, ReportKind};
+use serde::Serialize;
 use serde_json::{Value, json};
 use table::OutputFormat;
 
 use self::choice::Choice;
 use super::cases::after_upgrade;
 use super::print::meaning;
-use super::records::{items, require, text};
+use super::records::require;
 use crate::report_file;
 use crate::web::{Cx, Error, Reply, Routes};
 
@@ -35,24 +36,37 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 /// A report with what its page and its printout show.
-async fn generate(cx: &Cx, choice: &Choice, with_links: bool) -> Result<Value, Error> {
-    let (mut report, unfinished) = if choice.is_local() {
-        let mut answer = cx.call(rpc::trends::COUNT, choice.request()).await.map_err(after_upgrade)?;
-        let mut report = answer["report"].take();
-        report["audit"] = answer["audit"].take();
-        (report, text(&answer["current_hour"]).to_owned())
-    } else {
-        let report = cx.call(rpc::reports::GENERATE, choice.request()).await?;
-        let now = text(&report["at"]).to_owned();
-        (report, now)
-    };
-    let port_name = meaning(cx, TableName::Ports, text(&report["port"])).await;
-    report["port_name"] = json!(port_name);
-    report["is_local"] = json!(choice.is_local());
-    report["grouping"] = json!(choice::noun(&choice.by));
-    rows::describe(&mut report, choice.kind, with_links);
-    report["charts"] = chart::all(&report, &unfinished);
-    Ok(report)
+#[derive(Serialize)]
+struct ReportView {
+    #[serde(flatten)]
+    report: v1::ManagementReport,
+    #[serde(flatten)]
+    table: rows::Table,
+    charts: Value,
+    port_name: String,
+    is_local: bool,
+    grouping: &'static str,
+}
+
+/// The report, and the time whose period is unfinished.
+async fn fetch(cx: &Cx, choice: &Choice) -> Result<(v1::ManagementReport, String), Error> {
+    if choice.is_local() {
+        let answer = cx.send(rpc::trends::COUNT, choice.request("")).await.map_err(after_upgrade)?;
+        let report = v1::ManagementReport { audit: answer.audit, ..answer.report.unwrap_or_default() };
+        return Ok((report, answer.current_hour));
+    }
+    let report = cx.send(rpc::reports::GENERATE, choice.request("")).await?;
+    let now = report.at.clone();
+    Ok((report, now))
+}
+
+async fn generate(cx: &Cx, choice: &Choice, with_links: bool) -> Result<ReportView, Error> {
+    let (mut report, unfinished) = fetch(cx, choice).await?;
+    let port_name = meaning(cx, TableName::Ports, &report.port).await;
+    let table = rows::describe(&report, choice.kind, with_links);
+    let charts = chart::all(&report, &table.rows, &unfinished);
+    report.rows.clear();
+    Ok(ReportView { report, table, charts, port_name, is_local: choice.is_local(), grouping: choice::noun(&choice.by) })
 }
 
 async fn index(cx: Cx) -> Reply {
@@ -66,7 +80,7 @@ async fn show(cx: Cx) -> Reply {
     match generate(&cx, &choice, cx.may(Function::RecordList)).await {
         Ok(report) => {
             values["form"] = json!({});
-            values["report"] = report;
+            values["report"] = json!(report);
             cx.page(REPORT, values)
         }
         Err(error) => cx.page_with_error(REPORT, values, error),
@@ -76,13 +90,21 @@ async fn show(cx: Cx) -> Reply {
 async fn cases(cx: Cx) -> Reply {
     require(&cx, Function::RecordList)?;
     let (choice, row) = (Choice::of(&cx)?, cx.form().get("row"));
-    let (mut values, mut request) = (choice.frame(), choice.request());
-    request["row"] = json!(row);
-    request["page_size"] = json!(PAGE_SIZE);
-    request["page_token"] = json!(cx.form().get("page"));
+    let v1::ManagementReportRequest { report, port, first_day, last_day, by, .. } = choice.request("");
+    let request = v1::ReportCasesRequest {
+        report,
+        port,
+        first_day,
+        last_day,
+        by,
+        row: row.into(),
+        page_size: PAGE_SIZE,
+        page_token: cx.form().get("page").into(),
+    };
+    let mut values = choice.frame();
     values["area"] = json!("reports");
-    match cx.call(rpc::trends::LIST_CASES, request).await {
-        Ok(found) => values["found"] = found,
+    match cx.send(rpc::trends::LIST_CASES, request).await {
+        Ok(found) => values["found"] = json!(found),
         Err(error) => return cx.page_with_error(CASES, values, after_upgrade(error)),
     }
     let is_by_port = choice.by == Grouping::Port.code() && !row.is_empty();
@@ -95,15 +117,13 @@ async fn cases(cx: Cx) -> Reply {
 
 async fn print(cx: Cx) -> Reply {
     let choice = Choice::of(&cx)?;
-    let report = generate(&cx, &choice, false).await?;
-    let names_lookouts = report["by"] == Grouping::Lookout.code();
-    let lookouts = Vec::from_iter(items(&report["rows"]).iter().filter(|_| names_lookouts).map(|row| &row["key"]));
-    let what = format!("report {}, receipt {}", choice.kind, text(&report["audit"]["receipt"]));
-    let mut copy = cx.call(rpc::copies::PRINT, json!({ "what": what, "records": lookouts })).await?;
-    for marking in ["level", "owners"] {
-        copy[marking] = report[marking].clone();
-    }
-    cx.page("reports/print.html", json!({ "report": report, "copy": copy }))
+    let view = generate(&cx, &choice, false).await?;
+    let (report, names_lookouts) = (&view.report, view.report.by == Grouping::Lookout.code());
+    let records = view.table.rows.iter().filter(|_| names_lookouts).map(|row| row.counts.key.clone()).collect();
+    let what = format!("report {}, receipt {}", choice.kind, report.audit.clone().unwrap_or_default().receipt);
+    let copy = cx.send(rpc::copies::PRINT, v1::CopyRequest { what, records }).await?;
+    let copy = v1::CopyResponse { level: report.level.clone(), owners: report.owners.clone(), ..copy };
+    cx.page("reports/print.html", json!({ "report": view, "copy": copy }))
 }
 
 async fn download(cx: Cx) -> Reply {
@@ -115,12 +135,12 @@ async fn download(cx: Cx) -> Reply {
     };
     let (choice, client) = (Choice::of(&cx)?, cx.client()?);
     let report = if choice.is_local() {
-        let answer = client.local_report(choice.saved_as(extension)).await?;
+        let answer = client.local_report(choice.request(extension)).await?;
         let mut report = answer.report.unwrap_or_default();
         report.audit = answer.audit;
         report
     } else {
-        client.management_report(choice.saved_as(extension)).await?
+        client.management_report(choice.request(extension)).await?
     };
     let flag = if report.incomplete.is_empty() { "" } else { "-incomplete" };
     let name = format!("attachment; filename=\"{}-{}{flag}.{extension}\"", report.report, report.last_day);

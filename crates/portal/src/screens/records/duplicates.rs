@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use client::rpc::lookout_checks;
+use client::v1;
 use model::access::function::Function;
 use model::base::ids::{RecordId, RequestId};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::{items, text};
+use super::message;
 use crate::web::{Cx, Error};
 
 const WAIT_MAX: Duration = Duration::from_secs(5);
@@ -19,7 +20,7 @@ pub enum Check {
     /// The same, but not all lookouts were compared.
     Incomplete,
     /// The node's answer.
-    Found(Value),
+    Found(v1::LookoutDuplicatesResponse),
 }
 
 /// Fails only if the user must authenticate first, after which the form is sent again.
@@ -27,8 +28,9 @@ pub async fn check(cx: &Cx, lookout: &Value) -> Result<Check, Error> {
     if !cx.may(Function::SubjectQuery) || !cx.may(Function::RecordView) {
         return Ok(Check::Incomplete);
     }
-    let request = json!({ "lookout": lookout, "level": cx.form().get("level") });
-    let answer = match tokio::time::timeout(WAIT_MAX, cx.call(lookout_checks::DUPLICATES, request)).await {
+    let Ok(lookout) = message(lookout) else { return Ok(Check::Incomplete) };
+    let request = v1::LookoutDuplicatesRequest { lookout, level: cx.form().get("level").into() };
+    let answer = match tokio::time::timeout(WAIT_MAX, cx.send(lookout_checks::DUPLICATES, request)).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(error)) if error.interrupts() => return Err(error),
         Ok(Err(_)) | Err(_) => return Ok(Check::Incomplete),
@@ -38,13 +40,13 @@ pub async fn check(cx: &Cx, lookout: &Value) -> Result<Check, Error> {
 }
 
 /// `own` is the lookout that this form creates, and `ignored` lists those that the user has seen and passed.
-fn judge(answer: Value, own: Option<&str>, ignored: &str) -> Check {
-    let ids = Vec::from_iter(items(&answer["duplicates"]).iter().map(|it| text(&it["record"]["id"])));
+fn judge(answer: v1::LookoutDuplicatesResponse, own: Option<&str>, ignored: &str) -> Check {
+    let ids = Vec::from_iter(answer.duplicates.iter().map(|it| it.record.as_ref().map_or("", |it| it.id.as_str())));
     // A form that is sent twice finds its own lookout. Saving it again changes nothing.
     let is_repeated = own.is_some_and(|own| ids.contains(&own));
     if !is_repeated && ids.iter().any(|id| !ignored.split(',').any(|it| it == *id)) {
         Check::Found(answer)
-    } else if items(&answer["unchecked"]).is_empty() {
+    } else if answer.unchecked.is_empty() {
         Check::Clear
     } else {
         Check::Incomplete
@@ -53,14 +55,18 @@ fn judge(answer: Value, own: Option<&str>, ignored: &str) -> Check {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]
     fn only_a_lookout_that_the_user_has_not_passed_stops_the_form() {
         let answer = json!({ "duplicates": [{ "record": { "id": "a1" } }, { "record": { "id": "b2" } }] });
+        let answer: v1::LookoutDuplicatesResponse = message(&answer).expect("a response");
         assert_eq!(judge(answer.clone(), Some("c3"), "a1"), Check::Found(answer.clone()));
         assert_eq!(judge(answer.clone(), Some("c3"), "b2,a1"), Check::Clear);
         assert_eq!(judge(answer, Some("b2"), ""), Check::Clear);
-        assert_eq!(judge(json!({ "unchecked": ["some lookouts"] }), None, ""), Check::Incomplete);
+        let partial = v1::LookoutDuplicatesResponse { unchecked: vec!["some lookouts".into()], ..Default::default() };
+        assert_eq!(judge(partial, None, ""), Check::Incomplete);
     }
 }

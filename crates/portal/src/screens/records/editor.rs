@@ -1,9 +1,10 @@
 //! The form that creates or edits a record.
 
 use axum::http::StatusCode;
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::identity::country;
+use model::records::change::ChangeKind;
 use model::records::lookout::SubjectKind;
 use serde_json::{Value, json};
 
@@ -11,7 +12,7 @@ use super::duplicates::{self, Check};
 use super::input::{Edited, Posted};
 use super::merge::merge;
 use super::record::Kind;
-use super::{Record, describe, images, items, life, rename_field, require, schema, text, trial};
+use super::{Record, describe, images, life, message, rename_field, require, schema, trial};
 use crate::screens::cases::Correction;
 use crate::web::{Cx, Error, Form, Reply};
 
@@ -54,7 +55,7 @@ pub async fn submit(cx: Cx) -> Reply {
         Check::Incomplete => NOT_COMPARED,
         Check::Found(found) => {
             let mut values = editor.values(&cx);
-            values["duplicates"] = found;
+            values["duplicates"] = json!(found);
             return cx.page(PAGE, values);
         }
     };
@@ -63,7 +64,7 @@ pub async fn submit(cx: Cx) -> Reply {
         Err(error) => return editor.refused(&cx, error).await,
     };
     match &editor.correction {
-        Some(correction) => correction.finish(&cx, &answer).await,
+        Some(correction) => correction.finish(&cx, &json!(answer)).await,
         None => editor.saved(&cx, &answer, note).await,
     }
 }
@@ -89,16 +90,17 @@ pub fn labels(form: &Form) -> Result<Vec<String>, Error> {
 
 /// The confirmation for a new record that only classes of other users see. Opening it would count against its creator.
 pub async fn hidden_from_creator(cx: &Cx, created: &Value) -> Option<Reply> {
-    Some(cx.done("/", confirmation_if_hidden(cx, created).await?))
+    let created: v1::ChangeResponse = message(created).ok()?;
+    Some(cx.done("/", confirmation_if_hidden(cx, &created).await?))
 }
 
-async fn confirmation_if_hidden(cx: &Cx, created: &Value) -> Option<String> {
+async fn confirmation_if_hidden(cx: &Cx, created: &v1::ChangeResponse) -> Option<String> {
     let labels = labels(cx.form()).ok().filter(|it| cx.form().get("level") == "3" && !it.is_empty())?;
-    let me = cx.call(rpc::sessions::WHO_AM_I, json!({})).await.ok()?;
-    let is_member = items(&me["classes"]).iter().any(|class| labels.contains(&format!("C:{}", text(class))));
+    let me = cx.send(rpc::sessions::WHO_AM_I, v1::WhoAmIRequest {}).await.ok()?;
+    let is_member = me.classes.iter().any(|class| labels.contains(&format!("C:{class}")));
     let mut message =
-        format!("Created with the ID {}. You are in none of its classes, so you cannot open it.", text(&created["id"]));
-    message.extend(items(&created["warnings"]).iter().map(|it| format!(" {}", text(&it["text"]))));
+        format!("Created with the ID {}. You are in none of its classes, so you cannot open it.", created.id);
+    message.extend(created.warnings.iter().map(|it| format!(" {}", it.text)));
     (!is_member).then_some(message)
 }
 
@@ -177,14 +179,14 @@ impl Editor {
             Err(error) => return cx.page_with_error(PAGE, values, error),
         };
         match trial::of_unsaved(cx, self.record.as_ref(), edited.body.clone()).await {
-            Ok(result) => values["trial"] = result,
+            Ok(result) => values["trial"] = json!(result),
             Err(error) => return cx.page_with_error(PAGE, values, self.at_input(error, &edited)),
         }
         cx.page(PAGE, values)
     }
 
     /// Attaches the photograph of a new lookout, and confirms. Nothing that fails here undoes the change.
-    async fn saved(&self, cx: &Cx, answer: &Value, note: &str) -> Reply {
+    async fn saved(&self, cx: &Cx, answer: &v1::ChangeResponse, note: &str) -> Reply {
         let has_photograph = self.is_new_lookout() && images::is_posted(cx) && may_attach(cx);
         if self.record.is_none()
             && let Some(confirmation) = confirmation_if_hidden(cx, answer).await
@@ -192,8 +194,8 @@ impl Editor {
             let unattached = if has_photograph { "Ask a member of one to attach the photograph." } else { "" };
             return cx.done("/", sentences(&[confirmation.as_str(), unattached, note]));
         }
-        let record = Record { kind: self.kind, id: text(&answer["id"]).into() };
-        let (url, warnings) = (record.url(), items(&answer["warnings"]));
+        let record = Record { kind: self.kind, id: answer.id.clone() };
+        let (url, warnings) = (record.url(), &answer.warnings);
         let mut values = json!({ "here": url, "warnings": warnings, "note": note });
         let caption = Some(cx.form().get("caption")).filter(|it| !it.is_empty()).unwrap_or(DEFAULT_CAPTION);
         if has_photograph && let Err(error) = images::attach_as(cx, &record.id, caption).await {
@@ -201,33 +203,34 @@ impl Editor {
             return cx.page("records/unattached.html", values);
         }
         // If the only warning is that the edit waits, the record's page shows that.
-        if warnings.is_empty() || (warnings.len() == 1 && answer["change"] == "submitted") {
+        if warnings.is_empty() || (warnings.len() == 1 && answer.change == ChangeKind::Submitted.code()) {
             return cx.done(&url, sentences(&[life::confirmation(answer).as_str(), note]));
         }
         cx.page("records/warnings.html", values)
     }
 
-    async fn save(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
+    async fn save(&self, cx: &Cx, version: u64) -> Result<v1::ChangeResponse, Error> {
         let edited = self.edited(cx)?;
         let saved = match (&self.record, cx.form().number("merge_with")?) {
             (None, _) => self.create(cx, &edited.body).await,
-            (Some(record), 0) => record.update(cx, version, edited.body.clone()).await,
+            (Some(record), 0) => record.update(cx, version, &edited.body).await,
             (Some(record), newer) => {
                 let theirs = record.body(cx, newer).await?;
-                record.update(cx, newer, merge(self.stored(), &edited.body, &theirs)).await
+                record.update(cx, newer, &merge(self.stored(), &edited.body, &theirs)).await
             }
         };
         saved.map_err(|error| self.at_input(error, &edited))
     }
 
-    async fn create(&self, cx: &Cx, body: &Value) -> Result<Value, Error> {
-        let (form, level) = (cx.form(), cx.form().get("level"));
-        let mut request = json!({ self.kind.body(): body, "level": level, "labels": labels(form)? });
+    async fn create(&self, cx: &Cx, body: &Value) -> Result<v1::ChangeResponse, Error> {
+        let (level, labels) = (cx.form().get("level").to_owned(), labels(cx.form())?);
         if self.kind == Kind::Subject {
-            return cx.call(rpc::subjects::CREATE, request).await;
+            let request = v1::CreateSubjectRequest { subject: message(body)?, level, labels, ..Default::default() };
+            return cx.send(rpc::subjects::CREATE, request).await;
         }
-        request["draft"] = json!(!form.get("draft").is_empty());
-        cx.call(rpc::lookouts::CREATE, request).await
+        let draft = !cx.form().get("draft").is_empty();
+        let request = v1::CreateLookoutRequest { lookout: message(body)?, level, labels, draft, ..Default::default() };
+        cx.send(rpc::lookouts::CREATE, request).await
     }
 
     /// The form again. After a version conflict it also shows what the other user changed.

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use client::v1;
 use serde_json::{Value, json};
-
-use super::text;
 
 const BOX_WIDTH: usize = 220;
 const COLUMN: usize = 380;
@@ -15,22 +14,21 @@ const BULGE: usize = 80;
 const LABEL_HEIGHT: usize = 15;
 
 /// Positions for the `nodes` and `edges` of a `LinksResponse`. A node's position is the middle of its left side.
-pub fn lay_out(nodes: &[Value], edges: &[Value]) -> Value {
-    let columns: Vec<_> = nodes.chunk_by(|a, b| a["distance"] == b["distance"]).collect();
+pub fn lay_out(nodes: &[v1::LinkedRecord], edges: &[v1::LinkRecord]) -> Value {
+    let columns: Vec<_> = nodes.chunk_by(|a, b| a.distance == b.distance).collect();
     let height = columns.iter().map(|column| column.len()).max().unwrap_or_default() * ROW;
-    let (mut places, mut boxes, mut width) = (BTreeMap::new(), Vec::new(), 0);
+    let (mut positions, mut boxes, mut width) = (BTreeMap::new(), Vec::new(), 0);
     for (across, column) in columns.iter().enumerate() {
         for (down, node) in column.iter().enumerate() {
             let (x, y) = (MARGIN + across * COLUMN, (height - column.len() * ROW + ROW) / 2 + down * ROW);
-            places.insert(text(&node["id"]), ((x, y), node));
+            positions.insert(&node.id, ((x, y), node));
             boxes.push(json!({ "record": node, "x": x, "y": y }));
             width = x + BOX_WIDTH + MARGIN;
         }
     }
     let (mut lines, mut labels) = (Vec::new(), BTreeMap::new());
     for edge in edges {
-        let Some((&(start, from), &(end, to))) = places.get(text(&edge["from"])).zip(places.get(text(&edge["to"])))
-        else {
+        let Some((&(start, from), &(end, to))) = positions.get(&edge.from).zip(positions.get(&edge.to)) else {
             continue;
         };
         let side = |own, other| if own <= other { own + BOX_WIDTH } else { own };

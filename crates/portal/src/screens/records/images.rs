@@ -4,11 +4,11 @@ use axum::http::header;
 use axum::response::IntoResponse;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use client::rpc;
+use client::{rpc, v1};
 use model::base::limits::IMAGE_BYTES_MAX;
 use serde_json::{Value, json};
 
-use super::{Target, page, rename_field, require, text};
+use super::{Target, page, rename_field, require};
 use crate::web::{Cx, Error, Form, Reply};
 
 const PAGE: &str = "records/images.html";
@@ -16,7 +16,7 @@ const PAGE: &str = "records/images.html";
 const RESIZED: &str = "image_data";
 
 pub async fn list(cx: &Cx, id: &str) -> Result<Value, Error> {
-    Ok(cx.call(rpc::images::LIST, json!({ "record": id })).await?["images"].take())
+    Ok(json!(cx.send(rpc::images::LIST, v1::ListImagesRequest { record: id.into() }).await?.images))
 }
 
 async fn load(cx: &Cx, record: &Target) -> Result<Value, Error> {
@@ -35,11 +35,11 @@ pub async fn content(cx: Cx) -> Reply {
 
 /// The bytes of the image that the URL names.
 pub async fn content_of(cx: &Cx, id: &str) -> Reply {
-    let request = json!({ "record": id, "image": cx.param("image") });
-    let answer = cx.call(rpc::images::GET, request).await?;
-    let media_type = if answer["image"]["media_type"] == "image/png" { "image/png" } else { "image/jpeg" };
-    let bytes = STANDARD.decode(text(&answer["content"])).map_err(Error::internal)?;
-    Ok(([(header::CONTENT_TYPE, media_type)], bytes).into_response())
+    let request = v1::GetImageRequest { record: id.into(), image: cx.param("image").into() };
+    let answer = cx.send(rpc::images::GET, request).await?;
+    let media_type =
+        if answer.image.is_some_and(|it| it.media_type == "image/png") { "image/png" } else { "image/jpeg" };
+    Ok(([(header::CONTENT_TYPE, media_type)], answer.content).into_response())
 }
 
 /// Whether the form has an image.
@@ -64,13 +64,14 @@ fn posted(form: &Form) -> Result<Vec<u8>, Error> {
 
 /// Attaches the form's image to a record of any kind.
 pub async fn attach_to(cx: &Cx, id: &str) -> Result<Value, Error> {
-    attach_as(cx, id, cx.form().get("caption")).await
+    Ok(json!(attach_as(cx, id, cx.form().get("caption")).await?))
 }
 
 /// The same with a given caption.
-pub async fn attach_as(cx: &Cx, id: &str, caption: &str) -> Result<Value, Error> {
-    let request = json!({ "record": id, "caption": caption, "content": STANDARD.encode(posted(cx.form())?) });
-    let attached = cx.call(rpc::images::ATTACH, request).await;
+pub async fn attach_as(cx: &Cx, id: &str, caption: &str) -> Result<v1::ChangeResponse, Error> {
+    let content = posted(cx.form())?;
+    let request = v1::AttachImageRequest { record: id.into(), caption: caption.into(), content, ..Default::default() };
+    let attached = cx.send(rpc::images::ATTACH, request).await;
     attached.map_err(|error| rename_field(error, |field| field.replace("content", "image")))
 }
 
@@ -86,7 +87,9 @@ pub async fn attach(cx: Cx) -> Reply {
 pub async fn detach(cx: Cx) -> Reply {
     let record = Target::of(&cx)?;
     require(&cx, record.to_update())?;
-    match cx.call(rpc::images::DETACH, json!({ "record": record.id(), "image": cx.param("image") })).await {
+    let image = cx.param("image").into();
+    let request = v1::DetachImageRequest { record: record.id().into(), image, ..Default::default() };
+    match cx.send(rpc::images::DETACH, request).await {
         Ok(_) => cx.done(&format!("{}/images", record.url()), "The image was detached."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }

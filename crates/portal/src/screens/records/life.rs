@@ -1,9 +1,10 @@
 //! Life-cycle steps: which ones a user is offered, and taking one.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
+use model::records::change::ChangeKind;
 use model::records::life::{Stage, Step};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::record::Kind;
 use super::{Record, items, page, pending, require, text};
@@ -58,46 +59,52 @@ pub async fn take_step(cx: Cx) -> Reply {
     let &(step, needs) =
         steps(record.kind).iter().find(|(step, _)| *step == form.get("step")).ok_or_else(Error::not_found)?;
     require(&cx, needs)?;
-    let (id, version, reason) = (&record.id, form.number("version")?, form.get("reason"));
-    let call = match step {
-        "hold" | "release" => cx
-            .call(rpc::lookouts::HOLD, json!({ "id": id, "matter": form.get("matter"), "release": step == "release" })),
-        "remove" if record.kind == Kind::Subject => {
-            cx.call(rpc::subjects::REMOVE, json!({ "id": id, "expected_version": version }))
+    let (request_id, id, reason) = (String::new(), record.id.clone(), form.get("reason").to_owned());
+    let expected_version = form.number("version")?;
+    let outcome = match step {
+        "hold" | "release" => {
+            let (matter, release) = (form.get("matter").into(), step == "release");
+            cx.send(rpc::lookouts::HOLD, v1::HoldLookoutRequest { request_id, id, matter, release }).await
         }
-        "remove" => cx.call(rpc::lookouts::REMOVE, json!({ "id": id, "expected_version": version, "reason": reason })),
-        _ => cx.call(
-            rpc::lookouts::ADVANCE,
-            json!({ "id": id, "step": step, "expected_version": version, "reason": reason }),
-        ),
+        "remove" if record.kind == Kind::Subject => {
+            cx.send(rpc::subjects::REMOVE, v1::RemoveSubjectRequest { request_id, id, expected_version }).await
+        }
+        "remove" => {
+            cx.send(rpc::lookouts::REMOVE, v1::RemoveLookoutRequest { request_id, id, expected_version, reason }).await
+        }
+        _ => {
+            let request = v1::AdvanceLookoutRequest { request_id, id, step: step.into(), expected_version, reason };
+            cx.send(rpc::lookouts::ADVANCE, request).await
+        }
     };
-    match call.await {
+    match outcome {
         Ok(answer) => cx.done(&record.url(), confirmation(&answer)),
         Err(error) => page::failed(&cx, page::OVERVIEW, page::overview(&cx, &record, 0), error).await,
     }
 }
 
 /// A `ChangeResponse` in words.
-pub fn confirmation(answer: &Value) -> String {
-    match text(&answer["change"]) {
-        "unchanged" => "Nothing was changed.".into(),
-        "off-primary" => "The lookout was taken off primary.".into(),
-        "submitted" if answer["warnings"][0]["field"] == "release" => {
+pub fn confirmation(answer: &v1::ChangeResponse) -> String {
+    let warned = answer.warnings.first().map(|warning| warning.field.as_str());
+    match ChangeKind::from_code(&answer.change) {
+        None if answer.change == "unchanged" => "Nothing was changed.".into(),
+        Some(ChangeKind::OffPrimary) => "The lookout was taken off primary.".into(),
+        Some(ChangeKind::Submitted) if warned == Some("release") => {
             "The release was requested. The hold stays until another supervisor also releases it.".into()
         }
-        "submitted" if answer["warnings"][0]["field"] == "document.status" => {
+        Some(ChangeKind::Submitted) if warned == Some("document.status") => {
             "The document stays reported until another supervisor makes the same change.".into()
         }
-        "submitted" if !items(&answer["warnings"]).is_empty() => {
+        Some(ChangeKind::Submitted) if warned.is_some() => {
             "Saved as a pending edit. The approved lookout stays in force until a second person approves it.".into()
         }
-        "satisfied" => "The lookout was marked as satisfied.".into(),
-        "removal-requested" => {
+        Some(ChangeKind::Satisfied) => "The lookout was marked as satisfied.".into(),
+        Some(ChangeKind::RemovalRequested) => {
             "Removal was requested. The record stays in force until a second person removes it.".into()
         }
-        "removal-refused" => "The removal was refused.".into(),
-        "held" => "The legal hold was placed.".into(),
-        "released" => "The legal hold was released.".into(),
-        change => format!("The record was {change}."),
+        Some(ChangeKind::RemovalRefused) => "The removal was refused.".into(),
+        Some(ChangeKind::Held) => "The legal hold was placed.".into(),
+        Some(ChangeKind::Released) => "The legal hold was released.".into(),
+        _ => format!("The record was {}.", answer.change),
     }
 }

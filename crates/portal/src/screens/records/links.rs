@@ -1,27 +1,28 @@
 //! The links of a record or case. The other end of a new link is chosen from search results.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::base::limits::{LINK_DEPTH_MAX, LINKS_SHOWN_MAX};
 use serde_json::{Value, json};
 
-use super::{Target, graph, items, page};
+use super::{Target, graph, page};
 use crate::screens::search;
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "records/links.html";
-const DEPTH: u64 = 2;
+const DEPTH: u32 = 2;
 const LINKS_SHOWN: usize = 40;
 
 async fn load(cx: &Cx, record: &Target) -> Result<Value, Error> {
     let mut values = record.frame(cx).await?;
     let depth = match cx.form().number("depth")? {
         0 => DEPTH,
-        depth => depth.min(LINK_DEPTH_MAX.into()),
+        depth => depth.min(LINK_DEPTH_MAX.into()) as u32,
     };
     let limit = if cx.form().get("all").is_empty() { LINKS_SHOWN } else { LINKS_SHOWN_MAX };
-    let links = cx.call(rpc::links::SHOW, json!({ "id": record.id(), "depth": depth, "limit": limit })).await?;
-    values["graph"] = graph::lay_out(items(&links["nodes"]), items(&links["edges"]));
-    values["more"] = links["more"].clone();
+    let request = v1::ShowLinksRequest { id: record.id().into(), depth, limit: limit as u32 };
+    let links = cx.send(rpc::links::SHOW, request).await?;
+    values["graph"] = graph::lay_out(&links.nodes, &links.edges);
+    values["more"] = links.more.into();
     values["depth"] = json!(depth);
     Ok(values)
 }
@@ -51,9 +52,9 @@ pub async fn create(cx: Cx) -> Reply {
         Some(kind) => (kind, form.get("to"), record.id()),
         None => (form.get("relation"), record.id(), form.get("to")),
     };
-    let request =
-        json!({ "from": from, "to": to, "kind": kind, "since": form.get("since"), "evidence": form.get("evidence") });
-    match cx.call(rpc::links::CREATE, request).await {
+    let [from, to, kind, since, evidence] = [from, to, kind, form.get("since"), form.get("evidence")].map(String::from);
+    let request = v1::CreateLinkRequest { request_id: String::new(), from, to, kind, since, evidence };
+    match cx.send(rpc::links::CREATE, request).await {
         Ok(_) => cx.done(&format!("{}/links", record.url()), "The link was created. It can take a moment to appear."),
         Err(error) => page::failed(&cx, PAGE, load_with_results(&cx, &record), error).await,
     }
@@ -61,7 +62,8 @@ pub async fn create(cx: Cx) -> Reply {
 
 pub async fn end(cx: Cx) -> Reply {
     let record = Target::of(&cx)?;
-    match cx.call(rpc::links::END, json!({ "id": cx.param("link") })).await {
+    let request = v1::EndLinkRequest { request_id: String::new(), id: cx.param("link").into() };
+    match cx.send(rpc::links::END, request).await {
         Ok(_) => cx.done(&format!("{}/links", record.url()), "The link was ended."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }

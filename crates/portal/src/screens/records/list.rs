@@ -1,6 +1,6 @@
 //! Lists of lookouts and of subject records.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use serde_json::{Value, json};
 
@@ -24,16 +24,17 @@ fn listed_kind(cx: &Cx) -> Result<Kind, Error> {
 pub async fn listing(cx: &Cx) -> Result<Value, Error> {
     require(cx, Function::RecordList)?;
     let (kind, form) = (listed_kind(cx)?, cx.form());
-    let mut request =
-        json!({ "page_size": PAGE_SIZE, "page_token": form.get("page"), "removed": !form.get("removed").is_empty() });
-    let (answer, rows) = if kind == Kind::Lookout {
-        request["source"] = json!(form.get("source"));
-        request["stage"] = json!(form.get("stage"));
-        (cx.call(rpc::lookouts::LIST, request).await?, "lookouts")
-    } else {
-        (cx.call(rpc::subjects::LIST, request).await?, "subjects")
-    };
-    Ok(json!({ "kind": kind.code(), "records": answer[rows], "next": answer["next_page_token"] }))
+    let (page_token, removed) = (form.get("page").to_owned(), !form.get("removed").is_empty());
+    if kind == Kind::Subject {
+        let request = v1::ListSubjectsRequest { page_size: PAGE_SIZE, page_token, removed, ..Default::default() };
+        let page = cx.send(rpc::subjects::LIST, request).await?;
+        return Ok(json!({ "kind": kind.code(), "records": page.subjects, "next": page.next_page_token }));
+    }
+    let [source, stage] = ["source", "stage"].map(|name| form.get(name).to_owned());
+    let request =
+        v1::ListLookoutsRequest { source, stage, page_size: PAGE_SIZE, page_token, removed, ..Default::default() };
+    let page = cx.send(rpc::lookouts::LIST, request).await?;
+    Ok(json!({ "kind": kind.code(), "records": page.lookouts, "next": page.next_page_token }))
 }
 
 pub async fn show(cx: Cx) -> Reply {

@@ -23,6 +23,7 @@ mod trial;
 mod versions;
 
 use model::access::function::Function;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::web::{Cx, Error, Routes};
@@ -85,6 +86,11 @@ pub fn items(value: &Value) -> &[Value] {
 /// A string; empty if the value is absent.
 pub fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
+}
+
+/// A message from content that a form's schema has built.
+pub fn message<M: DeserializeOwned>(content: &Value) -> Result<M, Error> {
+    M::deserialize(content).map_err(|error| Error::invalid("request", error.to_string()))
 }
 
 /// Points an error about a field of the API at a field of the form.

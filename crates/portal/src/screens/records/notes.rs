@@ -1,6 +1,6 @@
 //! Discrepancy notes to a record's owner, and officers' narratives on subject records.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use serde_json::{Value, json};
 
@@ -17,15 +17,16 @@ async fn load(cx: &Cx, record: &Record) -> Result<Value, Error> {
         values["notes"] = values["record"]["notes"].clone();
     } else if values["record"]["owner"] == cx.session()?.agency && cx.may(Function::RecordList) {
         // The API lists notes on other kinds only for the whole agency.
-        let request = json!({ "page_size": AGENCY_NOTES_PAGE, "page_token": cx.form().get("page") });
-        let answer = cx.call(rpc::subjects::NOTES, request).await?;
-        values["notes"] = items(&answer["notes"]).iter().filter(|note| note["record"] == record.id).cloned().collect();
-        values["next"] = answer["next_page_token"].clone();
+        let page_token = cx.form().get("page").into();
+        let request = v1::ListDiscrepanciesRequest { page_size: AGENCY_NOTES_PAGE, page_token };
+        let mut answer = cx.send(rpc::subjects::NOTES, request).await?;
+        answer.notes.retain(|note| note.record == record.id);
+        (values["notes"], values["next"]) = (json!(answer.notes), json!(answer.next_page_token));
     }
     Ok(values)
 }
 
-async fn finish(cx: &Cx, record: &Record, outcome: Result<Value, Error>, confirmation: &str) -> Reply {
+async fn finish(cx: &Cx, record: &Record, outcome: Result<v1::ChangeResponse, Error>, confirmation: &str) -> Reply {
     match outcome {
         Ok(_) => cx.done(&format!("{}/notes", record.url()), confirmation),
         Err(error) => page::failed(cx, PAGE, load(cx, record), error).await,
@@ -38,16 +39,21 @@ pub async fn show(cx: Cx) -> Reply {
 
 pub async fn report(cx: Cx) -> Reply {
     let (record, form) = (Record::of(&cx)?, cx.form());
-    let request = json!({
-        "id": record.id, "version": form.number("version")?,
-        "field": form.get("field"), "on_record": form.get("on_record"), "seen": form.get("seen"),
-    });
-    finish(&cx, &record, cx.call(rpc::subjects::NOTE, request).await, "The note was sent to the owner.").await
+    let request = v1::NoteDiscrepancyRequest {
+        request_id: String::new(),
+        id: record.id.clone(),
+        version: form.number("version")?,
+        field: form.get("field").into(),
+        on_record: form.get("on_record").into(),
+        seen: form.get("seen").into(),
+    };
+    finish(&cx, &record, cx.send(rpc::subjects::NOTE, request).await, "The note was sent to the owner.").await
 }
 
 pub async fn settle(cx: Cx) -> Reply {
     let record = Record::of(&cx)?;
-    let outcome = cx.call(rpc::subjects::SETTLE, json!({ "id": cx.param("note") })).await;
+    let request = v1::SettleDiscrepancyRequest { request_id: String::new(), id: cx.param("note").into() };
+    let outcome = cx.send(rpc::subjects::SETTLE, request).await;
     finish(&cx, &record, outcome, "The note was settled.").await
 }
 
@@ -58,7 +64,7 @@ pub async fn narrate(cx: Cx) -> Reply {
         let mut body = record.body(&cx, version).await?;
         let narrative = json!({ "date": form.get("date"), "text": form.get("narrative") });
         body["narratives"] = items(&body["narratives"]).iter().cloned().chain([narrative]).collect();
-        record.update(&cx, version, body).await
+        record.update(&cx, version, &body).await
     };
     let outcome = append.await.map_err(|error| {
         rename_field(error, |field| if field.ends_with(".date") { "date" } else { "narrative" }.into())

@@ -1,7 +1,8 @@
 //! The overrides of a lookout: travellers who are known to be false matches.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
+use model::records::change::ChangeKind;
 use serde_json::{Value, json};
 
 use super::record::Kind;
@@ -13,7 +14,8 @@ const PAGE: &str = "records/overrides.html";
 async fn load(cx: &Cx, record: &Record) -> Result<Value, Error> {
     require(cx, Function::OverrideList)?;
     let mut values = page::frame(cx, record).await?;
-    values["overrides"] = cx.call(rpc::overrides::LIST, json!({ "lookout": record.id })).await?["overrides"].take();
+    let listed = cx.send(rpc::overrides::LIST, v1::ListOverridesRequest { lookout: record.id.clone() }).await?;
+    values["overrides"] = json!(listed.overrides);
     values["in_a_year"] = json!(cx.now().years_later(1).day().map(|day| day.to_string()));
     Ok(values)
 }
@@ -24,17 +26,23 @@ pub async fn show(cx: Cx) -> Reply {
 
 pub async fn create(cx: Cx) -> Reply {
     let (record, form) = (Record::of_kind(&cx, Kind::Lookout)?, cx.form());
-    let documents: Vec<_> =
-        form.get("documents").split([',', ';']).map(str::trim).filter(|it| !it.is_empty()).collect();
-    let mut request =
-        json!({ "lookout": record.id, "expected_version": form.number("version")?, "documents": documents });
-    for field in ["name", "nationality", "birth_date", "reason", "expires"] {
-        request[field] = json!(form.get(field));
-    }
-    match cx.call(rpc::overrides::RECORD, request).await {
+    let documents = form.get("documents").split([',', ';']).map(str::trim).filter(|it| !it.is_empty());
+    let request = v1::RecordOverrideRequest {
+        request_id: String::new(),
+        lookout: record.id.clone(),
+        expected_version: form.number("version")?,
+        documents: documents.map(String::from).collect(),
+        name: form.get("name").into(),
+        nationality: form.get("nationality").into(),
+        birth_date: form.get("birth_date").into(),
+        reason: form.get("reason").into(),
+        expires: form.get("expires").into(),
+    };
+    match cx.send(rpc::overrides::RECORD, request).await {
         Ok(answer) => {
             let waits = "The false match was recorded. It waits for a supervisor's approval.";
-            let text = if answer["change"] == "submitted" { waits } else { "The false match was recorded." };
+            let text =
+                if answer.change == ChangeKind::Submitted.code() { waits } else { "The false match was recorded." };
             cx.done(&format!("{}/overrides", record.url()), text)
         }
         Err(error) => {
@@ -46,9 +54,9 @@ pub async fn create(cx: Cx) -> Reply {
 
 pub async fn approve(cx: Cx) -> Reply {
     let record = Record::of_kind(&cx, Kind::Lookout)?;
-    let version = cx.form().number("version")?;
-    let request = json!({ "lookout": record.id, "id": cx.param("override"), "expected_version": version });
-    match cx.call(rpc::override_approvals::APPROVE, request).await {
+    let (id, expected_version) = (cx.param("override").into(), cx.form().number("version")?);
+    let request = v1::ApproveOverrideRequest { lookout: record.id.clone(), id, expected_version, ..Default::default() };
+    match cx.send(rpc::override_approvals::APPROVE, request).await {
         Ok(_) => cx.done(&format!("{}/overrides", record.url()), "The override was approved."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }
@@ -56,7 +64,8 @@ pub async fn approve(cx: Cx) -> Reply {
 
 pub async fn end(cx: Cx) -> Reply {
     let record = Record::of_kind(&cx, Kind::Lookout)?;
-    match cx.call(rpc::overrides::END, json!({ "lookout": record.id, "id": cx.param("override") })).await {
+    let (lookout, id) = (record.id.clone(), cx.param("override").into());
+    match cx.send(rpc::overrides::END, v1::EndOverrideRequest { request_id: String::new(), lookout, id }).await {
         Ok(_) => cx.done(&format!("{}/overrides", record.url()), "The override was ended."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }

@@ -1,11 +1,13 @@
 //! The pending edit of a lookout, as its page and the approval queue show it.
 
 use client::rpc::lookout_edits;
+use client::v1;
 use model::access::function::Function;
+use model::records::change::ChangeKind;
 use serde_json::{Value, json};
 
 use super::record::Kind;
-use super::{describe, items};
+use super::{describe, items, text};
 use crate::web::{Cx, Error};
 
 /// The pending edit of a lookout, or null. No call is made for one that cannot have any.
@@ -17,14 +19,11 @@ pub async fn of(cx: &Cx, record: &Value) -> Result<Value, Error> {
     if !is_ours || never_approved || record["version"] == 1 || record["state"] != "active" {
         return Ok(Value::Null);
     }
-    let mut answer = match cx.call(lookout_edits::GET, json!({ "id": record["id"] })).await {
+    let answer = match cx.send(lookout_edits::GET, v1::GetLookoutEditRequest { id: text(&record["id"]).into() }).await {
         Err(Error::Api(error)) if error.is_unknown_call() => return Ok(Value::Null),
         answer => answer?,
     };
-    match answer["edit"].take() {
-        Value::Null => Ok(Value::Null),
-        edit => described(cx, edit),
-    }
+    answer.edit.map_or(Ok(Value::Null), |edit| described(cx, json!(edit)))
 }
 
 /// Adds the changes in words, and the decisions that the user may take.
@@ -50,10 +49,18 @@ pub async fn decide(cx: &Cx, id: &str) -> Result<&'static str, Error> {
     let form = cx.form();
     let (decision, version) = (form.get("step").trim_end_matches("-edit"), form.number("version")?);
     super::require(cx, if decision == "withdraw" { Function::LookoutUpdate } else { Function::LookoutApprove })?;
-    let request = json!({ "id": id, "expected_version": version, "decision": decision, "reason": form.get("reason") });
-    let answer = cx.call(lookout_edits::DECIDE, request).await?;
+    let request = v1::DecideLookoutEditRequest {
+        request_id: String::new(),
+        id: id.into(),
+        expected_version: version,
+        decision: decision.into(),
+        reason: form.get("reason").into(),
+    };
+    let answer = cx.send(lookout_edits::DECIDE, request).await?;
     Ok(match decision {
-        "approve" if answer["change"] == "off-primary" => "The edit is approved. Lanes no longer see the lookout.",
+        "approve" if answer.change == ChangeKind::OffPrimary.code() => {
+            "The edit is approved. Lanes no longer see the lookout."
+        }
         "approve" => "The edit is approved.",
         "reject" => "The edit is rejected. The lookout is as it was before.",
         _ => "The edit is withdrawn. The lookout is as it was before.",

@@ -1,11 +1,11 @@
 //! The record that a URL names, and the calls that differ by its kind.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::base::ids::RecordId;
 use serde_json::{Value, json};
 
-use super::require;
+use super::{message, require};
 use crate::web::{Cx, Error};
 
 #[derive(Clone, Copy, PartialEq)]
@@ -65,36 +65,58 @@ impl Record {
         format!("/records/{}/{}", self.kind.code(), self.id)
     }
 
-    /// Reads a version; 0 is the newest.
+    /// Reads a version; 0 is the newest. It is JSON because pages walk it by the paths of its schema.
     pub async fn get(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
         require(cx, Function::RecordView)?;
-        let request = json!({ "id": self.id, "version": version });
-        match self.kind {
-            Kind::Lookout => cx.call(rpc::lookouts::GET, request).await,
-            Kind::Subject => cx.call(rpc::subjects::GET, request).await,
-            Kind::Document => cx.call(rpc::documents::GET, request).await,
-        }
+        let id = self.id.clone();
+        Ok(match self.kind {
+            Kind::Lookout => json!(cx.send(rpc::lookouts::GET, v1::GetLookoutRequest { id, version }).await?),
+            Kind::Subject => json!(cx.send(rpc::subjects::GET, v1::GetSubjectRequest { id, version }).await?),
+            Kind::Document => json!(cx.send(rpc::documents::GET, v1::GetDocumentRequest { id, version }).await?),
+        })
     }
 
     pub async fn body(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
         Ok(self.get(cx, version).await?[self.kind.body()].take())
     }
 
-    pub async fn history(&self, cx: &Cx, before: u64, count: u32) -> Result<Value, Error> {
-        let request = json!({ "id": self.id, "before_version": before, "page_size": count });
-        match self.kind {
-            Kind::Lookout => cx.call(rpc::lookouts::HISTORY, request).await,
-            Kind::Subject => cx.call(rpc::subjects::HISTORY, request).await,
-            Kind::Document => cx.call(rpc::documents::HISTORY, request).await,
-        }
+    /// Versions, newest first, and the one before which the next page starts.
+    pub async fn history(&self, cx: &Cx, before_version: u64, page_size: u32) -> Result<(Value, u64), Error> {
+        let id = self.id.clone();
+        Ok(match self.kind {
+            Kind::Lookout => {
+                let page =
+                    cx.send(rpc::lookouts::HISTORY, v1::HistoryRequest { id, page_size, before_version }).await?;
+                (json!(page.versions), page.next_before_version)
+            }
+            Kind::Subject => {
+                let page =
+                    cx.send(rpc::subjects::HISTORY, v1::HistoryRequest { id, page_size, before_version }).await?;
+                (json!(page.versions), page.next_before_version)
+            }
+            Kind::Document => {
+                let request = v1::DocumentHistoryRequest { id, page_size, before_version };
+                let page = cx.send(rpc::documents::HISTORY, request).await?;
+                (json!(page.versions), page.next_before_version)
+            }
+        })
     }
 
-    pub async fn update(&self, cx: &Cx, version: u64, body: Value) -> Result<Value, Error> {
-        let request = json!({ "id": self.id, "expected_version": version, self.kind.body(): body });
+    pub async fn update(&self, cx: &Cx, expected_version: u64, body: &Value) -> Result<v1::ChangeResponse, Error> {
+        let (request_id, id) = (String::new(), self.id.clone());
         match self.kind {
-            Kind::Lookout => cx.call(rpc::lookouts::UPDATE, request).await,
-            Kind::Subject => cx.call(rpc::subjects::UPDATE, request).await,
-            Kind::Document => cx.call(rpc::documents::UPDATE, request).await,
+            Kind::Lookout => {
+                let request = v1::UpdateLookoutRequest { request_id, id, expected_version, lookout: message(body)? };
+                cx.send(rpc::lookouts::UPDATE, request).await
+            }
+            Kind::Subject => {
+                let request = v1::UpdateSubjectRequest { request_id, id, expected_version, subject: message(body)? };
+                cx.send(rpc::subjects::UPDATE, request).await
+            }
+            Kind::Document => {
+                let request = v1::UpdateDocumentRequest { request_id, id, expected_version, document: message(body)? };
+                cx.send(rpc::documents::UPDATE, request).await
+            }
         }
     }
 }

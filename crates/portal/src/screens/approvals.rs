@@ -3,18 +3,20 @@
 use std::time::Duration;
 
 use client::rpc::proposals;
+use client::v1;
 use model::access::function::Function::{
     self, AccessPolicies, AgencyAdministration, AgreementApprove, AgreementDraft, AgreementReview, FunctionGrant,
     InterfaceManage, ReferenceTables, StandingRecord, UserApprove, UserRequest,
 };
-use serde_json::{Value, json};
+use model::records::change::ChangeKind;
+use serde_json::json;
 
-use super::accounts::input::{encoded, items, text};
+use super::accounts::input::encoded;
 use crate::web::{Cx, Error, Reply, Routes};
 
 const LIST: &str = "approvals/list.html";
 const PROPOSAL: &str = "approvals/proposal.html";
-const ROWS: usize = 100;
+const ROWS: u32 = 100;
 /// The maximum number of pages that one request reads. The user can then continue.
 const PAGES_MAX: usize = 10;
 /// How long the start page waits for its count.
@@ -44,17 +46,14 @@ pub fn path_of(id: &str) -> String {
 }
 
 /// The proposals after a page token, and the token of those that were not read.
-async fn read(cx: &Cx, after: &str, include_closed: bool) -> Result<(Vec<Value>, String), Error> {
+async fn read(cx: &Cx, after: &str, include_closed: bool) -> Result<(Vec<v1::Proposal>, String), Error> {
     let (mut found, mut next) = (Vec::new(), after.to_owned());
     for _ in 0..PAGES_MAX {
-        let request = json!({ "page_size": ROWS, "page_token": next, "include_closed": include_closed });
-        let page = cx.call(proposals::LIST, request).await?;
-        found.extend(items(&page["proposals"]).iter().cloned().map(|mut proposal| {
-            // These can be large, and no list shows them.
-            (proposal["text"], proposal["changes"]) = (Value::Null, Value::Null);
-            proposal
-        }));
-        next = text(&page["next_page_token"]).into();
+        let request = v1::ListProposalsRequest { page_size: ROWS, page_token: next, include_closed };
+        let page = cx.send(proposals::LIST, request).await?;
+        // The text and the changes can be large, and no list shows them.
+        found.extend(page.proposals.into_iter().map(|it| v1::Proposal { text: String::new(), changes: vec![], ..it }));
+        next = page.next_page_token;
         if next.is_empty() {
             break;
         }
@@ -68,7 +67,7 @@ pub async fn count_waiting(cx: &Cx) -> Option<usize> {
         return Some(0);
     }
     let (open, _) = tokio::time::timeout(COUNT_WAIT, read(cx, "", false)).await.ok()?.ok()?;
-    Some(open.iter().filter(|proposal| proposal["may_approve"] == true).count())
+    Some(open.iter().filter(|proposal| proposal.may_approve).count())
 }
 
 async fn list(cx: Cx) -> Reply {
@@ -77,8 +76,8 @@ async fn list(cx: Cx) -> Reply {
         Ok((mut found, next)) => {
             found.retain(|proposal| match show {
                 "open" => true,
-                "closed" => proposal["state"] != "open",
-                _ => proposal["may_approve"] == true,
+                "closed" => proposal.state != "open",
+                _ => proposal.may_approve,
             });
             cx.page(LIST, json!({ "proposals": found, "next": next }))
         }
@@ -86,8 +85,8 @@ async fn list(cx: Cx) -> Reply {
     }
 }
 
-async fn load(cx: &Cx) -> Result<Value, Error> {
-    cx.call(proposals::GET, json!({ "id": cx.param("id") })).await
+async fn load(cx: &Cx) -> Result<v1::GetProposalResponse, Error> {
+    cx.send(proposals::GET, v1::GetProposalRequest { id: cx.param("id").into() }).await
 }
 
 async fn show(cx: Cx) -> Reply {
@@ -106,22 +105,23 @@ async fn decide(cx: Cx) -> Reply {
 }
 
 async fn take_step(cx: &Cx) -> Result<&'static str, Error> {
-    let (form, id) = (cx.form(), cx.param("id"));
+    let (form, id) = (cx.form(), cx.param("id").to_owned());
     match form.get("step") {
         "approve" => {
-            let answer = cx.call(proposals::APPROVE, json!({ "id": id, "text": form.raw("text") })).await?;
-            Ok(if answer["change"] == "approved" {
+            let request = v1::ApproveProposalRequest { id, text: form.raw("text").into(), ..Default::default() };
+            Ok(if cx.send(proposals::APPROVE, request).await?.change == ChangeKind::Approved.code() {
                 "The proposal is approved and has taken effect."
             } else {
                 "Your approval is recorded. The proposal still needs somebody else."
             })
         }
         "reject" => {
-            cx.call(proposals::REJECT, json!({ "id": id, "reason": form.get("reason") })).await?;
+            let request = v1::RejectProposalRequest { id, reason: form.get("reason").into(), ..Default::default() };
+            cx.send(proposals::REJECT, request).await?;
             Ok("The proposal is rejected.")
         }
         "withdraw" => {
-            cx.call(proposals::WITHDRAW, json!({ "id": id })).await?;
+            cx.send(proposals::WITHDRAW, v1::WithdrawProposalRequest { id, ..Default::default() }).await?;
             Ok("The proposal is withdrawn.")
         }
         _ => Err(Error::invalid("step", "must be approve, reject or withdraw")),

@@ -1,11 +1,11 @@
 //! The user's own passkeys, and the proposal to require them of approvers.
 
 use client::rpc::{passkey_requirement, passkeys};
+use client::v1;
 use model::access::function::Function;
 use model::access::passkey::NAME_CHARS_MAX;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::accounts::input::text;
 use super::approvals;
 use crate::sign_in::passkey::{is_answered, origin, prompt};
 use crate::web::{Cx, Error, Reply, Routes};
@@ -21,8 +21,8 @@ pub fn routes(routes: Routes) -> Routes {
     )
 }
 
-async fn list(cx: &Cx) -> Result<Value, Error> {
-    cx.call(passkeys::LIST, json!({})).await
+async fn list(cx: &Cx) -> Result<v1::ListPasskeysResponse, Error> {
+    cx.send(passkeys::LIST, v1::ListPasskeysRequest {}).await
 }
 
 async fn show(cx: Cx) -> Reply {
@@ -50,27 +50,32 @@ async fn register(cx: &Cx) -> Reply {
     // Checked before the device stores a passkey that the node would refuse.
     model::base::text::text("name", form.get("name"), NAME_CHARS_MAX, true)?;
     if !is_answered(cx) {
-        let answer = cx.call(passkeys::PREPARE, json!({ "origin": origin })).await?;
+        let answer = cx.send(passkeys::PREPARE, v1::PasskeyOptionsRequest { origin }).await?;
         return prompt(cx, &answer, &["name"], json!({ "creates": true, "cancel": HERE }));
     }
-    let request = json!({
-        "origin": origin, "name": form.get("name"),
-        "client_data": form.get("client_data"), "attestation": form.get("attestation"),
-    });
-    cx.call(passkeys::REGISTER, request).await?;
+    let request = v1::RegisterPasskeyRequest {
+        request_id: String::new(),
+        origin,
+        name: form.get("name").into(),
+        client_data: form.get("client_data").into(),
+        attestation: form.get("attestation").into(),
+    };
+    cx.send(passkeys::REGISTER, request).await?;
     cx.done(HERE, "The passkey is added.")
 }
 
 async fn remove(cx: Cx) -> Reply {
-    let removed = cx.call(passkeys::REMOVE, json!({ "id": cx.form().get("id") })).await;
+    let request = v1::RemovePasskeyRequest { id: cx.form().get("id").into(), ..Default::default() };
+    let removed = cx.send(passkeys::REMOVE, request).await;
     let reply = removed.and_then(|_| cx.done(HERE, "The passkey is removed. Delete it from your device too."));
     or_again(&cx, reply).await
 }
 
 async fn propose(cx: Cx) -> Reply {
-    let request = json!({ "required": cx.form().get("required") == "yes" });
-    let made = cx.call(passkey_requirement::PROPOSE, request).await;
+    let required = cx.form().get("required") == "yes";
+    let request = v1::ProposePasskeyRequirementRequest { required, ..Default::default() };
+    let made = cx.send(passkey_requirement::PROPOSE, request).await;
     let message = "The change is proposed. Another national control officer must approve it.";
-    let reply = made.and_then(|made| cx.done(&approvals::path_of(text(&made["id"])), message));
+    let reply = made.and_then(|made| cx.done(&approvals::path_of(&made.id), message));
     or_again(&cx, reply).await
 }

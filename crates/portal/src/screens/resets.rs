@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use client::rpc::resets;
+use client::v1;
 use serde_json::{Value, json};
 
-use super::records::{items, text};
 use crate::web::{Cx, Error, Reply, Routes};
 
 /// Signing in must not fail for want of these notices. They stay for 30 days.
@@ -18,21 +18,24 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 /// The user's notices, newest first. Nodes of earlier releases have none.
-pub async fn own(cx: &Cx) -> Result<Value, Error> {
-    match cx.call(resets::LIST, json!({})).await {
-        Err(Error::Api(error)) if error.is_unknown_call() => Ok(json!([])),
-        answer => Ok(answer?["resets"].take()),
+async fn notices(cx: &Cx) -> Result<Vec<v1::ResetNotice>, Error> {
+    match cx.send(resets::LIST, v1::ListResetsRequest {}).await {
+        Err(Error::Api(error)) if error.is_unknown_call() => Ok(Vec::new()),
+        answer => Ok(answer?.resets),
     }
+}
+
+pub async fn own(cx: &Cx) -> Result<Value, Error> {
+    Ok(json!(notices(cx).await?))
 }
 
 /// Puts the newest notices on the next page.
 pub async fn announce_resets(cx: &Cx) {
-    let Ok(Ok(all)) = tokio::time::timeout(WAIT, own(cx)).await else { return };
-    let newest = items(&all).iter().take(ANNOUNCED_MAX);
-    cx.visitor().resets = newest.map(|it| [text(&it["at"]).to_owned(), text(&it["text"]).to_owned()]).collect();
+    let Ok(Ok(all)) = tokio::time::timeout(WAIT, notices(cx)).await else { return };
+    cx.visitor().resets = all.into_iter().take(ANNOUNCED_MAX).map(|it| [it.at, it.text]).collect();
 }
 
 async fn show(cx: Cx) -> Reply {
-    let resets = own(&cx).await?;
+    let resets = notices(&cx).await?;
     cx.page("accounts/resets.html", json!({ "resets": resets }))
 }

@@ -1,13 +1,12 @@
 //! The user's own signing key. The browser creates it; the portal gets only the public key, and proposes it.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use client::rpc::proposals;
+use client::v1;
 use model::access::people::signing::key_name;
 use model::base::ids::UserId;
 use serde_json::{Value, json};
 
-use super::accounts::input::{public_key, text};
+use super::accounts::input::public_key;
 use super::approvals;
 use crate::web::{Cx, Error, Reply, Routes};
 
@@ -38,7 +37,8 @@ async fn submit(cx: Cx) -> Reply {
 
 async fn propose(cx: &Cx) -> Reply {
     let user = cx.session()?.user;
-    let key = STANDARD.encode(public_key(cx, &user)?);
-    let answer = cx.call(proposals::PROPOSE, json!({ "signing_key": { "user": user, "key": key } })).await?;
-    cx.done(&approvals::path_of(text(&answer["id"])), "Your key is proposed. It works once it is approved.")
+    let key = public_key(cx, &user)?.to_vec();
+    let bundle = Some(v1::propose_request::Bundle::SigningKey(v1::ProposedSigningKey { user, key }));
+    let answer = cx.send(proposals::PROPOSE, v1::ProposeRequest { request_id: String::new(), bundle }).await?;
+    cx.done(&approvals::path_of(&answer.id), "Your key is proposed. It works once it is approved.")
 }

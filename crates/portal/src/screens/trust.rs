@@ -6,20 +6,21 @@ use axum::http::StatusCode;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use client::rpc::{proposals, trust};
+use client::v1;
 use model::access::function::Function;
 use model::command::trust::FUNCTION;
 use model::storage::trust::IMPORT_BYTES_MAX;
 use proto::convert::trust::NEEDS_APPROVAL;
 use serde_json::{Value, json};
 
-use super::accounts::input::{encoded, items, text};
+use super::accounts::input::encoded;
 use super::approvals;
 use crate::web::{Cx, Error, Reply, Routes};
 
 const NEEDS: &[Function] = &[FUNCTION];
 const STATE: &str = "trust/state.html";
 const IMPORT: &str = "trust/import.html";
-const ROWS: usize = 200;
+const ROWS: u32 = 200;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -32,14 +33,14 @@ pub fn routes(routes: Routes) -> Routes {
 }
 
 async fn index(cx: Cx) -> Reply {
-    let status = cx.call(trust::STATUS, json!({})).await?;
+    let status = cx.send(trust::STATUS, v1::TrustStatusRequest {}).await?;
     cx.page("trust/index.html", json!({ "store": status }))
 }
 
 async fn load(cx: &Cx) -> Result<Value, Error> {
-    let (state, after) = (cx.form().get("state"), cx.form().get("after"));
-    let page = cx.call(trust::LIST, json!({ "state": state, "page_size": ROWS, "page_token": after })).await?;
-    Ok(json!({ "stored": page["items"], "next": page["next_page_token"] }))
+    let (state, page_token) = (cx.form().get("state").into(), cx.form().get("after").into());
+    let page = cx.send(trust::LIST, v1::ListTrustRequest { state, page_size: ROWS, page_token }).await?;
+    Ok(json!({ "stored": page.items, "next": page.next_page_token }))
 }
 
 async fn state(cx: Cx) -> Reply {
@@ -49,9 +50,10 @@ async fn state(cx: Cx) -> Reply {
 async fn remove(cx: Cx) -> Reply {
     let form = cx.form();
     let discard = form.get("step") == "discard";
-    let request = json!({ "fingerprint": form.get("fingerprint"), "reason": form.get("reason"), "discard": discard });
+    let [fingerprint, reason] = ["fingerprint", "reason"].map(|name| form.get(name).to_owned());
+    let request = v1::RemoveTrustRequest { request_id: String::new(), fingerprint, reason, discard };
     let done = if discard { "The item is discarded." } else { "The certificate is distrusted." };
-    match cx.call(trust::REMOVE, request).await {
+    match cx.send(trust::REMOVE, request).await {
         Ok(_) => cx.done(&format!("/trust/items?state={}", encoded(form.get("state"))), done),
         Err(error) if error.interrupts() => Err(error),
         Err(error) => cx.page_with_error(STATE, load(&cx).await?, error),
@@ -63,15 +65,18 @@ async fn form(cx: Cx) -> Reply {
 }
 
 /// The uploaded files, or those that the preview's page has sent back.
-fn files(cx: &Cx) -> Result<Vec<Value>, Error> {
+fn files(cx: &Cx) -> Result<Vec<v1::TrustFile>, Error> {
     let form = cx.form();
     if form.files.iter().map(|file| file.content.len()).sum::<usize>() > IMPORT_BYTES_MAX {
         return Err(Error::invalid("files", "are larger than 3 MB together; import them in parts"));
     }
-    let uploaded =
-        form.files.iter().map(|file| json!({ "name": file.name, "content": STANDARD.encode(&file.content) }));
-    let kept = form.all("file_name").into_iter().zip(form.all("file_content"));
-    let files = Vec::from_iter(uploaded.chain(kept.map(|(name, content)| json!({ "name": name, "content": content }))));
+    let uploaded = form.files.iter().map(|it| v1::TrustFile { name: it.name.clone(), content: it.content.to_vec() });
+    let mut files = Vec::from_iter(uploaded);
+    for (name, content) in form.strings("file_name").into_iter().zip(form.all("file_content")) {
+        let content =
+            STANDARD.decode(content).map_err(|_| Error::invalid("files", "are damaged; choose them again"))?;
+        files.push(v1::TrustFile { name, content });
+    }
     if files.is_empty() { Err(Error::invalid("files", "choose at least one file")) } else { Ok(files) }
 }
 
@@ -82,29 +87,26 @@ async fn import(cx: Cx) -> Reply {
 async fn advance(cx: &Cx) -> Reply {
     let files = files(cx)?;
     if cx.form().get("step") != "import" {
-        let report = cx.call(trust::PREVIEW, json!({ "files": files })).await?;
+        let report = cx.send(trust::PREVIEW, v1::PreviewTrustRequest { files: files.clone() }).await?;
         return cx.page(IMPORT, json!({ "report": report, "files": files }));
     }
-    let report = cx.call(trust::IMPORT, json!({ "files": files })).await?;
-    let root = |entry: &Value| {
-        let item = &entry["item"];
-        json!({ "fingerprint": item["fingerprint"], "state": item["state"], "name": item["name"] })
-    };
-    let new_roots = items(&report["entries"]).iter().filter(|entry| entry["outcome"] == NEEDS_APPROVAL);
-    let roots = Vec::from_iter(new_roots.map(root));
+    let report = cx.send(trust::IMPORT, v1::ImportTrustRequest { request_id: String::new(), files }).await?;
+    let new_roots = report.entries.iter().filter(|entry| entry.outcome == NEEDS_APPROVAL);
+    let roots = Vec::from_iter(new_roots.map(|entry| {
+        let v1::TrustItem { fingerprint, state, name, .. } = entry.item.clone().unwrap_or_default();
+        v1::ProposedTrustRoot { fingerprint, state, name, reinstates: false }
+    }));
     if roots.is_empty() {
         return cx.done("/trust", "The files are imported.");
     }
-    cx.page(IMPORT, json!({ "report": report, "roots": Value::Array(roots).to_string() }))
+    cx.page(IMPORT, json!({ "report": report, "roots": json!(roots).to_string() }))
 }
 
 /// Proposes the roots that the page before has listed. The user signs the same list.
 async fn propose(cx: Cx) -> Reply {
     let unreadable = |_| Error::Http(StatusCode::BAD_REQUEST, "The form is incomplete. Import the files again.".into());
-    let roots: Value = serde_json::from_str(cx.form().raw("roots")).map_err(unreadable)?;
-    let made = cx.call(proposals::PROPOSE, json!({ "trust_roots": { "roots": roots } })).await?;
-    cx.done(
-        &approvals::path_of(text(&made["id"])),
-        "The roots are proposed. A second person approves them on this page.",
-    )
+    let roots = serde_json::from_str(cx.form().raw("roots")).map_err(unreadable)?;
+    let bundle = Some(v1::propose_request::Bundle::TrustRoots(v1::ProposedTrustRoots { roots }));
+    let made = cx.send(proposals::PROPOSE, v1::ProposeRequest { request_id: String::new(), bundle }).await?;
+    cx.done(&approvals::path_of(&made.id), "The roots are proposed. A second person approves them on this page.")
 }

@@ -1,9 +1,8 @@
 //! From an invitation link to a session: choose a password, add the authenticator, enter its first code.
 
 use axum::routing::MethodFilter;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use client::rpc::{proposals, sessions};
+use client::v1;
 use model::access::people::Ceremony;
 use model::access::screening_profile::banner_at;
 use model::base::time::UnixMillis;
@@ -11,7 +10,7 @@ use model::crypto::totp::{CodeDigest, CodeSecret};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{begin, claimed, set_first_password, typed};
+use super::{banner_digest, begin, claimed, set_first_password, typed};
 use crate::invitation::PATH;
 use crate::web::{Cx, Error, Method, Reply, Routes};
 
@@ -42,12 +41,12 @@ pub(super) fn routes(routes: Routes) -> Routes {
 }
 
 /// `ready`, or why the invitation cannot be used.
-async fn state(cx: &Cx) -> Result<Value, Error> {
-    let digest = STANDARD.encode(Ceremony::of(cx.form().get("enrolment").as_bytes()).digest);
-    match cx.call_as(Ok(typed(cx)), proposals::CHECK_INVITATION.path, json!({ "invitation": digest })).await {
+async fn state(cx: &Cx) -> Result<String, Error> {
+    let invitation = Ceremony::of(cx.form().get("enrolment").as_bytes()).digest.to_vec();
+    match cx.send_as(Ok(typed(cx)), proposals::CHECK_INVITATION, v1::CheckInvitationRequest { invitation }).await {
         // A node of an earlier release tells only when the password is set.
         Err(Error::Api(error)) if error.is_unknown_call() => Ok("ready".into()),
-        answer => Ok(answer?["state"].take()),
+        answer => Ok(answer?.state),
     }
 }
 
@@ -69,7 +68,7 @@ async fn password(cx: Cx) -> Reply {
         agency: who.agency,
         port: who.station,
         password: cx.form().raw("new_password").into(),
-        authenticator: set["authenticator"].as_str().unwrap_or_default().into(),
+        authenticator: set.authenticator,
         at: cx.now(),
     };
     cx.page(AUTHENTICATOR, last_step(&cx, &enrolled)?)
@@ -109,8 +108,9 @@ async fn sign_in(cx: &Cx, enrolled: &Enrolled) -> Result<(), Error> {
         return Err(Error::invalid("code", "does not match this key; check the key and your device's clock"));
     }
     let session = claimed(cx, [&enrolled.user, &enrolled.agency, &enrolled.port], Method::Password);
-    begin(cx, session, sessions::LOG_ON.path, json!({ "factors": { "password": enrolled.password, "code": code } }))
-        .await
+    let factors = Some(v1::Factors { password: enrolled.password.clone(), code });
+    let request = v1::LogOnRequest { request_id: String::new(), banner_sha256: banner_digest(cx), factors };
+    begin(cx, session, sessions::LOG_ON, request).await
 }
 
 /// The key in an `otpauth:` address.

@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use client::rpc::sessions;
+use client::v1;
 use serde_json::{Value, json};
 
 use super::{factors, oidc, passkey, refresh, resume, unless_offline};
@@ -37,7 +38,7 @@ pub async fn keep_active(cx: &Cx) -> Result<(), Error> {
 /// after 15 idle minutes.
 async fn lock_at_node(cx: &Cx) -> Result<bool, Error> {
     let client = cx.client()?;
-    let locked = unless_offline(async { Ok(client.lock_session().await.map(|_| Value::Null)?) }).await?.is_some();
+    let locked = unless_offline(async { Ok(client.lock_session().await?) }).await?.is_some();
     cx.visitor().session.iter_mut().for_each(|session| session.locked = locked);
     Ok(locked)
 }
@@ -60,14 +61,18 @@ pub(super) async fn unlock(cx: Cx) -> Reply {
     let attempt = match cx.session()?.method {
         Method::Provider(name) => oidc::start(&cx, &name, None, next).await,
         Method::Password if !cx.form().get("passkey").is_empty() => passkey::unlock(&cx, next).await,
-        Method::Password => proved(&cx, cx.call(sessions::PROVE, factors(&cx)).await, next),
-        Method::Sample => proved(&cx, cx.call(sessions::PROVE, json!({})).await, next),
+        Method::Password => proved(&cx, prove(&cx, Some(factors(&cx))).await, next),
+        Method::Sample => proved(&cx, prove(&cx, None).await, next),
     };
     attempt.or_else(|error| cx.page_with_error(UNLOCK, values(&cx, next), error))
 }
 
+async fn prove(cx: &Cx, factors: Option<v1::Factors>) -> Result<v1::ChangeResponse, Error> {
+    cx.send(sessions::PROVE, v1::ProveSessionRequest { request_id: String::new(), factors }).await
+}
+
 /// Continues after a re-authentication.
-pub(super) fn proved(cx: &Cx, answer: Result<Value, Error>, next: &str) -> Reply {
+pub(super) fn proved(cx: &Cx, answer: Result<v1::ChangeResponse, Error>, next: &str) -> Reply {
     match answer {
         Err(Error::Api(error)) if error.code == "unknown-object" => return resume::sign_in_page(cx, next),
         answer => answer?,

@@ -11,9 +11,11 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use axum::routing::MethodFilter;
-use client::rpc::sessions;
+use client::rpc::{Rpc, sessions};
+use client::v1;
 use model::access::screening_profile::{banner_at, banner_digest_at};
 use model::base::ids::{PortId, to_hex};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 pub use self::lock::keep_active;
@@ -73,8 +75,13 @@ fn typed(cx: &Cx) -> Session {
     claimed(cx, ["user", "agency", "port"].map(|field| cx.form().get(field)), Method::Password)
 }
 
-fn factors(cx: &Cx) -> Value {
-    json!({ "factors": { "password": cx.form().raw("password"), "code": cx.form().get("code").replace(' ', "") } })
+fn factors(cx: &Cx) -> v1::Factors {
+    v1::Factors { password: cx.form().raw("password").into(), code: cx.form().get("code").replace(' ', "") }
+}
+
+/// A node whose banner differs from the one shown refuses the sign-in.
+fn banner_digest(cx: &Cx) -> String {
+    to_hex(&banner_digest_at(cx.portal.common_station()))
 }
 
 async fn sign_in(cx: Cx) -> Reply {
@@ -86,32 +93,36 @@ async fn sign_in(cx: Cx) -> Reply {
         if !form.get("passkey").is_empty() {
             return passkey::sign_in(&cx, next).await;
         }
-        let (session, request) = match (form.get("provider"), form.get("sample")) {
-            ("", "") => (typed(&cx), factors(&cx)),
+        let (session, factors) = match (form.get("provider"), form.get("sample")) {
+            ("", "") => (typed(&cx), Some(factors(&cx))),
             ("", user) => {
                 let mut samples = cx.portal.settings.samples.iter().map(|it| it.client.config());
                 let sample = samples
                     .find(|it| it.user == user)
                     .ok_or_else(|| Error::invalid("sample", "is not offered here"))?;
-                (claimed(&cx, [user, &sample.agency, &sample.port], Method::Sample), json!({}))
+                (claimed(&cx, [user, &sample.agency, &sample.port], Method::Sample), None)
             }
             (provider, _) => return oidc::start(&cx, provider, Some(PortId::new(form.get("port"))?), next).await,
         };
-        begin(&cx, session, sessions::LOG_ON.path, request).await?;
+        let request = v1::LogOnRequest { request_id: String::new(), banner_sha256: banner_digest(&cx), factors };
+        begin(&cx, session, sessions::LOG_ON, request).await?;
         resume::resume(&cx, next)
     };
     attempt.await.or_else(|error| cx.page_with_error(SIGN_IN, choices(&cx, next), error))
 }
 
-/// Starts a session. A node whose banner differs from the one shown refuses it.
-async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value) -> Result<(), Error> {
-    request["banner_sha256"] = to_hex(&banner_digest_at(cx.portal.common_station())).into();
-    let begun = cx.call_as(Ok(session.clone()), call, request).await?;
-    let handle = begun["session"].as_str().unwrap_or_default().into();
+/// Starts a session.
+async fn begin<M: Serialize>(
+    cx: &Cx,
+    session: Session,
+    rpc: Rpc<M, v1::LogOnResponse>,
+    request: M,
+) -> Result<(), Error> {
+    let handle = cx.send_as(Ok(session.clone()), rpc, request).await?.session;
     let mut session = Session { handle, ..session };
     // With the full deadline: a session whose functions are unknown would be refused every page.
-    let account = cx.call_as(Ok(session.clone()), sessions::WHO_AM_I.path, json!({})).await?;
-    note_access(&mut session, &account)?;
+    let account = cx.send_as(Ok(session.clone()), sessions::WHO_AM_I, v1::WhoAmIRequest {}).await?;
+    note_access(&mut session, &account);
     *cx.visitor() = cx.portal.new_visitor(Some(session));
     cx.look_up_time_zone().await;
     crate::screens::announce_resets(cx).await;
@@ -119,14 +130,13 @@ async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value
 }
 
 /// Copies the account's functions and datasets to the session.
-fn note_access(session: &mut Session, account: &Value) -> Result<(), Error> {
-    session.functions = serde_json::from_value(account["functions"].clone()).map_err(Error::internal)?;
-    session.datasets = serde_json::from_value(account["datasets"].clone()).map_err(Error::internal)?;
-    Ok(())
+fn note_access(session: &mut Session, account: &v1::WhoAmIResponse) {
+    session.functions = account.functions.clone();
+    session.datasets = Some(account.datasets.clone());
 }
 
 /// Makes a call; None if the cluster is out of reach.
-async fn unless_offline(call: impl Future<Output = Result<Value, Error>>) -> Result<Option<Value>, Error> {
+async fn unless_offline<T>(call: impl Future<Output = Result<T, Error>>) -> Result<Option<T>, Error> {
     match tokio::time::timeout(OFFLINE_WAIT, call).await.ok().transpose() {
         Err(error) if error.status() == StatusCode::SERVICE_UNAVAILABLE => Ok(None),
         result => result,
@@ -135,21 +145,22 @@ async fn unless_offline(call: impl Future<Output = Result<Value, Error>>) -> Res
 
 /// Reads the user's account and updates the functions in the cookie; None if the cluster is out of reach.
 pub async fn refresh(cx: &Cx) -> Result<Option<Value>, Error> {
-    let account = unless_offline(cx.call(sessions::WHO_AM_I, json!({}))).await?;
+    let account = unless_offline(cx.send(sessions::WHO_AM_I, v1::WhoAmIRequest {})).await?;
     if let Some((session, account)) = cx.visitor().session.as_mut().zip(account.as_ref()) {
-        note_access(session, account)?;
+        note_access(session, account);
     }
-    Ok(account)
+    Ok(account.map(|account| json!(account)))
 }
 
 /// Uses the form's enrolment secret. The answer has the authenticator's key.
-async fn set_first_password(cx: &Cx) -> Result<Value, Error> {
+async fn set_first_password(cx: &Cx) -> Result<v1::SetPasswordResponse, Error> {
     let form = cx.form();
     if form.raw("new_password") != form.raw("repeated") {
         return Err(Error::invalid("repeated", "differs from the new password"));
     }
-    let request = json!({ "enrolment": form.get("enrolment"), "new_password": form.raw("new_password") });
-    cx.call_as(Ok(typed(cx)), sessions::SET_PASSWORD.path, request).await
+    let by = Some(v1::set_password_request::By::Enrolment(form.get("enrolment").into()));
+    let request = v1::SetPasswordRequest { by, new_password: form.raw("new_password").into(), ..Default::default() };
+    cx.send_as(Ok(typed(cx)), sessions::SET_PASSWORD, request).await
 }
 
 async fn enrol(cx: Cx) -> Reply {
@@ -159,7 +170,7 @@ async fn enrol(cx: Cx) -> Reply {
 
 async fn sign_out(cx: Cx) -> Reply {
     // If no node hears of it, the session ends after 15 idle minutes; its only handle is discarded here.
-    drop(unless_offline(cx.call(sessions::LOG_OFF, json!({}))).await);
+    drop(unless_offline(cx.send(sessions::LOG_OFF, v1::LogOffRequest::default())).await);
     let provider = match cx.session().map(|session| session.method) {
         Ok(Method::Provider(name)) => Some(name),
         _ => None,

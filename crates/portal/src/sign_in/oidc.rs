@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use channel::oidc::file::{Dialect, Kind};
 use channel::oidc::{Metadata, Providers, assertion, claimed_user};
 use client::rpc::single_sign_on;
+use client::v1;
 use model::access::id_token::{Provider, nonce_of};
 use model::access::session::TOTAL_MAX_MS;
 use model::access::single_sign_on::{CHALLENGE_MS, Challenge, Freshness, Step};
@@ -21,7 +22,7 @@ use oauth2::{
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{SIGN_IN, begin, choices, claimed, lock, logout, resume};
+use super::{SIGN_IN, banner_digest, begin, choices, claimed, lock, logout, resume};
 use crate::web::{Cx, Error, Method, Reply};
 
 /// The redirect URI to register with a provider.
@@ -210,13 +211,16 @@ async fn exchange(cx: &Cx, flow: Option<Flow>, next: &str) -> Reply {
         request.request(&send).map_err(failed)
     };
     let token = blocking(cx, redeem).await?.extra_fields().id_token.clone();
-    let (request, kind) = (json!({ "id_token": token, "nonce_secret": flow.nonce_secret }), dialect.kind);
+    let mut request =
+        v1::SingleSignOnRequest { id_token: token.clone(), nonce_secret: flow.nonce_secret, ..Default::default() };
+    let kind = dialect.kind;
     let mut response = match flow.station {
-        None => lock::proved(cx, cx.call(single_sign_on::PROVE, request).await, next)?,
+        None => lock::proved(cx, cx.send(single_sign_on::PROVE, request).await, next)?,
         Some(station) => {
             let user = account(cx, &provider, dialect, &token).await?;
             let session = claimed(cx, [&user, &provider.agency, station.as_str()], Method::Provider(flow.provider));
-            begin(cx, session, single_sign_on::LOG_ON.path, request).await?;
+            request.banner_sha256 = banner_digest(cx);
+            begin(cx, session, single_sign_on::LOG_ON, request).await?;
             resume::resume(cx, next)?
         }
     };

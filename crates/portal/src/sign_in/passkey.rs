@@ -3,10 +3,11 @@
 //! A form is posted twice: first with `passkey=ask`, and then from the prompt's page with the device's response.
 
 use client::rpc::passkeys;
+use client::v1;
 use model::access::passkey::Site;
 use serde_json::{Value, json};
 
-use super::{begin, lock, resume, typed};
+use super::{banner_digest, begin, lock, resume, typed};
 use crate::web::{Cx, Error, Reply, Session};
 
 /// Where passkeys work for a portal with this public URL. Browsers refuse them at an IP address.
@@ -28,24 +29,28 @@ pub fn is_answered(cx: &Cx) -> bool {
 }
 
 /// The page that asks the device, and then posts its response with the `kept` fields of this form.
-pub fn prompt(cx: &Cx, answer: &Value, kept: &[&str], mut values: Value) -> Reply {
+pub fn prompt(cx: &Cx, answer: &v1::PasskeyOptionsResponse, kept: &[&str], mut values: Value) -> Reply {
     let fields = Vec::from_iter(kept.iter().map(|name| (*name, cx.form().get(name))));
-    values["options"] = answer["options"].clone();
+    values["options"] = json!(answer.options);
     values["fields"] = json!(fields);
     cx.page("sign_in/passkey.html", values)
 }
 
-async fn challenge(cx: &Cx, session: Session) -> Result<Value, Error> {
-    let request = json!({ "origin": origin(cx)? });
-    cx.call_as(Ok(session), passkeys::CHALLENGE.path, request).await
+async fn challenge(cx: &Cx, session: Session) -> Result<v1::PasskeyOptionsResponse, Error> {
+    cx.send_as(Ok(session), passkeys::CHALLENGE, v1::PasskeyOptionsRequest { origin: origin(cx)? }).await
 }
 
-fn assertion(cx: &Cx) -> Result<Value, Error> {
-    let mut request = json!({ "origin": origin(cx)? });
-    for part in ["credential_id", "client_data", "authenticator_data", "signature", "user_handle"] {
-        request[part] = cx.form().get(part).into();
-    }
-    Ok(request)
+fn assertion(cx: &Cx) -> Result<v1::PasskeyRequest, Error> {
+    let form = cx.form();
+    Ok(v1::PasskeyRequest {
+        origin: origin(cx)?,
+        credential_id: form.get("credential_id").into(),
+        client_data: form.get("client_data").into(),
+        authenticator_data: form.get("authenticator_data").into(),
+        signature: form.get("signature").into(),
+        user_handle: form.get("user_handle").into(),
+        ..Default::default()
+    })
 }
 
 pub(super) async fn sign_in(cx: &Cx, next: &str) -> Reply {
@@ -54,7 +59,8 @@ pub(super) async fn sign_in(cx: &Cx, next: &str) -> Reply {
         let kept = ["port", "agency", "user", "consent", "next"];
         return prompt(cx, &answer, &kept, json!({ "me": null, "cancel": "/sign-in" }));
     }
-    begin(cx, typed(cx), passkeys::LOG_ON.path, assertion(cx)?).await?;
+    let request = v1::PasskeyRequest { banner_sha256: banner_digest(cx), ..assertion(cx)? };
+    begin(cx, typed(cx), passkeys::LOG_ON, request).await?;
     resume::resume(cx, next)
 }
 
@@ -64,7 +70,7 @@ pub(super) async fn unlock(cx: &Cx, next: &str) -> Reply {
         return prompt(cx, &answer, &["next"], json!({ "cancel": "/" }));
     }
     let request = assertion(cx)?;
-    lock::proved(cx, cx.call(passkeys::PROVE, request).await, next)
+    lock::proved(cx, cx.send(passkeys::PROVE, request).await, next)
 }
 
 #[cfg(test)]

@@ -1,32 +1,50 @@
 //! An account's page.
 
 use client::rpc::{personnel, sessions, users};
+use client::v1;
 use model::access::function::Function;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::input::section;
+use super::input::{Section, section};
 use super::path_of;
-use super::steps::Authority;
+use super::steps::{Authority, Waiting};
 use crate::web::{Cx, Error, Reply};
 
+#[derive(Serialize)]
+pub struct Account {
+    #[serde(flatten)]
+    pub record: v1::UserRecord,
+    file: Section<v1::PersonnelRecord>,
+}
+
 /// The account of the path, and what the user can do with it.
-pub async fn load(cx: &Cx) -> Result<Value, Error> {
-    let mut account = cx.call(users::GET, json!({ "user": cx.param("user") })).await?;
-    let file = json!({ "user": cx.param("user"), "before": cx.form().number("before")? });
-    account["file"] = section(cx.call(personnel::GET, file).await)?;
+#[derive(Serialize)]
+pub struct AccountView {
+    pub account: Account,
+    steps: Vec<&'static str>,
+    waiting: Option<Waiting>,
+    here: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sessions: Option<Section<v1::ListSessionsResponse>>,
+}
+
+pub async fn load(cx: &Cx) -> Result<AccountView, Error> {
+    let user = cx.param("user");
+    let record = cx.send(users::GET, v1::GetUserRequest { user: user.into() }).await?;
+    let request = v1::GetPersonnelRequest { user: user.into(), before: cx.form().number("before")? };
+    let file = section(cx.send(personnel::GET, request).await)?;
     let authority = Authority::of(cx).await?;
-    Ok(json!({
-        "steps": authority.steps(&account), "waiting": authority.waiting(&account),
-        "account": account, "here": path_of(cx.param("user")),
-    }))
+    let steps = authority.steps(&record, file.answer.as_ref());
+    let waiting = authority.waiting(&record, file.answer.as_ref());
+    Ok(AccountView { account: Account { record, file }, steps, waiting, here: path_of(user), sessions: None })
 }
 
 pub async fn show(cx: Cx) -> Reply {
-    let mut values = load(&cx).await?;
+    let mut view = load(&cx).await?;
     let is_own = cx.session()?.user == cx.param("user");
     if is_own || cx.may(Function::SessionEnd) {
         let user = if is_own { "" } else { cx.param("user") };
-        values["sessions"] = section(cx.call(sessions::LIST, json!({ "user": user })).await)?;
+        view.sessions = Some(section(cx.send(sessions::LIST, v1::ListSessionsRequest { user: user.into() }).await)?);
     }
-    cx.page("accounts/account.html", values)
+    cx.page("accounts/account.html", view)
 }

@@ -3,23 +3,17 @@
 use model::access::people::signing::key_name;
 use model::audit::note::VerifierKey;
 use model::base::ids::UserId;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::web::{Cx, Error};
 
-/// A string of an answer; empty if it is absent.
-pub fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
-}
-
-/// A list of an answer; empty if it is absent.
-pub fn items(value: &Value) -> &[Value] {
-    value.as_array().map_or(&[], Vec::as_slice)
-}
-
 /// Codes separated by commas or spaces.
-pub fn codes(list: &str) -> Vec<&str> {
-    list.split(|letter: char| letter == ',' || letter.is_whitespace()).filter(|code| !code.is_empty()).collect()
+pub fn codes(list: &str) -> Vec<String> {
+    list.split(|letter: char| letter == ',' || letter.is_whitespace())
+        .filter(|code| !code.is_empty())
+        .map(String::from)
+        .collect()
 }
 
 /// A code as a segment of a path.
@@ -39,19 +33,34 @@ pub fn public_key(cx: &Cx, user: &str) -> Result<[u8; 32], Error> {
 /// Moves an error from a nested field of a request, such as `terms.systems[0].system`, to the form's field.
 pub fn in_form(error: Error) -> Error {
     let view = error.view();
-    let mut names = text(&view["field"]).split(['.', '[']);
+    let mut names = view["field"].as_str().unwrap_or_default().split(['.', '[']);
     match (names.next(), names.next()) {
         (Some("terms" | "personal" | "agency" | "standing" | "superiors"), Some(field)) => {
-            Error::invalid(field, text(&view["text"]))
+            Error::invalid(field, view["text"].as_str().unwrap_or_default())
         }
         _ => error,
     }
 }
 
-/// The answer for one section of a page, or `{error}`, so that the other sections still appear.
-pub fn section(answer: Result<Value, Error>) -> Result<Value, Error> {
+/// The answer for one section of a page, or its error, so that the other sections still appear.
+#[derive(Serialize)]
+pub struct Section<T> {
+    #[serde(flatten)]
+    pub answer: Option<T>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<Value>,
+}
+
+impl<T> Section<T> {
+    /// Why the section is missing; empty if it is not.
+    pub fn failure(&self) -> &str {
+        self.error.as_ref().and_then(|error| error["text"].as_str()).unwrap_or_default()
+    }
+}
+
+pub fn section<T>(answer: Result<T, Error>) -> Result<Section<T>, Error> {
     match answer {
-        Err(error) if !error.interrupts() => Ok(json!({ "error": error.view() })),
-        other => other,
+        Err(error) if !error.interrupts() => Ok(Section { answer: None, error: Some(error.view()) }),
+        other => Ok(Section { answer: Some(other?), error: None }),
     }
 }

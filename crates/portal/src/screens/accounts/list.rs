@@ -1,13 +1,13 @@
 //! The list of accounts, with what each waits for.
 
 use client::rpc::users;
+use client::v1;
 use serde_json::{Value, json};
 
-use super::input::{items, text};
 use super::steps::Authority;
 use crate::web::{Cx, Error, Reply};
 
-const ROWS: usize = 200;
+const ROWS: u32 = 200;
 /// The maximum number of pages that one request searches for matches. The user can then continue.
 const PAGES_MAX: usize = 15;
 const TEMPLATE: &str = "accounts/list.html";
@@ -24,22 +24,22 @@ async fn matching(cx: &Cx) -> Result<Value, Error> {
     let (mut accounts, mut next) = (Vec::new(), form.get("after").to_owned());
     let name = form.get("user").to_lowercase();
     for _ in 0..PAGES_MAX {
-        let request = json!({ "page_size": ROWS, "page_token": next, "agency": form.get("agency") });
-        let page = cx.call(users::LIST, request).await?;
-        for account in items(&page["users"]).iter().filter(|it| text(&it["user"]).to_lowercase().contains(&name)) {
-            let waiting = json!(authority.waiting(account));
+        let request = v1::ListUsersRequest { page_size: ROWS, page_token: next, agency: form.get("agency").into() };
+        let page = cx.send(users::LIST, request).await?;
+        for account in page.users.into_iter().filter(|it| it.user.to_lowercase().contains(&name)) {
+            let waiting = authority.waiting(&account, None);
             let is_wanted = match form.get("show") {
                 "" => true,
-                "mine" => waiting["mine"] == true,
-                "waiting" => !waiting.is_null(),
-                state => account["state"] == state,
+                "mine" => waiting.as_ref().is_some_and(|it| it.mine),
+                "waiting" => waiting.is_some(),
+                state => account.state == state,
             };
             if is_wanted {
-                accounts.push(json!([account, waiting]));
+                accounts.push((account, waiting));
             }
         }
-        next = text(&page["next_page_token"]).into();
-        if next.is_empty() || accounts.len() >= ROWS {
+        next = page.next_page_token;
+        if next.is_empty() || accounts.len() >= ROWS as usize {
             break;
         }
     }

@@ -1,25 +1,32 @@
 //! The steps on an account that add to its personnel file.
 
-use serde_json::{Value, json};
+use client::v1;
+use client::v1::personnel_fact::Fact;
 
 use crate::web::{Cx, Error};
 
 /// The `PersonnelFact` of the posted step, if it is one of these.
-pub fn fact_of(cx: &Cx) -> Result<Option<Value>, Error> {
+pub fn fact_of(cx: &Cx) -> Result<Option<Fact>, Error> {
     let form = cx.form();
-    let extension = || json!({ "datasets": form.all("datasets"), "role": form.get("role") });
+    let extension = || v1::AccountExtension { datasets: form.strings("datasets"), role: form.get("role").into() };
     Ok(Some(match cx.param("step") {
-        "justify" => json!({ "justification": form.get("justification") }),
-        "position" => json!({ "position": form.get("position") }),
-        "exception" => json!({ "exception": { "authority": form.get("authority"), "until": form.get("until") } }),
-        "end-exception" => json!({ "end_exception": {} }),
-        "test" => json!({ "test": {
-            "course": form.get("course"), "taken": form.get("taken"), "score": form.number("score")?,
-            "passed": form.get("result") == "passed",
-        } }),
-        "extend" => json!({ "propose_extension": extension() }),
-        "confirm-extension" => json!({ "confirm_extension": extension() }),
-        "remove-datasets" => json!({ "remove_datasets": { "datasets": form.all("datasets") } }),
+        "justify" => Fact::Justification(form.get("justification").into()),
+        "position" => Fact::Position(form.get("position").into()),
+        "exception" => Fact::Exception(v1::NationalityException {
+            authority: form.get("authority").into(),
+            until: form.get("until").into(),
+        }),
+        "end-exception" => Fact::EndException(v1::Nothing {}),
+        "test" => Fact::Test(v1::TestResult {
+            course: form.get("course").into(),
+            taken: form.get("taken").into(),
+            score: Some(form.small_number("score")?),
+            passed: form.get("result") == "passed",
+            course_version: 0,
+        }),
+        "extend" => Fact::ProposeExtension(extension()),
+        "confirm-extension" => Fact::ConfirmExtension(extension()),
+        "remove-datasets" => Fact::RemoveDatasets(v1::DatasetList { datasets: form.strings("datasets") }),
         _ => return Ok(None),
     }))
 }

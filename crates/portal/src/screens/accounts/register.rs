@@ -1,9 +1,12 @@
 //! The register: each section's list, and the form of an item.
 
 use client::STANDARD_AGENCIES;
+use client::convert::governance_to::listed_to;
 use client::rpc::register;
+use client::v1;
+use client::v1::register_item::Item;
 use model::access::function::Function;
-use model::access::governance::{Control, Course, ListedAgency, Section};
+use model::access::governance::{Control, Course, ListedAgency, Question, Section};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -11,7 +14,7 @@ use super::input::codes;
 use crate::web::{Cx, Error, Reply, Routes};
 
 const FORM: &str = "register/form.html";
-const ROWS: usize = 100;
+const ROWS: u32 = 100;
 
 pub fn routes(routes: Routes) -> Routes {
     routes
@@ -40,26 +43,26 @@ fn values(cx: &Cx, section: Section) -> Value {
     })
 }
 
-async fn page(cx: &Cx) -> Result<Value, Error> {
-    let form = cx.form();
-    let request = json!({
-        "section": section(cx, Section::reader)?, "agency": form.get("agency"), "name": form.get("name"),
-        "page_size": ROWS, "page_token": form.get("after"),
-    });
-    cx.call(register::LIST, request).await
+async fn page(cx: &Cx) -> Result<v1::ListRegisterResponse, Error> {
+    let (section, form) = (section(cx, Section::reader)?.to_string(), cx.form());
+    let [agency, name, page_token] = ["agency", "name", "after"].map(|field| form.get(field).to_owned());
+    cx.send(register::LIST, v1::ListRegisterRequest { section, agency, name, page_size: ROWS, page_token }).await
 }
 
 async fn list(cx: Cx) -> Reply {
     let mut values = values(&cx, section(&cx, Section::reader)?);
-    values["page"] = page(&cx).await?;
+    values["page"] = json!(page(&cx).await?);
     cx.page("register/list.html", values)
 }
 
 async fn form(cx: Cx) -> Reply {
     let mut values = values(&cx, section(&cx, Section::writer)?);
     if !cx.form().get("name").is_empty() {
-        values["entry"] = page(&cx).await?["entries"][0].clone();
-        values["content"] = values["entry"]["item"].get("agency").map(|it| format!("[{it}]")).into();
+        let entry = page(&cx).await?.entries.into_iter().next();
+        values["entry"] = json!(entry);
+        if let Some(Item::Agency(agency)) = entry.and_then(|entry| entry.item?.item) {
+            values["content"] = json!([agency]).to_string().into();
+        }
     }
     cx.page(FORM, values)
 }
@@ -76,37 +79,58 @@ fn content<T: DeserializeOwned>(cx: &Cx) -> Result<T, Error> {
     serde_json::from_str(cx.form().get("content")).map_err(|error| Error::invalid("content", error.to_string()))
 }
 
-async fn save(cx: &Cx, section: Section) -> Result<Value, Error> {
+async fn save(cx: &Cx, section: Section) -> Result<v1::ChangeResponse, Error> {
     let form = cx.form();
-    let fields = |names: &[&str]| Value::from_iter(names.iter().map(|name| (*name, form.get(name))));
     let item = match section {
         Section::Agencies => {
-            let list: Vec<ListedAgency> = content(cx)?;
-            return cx.call(register::LOAD_AGENCIES, json!({ "agencies": list })).await;
+            let agencies = content::<Vec<ListedAgency>>(cx)?.into_iter().map(listed_to).collect();
+            return cx
+                .send(register::LOAD_AGENCIES, v1::LoadAgenciesRequest { request_id: String::new(), agencies })
+                .await;
         }
-        Section::Controls => json!({ "controls": { "on": form.all("on") } }),
-        Section::Courses => json!({ "course": content::<Course>(cx)? }),
-        Section::Positions => json!({ "position": {
-            "code": form.get("code"), "title": form.get("title"),
-            "functions": form.all("functions"), "datasets": form.all("datasets"),
-        } }),
-        Section::Charters => {
-            json!({ "charter": fields(&["agency", "agreement", "reason", "scope", "purpose", "concurrences"]) })
+        Section::Controls => Item::Controls(v1::ControlSet { on: form.strings("on") }),
+        Section::Courses => {
+            let Course { kind, title, lesson, pass_mark, questions } = content(cx)?;
+            let question = |Question { text, choices, answer }| v1::CourseQuestion { text, choices, answer };
+            let questions = questions.into_iter().map(question).collect();
+            Item::Course(v1::Course { kind: kind.to_string(), title, lesson, pass_mark, questions })
         }
-        Section::Matters => json!({ "matter": {
-            "agency": form.get("agency"), "code": form.get("code"), "users": codes(form.get("users")),
-        } }),
-        Section::Transfers => {
-            json!({ "transfer": fields(&["grantor", "sender", "recipient", "record", "reference", "until"]) })
-        }
+        Section::Positions => Item::Position(v1::JobPosition {
+            code: form.get("code").into(),
+            title: form.get("title").into(),
+            functions: form.strings("functions"),
+            datasets: form.strings("datasets"),
+        }),
+        Section::Charters => Item::Charter(v1::AgreementCharter {
+            agency: form.get("agency").into(),
+            agreement: form.get("agreement").into(),
+            reason: form.get("reason").into(),
+            scope: form.get("scope").into(),
+            purpose: form.get("purpose").into(),
+            concurrences: form.get("concurrences").into(),
+        }),
+        Section::Matters => Item::Matter(v1::GrandJuryMatter {
+            agency: form.get("agency").into(),
+            code: form.get("code").into(),
+            users: codes(form.get("users")),
+        }),
+        Section::Transfers => Item::Transfer(v1::TransferAuthority {
+            grantor: form.get("grantor").into(),
+            sender: form.get("sender").into(),
+            recipient: form.get("recipient").into(),
+            record: form.get("record").into(),
+            reference: form.get("reference").into(),
+            until: form.get("until").into(),
+        }),
     };
-    let request = json!({ "item": item, "expected_version": form.number("version")? });
-    cx.call(register::PUT, request).await
+    let (item, expected_version) = (Some(v1::RegisterItem { item: Some(item) }), form.number("version")?);
+    cx.send(register::PUT, v1::PutRegisterRequest { request_id: String::new(), item, expected_version }).await
 }
 
 async fn withdraw(cx: Cx) -> Reply {
     let (section, form) = (section(&cx, Section::writer)?, cx.form());
-    let request = json!({ "section": section, "agency": form.get("agency"), "name": form.get("name") });
-    cx.call(register::WITHDRAW, request).await?;
+    let [agency, name] = ["agency", "name"].map(|field| form.get(field).to_owned());
+    let request = v1::WithdrawRegisterRequest { section: section.to_string(), agency, name, ..Default::default() };
+    cx.send(register::WITHDRAW, request).await?;
     cx.done(&format!("/register/{section}"), "It is withdrawn.")
 }

@@ -2,12 +2,11 @@
 //! the rules are in `model::command::people`.
 
 use client::rpc::agencies;
+use client::v1::{self, PersonnelRecord, UserRecord};
 use model::access::function::Function;
 use model::base::time::UnixMillis;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::input::{items, text};
 use super::team::Team;
 use crate::web::{Cx, Error};
 
@@ -18,7 +17,7 @@ const NOTICE_MS: u64 = 30 * 24 * 60 * 60 * 1_000;
 pub struct Authority {
     user: String,
     functions: Vec<String>,
-    agency: Value,
+    agency: v1::Agency,
     /// Whether the user is an administrator under the small-team profile.
     in_small_team: bool,
     now: UnixMillis,
@@ -29,38 +28,36 @@ pub struct Authority {
 pub struct Waiting {
     step: &'static str,
     /// Whether the signed-in user can take it.
-    mine: bool,
+    pub mine: bool,
 }
 
 impl Authority {
     pub async fn of(cx: &Cx) -> Result<Self, Error> {
         let session = cx.session()?;
-        let agency = cx.call(agencies::GET, json!({ "agency": session.agency })).await?["agency"].take();
+        let own = cx.send(agencies::GET, v1::GetAgencyRequest { agency: session.agency }).await?;
+        let agency = own.agency.unwrap_or_default();
         let in_small_team = Team::of(cx).await?.small_team.contains(&session.user);
         Ok(Self { user: session.user, functions: session.functions, agency, in_small_team, now: cx.now() })
     }
 
-    fn is_among(&self, users: &Value) -> bool {
-        items(users).iter().any(|user| *user == self.user)
-    }
-
-    pub fn steps(&self, account: &Value) -> Vec<&'static str> {
-        let state = text(&account["state"]);
-        if account["user"] == self.user || state == "closed" {
+    /// Only an account's own page has its `file`.
+    pub fn steps(&self, account: &UserRecord, file: Option<&PersonnelRecord>) -> Vec<&'static str> {
+        let state = account.state.as_str();
+        if account.user == self.user || state == "closed" {
             return Vec::new();
         }
-        let (active, frozen) = (state == "active", account["frozen"] == true);
-        let operator = self.agency["operator"] == true;
-        let national = self.is_among(&self.agency["national"]) && (operator || self.agency["id"] == account["agency"]);
-        let controls = account["control_officer"] == self.user;
+        let (active, frozen, operator) = (state == "active", account.frozen, self.agency.operator);
+        let national = self.agency.national.contains(&self.user) && (operator || self.agency.id == account.agency);
+        let controls = account.control_officer == self.user;
         let above = controls || national;
-        let supervisors = &account["supervisors"];
-        let reinstates = ((controls || self.in_small_team) && account["agreed_by"] != self.user)
-            || (self.is_among(supervisors) && !items(supervisors).contains(&account["agreed_by"]));
-        let file = &account["file"];
-        let is_another = account["requested"]["by"] != self.user && file["justified"]["by"] != self.user;
-        let approves = operator && is_another && missing_eligibility(account, self.now).is_none();
-        let has_grants = !items(&account["roles"]).is_empty() || !items(&account["functions"]).is_empty();
+        let reinstates = ((controls || self.in_small_team) && account.agreed_by != self.user)
+            || (account.supervisors.contains(&self.user) && !account.supervisors.contains(&account.agreed_by));
+        let justified = file.and_then(|file| file.justified.as_ref());
+        let is_another = account.requested.iter().chain(justified).all(|stamp| stamp.by != self.user);
+        let approves = operator && is_another && missing_eligibility(account, file, self.now).is_none();
+        let has_grants = !account.roles.is_empty() || !account.functions.is_empty();
+        let is_national = account.standing.as_ref().and_then(|it| it.nationality).is_some_and(|it| it.national);
+        let has_extension = file.is_some_and(|file| file.extension.is_some());
         let may = |function: Function| self.functions.iter().any(|code| code == function.code());
         [
             ("background", Function::StandingRecord, operator),
@@ -70,12 +67,12 @@ impl Authority {
             ("hold", Function::StandingRecord, operator),
             ("test", Function::StandingRecord, operator),
             ("position", Function::StandingRecord, operator),
-            ("exception", Function::StandingRecord, operator && account["standing"]["nationality"]["national"] != true),
-            ("end-exception", Function::StandingRecord, operator && !file["exception"].is_null()),
+            ("exception", Function::StandingRecord, operator && !is_national),
+            ("end-exception", Function::StandingRecord, operator && file.is_some_and(|it| it.exception.is_some())),
             ("justify", Function::UserRequest, national || (operator && !may(Function::FunctionGrant))),
             ("extend", Function::FunctionGrant, operator && national && active && !frozen),
-            ("confirm-extension", Function::UserApprove, operator && active && !file["extension"].is_null()),
-            ("remove-datasets", Function::FunctionGrant, above && items(&account["datasets"]).len() > 1),
+            ("confirm-extension", Function::UserApprove, operator && active && has_extension),
+            ("remove-datasets", Function::FunctionGrant, above && account.datasets.len() > 1),
             ("approve", Function::UserApprove, state == "requested" && approves),
             ("certify", Function::UserCertify, above && active),
             ("grant", Function::FunctionGrant, (controls || self.in_small_team) && active && !frozen),
@@ -98,39 +95,39 @@ impl Authority {
         .collect()
     }
 
-    pub fn waiting(&self, account: &Value) -> Option<Waiting> {
+    pub fn waiting(&self, account: &UserRecord, file: Option<&PersonnelRecord>) -> Option<Waiting> {
         let soon = self.now.after(NOTICE_MS);
-        let step = match text(&account["state"]) {
+        let step = match account.state.as_str() {
             "closed" => return None,
-            "requested" => missing_eligibility(account, self.now).unwrap_or("approve"),
+            "requested" => missing_eligibility(account, file, self.now).unwrap_or("approve"),
             "suspended" => "reinstate",
-            _ if account["frozen"] == true => "affirm",
-            _ if has_lapsed(&account["standing"]["certified_until"], soon) => "certify",
-            _ if ["roles", "functions", "transactions"].iter().all(|list| items(&account[list]).is_empty()) => "grant",
-            _ => missing_eligibility(account, soon)?,
+            _ if account.frozen => "affirm",
+            _ if account.standing.as_ref().is_none_or(|it| has_lapsed(&it.certified_until, soon)) => "certify",
+            _ if account.roles.is_empty() && account.functions.is_empty() && account.transactions.is_empty() => "grant",
+            _ => missing_eligibility(account, file, soon)?,
         };
-        Some(Waiting { step, mine: self.steps(account).contains(&step) })
+        Some(Waiting { step, mine: self.steps(account, file).contains(&step) })
     }
 }
 
-fn has_lapsed(until: &Value, at: UnixMillis) -> bool {
-    !UnixMillis::read("until", text(until)).is_ok_and(|until| at < until)
+fn has_lapsed(until: &str, at: UnixMillis) -> bool {
+    !UnixMillis::read("until", until).is_ok_and(|until| at < until)
 }
 
 /// The step that records the first requirement which is not met at a time.
-fn missing_eligibility(account: &Value, at: UnixMillis) -> Option<&'static str> {
-    let standing = &account["standing"];
-    let nationality = &standing["nationality"];
-    let is_excepted = nationality["foreign_service_national"] == true || !has_lapsed(&standing["exception_until"], at);
-    let renewal = if text(&standing["exception_until"]).is_empty() { "nationality" } else { "exception" };
-    // Only an account's own page has its file.
-    let before_approval = |flag: &str| account["state"] == "requested" && account["file"][flag] == true;
+fn missing_eligibility(account: &UserRecord, file: Option<&PersonnelRecord>, at: UnixMillis) -> Option<&'static str> {
+    let standing = account.standing.clone().unwrap_or_default();
+    let nationality = standing.nationality.unwrap_or_default();
+    let is_excepted = nationality.foreign_service_national || !has_lapsed(&standing.exception_until, at);
+    let renewal = if standing.exception_until.is_empty() { "nationality" } else { "exception" };
+    let is_adjudicated = standing.background.is_some_and(|it| it.adjudicated);
+    let unapproved = file.filter(|_| account.state == "requested");
     [
-        ("justify", before_approval("needs_justification")),
-        ("hold", standing["opr_hold"] == true),
-        ("background", standing["background"]["adjudicated"] != true || has_lapsed(&standing["background_until"], at)),
-        ("course", has_lapsed(&standing["course_until"], at) && !before_approval("course_offered")),
-        (renewal, nationality["national"] != true && !is_excepted),
+        ("justify", unapproved.is_some_and(|file| file.needs_justification)),
+        ("hold", standing.opr_hold),
+        ("background", !is_adjudicated || has_lapsed(&standing.background_until, at)),
+        ("course", has_lapsed(&standing.course_until, at) && !unapproved.is_some_and(|file| file.course_offered)),
+        (renewal, !nationality.national && !is_excepted),
     ]
     .into_iter()
     .find_map(|(step, missing)| missing.then_some(step))
@@ -138,13 +135,16 @@ fn missing_eligibility(account: &Value, at: UnixMillis) -> Option<&'static str> 
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
 
     fn steps(user: &str, account: &Value) -> Vec<&'static str> {
         let functions = Function::ALL.iter().map(ToString::to_string).collect();
-        let agency = json!({ "id": "CBP", "operator": true });
+        let agency = v1::Agency { id: "CBP".into(), operator: true, ..Default::default() };
+        let account: UserRecord = serde_json::from_value(account.clone()).expect("an account");
         Authority { user: user.into(), functions, agency, in_small_team: user == "admin", now: UnixMillis(0) }
-            .steps(account)
+            .steps(&account, None)
     }
 
     #[test]

@@ -1,10 +1,9 @@
 //! Who the administrators are, which decides some of the steps that are offered.
 
 use client::rpc::team;
+use client::v1;
 use model::access::function::Function;
-use serde_json::json;
 
-use super::input::{items, text};
 use crate::web::{Cx, Error};
 
 #[derive(Default)]
@@ -20,14 +19,14 @@ impl Team {
         if !cx.may(Function::FunctionGrant) {
             return Ok(Self::default());
         }
-        let answer = match cx.call(team::GET, json!({})).await {
+        let answer = match cx.send(team::GET, v1::GetTeamRequest {}).await {
             Err(Error::Api(error)) if error.is_unknown_call() => return Ok(Self::default()),
             answer => answer?,
         };
-        let administrators = items(&answer["administrators"]).iter().filter(|_| answer["small_team"] == true);
+        let administrators = if answer.small_team { answer.administrators } else { Vec::new() };
         Ok(Self {
-            caller_is_administrator: answer["caller_is_administrator"] == true,
-            small_team: administrators.map(|it| text(&it["user"]).to_owned()).collect(),
+            caller_is_administrator: answer.caller_is_administrator,
+            small_team: administrators.into_iter().map(|it| it.user).collect(),
         })
     }
 }

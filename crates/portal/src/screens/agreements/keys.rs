@@ -2,6 +2,7 @@
 
 use client::rpc::api_keys;
 use client::source_ids::KEY_SUFFIX;
+use client::v1;
 use model::access::api_key::{digest_of, generate};
 use model::base::ids::to_hex;
 use serde_json::json;
@@ -12,7 +13,8 @@ const FORM: &str = "agreements/key_form.html";
 const PURPOSE: &str = "api key";
 
 pub async fn list(cx: Cx) -> Reply {
-    cx.page("agreements/keys.html", cx.call(api_keys::LIST, json!({ "page_token": cx.form().get("after") })).await?)
+    let request = v1::ListApiKeysRequest { page_token: cx.form().get("after").into() };
+    cx.page("agreements/keys.html", cx.send(api_keys::LIST, request).await?)
 }
 
 /// The key is generated now, because the form is posted twice: before and after it is signed.
@@ -25,17 +27,22 @@ pub async fn issue(cx: Cx) -> Reply {
     let form = cx.form();
     let mut key: String = cx.unseal(PURPOSE, form.get("sealed"))?;
     key.extend((!form.get("source_ids").is_empty()).then_some(KEY_SUFFIX));
-    let request = json!({
-        "sha256": to_hex(&digest_of(&key)), "agency": form.get("agency"), "system": form.get("system"),
-        "purpose": form.get("purpose"), "expires": form.get("expires"),
-    });
-    match cx.call(api_keys::ISSUE, request).await {
+    let request = v1::IssueApiKeyRequest {
+        request_id: String::new(),
+        sha256: to_hex(&digest_of(&key)),
+        agency: form.get("agency").into(),
+        system: form.get("system").into(),
+        purpose: form.get("purpose").into(),
+        expires: form.get("expires").into(),
+    };
+    match cx.send(api_keys::ISSUE, request).await {
         Ok(_) => cx.page("agreements/key.html", json!({ "key": key, "public_url": cx.portal.settings.public_url })),
         Err(error) => cx.page_with_error(FORM, json!({ "sealed": form.get("sealed") }), error),
     }
 }
 
 pub async fn revoke(cx: Cx) -> Reply {
-    cx.call(api_keys::REVOKE, json!({ "sha256": cx.form().get("sha256") })).await?;
+    let request = v1::RevokeApiKeyRequest { sha256: cx.form().get("sha256").into(), ..Default::default() };
+    cx.send(api_keys::REVOKE, request).await?;
     cx.done("/agreements/keys", "The key is revoked.")
 }

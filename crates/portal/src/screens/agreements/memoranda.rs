@@ -1,6 +1,9 @@
 //! Memoranda, which share an agency's level 3 and 4 records.
 
 use client::rpc::memoranda;
+use client::v1;
+use client::v1::memorandum_terms::Subject;
+use serde::Serialize;
 use serde_json::json;
 
 use super::{ROWS, function_codes};
@@ -11,10 +14,18 @@ use crate::web::{Cx, Reply};
 const LIST: &str = "/agreements/memoranda";
 const FORM: &str = "agreements/memorandum_form.html";
 
+#[derive(Serialize)]
+struct ListView {
+    #[serde(flatten)]
+    page: v1::ListMemorandaResponse,
+    small_team: Vec<String>,
+}
+
 pub async fn list(cx: Cx) -> Reply {
-    let mut page = cx.call(memoranda::LIST, json!({ "page_size": ROWS, "page_token": cx.form().get("after") })).await?;
-    page["small_team"] = Team::of(&cx).await?.small_team.into();
-    cx.page("agreements/memoranda.html", page)
+    let request = v1::ListMemorandaRequest { page_size: ROWS, page_token: cx.form().get("after").into() };
+    let page = cx.send(memoranda::LIST, request).await?;
+    let small_team = Team::of(&cx).await?.small_team;
+    cx.page("agreements/memoranda.html", ListView { page, small_team })
 }
 
 pub async fn form(cx: Cx) -> Reply {
@@ -23,15 +34,20 @@ pub async fn form(cx: Cx) -> Reply {
 
 pub async fn draft(cx: Cx) -> Reply {
     let form = cx.form();
-    let mut terms = json!({
-        "owner": cx.session()?.agency, "to_agency": form.get("to_agency"), "to_users": codes(form.get("to_users")),
-        "verbs": form.all("verbs"), "from": form.get("from"), "to": form.get("to"),
+    let terms = Some(v1::MemorandumTerms {
+        owner: cx.session()?.agency,
+        to_agency: form.get("to_agency").into(),
+        to_users: codes(form.get("to_users")),
+        verbs: form.strings("verbs"),
+        from: form.get("from").into(),
+        to: form.get("to").into(),
+        subject: Some(match form.get("level") {
+            "4" => Subject::LevelFour(v1::Nothing {}),
+            _ => Subject::Class(form.get("class").into()),
+        }),
     });
-    match form.get("level") {
-        "4" => terms["level_four"] = json!({}),
-        _ => terms["class"] = form.get("class").into(),
-    }
-    match cx.call(memoranda::DRAFT, json!({ "memorandum": form.get("memorandum"), "terms": terms })).await {
+    let request = v1::DraftMemorandumRequest { memorandum: form.get("memorandum").into(), terms, ..Default::default() };
+    match cx.send(memoranda::DRAFT, request).await {
         Ok(_) => cx.done(LIST, "The memorandum is drafted."),
         Err(error) => cx.page_with_error(FORM, json!({ "functions": function_codes() }), in_form(error)),
     }
@@ -39,7 +55,10 @@ pub async fn draft(cx: Cx) -> Reply {
 
 pub async fn advance(cx: Cx) -> Reply {
     let form = cx.form();
-    let (id, step, version) = (form.get("memorandum"), form.get("step"), form.number("version")?);
-    cx.call(memoranda::ADVANCE, json!({ "memorandum": id, "step": step, "expected_version": version })).await?;
+    let (memorandum, step, expected_version) =
+        (form.get("memorandum").into(), form.get("step"), form.number("version")?);
+    let request =
+        v1::AdvanceMemorandumRequest { memorandum, step: step.into(), expected_version, ..Default::default() };
+    cx.send(memoranda::ADVANCE, request).await?;
     cx.done(LIST, if step == "end" { "The memorandum is ended." } else { "The memorandum is accepted." })
 }

@@ -30,7 +30,7 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/agreements/keys/new", &[AgreementApprove], keys::issue)
 }
 
-const ROWS: usize = 100;
+const ROWS: u32 = 100;
 
 fn function_codes() -> Vec<&'static str> {
     Function::ALL.iter().map(|function| function.code()).collect()

@@ -101,6 +101,7 @@ mod tests {
     fn a_file_keeps_text_as_text_and_says_that_it_is_incomplete() {
         let time = LocalTime::in_zone("America/Denver");
         let event = json!({ "kind": "query", "verdict": "answered", "terms": [{ "field": "name", "value": "=1+1" }] });
+        let event: client::v1::AuditEvent = serde_json::from_value(event).expect("an event");
         let row = Row {
             at: "2027-01-15T03:15:09.120Z".into(),
             user: "@lee".into(),

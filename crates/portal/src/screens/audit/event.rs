@@ -1,76 +1,88 @@
 //! An event's page: what happened, what the user was shown, and the proof that it is in the log.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use client::rpc::{audit, primary};
 use client::v1;
 use prost_reflect::{DynamicMessage, SerializeOptions};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::proof::{Outcome, Verifier};
 use super::summary::Summary;
-use crate::screens::accounts::input::{items, section, text};
+use crate::screens::accounts::input::{Section, section};
 use crate::web::labels::{label, lower_label, refusal_name};
 use crate::web::{Cx, Error, Reply};
 
-pub async fn show(cx: Cx) -> Reply {
-    let mut shown = cx.call(audit::SHOWN, json!({ "receipt": cx.param("receipt") })).await?;
-    shown["inspection"] = inspection(&cx, text(&shown["inspection"]))?;
-    let is_partial = shown["screen"]["partial"] == true;
-    shown["summary"] = json!(Summary::of(&shown["event"], is_partial, &cx.local_time()));
-    shown["involved"] = involved(&shown).into();
-    shown["proof"] = section(prove(&cx, &shown["event"]).await)?;
-    cx.page("audit/event.html", shown)
+#[derive(Serialize)]
+struct EventView {
+    #[serde(flatten)]
+    shown: v1::ShownResponse,
+    inspection: Value,
+    summary: Summary,
+    involved: Vec<Value>,
+    proof: Section<Outcome>,
 }
 
-/// The records that the event changed, showed or withheld. Only those in the rebuilt answer have a name.
-fn involved(shown: &Value) -> Vec<Value> {
-    let (event, mut rows) = (&shown["event"], Vec::new());
-    let mut add = |id: &Value, version: &Value, what: String| {
-        let name = name_in(&shown["screen"], id).or_else(|| name_in(&shown["inspection"], id));
-        rows.push(json!({ "id": id, "name": name, "version": version, "what": what }));
+pub async fn show(cx: Cx) -> Reply {
+    let request = v1::ShownRequest { receipt: cx.param("receipt").into(), ..Default::default() };
+    let mut shown = cx.send(audit::SHOWN, request).await?;
+    let inspection = inspection(&cx, &std::mem::take(&mut shown.inspection))?;
+    let event = shown.event.clone().unwrap_or_default();
+    let summary = Summary::of(&event, shown.screen.as_ref().is_some_and(|it| it.partial), &cx.local_time());
+    let involved = involved(&event, &json!([shown.screen, inspection]));
+    let proof = section(prove(&cx, &event).await)?;
+    cx.page("audit/event.html", EventView { shown, inspection, summary, involved, proof })
+}
+
+/// The records that the event changed, showed or withheld. Only those in the rebuilt `answers` have a name.
+fn involved(event: &v1::AuditEvent, answers: &Value) -> Vec<Value> {
+    let mut rows = Vec::new();
+    let mut add = |id: &str, version: Option<u64>, what: String| {
+        rows.push(json!({ "id": id, "name": name_in(answers, id), "version": version, "what": what }));
     };
-    for change in items(&event["changes"]) {
-        add(&change["id"], &change["version"], label(text(&change["change"])));
+    for change in &event.changes {
+        add(&change.id, Some(change.version), label(&change.change));
     }
-    for result in items(&event["results"]) {
-        let ways = [("minimal", " in part"), ("possible", " as a possible match"), ("overridden", ", overridden")];
-        let ways = String::from_iter(ways.into_iter().filter(|(flag, _)| result[*flag] == true).map(|(_, way)| way));
-        add(&result["id"], &result["version"], format!("Shown{ways}"));
+    for result in &event.results {
+        let ways = [
+            (result.minimal, " in part"),
+            (result.possible, " as a possible match"),
+            (result.overridden, ", overridden"),
+        ];
+        let ways = String::from_iter(ways.into_iter().filter_map(|(applies, way)| applies.then_some(way)));
+        add(&result.id, Some(result.version), format!("Shown{ways}"));
     }
-    for denied in items(&event["denied"]) {
-        let why = lower_label(&refusal_name(text(&denied["code"])));
-        add(&denied["id"], &denied["version"], format!("Withheld from the user: {why}"));
+    for denied in &event.denied {
+        let why = lower_label(&refusal_name(&denied.code));
+        add(&denied.id, Some(denied.version), format!("Withheld from the user: {why}"));
     }
-    for id in items(&event["records_shown"]) {
-        add(id, &Value::Null, "Also shown".into());
+    for id in &event.records_shown {
+        add(id, None, "Also shown".into());
     }
     rows
 }
 
-fn name_in<'a>(answer: &'a Value, id: &Value) -> Option<&'a str> {
+fn name_in<'a>(answer: &'a Value, id: &str) -> Option<&'a str> {
     match answer {
-        Value::Object(_) if answer["id"] == *id => answer["name"].as_str(),
+        Value::Object(_) if answer["id"] == id => answer["name"].as_str(),
         Value::Object(fields) => fields.values().find_map(|part| name_in(part, id)),
         Value::Array(parts) => parts.iter().find_map(|part| name_in(part, id)),
         _ => None,
     }
 }
 
-async fn prove(cx: &Cx, event: &Value) -> Result<Value, Error> {
-    let group = Some(text(&event["group"])).filter(|group| !group.is_empty()).unwrap_or("audit-0");
-    let Some(verifier) = Verifier::of(cx, group)? else { return Ok(json!(Outcome::NoPolicy)) };
+async fn prove(cx: &Cx, event: &v1::AuditEvent) -> Result<Outcome, Error> {
+    let group = Some(event.group.as_str()).filter(|group| !group.is_empty()).unwrap_or("audit-0");
+    let Some(verifier) = Verifier::of(cx, group)? else { return Ok(Outcome::NoPolicy) };
     let receipt = cx.param("receipt").to_lowercase();
     let request = v1::ProveRequest { group: group.into(), receipt: receipt.clone(), index: None };
     let answer = cx.client()?.prove_event(request).await?;
-    Ok(json!(verifier.event(&receipt, event, &answer)))
+    Ok(verifier.event(&receipt, event, &answer))
 }
 
 /// Decodes the answer of a lane, which arrives as the bytes that its digest covers.
-fn inspection(cx: &Cx, encoded: &str) -> Result<Value, Error> {
+fn inspection(cx: &Cx, encoded: &[u8]) -> Result<Value, Error> {
     let method = cx.portal.methods.0.get(primary::INSPECT.path).ok_or_else(|| Error::internal("unknown call"))?;
-    let bytes = STANDARD.decode(encoded).map_err(Error::internal)?;
-    let answer = DynamicMessage::decode(method.output(), &*bytes).map_err(Error::internal)?;
+    let answer = DynamicMessage::decode(method.output(), encoded).map_err(Error::internal)?;
     let options = SerializeOptions::new().use_proto_field_name(true).stringify_64_bit_integers(false);
     answer.serialize_with_options(serde_json::value::Serializer, &options).map_err(Error::internal)
 }

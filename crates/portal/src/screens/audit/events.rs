@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use client::rpc::audit_trail;
+use client::v1;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::kinds::Topic;
 use super::summary::Summary;
-use crate::screens::accounts::input::{items, text};
 use crate::screens::search::dates;
 use crate::web::{Cx, Error, Form};
 
@@ -70,23 +70,27 @@ impl Query {
         Ok(Self { filters: given.map(|name| (name.into(), form.get(name).into())).collect(), before: Vec::new() })
     }
 
-    /// The same search from another place, for a link.
+    /// The same search from another position, for a link.
     pub fn sealed(&self, cx: &Cx, before: Vec<u64>) -> Result<String, Error> {
         cx.seal(PURPOSE, &Self { filters: self.filters.clone(), before })
     }
 
-    fn request(&self) -> Result<Value, Error> {
-        let mut request = json!({ "before": self.before });
+    fn request(&self) -> Result<v1::AuditTrailRequest, Error> {
+        let [user, port, session, record, name, number] = ["user", "port", "session", "record", "name", "number"]
+            .map(|name| self.filters.get(name).cloned().unwrap_or_default());
+        let mut request = v1::AuditTrailRequest { user, port, session, record, name, number, ..Default::default() };
+        request.before.clone_from(&self.before);
         for (name, value) in &self.filters {
             match name.as_str() {
                 "topic" => {
                     let topic = serde_json::from_value::<Topic>(json!(value));
                     let topic = topic.map_err(|_| Error::invalid(name, "choose one from the list"))?;
-                    request["kinds"] = json!(topic.kinds());
+                    request.kinds = topic.kinds().into_iter().map(String::from).collect();
                 }
-                "since" | "until" => request[name] = json!(dates::read_with_time(name, value)?),
-                "verdicts" => request[name] = json!([value]),
-                _ => request[name] = json!(value),
+                "since" => request.since = dates::read_with_time(name, value)?,
+                "until" => request.until = dates::read_with_time(name, value)?,
+                "verdicts" => request.verdicts = vec![value.clone()],
+                _ => {}
             }
         }
         Ok(request)
@@ -95,37 +99,40 @@ impl Query {
     /// `saved_as` is the format of a download, which each call records; empty for a page.
     pub async fn read(&self, cx: &Cx, limits: Limits, saved_as: &str) -> Result<Events, Error> {
         let (mut request, time) = (self.request()?, cx.local_time());
-        request["saved_as"] = saved_as.into();
+        request.saved_as = saved_as.into();
         let (mut events, mut answers) = (Events::default(), BTreeSet::new());
         for _ in 0..limits.calls {
-            request["page_size"] = CALL_ROWS_MAX.min(limits.rows - events.rows.len()).into();
-            let page = cx.call(audit_trail::LIST, request.clone()).await?;
-            for event in items(&page["events"]) {
-                let field = |name: &str| text(&event[name]).to_owned();
-                let answer = ["answer_sha256", "id", "verdict"].map(field);
+            request.page_size = CALL_ROWS_MAX.min(limits.rows - events.rows.len()) as u32;
+            let page = cx.send(audit_trail::LIST, request.clone()).await?;
+            for event in page.events {
+                let summary = Summary::of(&event, page.partial.contains(&event.receipt), &time);
+                let v1::AuditEvent { at, user, agency, port, purpose, session, verdict, receipt, .. } = event;
+                let repeated = !event.answer_sha256.is_empty()
+                    && !answers.insert([event.answer_sha256, event.id, verdict.clone()]);
+                let offline = event.released_by == "spool";
                 events.rows.push(Row {
-                    at: field("at"),
-                    user: field("user"),
-                    agency: field("agency"),
-                    port: field("port"),
-                    purpose: field("purpose"),
-                    session: field("session"),
-                    verdict: field("verdict"),
-                    receipt: field("receipt"),
-                    offline: event["released_by"] == "spool",
-                    repeated: !answer[0].is_empty() && !answers.insert(answer),
-                    summary: Summary::of(event, items(&page["partial"]).contains(&event["receipt"]), &time),
+                    at,
+                    user,
+                    agency,
+                    port,
+                    purpose,
+                    session,
+                    verdict,
+                    receipt,
+                    offline,
+                    repeated,
+                    summary,
                 });
             }
-            events.next = items(&page["next"]).iter().filter_map(Value::as_u64).collect();
-            events.has_gap |= !items(&page["behind"]).is_empty();
+            events.next = page.next;
+            events.has_gap |= !page.behind.is_empty();
             if events.receipt.is_empty() {
-                events.receipt = text(&page["audit"]["receipt"]).into();
+                events.receipt = page.audit.unwrap_or_default().receipt;
             }
             if events.next.is_empty() || events.rows.len() >= limits.rows {
                 break;
             }
-            request["before"] = json!(events.next);
+            request.before.clone_from(&events.next);
         }
         Ok(events)
     }

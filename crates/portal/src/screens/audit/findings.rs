@@ -1,17 +1,35 @@
 //! Signs of misuse, which nodes compute from the log with the built-in rules.
 
 use client::rpc::audit;
+use client::v1;
 use model::audit::event::EventKind;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 
 use super::kinds::Deed;
 use super::terms::is_id;
-use crate::screens::accounts::input::{codes, text};
+use crate::screens::accounts::input::codes;
 use crate::screens::search::dates;
-use crate::web::{Cx, Reply};
+use crate::web::{Cx, Error, Reply};
 
 const TEMPLATE: &str = "audit/findings.html";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+
+#[derive(Serialize)]
+struct Page {
+    #[serde(flatten)]
+    listed: v1::FindingsResponse,
+    findings: Vec<WordedFinding>,
+}
+
+#[derive(Serialize)]
+pub(super) struct WordedFinding {
+    #[serde(flatten)]
+    finding: v1::Finding,
+    deed: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    record: Option<String>,
+}
 
 pub async fn show(cx: Cx) -> Reply {
     let form = cx.form();
@@ -21,34 +39,36 @@ pub async fn show(cx: Cx) -> Reply {
     };
     let filters =
         json!({ "since": since, "until": form.get("until"), "user": form.get("user"), "only": form.get("only") });
-    let mut request = filters.clone();
-    request["only"] = codes(form.get("only")).into();
-    request["page_token"] = form.get("after").into();
-    for field in ["since", "until"] {
-        match dates::read_with_time(field, text(&filters[field])) {
-            Ok(time) => request[field] = time.into(),
-            Err(error) => return cx.page_with_error(TEMPLATE, json!({ "form": filters }), error),
-        }
-    }
-    match cx.call(audit::FINDINGS, request).await {
-        Ok(mut page) => {
-            page["findings"].as_array_mut().into_iter().flatten().for_each(put_in_words);
-            cx.page(TEMPLATE, json!({ "page": page, "form": filters }))
-        }
+    match page(&cx, &since).await {
+        Ok(page) => cx.page(TEMPLATE, json!({ "page": page, "form": filters })),
         Err(error) => cx.page_with_error(TEMPLATE, json!({ "form": filters }), error),
     }
 }
 
+async fn page(cx: &Cx, since: &str) -> Result<Page, Error> {
+    let form = cx.form();
+    let request = v1::FindingsRequest {
+        since: dates::read_with_time("since", since)?,
+        until: dates::read_with_time("until", form.get("until"))?,
+        user: form.get("user").into(),
+        only: codes(form.get("only")),
+        page_token: form.get("after").into(),
+        ..Default::default()
+    };
+    let mut listed = cx.send(audit::FINDINGS, request).await?;
+    let findings = std::mem::take(&mut listed.findings).into_iter().map(put_in_words).collect();
+    Ok(Page { listed, findings })
+}
+
 /// Adds what was done in a finding's event, and moves a record's ID from its reason to a field for a link.
-pub(super) fn put_in_words(finding: &mut Value) {
-    let deed = EventKind::from_code(text(&finding["kind"])).map(|kind| Deed::of(kind).text(true));
-    finding["deed"] = deed.into();
-    let why = text(&finding["why"]).to_owned();
-    let id = why.split_once(" to record ").and_then(|(_, rest)| rest.split(',').next()).filter(|id| is_id(id));
-    if let Some(id) = id {
-        finding["record"] = id.into();
-        finding["why"] = why.replace(&format!("record {id}"), "the same record").into();
+pub(super) fn put_in_words(mut finding: v1::Finding) -> WordedFinding {
+    let deed = EventKind::from_code(&finding.kind).map(|kind| Deed::of(kind).text(true));
+    let id = finding.why.split_once(" to record ").and_then(|(_, rest)| rest.split(',').next());
+    let record = id.filter(|id| is_id(id)).map(String::from);
+    if let Some(id) = &record {
+        finding.why = finding.why.replace(&format!("record {id}"), "the same record");
     }
+    WordedFinding { finding, deed, record }
 }
 
 #[cfg(test)]
@@ -59,9 +79,9 @@ mod tests {
     fn a_finding_links_to_its_record_instead_of_quoting_the_id() {
         let id = "57f7b28b".repeat(4);
         let why = format!("returned 10 times within 7 days to record {id}, which another user made");
-        let mut finding = json!({ "kind": "record-view", "why": why });
-        put_in_words(&mut finding);
-        assert_eq!(finding["why"], "returned 10 times within 7 days to the same record, which another user made");
-        assert_eq!([text(&finding["record"]), text(&finding["deed"])], [id.as_str(), "viewed a record"]);
+        let WordedFinding { finding, deed, record } =
+            put_in_words(v1::Finding { kind: "record-view".into(), why, ..Default::default() });
+        assert_eq!(finding.why, "returned 10 times within 7 days to the same record, which another user made");
+        assert_eq!([record, deed], [Some(id), Some("viewed a record".to_owned())]);
     }
 }

@@ -15,9 +15,9 @@ mod terms;
 mod verification;
 
 use client::rpc::audit;
+use client::v1;
 use model::access::function::Function::{AuditRead, DisclosureRead, FindingsRead, Print};
 use model::base::limits::AUDIT_GROUPS_MAX;
-use serde_json::json;
 
 use crate::web::{Cx, Error, Routes};
 
@@ -38,6 +38,6 @@ pub fn routes(routes: Routes) -> Routes {
 
 /// The names of the audit groups. Each keeps its own log.
 async fn groups(cx: &Cx) -> Result<Vec<String>, Error> {
-    let count = cx.call(audit::CHECKPOINT, json!({})).await?["groups"].as_u64().unwrap_or_default();
+    let count = cx.send(audit::CHECKPOINT, v1::CheckpointRequest::default()).await?.groups;
     Ok((0..count.clamp(1, AUDIT_GROUPS_MAX.into())).map(|number| format!("audit-{number}")).collect())
 }

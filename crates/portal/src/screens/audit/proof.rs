@@ -10,12 +10,11 @@ use model::base::ids::{ClusterId, to_hex};
 use model::base::time::UnixMillis;
 use model::crypto::origin;
 use serde::Serialize;
-use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use crate::web::{Cx, Error};
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Clone, Serialize)]
 #[serde(tag = "state", rename_all = "kebab-case")]
 pub enum Outcome {
     NoPolicy,
@@ -87,7 +86,7 @@ impl Verifier {
     }
 
     /// Whether `event`, as the page shows it, has this receipt and is under a trusted checkpoint.
-    pub fn event(&self, receipt: &str, event: &Value, proof: &v1::ProveResponse) -> Outcome {
+    pub fn event(&self, receipt: &str, event: &v1::AuditEvent, proof: &v1::ProveResponse) -> Outcome {
         is_leaf_of(receipt, event, proof).and_then(|()| self.included(proof)).unwrap_or_else(Outcome::from)
     }
 
@@ -121,23 +120,23 @@ impl Verifier {
     }
 }
 
-fn is_leaf_of(receipt: &str, event: &Value, proof: &v1::ProveResponse) -> Result<(), Fault> {
+fn is_leaf_of(receipt: &str, event: &v1::AuditEvent, proof: &v1::ProveResponse) -> Result<(), Fault> {
     let Leaf { index, header, payload, .. } = Leaf::read(&proof.leaf).map_err(|_| Fault::OtherEvent)?;
     let facts = [
-        ("kind", header.kind().map_or(header.kind.to_string(), |kind| kind.to_string())),
-        ("verdict", header.verdict().map_or(header.verdict.to_string(), |verdict| verdict.to_string())),
-        ("at", UnixMillis(header.at_ms).rfc3339()),
-        ("answer_sha256", header.answer.map(|digest| to_hex(&digest)).unwrap_or_default()),
-        ("user", header.user),
-        ("agency", header.agency),
-        ("port", header.port),
-        ("purpose", header.purpose),
+        (&event.kind, header.kind().map_or(header.kind.to_string(), |kind| kind.to_string())),
+        (&event.verdict, header.verdict().map_or(header.verdict.to_string(), |verdict| verdict.to_string())),
+        (&event.at, UnixMillis(header.at_ms).rfc3339()),
+        (&event.answer_sha256, header.answer.map(|digest| to_hex(&digest)).unwrap_or_default()),
+        (&event.user, header.user),
+        (&event.agency, header.agency),
+        (&event.port, header.port),
+        (&event.purpose, header.purpose),
     ];
     let has_receipt = [receipt_of(&proof.leaf), leaf_hash(&proof.leaf)].iter().any(|hash| to_hex(hash) == receipt);
-    if !has_receipt || event["index"] != index || facts.iter().any(|(name, value)| event[name] != *value) {
+    if !has_receipt || event.index != index || facts.iter().any(|(shown, logged)| *shown != logged) {
         return Err(Fault::OtherEvent);
     }
-    if event["payload_destroyed"] != true && Hash::from(Sha256::digest(&proof.payload)) != payload {
+    if !event.payload_destroyed && Hash::from(Sha256::digest(&proof.payload)) != payload {
         return Err(Fault::Payload);
     }
     Ok(())

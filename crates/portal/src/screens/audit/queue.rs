@@ -1,13 +1,29 @@
 //! The signs of misuse that the cluster has queued, and their reviews.
 
 use client::rpc::finding_queue;
+use client::v1;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::findings::put_in_words;
+use super::findings::{WordedFinding, put_in_words};
 use crate::web::{Cx, Error, Reply};
 
 const TEMPLATE: &str = "audit/queue.html";
-const ROWS: usize = 25;
+const ROWS: u32 = 25;
+
+#[derive(Serialize)]
+struct Page {
+    #[serde(flatten)]
+    listed: v1::ListFindingsResponse,
+    findings: Vec<Queued>,
+}
+
+#[derive(Serialize)]
+struct Queued {
+    #[serde(flatten)]
+    review: v1::QueuedFinding,
+    finding: WordedFinding,
+}
 
 pub async fn show(cx: Cx) -> Reply {
     cx.page(TEMPLATE, load(&cx).await?)
@@ -15,17 +31,21 @@ pub async fn show(cx: Cx) -> Reply {
 
 async fn load(cx: &Cx) -> Result<Value, Error> {
     let reviewed = cx.form().get("show") == "reviewed";
-    let request = json!({ "reviewed": reviewed, "page_size": ROWS, "page_token": cx.form().get("after") });
-    let mut page = cx.call(finding_queue::LIST, request).await?;
-    for queued in page["findings"].as_array_mut().into_iter().flatten() {
-        put_in_words(&mut queued["finding"]);
-    }
+    let page_token = cx.form().get("after").into();
+    let request = v1::ListFindingsRequest { reviewed, page_size: ROWS, page_token, count_only: false };
+    let mut listed = cx.send(finding_queue::LIST, request).await?;
+    let worded = |mut review: v1::QueuedFinding| Queued {
+        finding: put_in_words(review.finding.take().unwrap_or_default()),
+        review,
+    };
+    let findings = std::mem::take(&mut listed.findings).into_iter().map(worded).collect();
+    let page = Page { listed, findings };
     Ok(json!({ "page": page, "reviewed": reviewed }))
 }
 
 pub async fn submit(cx: Cx) -> Reply {
-    let request = json!({ "id": cx.form().get("id"), "note": cx.form().get("note") });
-    match cx.call(finding_queue::REVIEW, request).await {
+    let request = v1::ReviewFindingRequest { id: cx.form().get("id").into(), note: cx.form().get("note").into() };
+    match cx.send(finding_queue::REVIEW, request).await {
         Ok(_) => cx.done("/audit/queue", "The sign is marked as reviewed."),
         Err(error) if error.interrupts() => Err(error),
         Err(error) => {

@@ -1,12 +1,12 @@
 //! Tells apart the calls that share a kind of event, by their terms and function.
 
+use client::v1;
 use model::audit::event::EventKind as Kind;
-use serde_json::Value;
 
 use super::kinds::Deed;
 use super::terms::values;
 
-pub fn deed_of(kind: Kind, event: &Value) -> Deed {
+pub fn deed_of(kind: Kind, event: &v1::AuditEvent) -> Deed {
     let has = |field: &str| !values(event, field).is_empty();
     let says = |field: &str, value: &str| values(event, field).contains(&value);
     let (phrase, link) = match kind {
@@ -27,14 +27,14 @@ pub fn deed_of(kind: Kind, event: &Value) -> Deed {
         Kind::ManifestView if says("list", "hits") || says("list", "mine") || says("list", "unassigned") => {
             ("view hits on flights", None)
         }
-        Kind::LinkShow if event["function"] == "subject-query" => ("view a person’s page", None),
+        Kind::LinkShow if event.function == "subject-query" => ("view a person’s page", None),
         Kind::LinkCreate if says("kind", "same-person") => ("mark two records as the same person", None),
         Kind::LinkCreate if says("kind", "different-people") => ("mark two records as different people", None),
         Kind::SubjectQuery if says("searched", "narratives") => ("search narratives", Some("for")),
         Kind::SubjectQuery if says("searched", "addresses") => ("search addresses", Some("for")),
         Kind::SubjectQuery if has("lookout_level") => ("check for duplicate lookouts", Some("of")),
         Kind::QueryHistory | Kind::LookBack if has("lookout_level") => ("run a trial of a lookout", Some("for")),
-        Kind::LookBack if event["function"] == "record-view" => ("view a lookout’s encounters", None),
+        Kind::LookBack if event.function == "record-view" => ("view a lookout’s encounters", None),
         Kind::CaseView if says("list", "safety-alerts") => ("view safety alerts", None),
         Kind::CaseView if has("report") => ("list the cases behind a report", None),
         Kind::CaseWrite if says("steps", "acknowledge-alert") => ("acknowledge a safety alert", None),

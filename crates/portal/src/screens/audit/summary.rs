@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use client::v1;
 use model::audit::event::{EventKind, GROUND, TRAVELLER, UNCHECKED, Verdict};
 use model::base::wording::plain_answer;
 use model::screening::primary::Ground;
 use model::screening::verdict::{Findings, State};
 use serde::Serialize;
-use serde_json::Value;
 
 use super::kinds::{Deed, Topic};
 use super::shared_kinds::deed_of;
 use super::terms::{Fact, facts, flags, is_id, values};
-use crate::screens::accounts::input::{items, text};
 use crate::screens::search::references::{is_case_number, is_flight_number};
 use crate::web::LocalTime;
 use crate::web::labels::{label, lower_label, refusal_name};
@@ -52,8 +51,8 @@ pub struct Summary {
 
 impl Summary {
     /// `is_partial` says that a screening lacked a records group, which its event does not show.
-    pub fn of(event: &Value, is_partial: bool, time: &LocalTime) -> Self {
-        let (kind, verdict) = (EventKind::from_code(text(&event["kind"])), Verdict::from_code(text(&event["verdict"])));
+    pub fn of(event: &v1::AuditEvent, is_partial: bool, time: &LocalTime) -> Self {
+        let (kind, verdict) = (EventKind::from_code(&event.kind), Verdict::from_code(&event.verdict));
         let (deed, facts) = (kind.map(|kind| deed_of(kind, event)), facts(event, time));
         let is_done = !matches!(verdict, Some(Verdict::Refused | Verdict::Failed));
         let named = deed.as_ref().map(|deed| subjects(deed, &facts)).unwrap_or_default();
@@ -66,14 +65,14 @@ impl Summary {
         if named.len() > NAMED_MAX {
             subject += &format!(" and {} more", named.len() - NAMED_MAX);
         }
-        let mut reason = if is_done { String::new() } else { refusal_name(text(&event["code"])) };
+        let mut reason = if is_done { String::new() } else { refusal_name(&event.code) };
         let (result, tone): Outcome = match (verdict, kind) {
             (Some(Verdict::Refused), _) => ("Refused".into(), "bad"),
             (Some(Verdict::Failed), _) => ("Failed".into(), "warn"),
             (Some(Verdict::Begun), _) => ("Started".into(), "neutral"),
             (Some(Verdict::Unchanged), _) => ("No change".into(), "neutral"),
             // Without its findings, a check would read as clear.
-            _ if event["payload_destroyed"] == true => {
+            _ if event.payload_destroyed => {
                 reason = "The details were destroyed at the end of their retention period".into();
                 Outcome::default()
             }
@@ -113,7 +112,7 @@ fn subjects(deed: &Deed, facts: &[Fact]) -> Vec<String> {
 }
 
 /// The lane's verdict and its reason, from the findings that the reader may see.
-fn of_check(event: &Value) -> (Outcome, String) {
+fn of_check(event: &v1::AuditEvent) -> (Outcome, String) {
     let grounds = values(event, GROUND).into_iter().filter_map(|value| value.parse::<Ground>().ok());
     let is_complete = values(event, UNCHECKED).is_empty();
     let mut findings = Findings::new(grounds.map(|ground| ground.cause), Vec::new(), is_complete);
@@ -131,33 +130,33 @@ fn of_check(event: &Value) -> (Outcome, String) {
     ((word.into(), tone), reason)
 }
 
-fn found(event: &Value) -> usize {
-    items(&event["results"]).len() + items(&event["queries_shown"]).len()
+fn found(event: &v1::AuditEvent) -> usize {
+    event.results.len() + event.queries_shown.len()
 }
 
 /// Whether Search may have shown a case or a flight beside the results of this event.
-fn is_reference(event: &Value, subject: &str) -> bool {
+fn is_reference(event: &v1::AuditEvent, subject: &str) -> bool {
     values(event, "searched").is_empty() && (is_case_number(subject) || is_flight_number(subject))
 }
 
 /// The record from which a person's page was opened, or the only one on a printout.
-fn record_of(kind: Option<EventKind>, event: &Value) -> String {
+fn record_of(kind: Option<EventKind>, event: &v1::AuditEvent) -> String {
     let mut ids = match kind {
-        Some(EventKind::LinkShow) if event["function"] == "subject-query" => values(event, "id"),
+        Some(EventKind::LinkShow) if event.function == "subject-query" => values(event, "id"),
         Some(EventKind::Print) => {
-            let results = items(&event["results"]).iter().map(|result| &result["id"]);
-            results.chain(items(&event["records_shown"])).map(text).collect()
+            let results = event.results.iter().map(|result| &result.id);
+            results.chain(&event.records_shown).map(String::as_str).collect()
         }
         _ => Vec::new(),
     };
     ids.dedup();
     match ids[..] {
-        [id] if is_id(id) && event["verdict"] == "answered" => id.into(),
+        [id] if is_id(id) && event.verdict == "answered" => id.into(),
         _ => String::new(),
     }
 }
 
-fn of_other(kind: EventKind, event: &Value) -> Outcome {
+fn of_other(kind: EventKind, event: &v1::AuditEvent) -> Outcome {
     use EventKind::{
         Advance, Dispose, DocumentFeed, Expire, FederatedView, Hold, Import, Load, Purge, Remove, SubjectQuery,
     };
@@ -165,22 +164,22 @@ fn of_other(kind: EventKind, event: &Value) -> Outcome {
         FederatedView => of_partners(event).unwrap_or_default(),
         SubjectQuery => match found(event) {
             // The reason is hidden from the reader, and the records are only listed.
-            0 if !items(&event["records_shown"]).is_empty() => Outcome::default(),
+            0 if !event.records_shown.is_empty() => Outcome::default(),
             0 => ("No results".into(), "neutral"),
             count => (counted(count, "result", "results"), "neutral"),
         },
         Dispose => (tally(values(event, "disposition")), "info"),
         Advance | Remove | Hold | Expire | Import | Load | DocumentFeed | Purge => {
-            (tally(items(&event["changes"]).iter().map(|change| text(&change["change"]))), "info")
+            (tally(event.changes.iter().map(|change| change.change.as_str())), "info")
         }
         _ => Outcome::default(),
     }
 }
 
 /// The event of a query keeps its hits but not its advice, so this never says that somebody was clear.
-fn of_screening(event: &Value, is_partial: bool) -> Outcome {
-    let results = items(&event["results"]).iter().filter(|result| result["overridden"] != true);
-    let (possible, hits): (Vec<&Value>, Vec<&Value>) = results.partition(|result| result["possible"] == true);
+fn of_screening(event: &v1::AuditEvent, is_partial: bool) -> Outcome {
+    let results = event.results.iter().filter(|result| !result.overridden);
+    let (possible, hits): (Vec<&v1::AuditResult>, Vec<&v1::AuditResult>) = results.partition(|result| result.possible);
     let (found, tone): Outcome = match (hits.len(), of_partners(event), possible.len()) {
         (0, Some(partners), _) => partners,
         (0, None, 0) if is_partial => return ("Not fully checked".into(), "warn"),
@@ -191,7 +190,7 @@ fn of_screening(event: &Value, is_partial: bool) -> Outcome {
     (if is_partial { format!("{found}, not fully checked") } else { found }, tone)
 }
 
-fn of_partners(event: &Value) -> Option<Outcome> {
+fn of_partners(event: &v1::AuditEvent) -> Option<Outcome> {
     let refers = flags(event).into_iter().any(|flag| flag.is_from_partner() && flag.state() == State::Refer);
     refers.then(|| ("Partner hit".into(), "bad"))
 }

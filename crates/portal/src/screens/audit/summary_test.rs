@@ -1,6 +1,6 @@
 //! What the rows of the audit log say.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::*;
 
@@ -12,8 +12,12 @@ fn event(kind: &str, verdict: &str, terms: &[(&str, &str)]) -> Value {
     json!({ "kind": kind, "verdict": verdict, "at": "2027-01-15T03:15:09.120Z", "terms": terms })
 }
 
+fn typed(event: &Value) -> v1::AuditEvent {
+    serde_json::from_value(event.clone()).expect("an event")
+}
+
 fn summary(event: &Value) -> Summary {
-    Summary::of(event, false, &LocalTime::in_zone("America/Denver"))
+    Summary::of(&typed(event), false, &LocalTime::in_zone("America/Denver"))
 }
 
 fn line(event: &Value) -> String {
@@ -89,7 +93,7 @@ fn a_printout_and_a_persons_page_name_their_record() {
 fn a_query_counts_its_hits() {
     let mut query = event("query", "answered", &[("name", "Ann Lee")]);
     assert_eq!(line(&query), "Screened Ann Lee: No finding that you can see");
-    let partial = |query: &Value| Summary::of(query, true, &LocalTime::in_zone("")).result;
+    let partial = |query: &Value| Summary::of(&typed(query), true, &LocalTime::in_zone("")).result;
     assert_eq!(partial(&query), "Not fully checked");
     query["results"] = json!([{ "possible": true }, { "overridden": true }]);
     assert_eq!(summary(&query).result, "1 possible match");

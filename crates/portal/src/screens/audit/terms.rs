@@ -1,5 +1,6 @@
 //! An event's terms as a reader needs them: scans are read, codes are put in words, and IDs are left out.
 
+use client::v1;
 use model::audit::event::{GROUND, TRAVELLER, UNCHECKED};
 use model::base::time::UnixMillis;
 use model::base::wording::plain_answer;
@@ -7,10 +8,8 @@ use model::identity::mrz;
 use model::screening::primary::Ground;
 use model::screening::verdict::Flag;
 use serde::Serialize;
-use serde_json::Value;
 
 use super::kinds::Topic;
-use crate::screens::accounts::input::{items, text};
 use crate::web::LocalTime;
 use crate::web::labels::{function_name, label};
 use crate::web::wording::{capitalised, plain, replace_words};
@@ -41,11 +40,11 @@ fn is_among(fields: &str, field: &str) -> bool {
 }
 
 /// The values of one field.
-pub fn values<'a>(event: &'a Value, field: &str) -> Vec<&'a str> {
-    items(&event["terms"]).iter().filter(|term| term["field"] == field).map(|term| text(&term["value"])).collect()
+pub fn values<'a>(event: &'a v1::AuditEvent, field: &str) -> Vec<&'a str> {
+    event.terms.iter().filter(|term| term.field == field).map(|term| term.value.as_str()).collect()
 }
 
-pub fn flags(event: &Value) -> Vec<Flag> {
+pub fn flags(event: &v1::AuditEvent) -> Vec<Flag> {
     values(event, "flag").into_iter().filter_map(flag_of).collect()
 }
 
@@ -53,10 +52,10 @@ fn flag_of(value: &str) -> Option<Flag> {
     value.split(' ').next().and_then(Flag::from_code)
 }
 
-pub fn facts(event: &Value, time: &LocalTime) -> Vec<Fact> {
-    let (mut facts, at) = (Vec::new(), UnixMillis::read("at", text(&event["at"])).unwrap_or_default());
-    for term in items(&event["terms"]) {
-        let (field, value) = (text(&term["field"]).trim_start_matches("of_"), text(&term["value"]));
+pub fn facts(event: &v1::AuditEvent, time: &LocalTime) -> Vec<Fact> {
+    let (mut facts, at) = (Vec::new(), UnixMillis::read("at", &event.at).unwrap_or_default());
+    for term in &event.terms {
+        let (field, value) = (term.field.trim_start_matches("of_"), term.value.as_str());
         match field {
             "mrz" => facts.extend(scanned(value, at)),
             "chip_mrz" => facts.push(fact(field, in_one_line(value, at))),

@@ -1,9 +1,9 @@
 //! Lists the problems that an operator should see first: those of the node's verdict, then those of its own report.
 
+use client::v1;
 use serde::Serialize;
-use serde_json::Value;
 
-use crate::screens::accounts::input::{items, text};
+use crate::screens::accounts::input::Section;
 
 const DOCTOR: &str = "Run `portcullis doctor`";
 const BACKUP_STATUS: &str = "Run `portcullis backup status`";
@@ -29,38 +29,47 @@ fn problem(text: impl Into<String>, next_step: &str) -> Problem {
     Problem { text: text.into(), next_step: next_step.into() }
 }
 
-pub fn of(report: &Value) -> Health {
-    let (status, islands, overview) = (&report["status"], &report["islands"], &report["overview"]);
-    let is_at_risk = overview["failures_tolerated"] == 0 || !items(&overview["backup"]["missing"]).is_empty();
+pub fn of(
+    report: &v1::ReportResponse,
+    overview: &Section<v1::OverviewResponse>,
+    islands: &Section<v1::IslandStatusResponse>,
+    upgrade: &Section<v1::UpgradeResponse>,
+) -> Health {
+    let lacks_backup = |it: &v1::OverviewResponse| it.backup.as_ref().is_some_and(|backup| !backup.missing.is_empty());
+    let is_at_risk = overview.answer.as_ref().is_some_and(|it| it.failures_tolerated == 0 || lacks_backup(it));
     let mut health = Health { is_at_risk, ..Health::default() };
-    for found in items(&overview["problems"]) {
-        let line = problem(text(&found["text"]), text(&found["next_step"]));
-        if found["severity"] == "unavailable" {
+    for found in overview.answer.iter().flat_map(|it| &it.problems) {
+        let line = problem(&found.text, &found.next_step);
+        if found.severity == "unavailable" {
             health.outages.push(line);
-            health.stalled.extend(items(&found["groups"]).iter().map(|group| text(group).to_string()));
+            health.stalled.extend_from_slice(&found.groups);
         } else {
             health.warnings.push(line);
         }
     }
-    if status["ready"] != true {
-        health.outages.push(problem(format!("Node {} is not ready", status["node"]), DOCTOR));
+    let (node, is_ready) = report.status.as_ref().map_or((0, false), |it| (it.node, it.ready));
+    if !is_ready {
+        health.outages.push(problem(format!("Node {node} is not ready"), DOCTOR));
     }
-    if islands["connected"] == false {
-        let cut_off = format!("Node {} is cut off from the cluster", islands["node"]);
+    if let Some(island) = islands.answer.as_ref().filter(|it| !it.connected) {
+        let cut_off = format!("Node {} is cut off from the cluster", island.node);
         health.outages.push(problem(cut_off, "Check its network link"));
     }
+    let backups = report.backups.clone().unwrap_or_default();
     let faults = [
-        ("The health of the groups is unknown", &overview["error"]["text"], DOCTOR),
-        ("The node's certificate is invalid", &report["certificate_fault"], "Renew it"),
-        ("The last backup failed", &report["backups"]["failure"], BACKUP_STATUS),
-        ("The latest backup cannot be restored", &report["backups"]["warning"], BACKUP_STATUS),
-        ("The status of offline ports is unknown", &islands["error"]["text"], DOCTOR),
-        ("The nodes' versions are unknown", &report["upgrade"]["error"]["text"], DOCTOR),
+        ("The health of the groups is unknown", overview.failure(), DOCTOR),
+        ("The node's certificate is invalid", report.certificate_fault.as_str(), "Renew it"),
+        ("The last backup failed", backups.failure.as_str(), BACKUP_STATUS),
+        ("The latest backup cannot be restored", backups.warning.as_str(), BACKUP_STATUS),
+        ("The status of offline ports is unknown", islands.failure(), DOCTOR),
+        ("The nodes' versions are unknown", upgrade.failure(), DOCTOR),
     ];
-    let present = faults.into_iter().filter(|(_, reason, _)| !text(reason).is_empty());
-    health.warnings.extend(present.map(|(what, reason, step)| problem(format!("{what}: {}", text(reason)), step)));
-    if let code @ ("spools-forked" | "spools-full" | "copy-too-old") = text(&islands["spools"]) {
-        let fault = format!("Node {} cannot serve offline: {}", islands["node"], offline_obstacle(code));
+    let present = faults.into_iter().filter(|(_, reason, _)| !reason.is_empty());
+    health.warnings.extend(present.map(|(what, reason, step)| problem(format!("{what}: {reason}"), step)));
+    if let Some(island) = &islands.answer
+        && matches!(island.spools.as_str(), "spools-forked" | "spools-full" | "copy-too-old")
+    {
+        let fault = format!("Node {} cannot serve offline: {}", island.node, offline_obstacle(&island.spools));
         health.warnings.push(problem(fault, "Run `portcullis island status`"));
     }
     health
@@ -84,8 +93,12 @@ pub fn offline_obstacle(code: &str) -> &'static str {
 mod tests {
     use serde_json::{Value, json};
 
-    fn health(overview: Value) -> super::Health {
-        super::of(&json!({ "status": { "ready": true }, "overview": overview }))
+    use super::*;
+
+    fn health(overview: Value) -> Health {
+        let report: v1::ReportResponse = serde_json::from_value(json!({ "status": { "ready": true } })).expect("valid");
+        let overview = Section { error: overview.get("error").cloned(), answer: serde_json::from_value(overview).ok() };
+        of(&report, &overview, &Section { answer: None, error: None }, &Section { answer: None, error: None })
     }
 
     #[test]

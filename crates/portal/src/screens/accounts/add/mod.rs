@@ -10,7 +10,7 @@ use client::v1;
 use model::access::function::Function::{FunctionGrant, UserRequest};
 use model::base::ids::to_hex;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use sha2::{Digest, Sha256};
 use table::OutputFormat;
 
@@ -45,7 +45,7 @@ struct Person {
 /// A proposal that is ready to be signed.
 #[derive(Serialize, Deserialize)]
 struct Prepared {
-    request: Value,
+    request: v1::ProposeRequest,
     people: Vec<Person>,
 }
 
@@ -70,17 +70,16 @@ fn prepare<'a>(cx: &Cx, seed: &str, invitees: impl IntoIterator<Item = &'a Invit
         accounts.push(account);
     }
     let bundle = Some(v1::propose_request::Bundle::Accounts(v1::ProposedAccounts { accounts }));
-    let request = cx.request_of(proposals::PROPOSE, &v1::ProposeRequest { request_id: String::new(), bundle })?;
-    Ok(Prepared { request, people })
+    Ok(Prepared { request: v1::ProposeRequest { request_id: String::new(), bundle }, people })
 }
 
 /// Proposes the accounts and shows their links.
 async fn propose(cx: &Cx, Prepared { request, people }: &Prepared) -> Reply {
-    let proposal = cx.call(proposals::PROPOSE, request.clone()).await?;
+    let proposal = cx.send(proposals::PROPOSE, request.clone()).await?;
     // The links must be shown even if this fails.
-    let read = cx.call(proposals::GET, json!({ "id": proposal["id"] })).await.unwrap_or_default();
-    let changes = read["proposal"]["changes"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let warnings = Vec::from_iter(changes.filter_map(|change| change.strip_prefix("WARNING: ")));
+    let read = cx.send(proposals::GET, v1::GetProposalRequest { id: proposal.id.clone() }).await;
+    let changes = read.unwrap_or_default().proposal.unwrap_or_default().changes;
+    let warnings = Vec::from_iter(changes.iter().filter_map(|change| change.strip_prefix("WARNING: ")));
     let values =
         json!({ "proposal": proposal, "warnings": warnings, "people": people, "links": cx.seal(LINKS, people)? });
     cx.page("accounts/invited.html", values)

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{prepare, propose};
 use crate::invitees::Invitee;
-use crate::screens::accounts::input::{codes, text};
+use crate::screens::accounts::input::codes;
 use crate::web::{Cx, Error, Reply};
 
 const TEMPLATE: &str = "accounts/add.html";
@@ -34,7 +34,7 @@ pub async fn submit(cx: Cx) -> Reply {
 async fn add(cx: &Cx) -> Reply {
     let form = cx.form();
     let one = |field: &str| form.get(field).to_owned();
-    let many = |field: &str| Vec::from_iter(codes(form.get(field)).into_iter().map(String::from));
+    let many = |field: &str| codes(form.get(field));
     let invitee = Invitee {
         user: one("user"),
         name: one("name"),
@@ -63,7 +63,7 @@ async fn add(cx: &Cx) -> Reply {
 /// Moves an error from a field of the request, such as `accounts[0].standing.completed`, to the form's field.
 fn in_form(error: Error) -> Error {
     let view = error.view();
-    let Some(path) = text(&view["field"]).strip_prefix("accounts[0].") else { return error };
+    let Some(path) = view["field"].as_str().and_then(|field| field.strip_prefix("accounts[0].")) else { return error };
     let field = match path.rsplit('.').next().and_then(|last| last.split('[').next()).unwrap_or(path) {
         "stations" => "port",
         "supervisors" => "supervisor",
@@ -71,7 +71,7 @@ fn in_form(error: Error) -> Error {
         "roles" | "built_in_role" => "role",
         other => other,
     };
-    Error::invalid(field, text(&view["text"]))
+    Error::invalid(field, view["text"].as_str().unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! Adds the people of a spreadsheet: upload, review, sign.
 
 use client::rpc::{roles, users};
+use client::v1;
 use model::access::function::Function;
 use model::access::proposal::ACCOUNTS_MAX;
 use model::base::limits::PAGE_MAX;
@@ -59,17 +60,15 @@ async fn read_upload(cx: &Cx) -> Result<Result<Sheet, SheetError>, Error> {
 }
 
 async fn existing(cx: &Cx) -> Result<Existing, Error> {
-    let next = |page: &Value| page["next_page_token"].as_str().unwrap_or_default().to_string();
-    let names = |rows: &Value, field: &str| -> Vec<String> {
-        rows.as_array().into_iter().flatten().filter_map(|row| row[field].as_str()).map(String::from).collect()
-    };
-    let page = cx.call(roles::LIST, json!({ "page_size": PAGE_MAX })).await?;
-    let all_roles = next(&page).is_empty().then(|| names(&page["roles"], "id").into_iter().collect());
+    let page_size = PAGE_MAX as u32;
+    let page = cx.send(roles::LIST, v1::ListRolesRequest { page_size, page_token: String::new() }).await?;
+    let all_roles = page.next_page_token.is_empty().then(|| page.roles.into_iter().map(|role| role.id).collect());
     let (mut found, mut token) = (Existing { roles: all_roles, ..Existing::default() }, String::new());
     for _ in 0..Existing::PAGES_MAX {
-        let page = cx.call(users::LIST, json!({ "page_size": PAGE_MAX, "page_token": token })).await?;
-        found.users.extend(names(&page["users"], "user"));
-        token = next(&page);
+        let page =
+            cx.send(users::LIST, v1::ListUsersRequest { page_size, page_token: token, ..Default::default() }).await?;
+        found.users.extend(page.users.into_iter().map(|account| account.user));
+        token = page.next_page_token;
         if token.is_empty() {
             break;
         }

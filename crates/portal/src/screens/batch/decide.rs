@@ -84,10 +84,10 @@ fn affected(cx: &Cx, row: &Row, choice: Choice) -> Result<Vec<String>, Error> {
 async fn record(cx: &Cx) -> Result<Saved, Error> {
     let (form, choice) = (cx.form(), choice(cx)?);
     let (number, note, from) = (form.number("row")?, form.get("note"), form.number("from")?);
-    let place = number.checked_sub(1).ok_or_else(Error::not_found)? as usize;
+    let position = number.checked_sub(1).ok_or_else(Error::not_found)? as usize;
     let mut job = Job::open(cx).await?;
     let sizes = job.summary.results.iter().map(|(_, counts)| counts.get(Filter::All));
-    let (part, index) = locate(sizes, place).ok_or_else(Error::not_found)?;
+    let (part, index) = locate(sizes, position).ok_or_else(Error::not_found)?;
     let name = job.summary.results[part].0.clone();
     let withheld =
         || Error::Http(StatusCode::FORBIDDEN, "This row is no longer shown, so the decision was not saved.".into());
@@ -95,13 +95,13 @@ async fn record(cx: &Cx) -> Result<Saved, Error> {
     let row = rows.get_mut(index).ok_or_else(Error::not_found)?;
     let (ids, mut remark) = (affected(cx, row, choice)?, None);
     if !ids.is_empty() {
-        let (client, party) = (cx.client()?, Party::at(&job, place).await?);
+        let (client, party) = (cx.client()?, Party::at(&job, position).await?);
         let mut matches = party.matches(row);
         matches.retain(|it| ids.contains(&it.lookout));
         for found in matches {
             if choice == Choice::FalseMatch {
-                let said = remember(&client, found, note).await?;
-                remark = remark.or(said);
+                let warning = remember(&client, found, note).await?;
+                remark = remark.or(warning);
             } else {
                 forget(&client, found).await?;
             }

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::IntoResponse;
-use client::rpc;
+use client::{rpc, v1};
 use model::base::limits::PAGE_MAX;
-use serde_json::json;
 use table::OutputFormat;
 
 use super::job::Job;
@@ -44,8 +43,8 @@ pub async fn report(cx: Cx) -> Reply {
     let quoted = Vec::from_iter(quoted);
     // A report without matches is audited too.
     for start in (0..quoted.len().max(1)).step_by(PAGE_MAX) {
-        let records = &quoted[start..quoted.len().min(start + PAGE_MAX)];
-        cx.call(rpc::copies::DOWNLOAD, json!({ "what": format!("job {}", job.id), "records": records })).await?;
+        let records = quoted[start..quoted.len().min(start + PAGE_MAX)].to_vec();
+        cx.send(rpc::copies::DOWNLOAD, v1::CopyRequest { what: format!("job {}", job.id), records }).await?;
     }
     let (file, layout) = (job.file().await?, job.plan().await?.layout);
     let report = with_files(&cx, move |files| files.report(file, &layout, rows, format)).await?;

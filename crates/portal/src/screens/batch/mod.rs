@@ -16,6 +16,7 @@ use client::{rpc, v1};
 use model::access::function::Function;
 use serde_json::json;
 
+use super::accounts::input::section;
 use crate::web::{Cx, Error, Reply, Routes};
 use job::Summary;
 
@@ -48,15 +49,15 @@ async fn index(cx: Cx, error: Option<Error>) -> Reply {
     };
     let jobs = cx.client()?.list_jobs(v1::ListJobsRequest {}).await?.jobs;
     // During an upgrade, a node may not know subscriptions yet.
-    let mut values = match cx.call(rpc::subscriptions::LIST, json!({})).await {
-        Err(error) if !error.interrupts() => json!({ "subscriptions_error": error.view() }),
-        listed => listed?,
-    };
-    values["jobs"] = jobs.iter().map(view).collect();
+    let listed = section(cx.send(rpc::subscriptions::LIST, v1::ListSubscriptionsRequest {}).await)?;
+    let values = json!({
+        "jobs": Vec::from_iter(jobs.iter().map(view)), "subscriptions_error": listed.error,
+        "subscriptions": listed.answer.unwrap_or_default().subscriptions,
+    });
     reading::page(&cx, "batch/index.html", values, error)
 }
 
 async fn delete(cx: Cx) -> Reply {
-    cx.call(rpc::jobs::DELETE, json!({ "job": cx.param("job") })).await?;
+    cx.send(rpc::jobs::DELETE, v1::DeleteJobRequest { request_id: String::new(), job: cx.param("job").into() }).await?;
     cx.done("/batch", "The job was deleted, with its file, results and decisions.")
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use serde_json::Value;
+use serde::Serialize;
 
 use crate::files::{COLUMNS_MAX, FileError, Files, Layout};
 use crate::web::{Cx, Error, Form, Reply};
@@ -58,7 +58,7 @@ pub fn layout(form: &Form) -> Layout {
 }
 
 /// A page, with an error if there is one.
-pub fn page(cx: &Cx, template: &str, values: Value, error: Option<Error>) -> Reply {
+pub fn page(cx: &Cx, template: &str, values: impl Serialize, error: Option<Error>) -> Reply {
     match error {
         Some(error) => cx.page_with_error(template, values, error),
         None => cx.page(template, values),

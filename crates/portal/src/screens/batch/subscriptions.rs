@@ -9,7 +9,6 @@ use client::{known_matches, v1};
 use model::base::ids::RecordId;
 use model::screening::subscription::NAME_CHARS_MAX;
 use prost::Message;
-use serde_json::{Value, json};
 
 use super::job::Job;
 use super::results::Filter;
@@ -19,8 +18,8 @@ use crate::web::{Cx, Error, Reply};
 
 const PAGE_HITS: u32 = 20;
 
-fn id(cx: &Cx) -> Result<RecordId, Error> {
-    cx.param("id").parse().map_err(|_| Error::not_found())
+fn id(cx: &Cx) -> Result<String, Error> {
+    cx.param("id").parse::<RecordId>().map(|id| id.to_string()).map_err(|_| Error::not_found())
 }
 
 pub async fn create(cx: Cx) -> Reply {
@@ -63,32 +62,34 @@ pub fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
 }
 
 pub async fn show(cx: Cx, error: Option<Error>) -> Reply {
-    let mut request = json!({ "subscription": id(&cx)?, "page_size": PAGE_HITS });
-    if !cx.form().get("after").is_empty() {
-        request["after"] = cx.form().number("after")?.into();
-    }
-    let values = cx.call(subscriptions::HITS, request).await?;
+    let subscription = id(&cx)?;
+    let after = (!cx.form().get("after").is_empty()).then(|| cx.form().small_number("after")).transpose()?;
+    let request = v1::SubscriptionHitsRequest { subscription, after, page_size: PAGE_HITS };
+    let values = cx.send(subscriptions::HITS, request).await?;
     reading::page(&cx, "batch/subscription.html", values, error)
 }
 
 pub async fn acknowledge(cx: Cx) -> Reply {
-    let request = json!({ "subscription": id(&cx)?, "last": cx.form().number("last")? });
-    let outcome = cx.call(subscriptions::ACKNOWLEDGE, request).await;
+    let (subscription, last) = (id(&cx)?, cx.form().small_number("last")?);
+    let request = v1::AcknowledgeSubscriptionRequest { request_id: String::new(), subscription, last };
+    let outcome = cx.send(subscriptions::ACKNOWLEDGE, request).await;
     back(cx, outcome, "The hits were marked as read.").await
 }
 
 pub async fn extend(cx: Cx) -> Reply {
-    let request = json!({ "subscription": id(&cx)?, "until": cx.form().get("until") });
-    let outcome = cx.call(subscriptions::EXTEND, request).await;
+    let (subscription, until) = (id(&cx)?, cx.form().get("until").into());
+    let request = v1::ExtendSubscriptionRequest { request_id: String::new(), subscription, until };
+    let outcome = cx.send(subscriptions::EXTEND, request).await;
     back(cx, outcome, "The subscription was extended.").await
 }
 
 pub async fn cancel(cx: Cx) -> Reply {
-    cx.call(subscriptions::CANCEL, json!({ "subscription": id(&cx)? })).await?;
+    let request = v1::CancelSubscriptionRequest { request_id: String::new(), subscription: id(&cx)? };
+    cx.send(subscriptions::CANCEL, request).await?;
     cx.done("/batch", "The subscription was cancelled, and its rows and hits were deleted.")
 }
 
-async fn back(cx: Cx, outcome: Result<Value, Error>, message: &str) -> Reply {
+async fn back(cx: Cx, outcome: Result<v1::ChangeResponse, Error>, message: &str) -> Reply {
     match outcome {
         Ok(_) => cx.done(&format!("/batch/subscriptions/{}", id(&cx)?), message),
         Err(error) if error.interrupts() => Err(error),

@@ -5,12 +5,12 @@ mod phrase;
 mod reading;
 pub(super) mod references;
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::identity::ssn;
 use serde_json::{Value, json};
 
-use super::records::{items, require};
+use super::records::{message, require};
 use crate::web::{Cx, Error, Form, Reply, Routes};
 use reading::{BOX, FIELDS, Reading};
 
@@ -91,17 +91,23 @@ async fn search(cx: &Cx, terms: &Form, is_grouped: bool) -> Result<Value, Error>
     if let Some(id) = &reading.record {
         require(cx, Function::RecordView)?;
         // The only call that takes the ID of any kind of record.
-        let links = cx.call(rpc::links::SHOW, json!({ "id": id, "limit": 1 })).await?;
-        return Ok(json!({ "found": [links["nodes"][0]], "reading": reading }));
+        let links = cx.send(rpc::links::SHOW, v1::ShowLinksRequest { id: id.clone(), depth: 0, limit: 1 }).await?;
+        return Ok(json!({ "found": [links.nodes.first()], "reading": reading }));
     }
     let (matching, threshold) = match terms.get("matching") {
         _ if reading.terms.is_empty() => ("", None),
         "close" => ("close", Some(CLOSE)),
-        asked if asked == "broad" || reading.is_one_word() => ("broad", Some(BROAD)),
+        chosen if chosen == "broad" || reading.is_one_word() => ("broad", Some(BROAD)),
         _ => ("", None),
     };
     let (kinds, from, page) = (terms.all("kinds"), terms.get("from"), cx.form().get("page"));
-    let mut request = json!({ "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
+    let mut request = v1::FindRequest {
+        question: None,
+        kinds: terms.strings("kinds"),
+        from: from.into(),
+        page_size: PAGE_SIZE,
+        page_token: page.into(),
+    };
     let mut results = if let Some(phrase) = &reading.phrase {
         match reading.is_address {
             true => phrase::find_address(cx, phrase, request).await?,
@@ -110,11 +116,8 @@ async fn search(cx: &Cx, terms: &Form, is_grouped: bool) -> Result<Value, Error>
     } else if reading.terms.is_empty() {
         json!({ "found": [], "unchecked": [] })
     } else {
-        request["question"] = json!(reading.terms);
-        request["question"]["freshness"] = json!("linearizable");
-        if let Some(threshold) = threshold {
-            request["question"]["threshold"] = json!(threshold);
-        }
+        let question: v1::ScreenRequest = message(&json!(reading.terms))?;
+        request.question = Some(v1::ScreenRequest { freshness: "linearizable".into(), threshold, ..question });
         query(cx, request, is_grouped).await?
     };
     if page.is_empty() && !reading.terms.is_empty() {
@@ -135,21 +138,22 @@ async fn search(cx: &Cx, terms: &Form, is_grouped: bool) -> Result<Value, Error>
     Ok(results)
 }
 
-async fn query(cx: &Cx, request: Value, is_grouped: bool) -> Result<Value, Error> {
+async fn query(cx: &Cx, request: v1::FindRequest, is_grouped: bool) -> Result<Value, Error> {
     if is_grouped {
-        match cx.call(rpc::persons::SEARCH, request.clone()).await {
+        match cx.send(rpc::persons::SEARCH, request.clone()).await {
             Err(Error::Api(error)) if error.is_unknown_call() => {}
             answer => return answer.map(with_all_shown),
         }
     }
-    cx.call(rpc::inquiries::FIND, request).await
+    Ok(json!(cx.send(rpc::inquiries::FIND, request).await?))
 }
 
 /// A printout must be marked and audited for the records behind a person's warnings too.
-fn with_all_shown(mut results: Value) -> Value {
-    let of_persons = items(&results["persons"]).iter().flat_map(|it| items(&it["person"]["records"]));
+fn with_all_shown(answer: v1::SearchPersonsResponse) -> Value {
+    let of_persons = answer.persons.iter().filter_map(|it| it.person.as_ref()).flat_map(|person| &person.records);
     let mut found = Vec::from_iter(of_persons.map(|id| json!({ "id": id })));
-    found.extend(items(&results["others"]).iter().chain(items(&results["queries"])).cloned());
+    found.extend(answer.others.iter().chain(&answer.queries).map(|row| json!(row)));
+    let mut results = json!(answer);
     results["found"] = json!(found);
     results
 }

@@ -1,12 +1,11 @@
 //! Searches the text of narratives and cases for a phrase in quotation marks, and addresses.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use model::records::record::RecordKind;
 use serde_json::{Value, json};
 
 use super::reading::BOX;
-use crate::screens::records::{items, text};
 use crate::web::{Cx, Error};
 
 const MARKS: [char; 4] = ['"', '“', '”', '„'];
@@ -25,43 +24,45 @@ fn split<'a>(passage: &'a str, phrase: &str) -> [&'a str; 3] {
 }
 
 /// A `FindResponse` whose rows also have their `passage`. `request` has the filters and the page.
-pub async fn find(cx: &Cx, phrase: &str, request: Value) -> Result<Value, Error> {
+pub async fn find(cx: &Cx, phrase: &str, request: v1::FindRequest) -> Result<Value, Error> {
     if !cx.may(Function::RecordView) {
         return Err(Error::invalid(BOX, "your account may not read narratives; leave out the quotation marks"));
     }
     let has_text =
-        |code: &Value| RecordKind::from_code(text(code)).is_some_and(|it| it == RecordKind::Subject || it.is_case());
-    if !items(&request["kinds"]).iter().all(has_text) {
+        |code: &String| RecordKind::from_code(code).is_some_and(|it| it == RecordKind::Subject || it.is_case());
+    if !request.kinds.iter().all(has_text) {
         return Err(Error::invalid(BOX, "only subject records and cases have narratives; untick the other kinds"));
     }
-    ask(cx, phrase, request).await
+    query(cx, phrase, request).await
 }
 
 /// The same for an address.
-pub async fn find_address(cx: &Cx, address: &str, mut request: Value) -> Result<Value, Error> {
+pub async fn find_address(cx: &Cx, address: &str, mut request: v1::FindRequest) -> Result<Value, Error> {
     if !cx.may(Function::RecordView) {
         return Err(Error::invalid(BOX, "your account may not read addresses"));
     }
-    if !items(&request["kinds"]).is_empty() {
+    if !request.kinds.is_empty() {
         return Err(Error::invalid(
             BOX,
             "an address is searched in all lookouts and subject records; untick the kinds",
         ));
     }
-    request["kinds"] = json!(["address"]);
-    ask(cx, address, request).await
+    request.kinds = vec!["address".into()];
+    query(cx, address, request).await
 }
 
-async fn ask(cx: &Cx, phrase: &str, mut request: Value) -> Result<Value, Error> {
-    request["phrase"] = json!(phrase);
-    let mut results = match cx.call(rpc::narratives::FIND, request).await {
+async fn query(cx: &Cx, phrase: &str, request: v1::FindRequest) -> Result<Value, Error> {
+    let v1::FindRequest { kinds, from, page_size, page_token, .. } = request;
+    let request = v1::FindPhraseRequest { phrase: phrase.into(), kinds, from, page_size, page_token };
+    let answer = match cx.send(rpc::narratives::FIND, request).await {
         Err(Error::Api(error)) if error.is_unknown_call() => {
             return Err(Error::invalid(BOX, "phrases can be searched once the cluster has been upgraded"));
         }
         answer => answer?,
     };
-    for row in results["found"].as_array_mut().into_iter().flatten() {
-        row["passage"] = json!(split(text(&row["sentence"]), phrase));
+    let mut results = json!(answer);
+    for (at, row) in answer.found.iter().enumerate() {
+        results["found"][at]["passage"] = json!(split(&row.sentence, phrase));
     }
     Ok(results)
 }

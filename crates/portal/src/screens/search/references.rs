@@ -1,11 +1,11 @@
 //! Finds cases and flights by their numbers, beside a search for people.
 
-use client::rpc;
+use client::{rpc, v1};
 use model::access::function::Function;
 use serde_json::{Value, json};
 
 use super::reading::Reading;
-use crate::screens::records::{items, text};
+use crate::screens::accounts::input::section;
 use crate::web::{Cx, Error};
 
 const CASE_NUMBER_CHARS: usize = 11;
@@ -31,37 +31,30 @@ pub fn is_flight_number(typed: &str) -> bool {
         && number.bytes().all(|it| it.is_ascii_digit())
 }
 
-fn case_row(case: &Value) -> Value {
-    let sentence = format!("Its number is {}.", text(&case["number"]));
+fn case_row(case: &v1::CaseRecord) -> Value {
     json!({
-        "id": case["id"], "kind": case["kind"], "name": case["people"][0]["name"], "at": case["created_at"],
-        "port": case["port"], "sentence": sentence,
+        "id": case.id, "kind": case.kind, "name": case.people.first().map(|it| &it.name), "at": case.created_at,
+        "port": case.port, "sentence": format!("Its number is {}.", case.number),
     })
 }
 
-fn flight_row(flight: &Value) -> Value {
-    let field = |name: &str| text(&flight["journey"][name]);
-    let places = Vec::from_iter([field("origin"), field("destination")].into_iter().filter(|it| !it.is_empty()));
+fn flight_row(flight: &v1::FlightRecord) -> Value {
+    let journey = flight.journey.clone().unwrap_or_default();
+    let places = Vec::from_iter([journey.origin, journey.destination].into_iter().filter(|it| !it.is_empty()));
     let route = if places.is_empty() { String::new() } else { format!(", {}", places.join(" to ")) };
-    let sentence = format!("Departure {} (local){route}.", field("departure").replace('T', " "));
-    json!({ "id": flight["id"], "kind": "flight", "name": field("number"), "sentence": sentence })
+    let sentence = format!("Departure {} (local){route}.", journey.departure.replace('T', " "));
+    json!({ "id": flight.id, "kind": "flight", "name": journey.number, "sentence": sentence })
 }
 
-/// None if the list could not be read, which must not cost the other results.
-fn optional(answer: Result<Value, Error>) -> Result<Option<Value>, Error> {
-    match answer {
-        Err(error) if !error.interrupts() => Ok(None),
-        answer => answer.map(Some),
-    }
-}
-
-/// Puts the cases and flights first among the results, and says if they were not searched.
+/// Puts the cases and flights first among the results, and says if they were not searched. A list that cannot be read
+/// must not cost the other results.
 pub async fn add(cx: &Cx, reading: &Reading, results: &mut Value) -> Result<(), Error> {
     let (mut rows, mut gaps) = (Vec::<Value>::new(), Vec::<&str>::new());
     if let Some(number) = &reading.case_number {
         if cx.may(Function::RecordList) {
-            match optional(cx.call(rpc::cases::LIST, json!({ "number": number, "page_size": ROWS })).await)? {
-                Some(list) => rows.extend(items(&list["cases"]).iter().map(case_row)),
+            let request = v1::ListCasesRequest { number: number.clone(), page_size: ROWS, ..Default::default() };
+            match section(cx.send(rpc::cases::LIST, request).await)?.answer {
+                Some(list) => rows.extend(list.cases.iter().map(case_row)),
                 None => gaps.push("case numbers: the list of cases could not be read"),
             }
         } else {
@@ -71,11 +64,13 @@ pub async fn add(cx: &Cx, reading: &Reading, results: &mut Value) -> Result<(), 
     if let Some(number) = &reading.flight {
         let has_dataset = cx.session()?.datasets.is_some_and(|all| all.iter().any(|it| it == "apis"));
         if cx.may(Function::ManifestView) && has_dataset {
-            match optional(cx.call(rpc::flights::LIST, json!({ "number": number, "page_size": ROWS })).await)? {
+            let request = v1::ListFlightsRequest { number: number.clone(), page_size: ROWS, ..Default::default() };
+            match section(cx.send(rpc::flights::LIST, request).await)?.answer {
                 Some(list) => {
-                    rows.extend(items(&list["flights"]).iter().map(flight_row));
+                    rows.extend(list.flights.iter().map(flight_row));
                     gaps.extend(
-                        (list["next_page_token"] != "").then_some("older flights: look for them by day under Flights"),
+                        (!list.next_page_token.is_empty())
+                            .then_some("older flights: look for them by day under Flights"),
                     );
                 }
                 None => gaps.push("flights: the list of flights could not be read"),

@@ -47,6 +47,11 @@ impl Form {
         self.fields.iter().filter(|(field, _)| field == name).map(|(_, value)| value.trim()).collect()
     }
 
+    /// As [`Self::all`], for a request's repeated field.
+    pub fn strings(&self, name: &str) -> Vec<String> {
+        self.all(name).into_iter().map(String::from).collect()
+    }
+
     /// A whole number; 0 if the field is empty.
     pub fn number(&self, name: &str) -> Result<u64, Error> {
         match self.get(name) {

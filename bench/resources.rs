@@ -14,20 +14,18 @@ const MEMORY_MAX: u64 = 300 << 20;
 /// The limit on an idle node with six groups, in percent of one CPU.
 const IDLE_PERCENT_MAX: f64 = 3.0;
 const IDLE_WINDOW: Duration = Duration::from_secs(10);
-const QUESTIONS: usize = 200;
+const QUERIES: usize = 200;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs ../shared/data/ofac"]
 async fn a_node_with_the_ofac_list_keeps_within_its_memory() {
     let ofac = workspace_root().join("../shared/data/ofac");
-    let Ok(list) = std::fs::read(ofac.join("sdn.csv")) else {
-        println!("skipped: {} has no sdn.csv", ofac.display());
-        return;
-    };
+    let list = std::fs::read(ofac.join("sdn.csv")).unwrap();
     // Use names from all over the list, unchanged: queries that match touch the most memory.
     let list = String::from_utf8_lossy(&list).into_owned();
     let names: Vec<&str> = list.lines().filter_map(|line| line.split('"').nth(1)).collect();
-    let names: Vec<&str> = names.iter().step_by((names.len() / QUESTIONS).max(1)).take(QUESTIONS).copied().collect();
-    assert!(names.len() > QUESTIONS / 2, "{} names", names.len());
+    let names: Vec<&str> = names.iter().step_by((names.len() / QUERIES).max(1)).take(QUERIES).copied().collect();
+    assert!(names.len() > QUERIES / 2, "{} names", names.len());
 
     let playground = Playground::start();
     let imported = playground.cli().json(&["import", "--format", "ofac-sdn", &ofac.to_string_lossy()]);
@@ -39,7 +37,7 @@ async fn a_node_with_the_ofac_list_keeps_within_its_memory() {
         let answer = clients[at % 3].screen(question_named(name, freshness)).await.unwrap();
         found += usize::from(!answer.hits.is_empty());
     }
-    println!("{found} of {} questions found something", names.len());
+    println!("{found} of {} queries found something", names.len());
     playground.caught_up();
     for node in playground.nodes() {
         let (now, most) = memory(node.pid);

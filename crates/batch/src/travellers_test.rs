@@ -61,11 +61,9 @@ fn what_is_left_out_is_a_gap_and_the_rest_is_screened() {
 }
 
 #[test]
-fn the_shared_cases_give_the_queries_of_the_clean_file() {
+#[ignore = "needs ../shared/cases/files"]
+fn public_samples_give_the_queries_of_the_clean_file() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/cases/files/travellers");
-    if !dir.exists() {
-        return eprintln!("skipped: {} is absent", dir.display());
-    }
     let queries = |name: &str| -> Vec<_> {
         read(&Input::open(&dir.join(name)).expect(name)).into_iter().map(|it| (it.queries, it.gaps)).collect()
     };

@@ -111,11 +111,9 @@ fn an_empty_status_is_told_from_a_given_one() {
 }
 
 #[test]
-fn the_shared_cases_give_the_entries_of_the_clean_file() {
+#[ignore = "needs ../shared/cases/files"]
+fn public_samples_give_the_entries_of_the_clean_file() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/cases/files");
-    if !dir.exists() {
-        return eprintln!("skipped: {} is absent", dir.display());
-    }
     let list = |name: &str| all(open(Format::Auto, &dir.join("list").join(name))).0;
     let feed = |name: &str| all(open_documents(&dir.join("documents").join(name))).0;
     let alike = "windows-1252 date-slashes date-words date-compact date-midnight headers-as-people-write utf-16 \

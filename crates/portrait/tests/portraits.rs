@@ -167,11 +167,10 @@ fn a_bad_data_group_is_refused_with_the_reason() {
 }
 
 #[test]
-fn the_specimen_passports_show_their_photograph() {
+#[ignore = "needs ../shared/data/emrtd"]
+fn public_samples_show_their_photograph() {
     let made = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/emrtd/made");
-    let Ok(folders) = std::fs::read_dir(&made) else {
-        return eprintln!("skipped: {} is missing", made.display());
-    };
+    let folders = std::fs::read_dir(made).unwrap();
     let files = Vec::from_iter(folders.filter_map(|it| std::fs::read(it.unwrap().path().join("dg2.bin")).ok()));
     assert!(!files.is_empty());
     for file in files {

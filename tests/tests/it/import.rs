@@ -194,13 +194,9 @@ async fn an_import_of_nothing_is_refused_and_removes_nothing() {
 }
 
 #[test]
-#[ignore = "long: scripts/test --full"]
-fn the_ofac_list_goes_in_whole_and_a_second_time_changes_nothing() {
+#[ignore = "needs ../shared/data/ofac"]
+fn ofac_public_sample_is_imported_completely_and_idempotently() {
     let ofac = portcullis_tests::workspace_root().join("../shared/data/ofac");
-    if !ofac.join("sdn.csv").is_file() {
-        println!("skipped: {} has no sdn.csv", ofac.display());
-        return;
-    }
     let playground = Playground::start();
     let cli = playground.cli();
     let ofac = ofac.to_string_lossy().into_owned();

@@ -58,12 +58,9 @@ fn files_are_checked_and_a_chip_is_verified_without_a_cluster() {
 }
 
 #[test]
-fn the_commands_judge_specimens_that_another_program_made() {
+#[ignore = "needs ../shared/data/emrtd"]
+fn the_commands_verify_public_samples() {
     let made = workspace_root().join("../shared/data/emrtd/made");
-    if !made.is_dir() {
-        println!("skipped: there is no {}", made.display());
-        return;
-    }
     let (cli, path) = (Cli::new(), |name: &str| made.join(name).to_string_lossy().into_owned());
     assert_eq!(cli.json(&["trust", "check", &path("masterlist.ml")])["certificates"], 7);
     for (name, result, code) in [

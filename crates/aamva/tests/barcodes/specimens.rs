@@ -1,6 +1,5 @@
 //! The specimens in `../shared/data/aamva`, against the table of their README.
 
-use std::io::Write;
 use std::path::Path;
 
 use crate::{deliveries, read};
@@ -15,12 +14,9 @@ const EXPECTED: [(&str, &str, &str, &str, &str, &str, char); 6] = [
 ];
 
 #[test]
-fn every_specimen_gives_its_result_however_it_is_delivered() {
-    let mut places = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|dir| dir.join("shared/data/aamva"));
-    let Some(dir) = places.find(|dir| dir.is_dir()) else {
-        // The test harness would capture `eprintln!`.
-        return std::io::stderr().write_all(b"skipped: ../shared/data/aamva is absent\n").unwrap();
-    };
+#[ignore = "needs ../shared/data/aamva"]
+fn public_samples_give_their_result_however_they_are_delivered() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/aamva");
     for (file, state, number, name, born, expires, sex) in EXPECTED {
         let expected =
             format!("AAMVA|issuer=US-{state}|number={number}|name={name}|born={born}|expires={expires}|sex={sex}|end");

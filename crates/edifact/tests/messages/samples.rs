@@ -8,15 +8,9 @@ use serde_json::{Value, json};
 use super::*;
 
 #[test]
-fn all_samples_match_their_expected_values() {
-    let mut places = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|dir| dir.join("shared/data/edifact"));
-    let Some(dir) =
-        std::env::var_os("PORTCULLIS_EDIFACT_SAMPLES").map(Into::into).or_else(|| places.find(|dir| dir.is_dir()))
-    else {
-        // The test harness would capture `eprintln!`.
-        return std::io::Write::write_all(&mut std::io::stderr(), b"skipped: ../shared/data/edifact is absent\n")
-            .unwrap();
-    };
+#[ignore = "needs ../shared/data/edifact"]
+fn public_samples_match_their_expected_values() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/edifact");
     // One surname has a byte that is no letter in any likely encoding.
     let expected = std::fs::read_to_string(dir.join("expected.json")).unwrap();
     let expected = expected.replace("\\u0087", "\u{fffd}").replace('\u{87}', "\u{fffd}");

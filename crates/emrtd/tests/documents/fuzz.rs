@@ -60,13 +60,19 @@ fn fuzz_master_lists_pem_and_ldif() {
 
 #[test]
 fn fuzz_chips() {
-    let authority = utopia();
-    let (mut chips, mut trust) = (vec![authority.passport(ZONE, FACE)], vec![authority.trust_pem().into_bytes()]);
-    if let Some(dir) = shared("made") {
-        chips.extend(["rsa-pss", "p256", "sha1"].map(|name| chip_in(&dir.join(name))));
-        trust.extend(entries(&dir.join("trust")).into_iter().map(read));
-    }
-    let store = AssertUnwindSafe(TrustStore::from_files(trust.iter().map(|it| read_trust_file(it).unwrap()).collect()));
+    check_mutated_chips(utopia().store(), &[utopia().passport(ZONE, FACE)]);
+}
+
+#[test]
+#[ignore = "needs ../shared/data/emrtd"]
+fn fuzz_public_sample_chips() {
+    let dir = shared("made");
+    let chips = ["rsa-pss", "p256", "sha1"].map(|name| chip_in(&dir.join(name)));
+    check_mutated_chips(load(entries(&dir.join("trust"))), &chips);
+}
+
+fn check_mutated_chips(store: TrustStore, chips: &[Chip]) {
+    let store = AssertUnwindSafe(store);
     bolero::check!().for_each(|script: &[u8]| {
         let [choice, script @ ..] = script else { return };
         let chip = &chips[usize::from(choice / 4) % chips.len()];
@@ -87,13 +93,20 @@ fn fuzz_chips() {
 
 #[test]
 fn fuzz_seals() {
-    let authority = utopia();
-    let mut seeds = vec![authority.visa_seal(VISA, "L898902C3", 1, 90), authority.emergency_seal(TD2)];
-    seeds.extend(shared("seals").map(|dir| read(dir.join("arrival-attestation.bin"))));
-    let store = AssertUnwindSafe(authority.store());
+    check_mutated_seals(&[utopia().visa_seal(VISA, "L898902C3", 1, 90), utopia().emergency_seal(TD2)]);
+}
+
+#[test]
+#[ignore = "needs ../shared/data/emrtd"]
+fn fuzz_public_sample_seals() {
+    check_mutated_seals(&[read(shared("seals").join("arrival-attestation.bin"))]);
+}
+
+fn check_mutated_seals(seeds: &[Vec<u8>]) {
+    let store = AssertUnwindSafe(utopia().store());
     let genuine: Vec<_> = seeds.iter().map(|seal| verify_seal(&store, seal, NOW).unwrap()).collect();
     bolero::check!().for_each(|script: &[u8]| {
-        let Ok(report) = verify_seal(&store, &mutated(&seeds, script), NOW) else { return };
+        let Ok(report) = verify_seal(&store, &mutated(seeds, script), NOW) else { return };
         assert!(report.result != Outcome::Valid || genuine.contains(&report));
         assert_eq!(report.compare_holder(ZONE) == ZoneMatch::NotCompared, report.holder.is_none());
     });

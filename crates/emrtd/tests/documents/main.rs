@@ -9,7 +9,6 @@ mod seals;
 mod store;
 mod tampering;
 
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use emrtd::specimen::{Authority, Chip, Forgery, ZONE, pem};
@@ -56,14 +55,9 @@ fn flipped(bytes: &[u8], at: usize, mask: u8) -> Vec<u8> {
     bytes
 }
 
-fn shared(folder: &str) -> Option<PathBuf> {
-    let mut places = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|dir| dir.join("shared/data/emrtd"));
-    let dir = places.find(|dir| dir.is_dir());
-    if dir.is_none() {
-        // The test harness would capture `eprintln!`.
-        std::io::stderr().write_all(b"skipped: ../shared/data/emrtd is absent\n").unwrap();
-    }
-    dir.map(|dir| dir.join(folder))
+/// A folder of public samples, which are kept outside the repository.
+fn shared(folder: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/emrtd").join(folder)
 }
 
 fn entries(dir: &Path) -> Vec<PathBuf> {

@@ -3,8 +3,9 @@
 use super::*;
 
 #[test]
-fn every_passport_gives_its_expected_result() {
-    let Some(dir) = shared("made") else { return };
+#[ignore = "needs ../shared/data/emrtd"]
+fn public_sample_passports_give_their_expected_results() {
+    let dir = shared("made");
     let store = load(entries(&dir.join("trust")));
     for (name, expected, signature_valid, hashes_valid) in [
         ("rsa", "valid", true, true),
@@ -35,8 +36,9 @@ fn every_passport_gives_its_expected_result() {
 }
 
 #[test]
-fn the_master_list_and_the_stale_crl() {
-    let Some(dir) = shared("made") else { return };
+#[ignore = "needs ../shared/data/emrtd"]
+fn public_sample_master_list_and_stale_crl() {
+    let dir = shared("made");
     let file = read_trust_file(&read(dir.join("masterlist.ml"))).unwrap();
     assert_eq!((file.certificates(), file.unreadable.len(), &file.master_lists[0].problem), (7, 0, &None));
     let chip = chip_in(&dir.join("rsa"));
@@ -47,8 +49,9 @@ fn the_master_list_and_the_stale_crl() {
 }
 
 #[test]
-fn real_cscas_verify() {
-    let Some(dir) = shared("real-csca") else { return };
+#[ignore = "needs ../shared/data/emrtd"]
+fn public_sample_cscas_verify() {
+    let dir = shared("real-csca");
     let paths = entries(&dir).into_iter().filter(|path| path.extension().is_some_and(|it| it == "cer"));
     let items = paths.flat_map(|path| read_trust_file(&read(path)).unwrap().items);
     let (roots, links): (Vec<_>, Vec<_>) = items.partition(Item::is_self_signed);
@@ -58,8 +61,9 @@ fn real_cscas_verify() {
 }
 
 #[test]
-fn mock_signers_verify() {
-    let Some(dir) = shared("mock-pki") else { return };
+#[ignore = "needs ../shared/data/emrtd"]
+fn public_sample_signers_verify() {
+    let dir = shared("mock-pki");
     let folders: Vec<_> = entries(&dir).into_iter().filter(|path| path.is_dir()).collect();
     assert_eq!(folders.len(), 8);
     for folder in folders {
@@ -69,8 +73,9 @@ fn mock_signers_verify() {
 }
 
 #[test]
-fn every_seal_gives_its_expected_result() {
-    let Some(dir) = shared("seals") else { return };
+#[ignore = "needs ../shared/data/emrtd"]
+fn public_sample_seals_give_their_expected_results() {
+    let dir = shared("seals");
     let store = load(["sealgen_DETS32.crt", "sealgen_UTTS5B.crt"].map(|name| dir.join(name)));
     let check = |name: &str, expected: &str, holder: &str, passport: Option<&str>| {
         let report = verify_seal(&store, &read(dir.join(name)), NOW).unwrap();

@@ -56,26 +56,33 @@ fn a_changed_specimen_is_never_valid() {
 }
 
 #[test]
-fn a_changed_sample_is_never_valid() {
-    let Some(dir) = shared("made") else { return };
+#[ignore = "needs ../shared/data/emrtd"]
+fn a_changed_public_sample_is_never_valid() {
+    let dir = shared("made");
     let store = load(entries(&dir.join("trust")));
     for name in ["rsa", "rsa-pss", "p256", "brainpool256", "brainpool384", "sha1", "key-id", "linked"] {
         no_change_is_valid(&store, &chip_in(&dir.join(name)), 15);
     }
 }
 
+fn no_changed_seal_is_valid(store: &TrustStore, seal: &[u8]) {
+    let valid = |seal: &[u8]| verify_seal(store, seal, NOW).is_ok_and(|report| report.result == Outcome::Valid);
+    assert!(valid(seal));
+    for (at, mask) in changes(0..seal.len(), 150) {
+        assert!(!valid(&flipped(seal, at, mask)), "at {at}, {mask:#x}");
+    }
+}
+
 #[test]
 fn a_changed_seal_is_never_valid() {
-    let mut cases = vec![(utopia().store(), utopia().visa_seal(VISA, "L898902C3", 1, 90))];
-    if let Some(dir) = shared("seals") {
-        let seals = ["emergency-document.bin", "residence-permit.bin"];
-        cases.extend(seals.map(|name| (load([dir.join("sealgen_UTTS5B.crt")]), read(dir.join(name)))));
-    }
-    for (store, seal) in cases {
-        let valid = |seal: &[u8]| verify_seal(&store, seal, NOW).is_ok_and(|report| report.result == Outcome::Valid);
-        assert!(valid(&seal));
-        for (at, mask) in changes(0..seal.len(), 150) {
-            assert!(!valid(&flipped(&seal, at, mask)), "at {at}, {mask:#x}");
-        }
+    no_changed_seal_is_valid(&utopia().store(), &utopia().visa_seal(VISA, "L898902C3", 1, 90));
+}
+
+#[test]
+#[ignore = "needs ../shared/data/emrtd"]
+fn a_changed_public_sample_seal_is_never_valid() {
+    let dir = shared("seals");
+    for name in ["emergency-document.bin", "residence-permit.bin"] {
+        no_changed_seal_is_valid(&load([dir.join("sealgen_UTTS5B.crt")]), &read(dir.join(name)));
     }
 }

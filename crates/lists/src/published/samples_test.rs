@@ -1,4 +1,4 @@
-//! Reads excerpts of the real lists, if they are beside the repository.
+//! Reads excerpts of the real lists, which are kept outside the repository.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -23,12 +23,9 @@ fn words(name: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_sample_gives_its_parties() {
-    let mut places = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|dir| dir.join("shared/data/lists"));
-    let Some(dir) = places.find(|dir| dir.is_dir()) else {
-        eprintln!("skipped: ../shared/data/lists is absent");
-        return;
-    };
+#[ignore = "needs ../shared/data/lists"]
+fn public_samples_give_their_parties() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/lists");
     let expected = std::fs::read(dir.join("expected.json")).expect("reads");
     for (file, expected) in serde_json::from_slice::<BTreeMap<String, Expected>>(&expected).expect("parses") {
         let format = detect(&dir.join(&file)).expect("recognised");

@@ -1,4 +1,4 @@
-//! What a node may cost: memory with a real list in it, and processor time while nothing happens. Run by `bench/limits`.
+//! What a node may cost: memory with a real list in it, and processor time while nothing happens. Run by `bench/run limits`.
 
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark prints its figures and stops on a failure")]
 

@@ -8,7 +8,6 @@ use generator::border::{Border, BorderConfig};
 use serde::Serialize;
 
 use crate::names::Names;
-use crate::phases::etcd::Work;
 use crate::phases::national::NationalFlags;
 use crate::phases::scale::ScaleFlags;
 use crate::phases::targets::TargetFlags;
@@ -23,72 +22,47 @@ Build first: the cluster runs portcullis and portcullis-node of the same directo
   cargo build --release --bins
 
 Examples:
-  portcullis-bench                                          everything that needs no files
   portcullis-bench --phase write --clients 1,8 --seconds 3  a quick look at writes
   portcullis-bench --ofac lists/ofac --output json > run.json
   portcullis-bench --data-dir /mnt/disk/run                 on another disk; the data stay there
 
-Phases run in this order, whatever the order of the flag:
-  import        seconds of a first and a second import through the command line; with --ofac, of that list too
-  memory        resident memory of each node with the list
-  local         screens with local freshness, audited
-  linearizable  screens with linearizable freshness, audited
-  write         lookouts created, durable on a quorum when acknowledged
-  failover      kill -9 of the leader of records-0 until the next acknowledged write
-  audit         what an event adds to a screen: time, beside one round to a quorum; processors, with 64 clients
-  gate          screens with TLS and gate against screens in plain text without either, asked in turn
-  sign-on       log-ons per second: by certificate on standing and on new connections, and by password
-  overload      screens with a fifth of the capacity asked, and with ten times that; a suspension meanwhile
-  flood         one user asks as often as this machine can send, another as usual; a suspension meanwhile
-  timing        pairs of questions at the desk: a name that level 4 records of others hold alone, and one that stands nowhere
-  people        a directory of many accounts: memory of each node, and screens beside them
-  idle          processor use of nodes that have six groups and nothing to do
-  lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
-  chips         inspections of each passport without and with its chip, in turn; only where it is asked for
-  self-test     the background self-test on the list: its speed and cost, and inspections beside it; only where it is asked for
-  manifest      PAXLST messages of 400 travellers and of one, against the list; only where it is asked for
-  slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
-  purge         --expired crossings among --kept others are purged, beside inspections at the first of --rates; only where it is asked for
-  names         --people crossings are loaded and indexed, then sought by name alone; only where it is asked for
-  etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
-  day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
-  targets       the required figures and targets, against --baseline, as bench/targets prints them; only where it is asked for
-  users         --accounts users sign in and some of them work, at the usual rate limits; only where it is asked for
-  scale         each scaling target and the unit costs for sizing, as bench/scale prints them; only where it is asked for
-  national      328 ports, 90,000 users and a national watch set at the peak, as bench/national prints them; only where it is asked for
-
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
-/// What is measured.
+/// What is measured. Phases run in this order, whatever the order of the flag.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Phase {
+    /// Seconds of a first and a second import through the command line; with --ofac, of that list too.
     Import,
+    /// Resident memory of each node with the list.
     Memory,
+    /// Screens with local freshness.
     Local,
+    /// Screens with linearizable freshness.
     Linearizable,
+    /// New lookouts, durable on a quorum when acknowledged.
     Write,
-    Failover,
-    Audit,
-    Gate,
-    SignOn,
-    Overload,
-    Flood,
+    /// Whether the latency of a subject query tells a hidden name from an absent one.
     Timing,
-    People,
-    Idle,
-    Lane,
+    /// Inspections of each passport without and with its chip, in turn.
     Chips,
+    /// The background self-test on the list: its speed and cost, and inspections beside it.
     SelfTest,
+    /// PAXLST messages of 400 travellers and of one, against the list.
     Manifest,
-    Slots,
+    /// A purge of --expired crossings among --kept others, beside inspections.
     Purge,
+    /// Searches by name alone among --people crossings.
     Names,
-    Etcd,
+    /// A day at the border with scheduled faults. Start it with `bench/run day`, which gives it its own network.
     Day,
+    /// The performance targets, against --baseline.
     Targets,
+    /// Sign-in of --accounts users, and the work of some of them at the usual rate limits.
     Users,
+    /// The scaling targets, and the unit costs for sizing.
     Scale,
+    /// 328 ports, 90,000 users and a national watch list at the peak rate.
     National,
 }
 
@@ -106,8 +80,9 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, chips, self-test, manifest, slots, purge, names, etcd, day, targets, users, scale and national if left out.
+    /// What to measure.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
+    #[arg(default_value = "import,memory,local,linearizable,write")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
     #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "1,64,256")]
@@ -133,19 +108,10 @@ pub struct Args {
     /// Persons at the border of the phases targets, users, scale and national; a tenth as many are looked for.
     #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub border: u32,
-    /// Accounts of the phases people, users, targets and national.
+    /// Accounts of the phases users, targets and national.
     #[arg(long, default_value_t = 90_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub accounts: u32,
-    /// Of ten questions of the phase overload, those at primary; desk and batches share the others. Each is measured in turn.
-    #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "1,2,4", value_parser = clap::value_parser!(u8).range(1..=8))]
-    pub lane_tenths: Vec<u8>,
-    /// Of `slots`: rows that are copied in a second.
-    #[arg(long, value_name = "ROWS", default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
-    pub move_rate: u32,
-    /// Of `slots`: screens in a second, beside a tenth as many writes. Keep it well below what the machine answers with that list.
-    #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(10..=400))]
-    pub move_screens: u32,
-    /// Persons of the phases lane and day, who cross on one day; a tenth as many are looked for.
+    /// Persons of the phase day, who cross on one day; a tenth as many are looked for.
     #[arg(long, default_value_t = 1_000_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub persons: u32,
     /// Crossings on record of each of them, a week apart.
@@ -157,9 +123,9 @@ pub struct Args {
     /// Crossings of the phase purge that are within their term.
     #[arg(long, default_value_t = 900_000, value_name = "N", value_parser = clap::value_parser!(u32).range(..=50_000_000))]
     pub kept: u32,
-    /// Inspections a second of the phase lane.
-    #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "50,500", value_parser = clap::value_parser!(u32).range(1..=100_000))]
-    pub rates: Vec<u32>,
+    /// Inspections a second beside the phases purge and self-test.
+    #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    pub rate: u32,
     /// Minutes that the phase day takes for its 24 hours.
     #[arg(long, default_value_t = 12, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=600))]
     pub minutes: u64,
@@ -169,7 +135,7 @@ pub struct Args {
     /// List, travellers and new lookouts follow from it.
     #[arg(long, default_value_t = 1, value_name = "N")]
     pub seed: u64,
-    /// How many leaders are killed or stopped.
+    /// Of scale: how many leaders are stopped.
     #[arg(long, default_value_t = 5, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub failovers: u16,
     /// Directory of sdn.csv, alt.csv and add.csv, for the phases import and memory.
@@ -198,10 +164,7 @@ pub struct Args {
     /// The command line to measure with; the one beside this program if left out.
     #[arg(long, value_name = "FILE")]
     pub portcullis: Option<PathBuf>,
-    /// What the phase etcd compares.
-    #[arg(long, value_enum, value_delimiter = ',', default_value = "read,barrier,write,list")]
-    pub work: Vec<Work>,
-    /// The program of the phase etcd.
+    /// The etcd that the phase targets compares with.
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     pub etcd: PathBuf,
     /// Form of the report.
@@ -230,24 +193,7 @@ impl Args {
 
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
-        (self.phase.is_empty()
-            && ![
-                Phase::Lane,
-                Phase::Chips,
-                Phase::SelfTest,
-                Phase::Manifest,
-                Phase::Slots,
-                Phase::Purge,
-                Phase::Names,
-                Phase::Etcd,
-                Phase::Day,
-                Phase::Targets,
-                Phase::Users,
-                Phase::Scale,
-                Phase::National,
-            ]
-            .contains(&phase))
-            || self.phase.contains(&phase)
+        self.phase.contains(&phase)
     }
 }
 
@@ -261,7 +207,7 @@ mod tests {
     fn flags_are_consistent_and_lists_are_split() {
         Args::command().debug_assert();
         let args = Args::try_parse_from(["bench", "--phase", "write,local", "--clients", "1,8"]).expect("parses");
-        assert!(args.wants(Phase::Write) && args.wants(Phase::Local) && !args.wants(Phase::Idle));
+        assert!(args.wants(Phase::Write) && args.wants(Phase::Local) && !args.wants(Phase::Import));
         assert_eq!(args.clients, [1, 8]);
         assert!(Args::try_parse_from(["bench", "--clients", "0"]).is_err());
     }

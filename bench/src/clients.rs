@@ -16,49 +16,42 @@ use crate::cluster::Cluster;
 use crate::error::BenchError;
 
 /// The certificate reload interval, which is longer than any measurement.
-const LOOK_EVERY: Duration = Duration::from_secs(600);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(600);
+const DEADLINE: Duration = Duration::from_millis(DEADLINE_DEFAULT_MS);
 
 /// An officer's client that starts at the node with this number, modulo the node count.
 pub fn client(cluster: &Cluster, number: usize) -> Result<Client, BenchError> {
-    client_as(cluster, number, ("officer", "primary"))
+    client_within(cluster, number, "officer", "primary", DEADLINE)
 }
 
 /// An administrator's client.
 pub fn administrator(cluster: &Cluster) -> Result<Client, BenchError> {
-    client_as(cluster, 0, ("administrator", "administration"))
-}
-
-fn client_as(cluster: &Cluster, number: usize, who: (&str, &str)) -> Result<Client, BenchError> {
-    client_within(cluster, number, who, Duration::from_millis(DEADLINE_DEFAULT_MS))
+    client_within(cluster, 0, "administrator", "administration", DEADLINE)
 }
 
 /// A sample user's client, for a purpose and with a call deadline.
 pub fn client_within(
     cluster: &Cluster,
     number: usize,
-    who: (&str, &str),
+    user: &str,
+    purpose: &str,
     deadline: Duration,
 ) -> Result<Client, BenchError> {
-    connect(cluster, (cluster.endpoints(), number), who, deadline)
+    let mut config = Config::new(cluster.endpoints(), user, "CBP", "2404", purpose);
+    config.deadline = deadline;
+    connect(cluster, user, number % cluster.nodes().len(), config)
 }
 
 /// A sample user's client that knows only these nodes.
-pub fn client_at(cluster: &Cluster, endpoints: Vec<String>, who: (&str, &str)) -> Result<Client, BenchError> {
-    connect(cluster, (endpoints, 0), who, Duration::from_millis(DEADLINE_DEFAULT_MS))
+pub fn client_at(cluster: &Cluster, endpoints: Vec<String>, user: &str, purpose: &str) -> Result<Client, BenchError> {
+    let mut config = Config::new(endpoints, user, "CBP", "2404", purpose);
+    config.deadline = DEADLINE;
+    connect(cluster, user, 0, config)
 }
 
-fn connect(
-    cluster: &Cluster,
-    (endpoints, number): (Vec<String>, usize),
-    (user, purpose): (&str, &str),
-    deadline: Duration,
-) -> Result<Client, BenchError> {
-    let entropy = Arc::new(Placed { first: (number % endpoints.len()) as u8, placed: AtomicBool::new(false) });
-    let mut config = Config::new(endpoints, user, "CBP", "2404", purpose);
-    config.deadline = deadline;
-    let Some(files) = cluster.files(user) else {
-        return Ok(Client::connect(config, Arc::new(Tcp), Arc::new(WallClock), entropy)?);
-    };
+fn connect(cluster: &Cluster, user: &str, first_node: usize, mut config: Config) -> Result<Client, BenchError> {
+    let entropy = Arc::new(Placed { first: first_node as u8, placed: AtomicBool::new(false) });
+    let files = cluster.files_of(&format!("user-{user}"));
     config.acknowledges = Some(to_hex(&banner_digest()));
     let signing_key = cluster.context().with_file_name("signing").join(format!("{user}.key"));
     config.signing_key = std::fs::read_to_string(signing_key).ok().and_then(|text| SignerKey::parse(text.trim()).ok());
@@ -69,40 +62,14 @@ fn connect(
 
 /// A network that presents these certificate files.
 pub fn network(files: channel::Files) -> Result<Arc<dyn Network>, BenchError> {
-    let settings = Settings { files, look_every: LOOK_EVERY, clock: Arc::new(WallClock) };
+    let settings = Settings { files, look_every: RELOAD_INTERVAL, clock: Arc::new(WallClock) };
     let network = Secured::over(Arc::new(Tcp), settings).map_err(|error| BenchError::Cluster(error.to_string()))?;
     Ok(Arc::new(network))
 }
 
-/// A client for measuring log-ons. It shares no session, and never starts one by itself.
-pub fn log_on_client(
-    cluster: &Cluster,
-    number: usize,
-    user: &str,
-    files: channel::Files,
-) -> Result<Client, BenchError> {
-    connect_anew(&cluster.endpoints(), number, user, files)
-}
-
-/// The same with connections of its own.
-pub fn connect_anew(
-    endpoints: &[String],
-    number: usize,
-    user: &str,
-    files: channel::Files,
-) -> Result<Client, BenchError> {
-    client_showing(endpoints, number, (user, "2404", "primary"), files)
-}
-
-/// The same for any station and purpose.
-pub fn client_showing(
-    endpoints: &[String],
-    number: usize,
-    (user, station, purpose): (&str, &str, &str),
-    files: channel::Files,
-) -> Result<Client, BenchError> {
-    let config = Config::new(endpoints.to_vec(), user, "CBP", station, purpose);
-    let entropy = Arc::new(Placed { first: (number % endpoints.len()) as u8, placed: AtomicBool::new(false) });
+/// A client that shares no session, and never starts one by itself.
+pub fn client_without_session(config: Config, first_node: usize, files: channel::Files) -> Result<Client, BenchError> {
+    let entropy = Arc::new(Placed { first: first_node as u8, placed: AtomicBool::new(false) });
     Ok(Client::connect(config, network(files)?, Arc::new(WallClock), entropy)?)
 }
 

@@ -25,9 +25,9 @@ const RESTART_MAX: Duration = Duration::from_secs(120);
 /// Longest graceful stop; after it, processes are killed.
 const STOP_MAX: Duration = Duration::from_secs(30);
 /// The polling interval for a file or a process.
-const LOOK: Duration = Duration::from_millis(50);
-/// How many bytes of the playground's output an error shows.
-const REMARKS_SHOWN: usize = 2_000;
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// How many characters of the playground's output an error shows.
+const LOG_TAIL_CHARS: usize = 2_000;
 
 /// A node, as the ready file names it.
 #[derive(Debug, Clone, Deserialize)]
@@ -69,8 +69,6 @@ pub enum Manner {
     Portal,
     /// By certificate, at the usual rates.
     UsualRates,
-    /// No certificates, and so no authentication.
-    PlainText,
 }
 
 impl Manner {
@@ -80,7 +78,6 @@ impl Manner {
             Self::BackedUp => &["--no-portal", "--backups"],
             Self::Portal => &[],
             Self::UsualRates => &["--no-portal", "--rate-factor", "1"],
-            Self::PlainText => &["--no-portal", "--plain-text"],
         }
     }
 }
@@ -93,7 +90,6 @@ pub struct Cluster {
     context: PathBuf,
     nodes: Vec<Node>,
     yente: Option<Yente>,
-    manner: Manner,
 }
 
 impl Cluster {
@@ -149,8 +145,8 @@ impl Cluster {
 
     async fn launch(program: &Path, dir: &Path, size: &[String], manner: Manner) -> Result<Self, BenchError> {
         let dir = dir.canonicalize().map_err(|error| BenchError::path(dir, error))?;
-        let remarks = remarks(&dir);
-        let log = File::create(&remarks).map_err(|error| BenchError::path(&remarks, error))?;
+        let log_path = log_file(&dir);
+        let log = File::create(&log_path).map_err(|error| BenchError::path(&log_path, error))?;
         let mut command = Command::new(program);
         command
             .args(["playground", "--ready-within", &READY_MAX.as_secs().to_string()])
@@ -161,7 +157,7 @@ impl Cluster {
         bind_to_us(&mut command);
         let child = command.spawn().map_err(|error| BenchError::path(program, error))?;
         let (program, context) = (program.to_path_buf(), PathBuf::new());
-        let mut cluster = Self { program, dir, child, context, nodes: Vec::new(), yente: None, manner };
+        let mut cluster = Self { program, dir, child, context, nodes: Vec::new(), yente: None };
         cluster.wait_until_ready().await?;
         Ok(cluster)
     }
@@ -172,9 +168,9 @@ impl Cluster {
             let ended = self.child.try_wait().map_err(|error| BenchError::path(&self.program, error))?;
             if ended.is_some() || Instant::now() > until {
                 let how = ended.map_or("was not ready in time".to_string(), |status| format!("ended: {status}"));
-                return Err(BenchError::Cluster(format!("the playground {how}; it said:\n{}", self.said())));
+                return Err(BenchError::Cluster(format!("the playground {how}; it said:\n{}", self.log_tail())));
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         self.read_ready_file()
     }
@@ -188,9 +184,9 @@ impl Cluster {
     }
 
     /// The end of the playground's output.
-    fn said(&self) -> String {
-        let text = std::fs::read_to_string(remarks(&self.dir)).unwrap_or_default();
-        let from = text.char_indices().rev().nth(REMARKS_SHOWN).map_or(0, |(at, _)| at);
+    fn log_tail(&self) -> String {
+        let text = std::fs::read_to_string(log_file(&self.dir)).unwrap_or_default();
+        let from = text.char_indices().rev().nth(LOG_TAIL_CHARS).map_or(0, |(at, _)| at);
         text[from..].trim_end().to_string()
     }
 
@@ -201,7 +197,7 @@ impl Cluster {
 
     /// Where its portal serves `/match`.
     pub fn yente(&self) -> Result<&Yente, BenchError> {
-        let missing = || BenchError::Cluster(format!("the playground has no API key; it said:\n{}", self.said()));
+        let missing = || BenchError::Cluster(format!("the playground has no API key; it said:\n{}", self.log_tail()));
         self.yente.as_ref().ok_or_else(missing)
     }
 
@@ -244,11 +240,6 @@ impl Cluster {
     /// The context of the cluster.
     pub fn context(&self) -> &Path {
         &self.context
-    }
-
-    /// A sample user's certificate, key and trusted CA; None in plain text.
-    pub fn files(&self, user: &str) -> Option<channel::Files> {
-        (self.manner != Manner::PlainText).then(|| self.files_of(&format!("user-{user}")))
     }
 
     /// The files of a certificate of its authority.
@@ -312,7 +303,7 @@ impl Cluster {
             if Instant::now() > until {
                 return Err(error);
             }
-            tokio::time::sleep(LOOK * 4).await;
+            tokio::time::sleep(POLL_INTERVAL * 4).await;
         }
         self.read_ready_file()?;
         let node = self.nodes.iter().find(|node| node.id == id);
@@ -325,7 +316,7 @@ impl Cluster {
             send(self.child.id(), Signal::Interrupt);
             let until = Instant::now() + STOP_MAX;
             while matches!(self.child.try_wait(), Ok(None)) && Instant::now() < until {
-                std::thread::sleep(LOOK);
+                std::thread::sleep(POLL_INTERVAL);
             }
         }
         // The rest handles a playground that hung or was killed. Its nodes exit when its pipe closes; any that do not
@@ -335,7 +326,7 @@ impl Cluster {
         let until = Instant::now() + STOP_MAX;
         for node in &self.nodes {
             while runs_on(node.pid, &self.dir) && Instant::now() < until {
-                std::thread::sleep(LOOK);
+                std::thread::sleep(POLL_INTERVAL);
             }
             if runs_on(node.pid, &self.dir) {
                 send(node.pid, Signal::Kill);
@@ -360,7 +351,7 @@ async fn until_serving(node: &Node, until: Instant) -> Result<(), BenchError> {
         if Instant::now() > until {
             return Err(BenchError::Cluster(format!("node {} is not ready", node.id)));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     Ok(())
 }
@@ -369,7 +360,7 @@ fn ready_file(dir: &Path) -> PathBuf {
     dir.join("ready.json")
 }
 
-fn remarks(dir: &Path) -> PathBuf {
+fn log_file(dir: &Path) -> PathBuf {
     dir.join("playground.log")
 }
 

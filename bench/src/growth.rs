@@ -15,6 +15,8 @@ use crate::error::BenchError;
 const FIRST_PORT: u32 = 2404;
 /// How long a preparing step is retried.
 const RETRY_MAX: Duration = Duration::from_secs(30);
+/// The longest wait for a group to have a leader.
+const ELECTION_MAX: Duration = Duration::from_secs(60);
 /// The longest wait for new ports to serve, once they are members.
 const PORTS_READY_MAX: Duration = Duration::from_secs(120);
 
@@ -84,5 +86,22 @@ pub async fn retry<T, E, F: Future<Output = Result<T, E>>>(attempt: impl Fn() ->
             Err(_) if Instant::now() < end => tokio::time::sleep(Duration::from_millis(300)).await,
             last => return last,
         }
+    }
+}
+
+/// Polls until a group has a leader, and returns it.
+pub async fn leader(cluster: &Cluster, name: &str) -> Result<u64, BenchError> {
+    let until = Instant::now() + ELECTION_MAX;
+    let client = administrator(cluster)?;
+    loop {
+        let status = client.status().await?;
+        let leader = status.groups.iter().find(|group| group.group == name).map_or(0, |group| group.leader);
+        if leader != 0 {
+            return Ok(leader);
+        }
+        if Instant::now() > until {
+            return Err(BenchError::Cluster(format!("{name} has no leader")));
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }

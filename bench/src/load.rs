@@ -10,6 +10,7 @@ use hdrhistogram::Histogram;
 use serde::Serialize;
 use tokio::task::JoinSet;
 
+use crate::args::Args;
 use crate::bounds::Bounds;
 use crate::clients::client;
 use crate::cluster::Cluster;
@@ -20,7 +21,7 @@ use crate::sample::Sample;
 use crate::work::{Answer, Kind, Supply};
 
 /// The sampling interval for the nodes' memory.
-const LOOK: Duration = Duration::from_millis(500);
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(500);
 /// Significant digits of latencies, which are counted in microseconds.
 const DIGITS: u8 = 3;
 /// The histogram's upper bound, which exceeds every deadline.
@@ -131,9 +132,9 @@ pub async fn measure(
     supply: &Arc<Supply>,
     kind: Kind,
     clients: u16,
-    times: (Duration, Duration),
+    args: &Args,
 ) -> Result<Load, BenchError> {
-    measure_as(&format!("{kind:?}-{clients}").to_lowercase(), cluster, supply, kind, clients, times).await
+    measure_as(&format!("{kind:?}-{clients}").to_lowercase(), cluster, supply, kind, clients, args).await
 }
 
 /// The same, with a name for the timed window.
@@ -143,8 +144,9 @@ pub async fn measure_as(
     supply: &Arc<Supply>,
     kind: Kind,
     clients: u16,
-    (warm_up, time): (Duration, Duration),
+    args: &Args,
 ) -> Result<Load, BenchError> {
+    let (warm_up, time) = args.times();
     let stage = Arc::new(AtomicU8::new(WARM_UP));
     let mut loops = JoinSet::new();
     for number in 0..usize::from(clients) {
@@ -239,7 +241,7 @@ async fn watch_memory(cluster: &Cluster, until: Instant) -> Result<Vec<u64>, Ben
         if left.is_zero() {
             return Ok(most);
         }
-        tokio::time::sleep(left.min(LOOK)).await;
+        tokio::time::sleep(left.min(SAMPLE_INTERVAL)).await;
     }
 }
 

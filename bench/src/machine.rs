@@ -63,7 +63,8 @@ impl Header {
         args: &Args,
         data_dir: &Path,
         node: &Path,
-        (nodes, records_groups): (usize, u16),
+        nodes: usize,
+        records_groups: u16,
     ) -> Result<Self, BenchError> {
         let data_dir = data_dir.canonicalize().map_err(|error| BenchError::path(data_dir, error))?;
         let (file_system, device) = file_system_of(&data_dir, &text("/proc/self/mountinfo"));

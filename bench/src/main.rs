@@ -1,6 +1,7 @@
 //! `portcullis-bench`: what a local cluster of three nodes does, how fast, and what bounds it. See bench/README.md.
 
 mod args;
+mod border;
 mod bounds;
 mod certificates;
 mod clients;
@@ -10,7 +11,6 @@ mod growth;
 mod kept;
 mod load;
 mod machine;
-mod member;
 mod metrics;
 mod names;
 mod output;

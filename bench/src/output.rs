@@ -1,5 +1,6 @@
 //! The one place that writes to stdout: text as it becomes known, or one JSON document at the end. Remarks go to stderr.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use comfy_table::{CellAlignment, Table, presets};
@@ -79,6 +80,12 @@ pub fn figure(value: f64) -> String {
         size if size >= 10.0 => format!("{value:.1}"),
         _ => format!("{value:.2}"),
     }
+}
+
+/// Formats error codes with their counts.
+pub fn by_code(counts: &BTreeMap<String, u64>) -> String {
+    let counts: Vec<String> = counts.iter().map(|(code, count)| format!("{code} {count}")).collect();
+    if counts.is_empty() { "-".to_string() } else { counts.join(", ") }
 }
 
 /// Formats an optional figure.

@@ -14,8 +14,7 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, chips, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, names, national, overload,
-    people, purge, scale, self_test, sign_on, slots, targets, timing, users,
+    chips, day, import, manifest, memory, names, national, purge, scale, self_test, targets, timing, users,
 };
 use crate::report::Report;
 use crate::room::guarded;
@@ -27,10 +26,7 @@ use crate::{load, tables};
 /// Records groups of the measured cluster.
 pub const RECORDS_GROUPS: u16 = 2;
 /// The number of queries sent to the nodes in turn before their memory is measured.
-const ASKED_BEFORE_MEMORY: usize = 1_500;
-/// Records groups of the cluster at rest: with directory and audit log, six groups.
-const IDLE_RECORDS_GROUPS: u16 = 4;
-const IDLE_GROUPS: usize = IDLE_RECORDS_GROUPS as usize + 2;
+const QUERIES_BEFORE_MEMORY: usize = 1_500;
 
 /// What all phases need.
 struct Run<'a> {
@@ -53,44 +49,20 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     let supply = Arc::new(Supply::new(&config, &population));
     let node = program.with_file_name("portcullis-node");
     let nodes = if args.single_node && args.phase == [Phase::Names] { 1 } else { NODES };
-    let header = Header::read(args, &dir, &node, (nodes, RECORDS_GROUPS))?;
+    let header = Header::read(args, &dir, &node, nodes, RECORDS_GROUPS)?;
     output.text(&header.to_text())?;
     output.text(&format!("Names     {}", args.names.description()))?;
     let report = Report::new(header, args.names, supply.mix());
     let mut run = Run { args, output, program, dir, population, supply, report };
-    if Phase::value_is_wanted(args, &[Phase::Import, Phase::Memory]) {
+    if args.wants(Phase::Import) || args.wants(Phase::Memory) {
         run.ofac().await?;
     }
-    let with_list = [Phase::Import, Phase::Memory, Phase::Local, Phase::Linearizable, Phase::Write, Phase::Failover];
-    if Phase::value_is_wanted(args, &with_list) {
+    let with_list = [Phase::Import, Phase::Memory, Phase::Local, Phase::Linearizable, Phase::Write];
+    if with_list.into_iter().any(|phase| args.wants(phase)) {
         run.with_list(&config).await?;
-    }
-    if args.wants(Phase::Audit) {
-        run.audit(&config).await?;
-    }
-    if args.wants(Phase::Gate) {
-        run.gate(&config).await?;
-    }
-    if args.wants(Phase::SignOn) {
-        run.sign_on().await?;
-    }
-    if args.wants(Phase::Overload) {
-        run.overload(&config).await?;
-    }
-    if args.wants(Phase::Flood) {
-        run.flood(&config).await?;
     }
     if args.wants(Phase::Timing) {
         run.timing(&config).await?;
-    }
-    if args.wants(Phase::People) {
-        run.people(&config).await?;
-    }
-    if args.wants(Phase::Idle) {
-        run.idle().await?;
-    }
-    if args.wants(Phase::Lane) {
-        run.lane().await?;
     }
     if args.wants(Phase::Chips) {
         run.chips(&config).await?;
@@ -101,17 +73,11 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     if args.wants(Phase::Manifest) {
         run.manifest(&config).await?;
     }
-    if args.wants(Phase::Slots) {
-        run.slots(&config).await?;
-    }
     if args.wants(Phase::Purge) {
         run.purge().await?;
     }
     if args.wants(Phase::Names) {
         run.names().await?;
-    }
-    if args.wants(Phase::Etcd) {
-        run.etcd().await?;
     }
     if args.wants(Phase::Day) {
         run.day().await?;
@@ -132,16 +98,10 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     Ok(run.report.errors())
 }
 
-impl Phase {
-    fn value_is_wanted(args: &Args, any: &[Self]) -> bool {
-        any.iter().any(|phase| args.wants(*phase))
-    }
-}
-
 impl Run<'_> {
-    async fn cluster(&self, name: &str, records_groups: u16) -> Result<Cluster, BenchError> {
-        note(format!("starting a cluster of {NODES} nodes with {records_groups} records groups"));
-        Cluster::start(&self.program, &self.dir.join(name), records_groups, Manner::Playground).await
+    async fn cluster(&self, name: &str) -> Result<Cluster, BenchError> {
+        note(format!("starting a cluster of {NODES} nodes with {RECORDS_GROUPS} records groups"));
+        Cluster::start(&self.program, &self.dir.join(name), RECORDS_GROUPS, Manner::Playground).await
     }
 
     /// Where prepared clusters live.
@@ -163,7 +123,7 @@ impl Run<'_> {
     /// The real list, on a cluster of its own.
     async fn ofac(&mut self) -> Result<(), BenchError> {
         let Some(list) = &self.args.ofac else { return Ok(()) };
-        let cluster = self.cluster("ofac", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("ofac").await?;
         self.lists(&cluster, "OFAC SDN", "ofac-sdn", list).await
     }
 
@@ -178,11 +138,11 @@ impl Run<'_> {
         settle(cluster).await?;
         if self.args.wants(Phase::Memory) {
             // A node that has answered queries uses more memory than one that has only imported.
-            note(format!("asking {ASKED_BEFORE_MEMORY} questions"));
-            for number in 0..ASKED_BEFORE_MEMORY {
+            note(format!("sending {QUERIES_BEFORE_MEMORY} queries"));
+            for number in 0..QUERIES_BEFORE_MEMORY {
                 let client = client(cluster, number)?;
-                let asked = self.supply.operation(Kind::Local, number, 0).run(&client).await;
-                asked.map_err(|(code, text)| BenchError::Cluster(format!("{code}: {text}")))?;
+                let answer = self.supply.operation(Kind::Local, number, 0).run(&client).await;
+                answer.map_err(|(code, text)| BenchError::Cluster(format!("{code}: {text}")))?;
             }
             let memory = memory::of(cluster, name)?;
             self.output.text(&memory::to_text(&memory))?;
@@ -193,7 +153,7 @@ impl Run<'_> {
 
     /// The synthetic list, and load on it. Writes come last of the load: they make the list longer.
     async fn with_list(&mut self, config: &Config) -> Result<(), BenchError> {
-        let mut cluster = self.cluster("main", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("main").await?;
         let list = self.list(config)?;
         let name = format!("list of {}", config.people);
         self.lists(&cluster, &name, "csv", &list).await?;
@@ -208,11 +168,6 @@ impl Run<'_> {
                 self.load(&cluster, kind).await?;
             }
         }
-        if self.args.wants(Phase::Failover) {
-            let failover = failover::measure(&mut cluster, &self.supply, self.args.failovers, RECORDS_GROUPS).await?;
-            self.output.text(&failover::to_text(&failover))?;
-            self.report.failover = Some(failover);
-        }
         Ok(())
     }
 
@@ -221,55 +176,11 @@ impl Run<'_> {
         for clients in &self.args.clients {
             settle(cluster).await?;
             note(format!("{}: {clients} clients", kind.title()));
-            loads.push(load::measure(cluster, &self.supply, kind, *clients, self.args.times()).await?);
+            loads.push(load::measure(cluster, &self.supply, kind, *clients, self.args).await?);
         }
         self.output.text(&tables::to_text(&loads))?;
         self.report.load.extend(loads);
         Ok(())
-    }
-
-    async fn audit(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("audited", RECORDS_GROUPS).await?;
-        import::times(&cluster, "list", "csv", &self.list(config)?, &["first time"]).await?;
-        let measured = audit::measure(&cluster, &self.supply, self.args.times()).await?;
-        self.output.text(&audit::to_text(&measured))?;
-        self.report.audit = Some(measured);
-        Ok(())
-    }
-
-    async fn gate(&mut self, config: &Config) -> Result<(), BenchError> {
-        let gated = self.cluster("gated", RECORDS_GROUPS).await?;
-        note("starting another in plain text, which has no gate");
-        let dir = self.dir.join("ungated");
-        let ungated = Cluster::start(&self.program, &dir, RECORDS_GROUPS, Manner::PlainText).await?;
-        let list = self.list(config)?;
-        note("asking both in turn");
-        let measured = gate::measure((&gated, &ungated), &list, &self.supply, self.args.times()).await?;
-        self.output.text(&gate::to_text(&measured))?;
-        self.report.gate = measured;
-        Ok(())
-    }
-
-    async fn sign_on(&mut self) -> Result<(), BenchError> {
-        let cluster = self.cluster("sign-on", RECORDS_GROUPS).await?;
-        settle(&cluster).await?;
-        let mut measured = Vec::new();
-        for way in sign_on::Way::ALL {
-            for clients in &self.args.clients {
-                note(format!("log-on {}: {clients} clients", way.title()));
-                measured.push(sign_on::measure(&cluster, way, *clients, self.args.times()).await?);
-            }
-        }
-        self.output.text(&sign_on::to_text(&measured))?;
-        self.report.sign_on = measured;
-        Ok(())
-    }
-
-    async fn etcd(&mut self) -> Result<(), BenchError> {
-        let (cluster, dir) = (self.cluster("beside", RECORDS_GROUPS).await?, self.dir.join("etcd"));
-        let work = (&self.supply, &self.args.work[..], &self.args.clients[..]);
-        self.report.etcd = etcd::measure(&cluster, (&self.args.etcd, &dir), work, self.args.times()).await?;
-        self.output.text(&etcd::to_text(&self.report.etcd))
     }
 
     async fn day(&mut self) -> Result<(), BenchError> {
@@ -284,7 +195,7 @@ impl Run<'_> {
 
     async fn targets(&mut self) -> Result<(), BenchError> {
         let (args, kept) = (self.args, self.clusters_dir());
-        let work = targets::measure(&self.program, (self.dir.as_path(), kept), (&self.population, &self.supply), args);
+        let work = targets::measure(&self.program, &self.dir, kept, &self.population, &self.supply, args);
         let measured = Box::pin(work).await?;
         self.output.text(&targets::to_text(&measured))?;
         self.report.targets = Some(measured);
@@ -293,7 +204,7 @@ impl Run<'_> {
 
     async fn national(&mut self) -> Result<(), BenchError> {
         let (args, kept) = (self.args, self.clusters_dir());
-        let work = national::measure((self.program.as_path(), kept), (&self.population, &*self.supply), args);
+        let work = national::measure(&self.program, kept, &self.population, &self.supply, args);
         let measured = guarded(kept, args.reserve_gb, work).await?;
         self.output.text(&national::to_text(&measured))?;
         self.report.national = Some(measured);
@@ -308,7 +219,7 @@ impl Run<'_> {
     }
 
     async fn users(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("users", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("users").await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         let measured = users::measure(cluster, &self.dir.join("users-files"), &self.supply, self.args).await?;
         self.output.text(&users::to_text(&measured))?;
@@ -317,24 +228,15 @@ impl Run<'_> {
     }
 
     async fn manifest(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("manifests", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("manifests").await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         settle(&cluster).await?;
         self.report.manifest = manifest::measure(&cluster, self.supply.travellers()).await?;
         self.output.text(&manifest::to_text(&self.report.manifest))
     }
 
-    async fn slots(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("moved", RECORDS_GROUPS).await?;
-        import::import(&cluster, "csv", &self.list(config)?).await?;
-        settle(&cluster).await?;
-        let how = (RECORDS_GROUPS, self.args.move_rate, self.args.move_screens);
-        self.report.slots = slots::measure(&cluster, &self.supply, how, self.args.times()).await?;
-        self.output.text(&slots::to_text(&self.report.slots))
-    }
-
     async fn purge(&mut self) -> Result<(), BenchError> {
-        let cluster = self.cluster("purged", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("purged").await?;
         self.report.purge = purge::measure(&cluster, &self.dir, self.args).await?;
         self.output.text(&purge::to_text(&self.report.purge))
     }
@@ -349,63 +251,24 @@ impl Run<'_> {
         Ok(())
     }
 
-    async fn overload(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("overloaded", RECORDS_GROUPS).await?;
-        let list = self.list(config)?;
-        let measured =
-            overload::measure(&cluster, &list, &self.supply, self.args.times(), &self.args.lane_tenths).await?;
-        self.output.text(&overload::to_text(&measured))?;
-        self.report.overload = Some(measured);
-        Ok(())
-    }
-
-    async fn flood(&mut self, config: &Config) -> Result<(), BenchError> {
-        note("starting a cluster where each may ask as much as usual");
-        let dir = self.dir.join("flooded");
-        let cluster = Cluster::start(&self.program, &dir, RECORDS_GROUPS, Manner::UsualRates).await?;
-        let measured = flood::measure(&cluster, &self.list(config)?, &self.supply, self.args.times()).await?;
-        self.output.text(&flood::to_text(&measured))?;
-        self.report.flood = Some(measured);
-        Ok(())
-    }
-
     async fn timing(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("timing", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("timing").await?;
         let list = self.list(config)?;
-        let asked = (&*self.supply, self.args.seed);
-        let measured = timing::measure(&cluster, &list, asked, self.args.times()).await?;
+        let measured = timing::measure(&cluster, &list, &self.supply, self.args).await?;
         self.output.text(&timing::to_text(&measured))?;
         self.report.timing = Some(measured);
         Ok(())
     }
 
-    async fn people(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("people", RECORDS_GROUPS).await?;
-        let measured =
-            people::measure((&cluster, &self.list(config)?), &self.supply, self.args.accounts, self.args.times())
-                .await?;
-        self.output.text(&people::to_text(&measured))?;
-        self.report.people = Some(measured);
-        Ok(())
-    }
-
-    async fn lane(&mut self) -> Result<(), BenchError> {
-        let cluster = self.cluster("lane", RECORDS_GROUPS).await?;
-        let measured = lane::measure(&cluster, &self.dir.join("border"), self.args).await?;
-        self.output.text(&lane::to_text(&measured))?;
-        self.report.lane = Some(measured);
-        Ok(())
-    }
-
     async fn chips(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("chips", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("chips").await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         self.report.chips = chips::measure(&cluster, &self.dir.join("passports"), self.args).await?;
         self.output.text(&chips::to_text(&self.report.chips))
     }
 
     async fn self_test(&mut self, config: &Config) -> Result<(), BenchError> {
-        let cluster = self.cluster("self-test", RECORDS_GROUPS).await?;
+        let cluster = self.cluster("self-test").await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         until_indexed(&cluster, self.args.people).await?;
         rest_after_writes(&cluster).await?;
@@ -414,16 +277,6 @@ impl Run<'_> {
         let cluster = Cluster::resume(&self.program, &self.dir.join("self-test"), Manner::Playground).await?;
         let measured = self_test::measure(&cluster, &self.supply, self.args).await?;
         self.output.text(&self_test::to_text(self.report.self_test.insert(measured)))
-    }
-
-    async fn idle(&mut self) -> Result<(), BenchError> {
-        let cluster = self.cluster("idle", IDLE_RECORDS_GROUPS).await?;
-        settle(&cluster).await?;
-        note("watching a cluster at rest");
-        let idle = idle::measure(&cluster, IDLE_GROUPS).await?;
-        self.output.text(&idle::to_text(&idle))?;
-        self.report.idle = idle;
-        Ok(())
     }
 }
 

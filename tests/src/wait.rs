@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 const POLL_MIN: Duration = Duration::from_millis(5);
 const POLL_MAX: Duration = Duration::from_millis(200);
 
-/// Prints a duration for `bench/limits` to judge. Tests share a busy machine and do not assert on speed.
+/// Prints a duration for `bench/run limits` to judge. Tests share a busy machine and do not assert on speed.
 pub fn measured(name: &str, took: Duration) {
     println!("\nmeasured {name} {:.3}", took.as_secs_f64());
 }

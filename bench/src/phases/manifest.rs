@@ -52,7 +52,7 @@ fn paxlst(flight: usize, travellers: &str) -> Vec<u8> {
 
 /// Measures both loads on a cluster that has the list.
 pub async fn measure(cluster: &Cluster, travellers: &[Traveller]) -> Result<Vec<Submissions>, BenchError> {
-    let client = client_at(cluster, cluster.endpoints(), ("supervisor", "vetting"))?;
+    let client = client_at(cluster, cluster.endpoints(), "supervisor", "vetting")?;
     client.boarding_updates(v1::BoardingUpdatesRequest::default()).await?;
     let (listed, others): (Vec<&Traveller>, Vec<&Traveller>) =
         travellers.iter().partition(|it| it.truth.expected.is_some());

@@ -11,8 +11,8 @@ use generator::border::Traveller;
 use model::base::ids::RecordId;
 use serde::Serialize;
 
-use super::lane::{crossing, load};
 use crate::args::Args;
+use crate::border::{crossing, load};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -83,7 +83,7 @@ pub async fn measure(
         crossing(number, call.clone(), &traveller(number, name), 1 + (number % 52) as u32)
     });
     let begun = Instant::now();
-    load(cluster, &dir.join("names.ndjson"), ("crossing load", SOURCE), rows).await?.require_all()?;
+    load(cluster, &dir.join("names.ndjson"), "crossing load", SOURCE, rows).await?.require_all()?;
     let load_seconds = begun.elapsed().as_secs_f64();
     let index_seconds = until_indexed(cluster, crossings).await?;
     rest(cluster).await?;

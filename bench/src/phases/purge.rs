@@ -10,8 +10,8 @@ use serde_json::Value;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, interval, sleep};
 
-use super::lane::{crossing, load, question};
 use crate::args::Args;
+use crate::border::{crossing, load, question};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -44,7 +44,7 @@ pub struct Span {
 pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<Span>, BenchError> {
     let border = Border::new(BorderConfig { seed: args.seed, people: args.expired as usize, days: 1 });
     let file = dir.join("purge.ndjson");
-    load(cluster, &file, ("import --format ndjson", "lookouts"), border.lookouts()).await?;
+    load(cluster, &file, "import --format ndjson", "lookouts", border.lookouts()).await?;
     let calls: Vec<_> = border.calls().map(|call| call.crossing).collect();
     let travellers = calls.iter().flat_map(|call| call.travellers.iter().map(move |one| (call, one)));
     let (expired, kept) = (args.expired as usize, args.kept as usize);
@@ -54,7 +54,7 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<S
         row["class_of_admission"] = "LPR".into();
         row
     });
-    load(cluster, &file, ("crossing load", "history"), rows).await?;
+    load(cluster, &file, "crossing load", "history", rows).await?;
     settle(cluster).await?;
 
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
@@ -67,7 +67,7 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<S
         let certificate: Value = cluster.run(&["retention", "purge", "--yes", "--reason", "benchmark"]).await?;
         Ok(certificate["counts"][0]["records"].as_u64().unwrap_or(0))
     };
-    let rate = args.rates.first().copied().unwrap_or(1);
+    let rate = args.rate;
     span("warm-up", &mut work, rate, rest(Duration::from_secs(args.warm_up))).await?;
     let before = span("before", &mut work, rate, rest(Duration::from_secs(args.seconds))).await?;
     let mut during = span("purge", &mut work, rate, purge).await?;

@@ -7,11 +7,11 @@ use serde_json::Value;
 use tokio::time::sleep;
 
 use crate::args::Args;
+use crate::border::{LANES, Rate, at_rate, shuffled_calls};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::output::{figure, note, table};
-use crate::phases::lane::{LANES, Rate, at_rate, shuffled_calls};
 use crate::sample::Sample;
 use crate::settle::rest;
 use crate::work::Supply;
@@ -98,7 +98,7 @@ async fn change(cluster: &Cluster, supply: &Supply) -> Result<f64, BenchError> {
 
 async fn inspect(cluster: &Cluster, args: &Args) -> Result<Rate, BenchError> {
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    let (calls, rate) = (shuffled_calls(args.small_border(), 1), args.rates.first().copied().unwrap_or(50));
+    let (calls, rate) = (shuffled_calls(args.small_border(), 1), args.rate);
     let mut calls = calls.iter().cycle().cloned();
     at_rate(&lanes, &mut calls, rate, args.warm_up).await?;
     at_rate(&lanes, &mut calls, rate, args.seconds).await

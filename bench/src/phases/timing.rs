@@ -10,6 +10,7 @@ use client::{Client, v1};
 use generator::Rng;
 use serde::Serialize;
 
+use crate::args::Args;
 use crate::clients::client_within;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -42,15 +43,11 @@ pub struct Timing {
 
 /// Measures on a separate cluster. Only subject queries are measured, since a lane does not hide that someone is
 /// listed.
-pub async fn measure(
-    cluster: &Cluster,
-    list: &Path,
-    (supply, seed): (&Supply, u64),
-    (warm_up, time): (Duration, Duration),
-) -> Result<Timing, BenchError> {
+pub async fn measure(cluster: &Cluster, list: &Path, supply: &Supply, args: &Args) -> Result<Timing, BenchError> {
+    let (warm_up, time) = args.times();
     import::times(cluster, "list", "csv", list, &["first time"]).await?;
     note(format!("making {NAMES} lookouts of level 4"));
-    let supervisor = client_within(cluster, 0, ("supervisor", "primary"), DEADLINE)?;
+    let supervisor = client_within(cluster, 0, "supervisor", "primary", DEADLINE)?;
     let (mut hidden, mut absent) = (Vec::new(), Vec::new());
     while hidden.len() < NAMES {
         let (other, secret) = (supply.lookout(), v1::CreateLookoutRequest { level: "4".into(), ..supply.lookout() });
@@ -61,11 +58,11 @@ pub async fn measure(
         supervisor.create_lookout(secret).await?;
     }
     settle(cluster).await?;
-    let mut rng = Rng::new(seed, DOMAIN, 0);
-    let officer = client_within(cluster, 0, ("officer", "desk"), DEADLINE)?;
-    asked(&officer, (&hidden, &absent), &mut rng, warm_up).await?;
-    let asked = asked(&officer, (&hidden, &absent), &mut rng, time).await?;
-    Ok(judged(&asked, &mut rng))
+    let mut rng = Rng::new(args.seed, DOMAIN, 0);
+    let officer = client_within(cluster, 0, "officer", "desk", DEADLINE)?;
+    time_pairs(&officer, &hidden, &absent, &mut rng, warm_up).await?;
+    let samples = time_pairs(&officer, &hidden, &absent, &mut rng, time).await?;
+    Ok(summarise(&samples, &mut rng))
 }
 
 fn name_of(request: &v1::CreateLookoutRequest) -> Option<String> {
@@ -76,14 +73,15 @@ fn name_of(request: &v1::CreateLookoutRequest) -> Option<String> {
 }
 
 /// Times in microseconds of each pair of names: hidden, absent.
-async fn asked(
+async fn time_pairs(
     officer: &Client,
-    (hidden, absent): (&[String], &[String]),
+    hidden: &[String],
+    absent: &[String],
     rng: &mut Rng,
     time: Duration,
 ) -> Result<Vec<Vec<(f64, f64)>>, BenchError> {
     let (begun, _window) = (Instant::now(), measuring("timing"));
-    let mut asked = vec![Vec::new(); NAMES];
+    let mut samples = vec![Vec::new(); NAMES];
     while begun.elapsed() < time {
         let pair = rng.below(NAMES);
         let names = [&hidden[pair], &absent[pair]];
@@ -91,26 +89,26 @@ async fn asked(
         let first = rng.below(2);
         for at in [first, 1 - first] {
             let question = v1::ScreenRequest { name: names[at].clone(), ..v1::ScreenRequest::default() };
-            let asked = Instant::now();
+            let sent = Instant::now();
             officer.screen(question).await?;
-            took[at] = asked.elapsed().as_secs_f64() * 1e6;
+            took[at] = sent.elapsed().as_secs_f64() * 1e6;
         }
-        asked[pair].push((took[0], took[1]));
+        samples[pair].push((took[0], took[1]));
     }
-    Ok(asked)
+    Ok(samples)
 }
 
-fn judged(asked: &[Vec<(f64, f64)>], rng: &mut Rng) -> Timing {
+fn summarise(samples: &[Vec<(f64, f64)>], rng: &mut Rng) -> Timing {
     let mean = |times: &Vec<(f64, f64)>| {
         times.iter().map(|(hidden, absent)| hidden - absent).sum::<f64>() / times.len() as f64
     };
-    let differences: Vec<f64> = asked.iter().filter(|times| !times.is_empty()).map(mean).collect();
+    let differences: Vec<f64> = samples.iter().filter(|times| !times.is_empty()).map(mean).collect();
     let mut medians: Vec<f64> = (0..RESAMPLES)
         .map(|_| median((0..differences.len()).map(|_| differences[rng.below(differences.len())]).collect()))
         .collect();
     medians.sort_by(f64::total_cmp);
     let at = |share: f64| medians[((medians.len() - 1) as f64 * share) as usize];
-    let all = || asked.iter().flatten();
+    let all = || samples.iter().flatten();
     Timing {
         questions: 2 * all().count(),
         pairs_of_names: differences.len(),
@@ -177,10 +175,10 @@ mod tests {
             (0..NAMES).map(|_| one(&mut rng)).collect()
         };
         // One test in twenty is a false positive.
-        let beyond = |set: &u64| judged(&drawn(*set, 0.0), &mut Rng::new(2, DOMAIN, 0)).signed_rank_z.abs() > 1.96;
+        let beyond = |set: &u64| summarise(&drawn(*set, 0.0), &mut Rng::new(2, DOMAIN, 0)).signed_rank_z.abs() > 1.96;
         let told_apart = (0..60).filter(beyond).count();
         assert!(told_apart <= 8, "{told_apart} of 60");
-        let slower = judged(&drawn(0, 100.0), &mut Rng::new(2, DOMAIN, 0));
+        let slower = summarise(&drawn(0, 100.0), &mut Rng::new(2, DOMAIN, 0));
         assert!(slower.signed_rank_z > 1.96 && slower.difference_us_between.0 > 0.0, "{slower:?}");
         assert!((50.0..150.0).contains(&slower.difference_us), "{slower:?}");
     }

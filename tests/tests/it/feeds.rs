@@ -1,4 +1,4 @@
-//! Feeds and handovers with real processes: the command, a restore, and the volume that `bench/feed` measures.
+//! Feeds and handovers with real processes: the command, a restore, and a large volume.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -110,8 +110,7 @@ fn a_cursor_from_before_a_restore_leads_to_a_resend() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_large_feed_arrives_whole_as_backfill_and_as_changes() {
-    let setting = |name, default: &str| std::env::var(name).unwrap_or_else(|_| default.into());
-    let site = Site::start(setting("PORTCULLIS_FEED_NODES", "1").parse().unwrap());
+    let site = Site::start(1);
     site.agree("FBI", "isa-feed", &["link"], &["interface-exchange"]);
     let [changes, backfill] = ["changes", "backfill"].map(|name| (name, site.partner(|_| (200, String::new()))));
     let connect = |(name, partner): &(&str, Partner)| {
@@ -125,7 +124,7 @@ fn a_large_feed_arrives_whole_as_backfill_and_as_changes() {
     let gateway = site.gateway();
     gateway.wait_metric("changes", "sent_total", 1..);
     gateway.stop();
-    let count = import(&site.playground, &setting("PORTCULLIS_FEED_RECORDS", "3000"))["created"].as_u64().unwrap();
+    let count = import(&site.playground, "3000")["created"].as_u64().unwrap();
     site.playground.indexed();
     let measure = |(name, partner): &(&str, Partner), sent: u64| {
         let (begun, gateway) = (Instant::now(), site.gateway());

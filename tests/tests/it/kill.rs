@@ -1,5 +1,5 @@
 //! Five real `kill -9` of a random node under load: nothing acknowledged is lost, every question is answered, and writes go
-//! on. `bench/limits` judges how soon.
+//! on. `bench/run limits` judges how soon.
 
 use std::sync::Arc;
 use std::sync::Mutex;

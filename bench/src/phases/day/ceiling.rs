@@ -9,11 +9,11 @@ use serde::Serialize;
 
 use super::port::Port;
 use crate::args::Args;
+use crate::border::question;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::output::{figure, note, table};
-use crate::phases::lane::question;
 use crate::process::cpu_seconds;
 
 const CLIENTS: usize = 64;

@@ -9,8 +9,8 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::port::Port;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::growth::leader;
 use crate::output::note;
-use crate::phases::failover::leader;
 use crate::sys::{Signal, send};
 
 /// How long a killed node stays down.

@@ -5,6 +5,7 @@ mod ceiling;
 mod faults;
 mod picture;
 mod port;
+mod receipts;
 mod tally;
 
 use std::path::Path;
@@ -18,16 +19,16 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use crate::args::Args;
+use crate::border::{load_all, question, time_of};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::output::{figure, measuring, note};
-use crate::phases::lane::{load_all, question, time_of};
-use crate::phases::overload::{audit_from_now, without_event};
 use crate::settle::settle;
 use crate::work::Supply;
 use ceiling::Ceiling;
 use port::Port;
+use receipts::{audit_from_now, without_event};
 use tally::{Done, Tally, Who};
 
 /// Clients that share the calls inland.
@@ -79,7 +80,7 @@ pub async fn measure(cluster: &mut Cluster, dir: &Path, supply: &Supply, args: &
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
     let (agency, begun, window) = (client(cluster, 0)?, Instant::now(), measuring("day"));
     let (mut done, entered, faults) = tokio::try_join!(
-        async { Ok(travellers((&lanes, &port.lane), &calls, due, begun).await) },
+        async { Ok(travellers(&lanes, &port.lane, &calls, due, begun).await) },
         async { Ok(lookouts(&agency, supply, length, begun).await) },
         faults::happen(cluster, &port, length, begun),
     )?;
@@ -125,7 +126,8 @@ struct Answer {
 }
 
 async fn travellers(
-    (lanes, port): (&[Client], &Client),
+    lanes: &[Client],
+    port: &Client,
     calls: &[Call],
     schedule: Vec<(Duration, usize)>,
     begun: Instant,
@@ -142,12 +144,12 @@ async fn travellers(
             let question = question(crossing);
             let answered = lane.inspect(question.clone()).await;
             let told = answered.as_ref().map_err(code).and_then(|answer| whole(answer, &truth));
-            let mut done = vec![Done::now(who, (begun, due), told.map(Some))];
+            let mut done = vec![Done::now(who, begun, due, told.map(Some))];
             // Only inland crossings are timed: an island queues its own for later delivery.
             if let (Ok(answer), Who::Inland) = (answered, who) {
                 let decided = begun.elapsed();
                 let recorded = lane.dispose(as_advised(question, &answer)).await;
-                done.push(Done::now(Who::Crossing, (begun, decided), written(recorded)));
+                done.push(Done::now(Who::Crossing, begun, decided, written(recorded)));
             }
             done
         });
@@ -174,7 +176,7 @@ async fn lookouts(agency: &Client, supply: &Supply, length: Duration, begun: Ins
         sleep_until(begun + due).await;
         entered.spawn(async move {
             let created = agency.create_lookout(lookout).await;
-            Done::now(Who::Agency, (begun, due), written(created))
+            Done::now(Who::Agency, begun, due, written(created))
         });
     }
     entered.join_all().await

@@ -76,8 +76,8 @@ impl Port {
         eventually(async || cluster.run::<IgnoredAny>(&["placement", "apply", "--add", &address]).await.map(drop))
             .await?;
         cluster.run::<IgnoredAny>(&["--as", "supervisor", "island", "authorise", "--hours", "12"]).await?;
-        let client = |who| client_at(cluster, vec![for_lanes.clone()], who);
-        let (lane, operator) = (client(("officer", "primary"))?, client(("administrator", "administration"))?);
+        let client = |user, purpose| client_at(cluster, vec![for_lanes.clone()], user, purpose);
+        let (lane, operator) = (client("officer", "primary")?, client("administrator", "administration")?);
         let port = Self { lane, operator, node, namespace };
         port.until(|status| status.spools == "ready" && !status.authorisations.is_empty()).await?;
         Ok(port)

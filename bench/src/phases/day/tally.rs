@@ -10,8 +10,7 @@ use super::Answer;
 use super::faults::Happened;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, table};
-use crate::phases::overload::by_code;
+use crate::output::{by_code, figure, table};
 
 /// The objective of an answer at a lane.
 const OBJECTIVE: Duration = Duration::from_millis(150);
@@ -38,7 +37,7 @@ pub struct Done {
 
 impl Done {
     /// A call that ends now, in a day that started at `begun`.
-    pub fn now(who: Who, (begun, due): (Instant, Duration), answer: Result<Option<Answer>, String>) -> Self {
+    pub fn now(who: Who, begun: Instant, due: Duration, answer: Result<Option<Answer>, String>) -> Self {
         Self { who, due, took: begun.elapsed().saturating_sub(due), answer }
     }
 

@@ -8,13 +8,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::args::Args;
+use crate::border;
 use crate::clients::client_at;
 use crate::cluster::{Cluster, NODES, Node};
 use crate::error::BenchError;
 use crate::growth::shard_with_a_port;
 use crate::output::{figure, measuring, note};
+use crate::phases::import;
 use crate::phases::users::{Roster, accounts};
-use crate::phases::{import, lane};
 use crate::process::memory;
 use crate::room::{GB, Room, file_bytes};
 use crate::settle::{rest_after_writes, until_indexed};
@@ -92,7 +93,7 @@ pub async fn load(
 ) -> Result<Loaded, BenchError> {
     shard_with_a_port(cluster).await?;
     let cluster = &*cluster;
-    for loaded in lane::load_all(cluster, cluster.dir(), args.small_border(), args.crossings).await? {
+    for loaded in border::load_all(cluster, cluster.dir(), args.small_border(), args.crossings).await? {
         loaded.require_all()?;
     }
     rest_after_writes(cluster).await?;
@@ -145,7 +146,7 @@ async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchErro
         }
         let end = total.min(loaded + PART);
         let source = format!("stolen-{end}");
-        lane::load(cluster, &file, ("document import", source.as_str()), (loaded..end).map(stolen))
+        border::load(cluster, &file, "document import", source.as_str(), (loaded..end).map(stolen))
             .await?
             .require_all()?;
         until_reported_at_the_port(cluster, number(end - 1)).await?;
@@ -155,7 +156,7 @@ async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchErro
 }
 
 async fn until_reported_at_the_port(cluster: &Cluster, document: String) -> Result<(), BenchError> {
-    let lane = client_at(cluster, vec![cluster.nodes()[NODES].grpc.clone()], ("officer", "primary"))?;
+    let lane = client_at(cluster, vec![cluster.nodes()[NODES].grpc.clone()], "officer", "primary")?;
     let (query, until) = (v1::ScreenRequest { document, ..Default::default() }, Instant::now() + ARRIVAL_MAX);
     loop {
         let state = lane.screen(query.clone()).await.map(|answer| answer.document_state);

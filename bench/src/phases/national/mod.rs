@@ -16,11 +16,11 @@ use generator::Population;
 use serde::Serialize;
 
 use crate::args::Args;
+use crate::border::shuffled_calls;
 use crate::cluster::NODES;
 use crate::error::BenchError;
 use crate::kept::{Recipe, Store};
 use crate::output::{measuring, note};
-use crate::phases::lane::shuffled_calls;
 use crate::phases::users::Roster;
 use crate::phases::users::sessions::Cards;
 use crate::settle::{settle, until_pointed};
@@ -108,8 +108,10 @@ fn noted<T: Serialize>(name: &str, figures: T) -> T {
 
 /// Prepares a cluster in a directory, or starts the one that is kept there, and measures it.
 pub async fn measure(
-    (program, dir): (&Path, &Path),
-    (population, supply): (&Population, &Supply),
+    program: &Path,
+    dir: &Path,
+    population: &Population,
+    supply: &Supply,
     args: &Args,
 ) -> Result<National, BenchError> {
     let NationalFlags { national_ports: ports, national_groups: groups, lookouts, documents, travellers } =

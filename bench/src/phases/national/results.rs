@@ -5,8 +5,7 @@ use serde::Serialize;
 use super::loading::{Footprint, Loaded, Stage};
 use super::windows::{Peak, Usage};
 use super::{Measured, NATIONAL, National, Size};
-use crate::output::{figure, figure_or_none, table};
-use crate::phases::overload::by_code;
+use crate::output::{by_code, figure, figure_or_none, table};
 use crate::phases::users::shift::INSPECTION;
 use crate::room::GB;
 

@@ -17,9 +17,8 @@ use crate::certificates::Certificates;
 use crate::clients::{WallClock, client_at, network};
 use crate::cluster::{Cluster, NODES};
 use crate::error::BenchError;
-use crate::growth::{port_code, retry};
+use crate::growth::{leader, port_code, retry};
 use crate::output::note;
-use crate::phases::failover::leader;
 
 /// A node's default.
 const HEARTBEAT: Duration = Duration::from_millis(250);
@@ -109,7 +108,7 @@ async fn at_the_leader(cluster: &Cluster) -> Result<Client, BenchError> {
     let id = leader(cluster, &GroupId::Directory.to_string()).await?;
     let node = cluster.nodes().iter().find(|node| node.id == id);
     let node = node.ok_or_else(|| BenchError::Cluster(format!("there is no node {id}")))?;
-    client_at(cluster, vec![node.grpc.clone()], ("administrator", "administration"))
+    client_at(cluster, vec![node.grpc.clone()], "administrator", "administration")
 }
 
 /// Runs a rebalance to its end. The command would also poll the added nodes, and stand-ins do not answer that.

@@ -38,7 +38,7 @@ enum Row {
     Rebalance,
     /// A split of a cluster's only records group under load.
     Split,
-    /// The rebuilding of a dead node's replicas under load. It needs a short grace period: run bench/repair.
+    /// The rebuilding of a dead node's replicas under load. It needs a short grace period: run bench/run repair.
     Repair,
     /// SIGSTOP of a leader until the next write, --failovers times.
     Silence,

@@ -4,11 +4,11 @@ use std::ops::Range;
 use std::path::Path;
 
 use crate::args::Args;
+use crate::border::{crossing, load};
 use crate::cluster::{Cluster, Manner, NODES};
 use crate::error::BenchError;
 use crate::growth::{rebalance, retry};
 use crate::output::note;
-use crate::phases::lane::{crossing, load};
 use crate::settle::{INDEX_COMMIT_DELAY, settle};
 
 /// What all rows need.
@@ -36,8 +36,8 @@ impl Setup<'_> {
     /// Loads the border's lookouts and documents, and waits until they are indexed.
     pub async fn load_watch_set(&self, cluster: &Cluster) -> Result<(), BenchError> {
         let (border, file) = (self.args.small_border(), self.dir.join("scale.ndjson"));
-        load(cluster, &file, ("import --format ndjson", "lookouts"), border.lookouts()).await?.require_all()?;
-        load(cluster, &file, ("document import", "documents"), border.documents()).await?.require_all()?;
+        load(cluster, &file, "import --format ndjson", "lookouts", border.lookouts()).await?.require_all()?;
+        load(cluster, &file, "document import", "documents", border.documents()).await?.require_all()?;
         tokio::time::sleep(INDEX_COMMIT_DELAY).await;
         settle(cluster).await
     }
@@ -52,7 +52,7 @@ impl Setup<'_> {
             let (call, one) = travellers[number as usize % travellers.len()];
             crossing(number as usize, call.clone(), one, 1 + (number / travellers.len() as u32) % 52)
         });
-        load(cluster, &self.dir.join("scale.ndjson"), ("crossing load", source.as_str()), rows).await?.require_all()?;
+        load(cluster, &self.dir.join("scale.ndjson"), "crossing load", source.as_str(), rows).await?.require_all()?;
         settle(cluster).await
     }
 }

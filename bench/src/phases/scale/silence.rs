@@ -2,8 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use client::{Client, v1};
 use futures_util::TryFutureExt;
 use futures_util::future::try_join_all;
+use model::base::ids::{GroupId, RecordId};
 use model::cluster::slots::SlotMap;
 
 use super::GROUPS;
@@ -11,12 +13,13 @@ use super::results::{Limit, Scale};
 use super::setup::Setup;
 use super::traffic::lane_at;
 use crate::error::BenchError;
-use crate::growth::retry;
-use crate::phases::failover::{GROUP, leader, median_and_max, to_group};
+use crate::growth::{leader, retry};
 use crate::settle::settle;
 use crate::sys::{Signal, send};
 use crate::work::Supply;
 
+/// The group whose leader is stopped, and to which all writes go.
+const GROUP: GroupId = GroupId::Records(0);
 /// Time for all threads to stop, so that the old leader cannot take the write. It is part of the result.
 const STOPPING: Duration = Duration::from_millis(50);
 
@@ -65,4 +68,35 @@ pub(super) async fn measure(setup: &Setup<'_>, supply: &Supply, results: &mut Sc
     results.target(work, "seconds to the next write, median", Limit::Under(1.0), median);
     results.target(work, "seconds to the next write, slowest", Limit::Under(1.0), slowest);
     Ok(())
+}
+
+/// A write whose record belongs to the group: where it goes follows from its request id.
+fn to_group(client: &Client, supply: &Supply, slots: &SlotMap) -> v1::CreateLookoutRequest {
+    loop {
+        let id = client.new_request_id();
+        if slots.owns(GROUP, RecordId::of_request(id).slot()) {
+            return v1::CreateLookoutRequest { request_id: id.to_string(), ..supply.lookout() };
+        }
+    }
+}
+
+/// Both are 0 without values.
+fn median_and_max(mut values: Vec<f64>) -> (f64, f64) {
+    values.sort_by(f64::total_cmp);
+    let (Some(low), Some(high)) = (values.get(values.len().saturating_sub(1) / 2), values.get(values.len() / 2)) else {
+        return (0.0, 0.0);
+    };
+    ((low + high) / 2.0, values.last().copied().unwrap_or(0.0))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_median_of_an_even_number_lies_between_two() {
+        assert_eq!(median_and_max(vec![3.0, 1.0]), (2.0, 3.0));
+        assert_eq!(median_and_max(vec![5.0, 1.0, 2.0]), (2.0, 5.0));
+        assert_eq!(median_and_max(Vec::new()), (0.0, 0.0));
+    }
 }

@@ -9,14 +9,13 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, interval};
 
 use crate::args::Args;
+use crate::border::shuffled_calls;
 use crate::clients::client_at;
 use crate::cluster::{Cluster, Node};
 use crate::error::BenchError;
 use crate::growth::retry;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, measuring, note};
-use crate::phases::lane::shuffled_calls;
-use crate::phases::overload::by_code;
+use crate::output::{by_code, figure, measuring, note};
 
 /// The requests of one span of time.
 #[derive(Debug, Serialize)]
@@ -94,7 +93,7 @@ async fn pass(lane: Client, call: v1::InspectRequest, due: Instant) -> Passage {
 
 /// A client that knows one node only, so that failover can neither shift load nor hide an error.
 pub(super) fn lane_at(cluster: &Cluster, node: &Node) -> Result<Client, BenchError> {
-    client_at(cluster, vec![node.grpc.clone()], ("officer", "primary"))
+    client_at(cluster, vec![node.grpc.clone()], "officer", "primary")
 }
 
 /// One lane at each of some nodes.

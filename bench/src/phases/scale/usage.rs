@@ -43,7 +43,7 @@ impl Bytes {
 pub(super) async fn bytes(cluster: &Cluster, cores: usize) -> Result<Vec<Bytes>, BenchError> {
     settle(cluster).await?;
     for node in cluster.nodes().iter().take(cores) {
-        let operator = client_at(cluster, vec![node.grpc.clone()], ("administrator", "administration"))?;
+        let operator = client_at(cluster, vec![node.grpc.clone()], "administrator", "administration")?;
         operator.snapshot(v1::SnapshotRequest::default()).await?;
     }
     settle(cluster).await?;

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use super::etcd::{Beside, Comparison, Work};
 use super::figures::Quantity::{ClientCpuMs, EtcdCpuMs, EtcdPerSecond, NodeCpuMs, P99Ms, PerSecond, Refused};
 use super::{Build, CLIENTS, Row};
 use crate::error::BenchError;
 use crate::kept::Recipe;
-use crate::phases::etcd::{Beside, Comparison, Work};
 use crate::settle::rest_after_writes;
 use crate::work::Supply;
 
@@ -14,13 +14,13 @@ pub(super) async fn measure(build: &mut Build<'_>, supply: &Arc<Supply>) -> Resu
     // Writes make it grow, so it is never kept.
     let cluster = build.store.start(&Recipe::new("etcd", "")).await?;
     let dir = cluster.dir().join("etcd");
-    let comparison = Comparison::start(&cluster, (&build.args.etcd, &dir), supply, CLIENTS).await?;
+    let comparison = Comparison::start(&cluster, &build.args.etcd, &dir, supply, CLIENTS).await?;
     rest_after_writes(&cluster).await?;
     for (row, work, name) in [(Row::Reads, Work::Read, "read"), (Row::Writes, Work::Write, "write")] {
         if !build.wants(&[row]) {
             continue;
         }
-        let compared = comparison.compare(&build.named(name), (work, CLIENTS), build.args.times()).await;
+        let compared = comparison.compare(&build.named(name), work, CLIENTS, build.args).await;
         let result = compared.and_then(|Beside { ours, etcd, refused, .. }| {
             let values = [
                 (PerSecond, ours.per_second),

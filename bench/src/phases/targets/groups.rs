@@ -11,13 +11,13 @@ use client::Client;
 use super::Build;
 use super::figures::Quantity::{Failed, NodeCpuMs, PerSecond};
 use super::inspections::{Loops, border_of, closed_loops, load_border};
+use crate::border::shuffled_calls;
 use crate::clients::client_at;
 use crate::cluster::{Cluster, NODES, Node, cpu_of};
 use crate::error::BenchError;
 use crate::growth::{retry, shard_with_a_port};
 use crate::kept::Recipe;
 use crate::output::measuring;
-use crate::phases::lane::shuffled_calls;
 use crate::settle::{rest, until_pointed};
 
 const GROUPS: [u16; 2] = [3, 24];
@@ -47,7 +47,7 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
             let (core, port) = cluster.nodes().split_at(NODES);
             let (asked, counted) = if name == "core" { (core, core) } else { (port, cluster.nodes()) };
             // A lane knows one node only, so that failover cannot shift the work.
-            let lanes = asked.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], ("officer", "primary")));
+            let lanes = asked.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], "officer", "primary"));
             let (work, lanes) = (format!("groups-{groups}-{name}"), lanes.collect::<Result<_, _>>()?);
             places.push(Place { work, lanes, counted, cpu_seconds: 0.0, turns: Vec::new() });
             rest(cluster).await?;

@@ -10,12 +10,12 @@ use super::capacity::Search;
 use super::figures::Quantity::{Failed, NodeCpuMs, P50FromSendMs, P50Ms, P99Ms, PerSecond};
 use super::{Build, CLIENTS, LONG, Row};
 use crate::args::Args;
+use crate::border::{LANES, at_rate, load_all, shuffled_calls};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::kept::Recipe;
 use crate::output::{figure, measuring, note};
-use crate::phases::lane::{LANES, at_rate, load_all, shuffled_calls};
 use crate::settle::{rest, rest_after_writes};
 
 const LOW_RATE: u32 = 50;

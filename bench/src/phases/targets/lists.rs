@@ -83,7 +83,7 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, size: 
         build.survive(&format!("screens-{size}"), result)?;
     }
     if build.wants_at(Row::Reimport, size) {
-        timed_import(build, &cluster, &list, ("reimport", |summary| summary.unchanged)).await?;
+        timed_import(build, &cluster, &list, "reimport", |summary| summary.unchanged).await?;
     }
     Ok(())
 }
@@ -102,7 +102,7 @@ pub(super) async fn with_list(build: &mut Build<'_>, recipe: &Recipe, list: &Lis
 /// A new cluster, whose import is timed.
 async fn imported(build: &mut Build<'_>, recipe: &Recipe, list: &List) -> Result<Cluster, BenchError> {
     let cluster = build.store.start(recipe).await?;
-    timed_import(build, &cluster, list, ("import", |summary| summary.created)).await?;
+    timed_import(build, &cluster, list, "import", |summary| summary.created).await?;
     after_import(build, &cluster, list).await?;
     Ok(cluster)
 }
@@ -112,7 +112,8 @@ async fn timed_import(
     build: &mut Build<'_>,
     cluster: &Cluster,
     list: &List,
-    (kind, counted): (&str, fn(&Summary) -> u64),
+    kind: &str,
+    counted: fn(&Summary) -> u64,
 ) -> Result<(), BenchError> {
     let work = format!("{kind}-{}", list.size);
     rest(cluster).await?;
@@ -138,8 +139,8 @@ async fn after_import(build: &mut Build<'_>, cluster: &Cluster, list: &List) -> 
 }
 
 async fn screens(build: &mut Build<'_>, cluster: &Cluster, list: &List) -> Result<(), BenchError> {
-    let (work, times) = (format!("screens-{}", list.size), build.args.times());
-    let load = load::measure_as(&build.named(&work), cluster, &list.supply, Kind::Local, CLIENTS, times).await?;
+    let work = format!("screens-{}", list.size);
+    let load = load::measure_as(&build.named(&work), cluster, &list.supply, Kind::Local, CLIENTS, build.args).await?;
     for (code, (count, example)) in &load.error_kinds {
         note(format!("{count} errors `{code}`, such as: {example}"));
     }

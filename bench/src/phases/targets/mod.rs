@@ -5,6 +5,7 @@
 
 mod beside_etcd;
 mod capacity;
+mod etcd;
 mod figures;
 mod flags;
 mod goals;
@@ -168,8 +169,10 @@ impl Build<'_> {
 /// Generated files go to `files`, and clusters to `clusters`.
 pub async fn measure(
     program: &Path,
-    (files, clusters): (&Path, &Path),
-    (population, supply): (&Population, &Arc<Supply>),
+    files: &Path,
+    clusters: &Path,
+    population: &Population,
+    supply: &Arc<Supply>,
     args: &Args,
 ) -> Result<Targets, BenchError> {
     let flags = &args.targets;

@@ -48,7 +48,7 @@ struct Desk {
 
 /// Creates the accounts of a roster.
 pub async fn create(cluster: &Cluster, roster: Roster) -> Result<(), BenchError> {
-    let client = |user: &str, node: usize| client_within(cluster, node, (user, "administration"), DEADLINE);
+    let client = |user: &str, node: usize| client_within(cluster, node, user, "administration", DEADLINE);
     let functions = FUNCTIONS.iter().map(ToString::to_string).collect();
     let role = v1::PutRoleRequest { role: ROLE.into(), functions, ..Default::default() };
     client("policy-officer", 0)?.put_role(role).await?;

@@ -14,13 +14,12 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use crate::args::Args;
+use crate::border::load_all;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::growth::port_code;
-use crate::output::{figure, measuring, note, table};
-use crate::phases::lane::load_all;
+use crate::output::{by_code, figure, measuring, note, table};
 use crate::phases::memory::{self, Memory};
-use crate::phases::overload::by_code;
 use crate::sample::Sample;
 use crate::settle::rest;
 use crate::work::Supply;

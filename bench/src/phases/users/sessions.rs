@@ -6,7 +6,7 @@
 use std::net::Ipv4Addr;
 use std::ops::Range;
 
-use client::{Client, Credentials};
+use client::{Client, Config, Credentials};
 use futures_util::future::try_join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use model::access::session::banner_digest;
@@ -14,7 +14,7 @@ use model::base::ids::to_hex;
 
 use super::{AGENCY, Roster, user_id};
 use crate::certificates::Certificates;
-use crate::clients::client_showing;
+use crate::clients::client_without_session;
 use crate::cluster::{Cluster, NODES, Node};
 use crate::error::BenchError;
 use crate::output::note;
@@ -41,7 +41,9 @@ impl<'a> Cards<'a> {
         let first = users.start;
         let files = self.certificates.users(first, users.map(user_id))?;
         let endpoints = Vec::from_iter(nodes.iter().map(|node| node.grpc.clone()));
-        client_showing(&endpoints, first as usize, (&user_id(first), &self.roster.station(first), purpose), files)
+        let (user, station) = (user_id(first), self.roster.station(first));
+        let config = Config::new(endpoints, &user, "CBP", &station, purpose);
+        client_without_session(config, first as usize % nodes.len(), files)
     }
 
     fn core(&self) -> &[Node] {

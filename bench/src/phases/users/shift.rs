@@ -11,11 +11,11 @@ use serde::Serialize;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use crate::border::shuffled_calls;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::phases::lane::shuffled_calls;
 use crate::schedule::when_due;
 use crate::work::Supply;
 

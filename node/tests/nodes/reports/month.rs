@@ -1,4 +1,4 @@
-//! A month at 60 ports, on RocksDB. `bench/reports` runs it with a million crossings and shows the times.
+//! A month at 60 ports, on RocksDB. `bench/run reports` runs it with a million crossings and shows the times.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,5 +1,4 @@
-//! `lane`: loads a generated border with the bulk commands, and then inspects the same cars, families and passengers at
-//! a fixed rate. Each answer is complete: lookouts, document status, crossings, and an audit event.
+//! Loads a generated border with the bulk commands, and inspects its cars, families and passengers at a fixed rate.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -7,7 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use client::{Client, v1};
-use generator::border::{Border, BorderConfig, Crossing, Traveller};
+use generator::border::{Border, Crossing, Traveller};
 use model::base::time::UnixMillis;
 use model::identity::mrz;
 use serde::{Deserialize, Serialize};
@@ -15,29 +14,15 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use crate::args::Args;
-use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
-use crate::output::{figure, measuring, note, table};
-use crate::phases::memory::{self, Memory};
+use crate::output::{measuring, note};
 use crate::schedule::when_due;
-use crate::settle::settle;
 
 /// Clients that share the calls.
 pub const LANES: usize = 24;
 const WEEK_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
-
-/// What was measured.
-#[derive(Debug, Serialize)]
-pub struct Lane {
-    loads: Vec<Loaded>,
-    /// The mean per node. Files that checkpoints share count once.
-    disk_mb: f64,
-    rates: Vec<Rate>,
-    memory: Vec<Memory>,
-}
 
 /// The summary that a bulk command prints.
 #[derive(Debug, Serialize, Deserialize)]
@@ -74,34 +59,6 @@ pub struct Rate {
     pub from_send_ms: Latency,
 }
 
-impl Lane {
-    /// Rows that were rejected and calls that failed.
-    pub fn errors(&self) -> u64 {
-        self.loads.iter().map(|load| load.rejected).chain(self.rates.iter().map(|rate| rate.errors)).sum()
-    }
-}
-
-/// Measures; the files of the border are made in a directory, one at a time.
-pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Lane, BenchError> {
-    let border = Border::new(BorderConfig { seed: args.seed, people: args.persons as usize, days: 1 });
-    let loads = load_all(cluster, dir, border, args.crossings).await?;
-    // Spread the calls over the day, and repeat none while there are enough.
-    let needed = args.rates.iter().map(|rate| u64::from(*rate) * (args.warm_up + args.seconds)).sum::<u64>() as usize;
-    let every = (border.calls().count() / needed).max(1);
-    let calls = shuffled_calls(border, every);
-    let mut calls = calls.iter().cycle().cloned();
-    let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    let mut rates = Vec::new();
-    for rate in &args.rates {
-        settle(cluster).await?;
-        note(format!("{rate} inspections a second"));
-        at_rate(&lanes, &mut calls, *rate, args.warm_up).await?;
-        let _window = measuring(&format!("lane-{rate}"));
-        rates.push(at_rate(&lanes, &mut calls, *rate, args.seconds).await?);
-    }
-    Ok(Lane { loads, disk_mb: disk_mb(cluster)?, rates, memory: memory::of(cluster, "border")? })
-}
-
 /// One in `every` of the day's calls, in a fixed shuffled order.
 pub fn shuffled_calls(border: Border, every: usize) -> Vec<v1::InspectRequest> {
     let mut calls: Vec<_> = border.calls().step_by(every).map(|call| question(call.crossing)).enumerate().collect();
@@ -119,13 +76,13 @@ pub async fn load_all(cluster: &Cluster, dir: &Path, border: Border, weeks: u32)
     };
     let persons = travellers().map(|(number, (call, one))| person(number, &call, one));
     let mut loads = vec![
-        load(cluster, &file, ("import --format ndjson", "lookouts"), border.lookouts()).await?,
-        load(cluster, &file, ("document import", "documents"), border.documents()).await?,
-        load(cluster, &file, ("subject load", "persons"), persons).await?,
+        load(cluster, &file, "import --format ndjson", "lookouts", border.lookouts()).await?,
+        load(cluster, &file, "document import", "documents", border.documents()).await?,
+        load(cluster, &file, "subject load", "persons", persons).await?,
     ];
     for week in 1..=weeks {
         let crossings = travellers().map(|(number, (call, one))| crossing(number, call, &one, week));
-        loads.push(load(cluster, &file, ("crossing load", &format!("crossings-{week}")), crossings).await?);
+        loads.push(load(cluster, &file, "crossing load", &format!("crossings-{week}"), crossings).await?);
     }
     Ok(loads)
 }
@@ -133,7 +90,8 @@ pub async fn load_all(cluster: &Cluster, dir: &Path, border: Border, weeks: u32)
 pub async fn load(
     cluster: &Cluster,
     file: &Path,
-    (command, source): (&str, &str),
+    command: &str,
+    source: &str,
     rows: impl Iterator<Item = impl Serialize>,
 ) -> Result<Loaded, BenchError> {
     let write = || {
@@ -231,40 +189,4 @@ pub async fn at_rate(
         latency_ms: Latency::of(&took),
         from_send_ms: Latency::of(&from_send),
     })
-}
-
-fn disk_mb(cluster: &Cluster) -> Result<f64, BenchError> {
-    let dir = cluster.context().with_file_name("");
-    let said = std::process::Command::new("du")
-        .arg("-sk")
-        .arg(&dir)
-        .output()
-        .map_err(|error| BenchError::path(&dir, error))?;
-    let said = String::from_utf8_lossy(&said.stdout);
-    let blocks = said.split_whitespace().next().unwrap_or_default().parse::<f64>();
-    Ok(blocks.map_err(|error| BenchError::read("what du says", error))? * 1_024.0 / 1e6 / cluster.nodes().len() as f64)
-}
-
-/// The tables.
-pub fn to_text(it: &Lane) -> String {
-    let load = |it: &Loaded| {
-        let rate = figure(it.created as f64 / it.seconds);
-        [it.source.clone(), it.created.to_string(), it.rejected.to_string(), figure(it.seconds), rate]
-    };
-    let rate = |it: &Rate| {
-        let Latency { p50, p99, max, .. } = it.latency_ms;
-        let [rate, answered, errors] =
-            [it.per_second.into(), it.answered, it.errors].map(|count: u64| count.to_string());
-        let (travellers, with_history) = (it.travellers.to_string(), it.with_history.to_string());
-        [rate, answered, errors, travellers, with_history, figure(p50), figure(p99), figure(max)]
-    };
-    let (loads, rates): (Vec<_>, Vec<_>) = (it.loads.iter().map(load).collect(), it.rates.iter().map(rate).collect());
-    let head = ["per s", "answered", "errors", "travellers", "with history", "p50 ms", "p99 ms", "max ms"];
-    [
-        table("Loaded in bulk", ["what", "created", "rejected", "seconds", "per s"], &loads),
-        format!("  {} MB on the disk of each node", figure(it.disk_mb)),
-        table("Primary inspections, by the clock", head, &rates),
-        memory::to_text(&it.memory),
-    ]
-    .join("\n")
 }

@@ -56,3 +56,23 @@ fn a_damaged_seal_is_refused() {
     assert_eq!(code(&[&seal[..], &[2, 0]].concat()), "malformed");
     assert_eq!(code(&vec![0xdc; MAX_SEAL_BYTES + 1]), "too-large");
 }
+
+/// The specimen maker signs neither these profiles nor the older header, so a signed seal is edited.
+#[test]
+fn german_profiles_and_the_version_3_header_are_read() {
+    let (store, seal) = (utopia().store(), utopia().emergency_seal(TD2));
+    let (header, features) = (&seal[..18], &seal[20..]);
+    let report_of = |parts: &[&[u8]]| verify_seal(&store, &parts.concat(), NOW).unwrap();
+    // "UTO" in C40.
+    let uto: &[u8] = &[0xd9, 0xc5];
+    let permit = report_of(&[header, &[0xfb, 0x06], &[3, 2], uto, features]);
+    let attestation = report_of(&[header, &[0xfd, 0x02], features]);
+    let version_3 = report_of(&[&[0xdc, 2], uto, uto, uto, uto, &seal[12..]]);
+    assert_eq!((permit.kind, permit.passport_number.as_deref()), (SealKind::Other, Some("UTO")));
+    assert_eq!((attestation.kind, attestation.passport_number.as_deref()), (SealKind::Other, None));
+    assert_eq!((version_3.kind, version_3.signer.as_str()), (SealKind::EmergencyDocument, "UTOU TOUTO"));
+    for report in [permit, attestation, version_3] {
+        assert!(!report.signature_valid);
+        assert_eq!(report.holder.unwrap().name, "ERIKSSON<<ANNA<MARIA");
+    }
+}

@@ -289,8 +289,8 @@ impl Month {
 
 fn record(rng: &mut Rng) -> RecordId {
     let mut id = [0; 16];
-    id[..8].copy_from_slice(&rng.next().to_be_bytes());
-    id[8..].copy_from_slice(&rng.next().to_be_bytes());
+    id[..8].copy_from_slice(&rng.next_u64().to_be_bytes());
+    id[8..].copy_from_slice(&rng.next_u64().to_be_bytes());
     RecordId(id)
 }
 

@@ -18,7 +18,7 @@ struct Bench {
 
 impl Bench {
     fn new() -> Self {
-        Self { tree: Tree::new(), rng: Rng(7) }
+        Self { tree: Tree::new(), rng: Rng::from_state(7) }
     }
 
     fn directory(&mut self, text: &str) -> u64 {
@@ -222,7 +222,7 @@ fn random_survivors_are_a_prefix_of_the_unsynced_changes() {
     for survives in [Survives::Before, Survives::Apart] {
         let (mut lengths, mut pairs) = (BTreeSet::new(), BTreeSet::new());
         for seed in 0..400 {
-            let mut bench = Bench { rng: Rng(seed), ..Bench::new() };
+            let mut bench = Bench { rng: Rng::from_state(seed), ..Bench::new() };
             let (one, two) = (bench.durable_file("one", b""), bench.durable_file("two", b""));
             for at in [0, 4] {
                 bench.tree.write(one, at, &BYTES[at..at + 4]).unwrap();
@@ -250,12 +250,12 @@ fn random_survivors_are_a_prefix_of_the_unsynced_changes() {
 #[test]
 fn changes_after_a_power_cut_never_survive() {
     for seed in 0..100 {
-        let mut bench = Bench { rng: Rng(seed), ..Bench::new() };
+        let mut bench = Bench { rng: Rng::from_state(seed), ..Bench::new() };
         let file = bench.durable_file("file", BYTES);
         let last = bench.tree.changes();
         bench.tree.write(file, 0, b"late").unwrap();
         bench.file("late", b"");
-        bench.tree.cut(last, Survives::drawn(&mut Rng(seed)), &mut bench.rng);
+        bench.tree.cut(last, Survives::drawn(&mut Rng::from_state(seed)), &mut bench.rng);
         assert_eq!(bench.found(), files(&[("file", BYTES)]));
     }
 }

@@ -242,7 +242,7 @@ fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
 
 /// Changes bits of files in a directory, one at a time, each of which must be found.
 pub fn no_byte_changes_unseen(dir: &Path, verify: impl Fn() -> Ran) {
-    let (mut rng, files) = (Rng(seed()), files_below(dir));
+    let (mut rng, files) = (Rng::from_state(seed()), files_below(dir));
     for turn in 0..40 {
         let path: &Path = &files[turn % files.len()];
         let bytes = std::fs::read(path).unwrap();

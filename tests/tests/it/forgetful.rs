@@ -30,7 +30,7 @@ impl Mounted {
     fn cut(&self) {
         self.disk.power_off();
         self.disk.let_go();
-        self.disk.power_on(Survives::Nothing, &mut Rng(1));
+        self.disk.power_on(Survives::Nothing, &mut Rng::from_state(1));
     }
 
     /// The names in the root directory.
@@ -154,7 +154,7 @@ fn the_power_is_cut_at_the_chosen_change() {
     mounted.disk.let_go();
     assert!(asked.join().unwrap().is_err());
     for seed in 0..40 {
-        mounted.disk.power_on(Survives::Before, &mut Rng(seed));
+        mounted.disk.power_on(Survives::Before, &mut Rng::from_state(seed));
         lengths.insert(fs::read(mounted.path("file")).unwrap().len());
         mounted.disk.power_off();
     }

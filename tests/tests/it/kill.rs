@@ -65,7 +65,7 @@ async fn ask(client: Client, freshness: &'static str, stop: Arc<AtomicBool>, sha
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "long: scripts/test --full"]
 async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() {
-    let mut rng = Rng(seed());
+    let mut rng = Rng::from_state(seed());
     let playground = Playground::start();
     let client = playground.client();
     let lookout = Some(wanted("Leontine Okonjo-Baptiste", "L0000001"));

@@ -42,7 +42,7 @@ async fn ask(client: Client, (stop, pause): (Arc<AtomicBool>, Arc<RwLock<()>>), 
 #[ignore = "long: scripts/test --full"]
 async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     let kills = KILLS[usize::from(std::env::var("PORTCULLIS_LONG").is_ok())];
-    let (mut rng, playground) = (Rng(seed()), Playground::start());
+    let (mut rng, playground) = (Rng::from_state(seed()), Playground::start());
     let (stop, pause) = (Arc::new(AtomicBool::new(false)), Arc::new(RwLock::new(())));
     let told: Vec<Arc<Mutex<Told>>> = (0..ASKERS).map(|_| Arc::default()).collect();
     let asking =

@@ -277,7 +277,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     let Some(mut playground) = forgetful_playground(Some(program_with_flags(dir.path(), FLAGS))).await else { return };
     let cuts =
         std::env::var(CUTS.0).map_or(CUTS.1, |text| text.parse().unwrap_or_else(|_| panic!("{} is no number", CUTS.0)));
-    let (mut rng, begun) = (Rng(seed()), Instant::now());
+    let (mut rng, begun) = (Rng::from_state(seed()), Instant::now());
     let clients = [1, 2, 3].map(|id| playground.client_of(id));
     let watcher = Watcher::new(&playground);
     let load = Load::default();
@@ -331,7 +331,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_lost_replicated_entries_does_not_keep_leading() {
     let Some(playground) = forgetful_playground(None).await else { return };
-    let (client, mut rng) = (playground.client(), Rng(1));
+    let (client, mut rng) = (playground.client(), Rng::from_state(1));
     let watcher = Watcher::new(&playground);
     let mut written = Vec::new();
     // If another entry reaches the dead disk first, its sync blocks the log file, and the leader sends nothing more. Such a
@@ -399,7 +399,7 @@ async fn disks_that_lie_about_syncs_are_detected_by_the_same_checks() {
     let watcher = Watcher::new(&playground);
     assert_eq!(lost(&clients, [honest.clone(), lied.clone()].concat()).await, [""; 0]);
 
-    playground.cut_power_of_all(1, 0, Survives::Nothing, &mut Rng(1));
+    playground.cut_power_of_all(1, 0, Survives::Nothing, &mut Rng::from_state(1));
     playground.start_again();
     assert_eq!(lost(&clients, honest).await, [""; 0], "what was synced in truth is there");
     assert_eq!(lost(&clients, lied).await.len(), 20, "what was not is missed, each of it");

@@ -1,5 +1,6 @@
 //! Random requests for any call, by the names and types of its fields. A new call needs no entry here.
 
+use generator::Rng;
 use model::access::function::Function;
 use model::access::team::BuiltInRole;
 use model::records::record::Dataset;
@@ -43,30 +44,23 @@ const CODES: [(&str, &[&str]); 18] = [
 
 #[derive(Clone)]
 pub struct Generator {
-    /// The SplitMix64 state. No library update can change its sequence.
-    state: u64,
+    /// Our own generator, so that no library update changes its sequence.
+    rng: Rng,
     /// Whom the request is mostly about.
     focus: Traveller,
 }
 
 impl Generator {
     pub fn new(seed: u64, name: &str) -> Self {
-        let mut generator = Self { state: seed, focus: BY_NAME };
+        let mut generator = Self { rng: Rng::from_state(seed), focus: BY_NAME };
         for byte in name.bytes() {
-            generator.state = generator.number() ^ u64::from(byte);
+            generator.rng = Rng::from_state(generator.rng.next_u64() ^ u64::from(byte));
         }
         generator
     }
 
-    fn number(&mut self) -> u64 {
-        self.state = self.state.wrapping_add(0x9E37_79B9_7F4A_7C15);
-        let mixed = (self.state ^ (self.state >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
-        mixed ^ (mixed >> 31)
-    }
-
     pub fn below(&mut self, bound: usize) -> usize {
-        (self.number() % bound as u64) as usize
+        self.rng.below(bound)
     }
 
     pub fn chance(&mut self, percent: usize) -> bool {
@@ -79,14 +73,14 @@ impl Generator {
 
     /// 32 hexadecimal digits.
     pub fn digits(&mut self) -> String {
-        format!("{:016x}{:016x}", self.number(), self.number())
+        format!("{:016x}{:016x}", self.rng.next_u64(), self.rng.next_u64())
     }
 
     /// A random step of a call, about somebody.
     pub fn step(&mut self, by: &'static str, call: &str, focus: Traveller) -> Step {
         self.focus = focus;
         let purpose = if self.chance(25) { "primary" } else { "investigation" };
-        let corrector = Some(Self { state: self.number(), focus });
+        let corrector = Some(Self { rng: Rng::from_state(self.rng.next_u64()), focus });
         Step { by, purpose, call: call.into(), request: self.request(call), corrector }
     }
 

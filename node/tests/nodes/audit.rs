@@ -5,7 +5,7 @@ use model::access::principal::Category::General;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cases::retention::eventually;
+use crate::cluster::eventually;
 use crate::interfaces::{Caller, Hub, with};
 
 const HIDDEN_NAME: &str = "Ysolde Marrowgate";

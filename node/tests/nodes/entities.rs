@@ -3,34 +3,18 @@
 use proto::v1::{self, import_request::Step, imports_client::ImportsClient};
 use serde_json::{Value, json};
 
-use crate::cluster::people::Person;
-use crate::cluster::{Cluster, asked, create, new_id};
+use crate::cluster::{Cluster, User, asked, create, new_id};
 
 const NAME: &str = "Ottoline Vandersloot";
 
-struct User<'a>(&'a Cluster, Person);
-
-impl<'a> User<'a> {
-    fn of(cluster: &'a Cluster, user: &str, agency: &str) -> Self {
-        Self(cluster, cluster.run(1, async |channel| Person::of(&channel, user, agency)))
-    }
-
-    fn try_call(&self, call: &str, request: Value) -> Result<Value, String> {
-        self.0.call_json(self.0.channel_with(1, None), &self.1, call, request)
-    }
-
-    #[track_caller]
-    fn call(&self, call: &str, request: Value) -> Value {
-        self.try_call(call, request).unwrap()
-    }
-
+impl User<'_> {
     #[track_caller]
     fn screen(&self, mut entity: Value) -> Value {
         entity["freshness"] = "linearizable".into();
         self.call("Entities/Screen", entity)
     }
 
-    fn lookout(&self, level: &str) -> Value {
+    fn list_entity(&self, level: &str) -> Value {
         let lookout = json!({
             "subject": "person", "names": [{"kind": "primary", "full": NAME}], "birth_dates": ["1971-03-09"],
             "countries": [{"role": "nationality", "code": "NLD"}], "action": "refer", "reason": "Wanted",
@@ -61,7 +45,7 @@ fn import(cluster: &Cluster, source: &str, entries: &[(&str, &str)]) {
 fn sixty_names_are_one_query_that_is_scored_by_the_best_date_and_country_and_can_be_shown_again() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
-    let id = ann.lookout("1");
+    let id = ann.list_entity("1");
     let aliases = ('a'..='t').flat_map(|one| ["ke", "lo", "mu"].map(|two| format!("Brisa Qua{one}{two}")));
     let names = Vec::from_iter(aliases.chain([NAME.into()]));
     let answer = ann.screen(json!({
@@ -89,7 +73,7 @@ fn an_override_applies_only_if_it_fits_every_date_of_an_entity() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
     let expires = new_id().time().years_later(1).rfc3339_seconds();
-    let innocent = json!({"lookout": ann.lookout("1"), "name": NAME, "birth_date": "1971-03-08", "reason": "Other", "expires": expires});
+    let innocent = json!({"lookout": ann.list_entity("1"), "name": NAME, "birth_date": "1971-03-08", "reason": "Other", "expires": expires});
     let mut in_thai_years = innocent.clone();
     in_thai_years["birth_date"] = "2514-03-09".into();
     assert!(ann.try_call("Overrides/Record", in_thai_years).unwrap_err().contains("another calendar"));
@@ -141,7 +125,7 @@ fn a_lookout_is_read_by_the_id_of_its_source_unless_that_is_ambiguous_or_hidden(
     import(&cluster, "one", &[("NK-7", NAME), ("37", "Hedda Lindqvist"), ("38", "Brisa Quakeston")]);
     assert!(get(&ann, &json!("36")).unwrap_err().contains("LIST:REFERENCE"), "a delisted party keeps its id");
 
-    let (hidden, missing) = (eve.lookout("3"), get(&ann, &json!("NK-8")).unwrap_err());
+    let (hidden, missing) = (eve.list_entity("3"), get(&ann, &json!("NK-8")).unwrap_err());
     assert_eq!(get(&eve, &hidden).unwrap()["id"], hidden);
     assert_eq!([hidden, json!("gone")].map(|id| get(&ann, &id).unwrap_err()), [missing.as_str(); 2]);
     assert_eq!(ann.screen(json!({"names": ["Ivo Brandt", NAME]}))["hits"].as_array().unwrap().len(), 3);
@@ -153,8 +137,8 @@ fn an_entity_is_answered_with_the_records_of_its_hits_in_one_event() {
     let [ann, eve] = [("ann", "CBP"), ("eve", "IRS")].map(|it| User::of(&cluster, it.0, it.1));
     import(&cluster, "one", &[("NK-7", NAME), ("36", "Brisa Quakeston")]);
     import(&cluster, "two", &[("NK-7", NAME)]);
-    ann.lookout("1");
-    let hidden = eve.lookout("3");
+    ann.list_entity("1");
+    let hidden = eve.list_entity("3");
     let ask = |mut request: Value| {
         request["entity"] = json!({"names": [NAME], "birth_dates": ["1971-03-09"], "freshness": "linearizable"});
         ann.try_call("Entities/ScreenWithRecords", request)

@@ -5,8 +5,7 @@ use model::access::principal::Category::{General, Supervisor};
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cluster::Cluster;
-use crate::cluster::people::Person;
+use crate::cluster::{Cluster, User};
 
 fn office() -> Cluster {
     let officer = [PrimaryQuery, RecordView, RecordList, RecordHistory, LookoutCreate, LookoutUpdate];
@@ -19,30 +18,14 @@ fn office() -> Cluster {
     ])
 }
 
-struct User<'a>(&'a Cluster, Person);
-
-impl<'a> User<'a> {
-    fn of(cluster: &'a Cluster, user: &str) -> Self {
-        let session = cluster.signed_on(user);
-        Self(cluster, cluster.run(1, async |channel| Person::of(&channel, user, "CBP")).in_session(&session, "test"))
-    }
-
-    fn try_call(&self, call: &str, request: Value) -> Result<Value, String> {
-        self.0.call_json(self.0.channel_with(1, None), &self.1, call, request)
-    }
-
-    #[track_caller]
-    fn call(&self, call: &str, request: Value) -> Value {
-        self.try_call(call, request).unwrap()
-    }
-
-    fn get(&self, id: &Value) -> Value {
+impl User<'_> {
+    fn get_lookout(&self, id: &Value) -> Value {
         self.call("Lookouts/Get", json!({"id": id}))
     }
 
     /// An update of the newest version, as a released client sends it.
     fn editing(&self, id: &Value, fields: Value) -> Value {
-        let mut record = self.get(id);
+        let mut record = self.get_lookout(id);
         record["lookout"].as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
         let request_id = self.0.clock(1).new_id();
         json!({"request_id": request_id, "id": id, "expected_version": record["version"], "lookout": record["lookout"]})
@@ -102,7 +85,7 @@ fn approved(creator: &User, approver: &User, mut request: Value) -> Value {
 #[test]
 fn a_weakening_waits_for_a_second_person_and_its_additions_do_not() {
     let cluster = office();
-    let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::of(&cluster, user));
+    let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
     let id = approved(&ann, &chief, json!({}));
 
     let request = deputy.editing(&id, json!({"action": "information-only", "documents": passports(&["NEW7700123"])}));
@@ -112,7 +95,7 @@ fn a_weakening_waits_for_a_second_person_and_its_additions_do_not() {
     assert!(warning.contains("documents, action is not in force") && warning.contains("additions"), "{warning}");
     assert_eq!(deputy.call("Lookouts/Update", request), first, "a retry is told the same");
     assert_eq!(bob.action_for("GX4410932"), "armed-and-dangerous");
-    assert_eq!(bob.get(&id)["lookout"]["documents"][1]["number"], "NEW7700123");
+    assert_eq!(bob.get_lookout(&id)["lookout"]["documents"][1]["number"], "NEW7700123");
 
     // A second edit joins the first, and neither editor becomes its second person.
     let second = bob.edit(&id, json!({"reason": "Warrant 17, warrant 18"}));
@@ -134,14 +117,14 @@ fn a_weakening_waits_for_a_second_person_and_its_additions_do_not() {
     assert_eq!(bob.action_for("GX4410932"), "armed-and-dangerous");
     assert_eq!(chief.decide(&id, &plain["version"], "approve").unwrap()["change"], "approved");
     assert_eq!(bob.action_for("NEW7700123"), "information-only");
-    assert_eq!((bob.pending(&id), &bob.get(&id)["life"]["stage"]), (Value::Null, &json!("approved")));
+    assert_eq!((bob.pending(&id), &bob.get_lookout(&id)["life"]["stage"]), (Value::Null, &json!("approved")));
     assert_eq!(bob.notices(), ["approved chief"]);
 }
 
 #[test]
 fn edits_are_listed_to_those_who_see_the_lookout_and_can_be_rejected_or_withdrawn() {
     let cluster = office();
-    let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::of(&cluster, user));
+    let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
     let (open, own) = (approved(&ann, &chief, json!({})), approved(&chief, &deputy, json!({})));
     let hidden = approved(&ann, &chief, json!({"level": "4", "labels": ["U:chief"]}));
     let versions = [&open, &own, &hidden].map(|id| ann.edit(id, json!({"remarks": ""}))["version"].take());
@@ -164,14 +147,14 @@ fn edits_are_listed_to_those_who_see_the_lookout_and_can_be_rejected_or_withdraw
     chief.decide(&own, &versions[1], "reject").unwrap();
     assert_eq!(listed(&bob), 0);
     for id in [&open, &own] {
-        assert_eq!(bob.get(id)["lookout"]["remarks"], "Call the duty agent");
+        assert_eq!(bob.get_lookout(id)["lookout"]["remarks"], "Call the duty agent");
     }
 }
 
 #[test]
 fn only_a_supervisor_with_a_reason_takes_an_approved_lookout_off_primary_alone() {
     let cluster = office();
-    let [ann, chief, deputy] = ["ann", "chief", "deputy"].map(|user| User::of(&cluster, user));
+    let [ann, chief, deputy] = ["ann", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
     let id = approved(&ann, &chief, json!({}));
     assert_eq!(deputy.step(&id, "off-primary", " ")["change"], "submitted");
     let asked = ann.step(&id, "off-primary", "He was arrested");

@@ -6,8 +6,7 @@ use model::records::case::Day;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cluster::people::Person;
-use crate::cluster::{Cluster, new_id};
+use crate::cluster::{Cluster, User, new_id};
 use crate::interfaces::Hub;
 
 const NAME: &str = "Viktor Goncharenko";
@@ -24,29 +23,7 @@ fn port() -> Hub {
     ])
 }
 
-struct User<'a>(&'a Cluster, Person);
-
-impl<'a> User<'a> {
-    fn of(cluster: &'a Cluster, user: &str) -> Self {
-        let session = cluster.signed_on(user);
-        Self(cluster, cluster.run(1, async |channel| Person::of(&channel, user, "CBP")).in_session(&session, "test"))
-    }
-
-    fn try_call(&self, call: &str, request: Value) -> Result<Value, String> {
-        self.0.call_json(self.0.channel_with(1, None), &self.1, call, request)
-    }
-
-    #[track_caller]
-    fn call(&self, call: &str, request: Value) -> Value {
-        self.try_call(call, request).unwrap()
-    }
-
-    #[track_caller]
-    fn fails(&self, call: &str, request: Value, words: &str) {
-        let error = self.try_call(call, request).unwrap_err();
-        assert!(error.contains(words), "{error}");
-    }
-
+impl User<'_> {
     /// Creates a lookout, and waits until the node screens with it.
     fn create(&self, lookout: &Value, level: &str) -> Value {
         let id = self.call("Lookouts/Create", json!({"lookout": lookout, "level": level}))["id"].take();
@@ -58,12 +35,12 @@ impl<'a> User<'a> {
         self.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]}))
     }
 
-    fn dispose(&self, encounter: &Value, traveller: &Value, disposition: &str) -> Value {
+    fn dispose_encounter(&self, encounter: &Value, traveller: &Value, disposition: &str) -> Value {
         let decision = json!({"traveller": traveller, "disposition": disposition});
         self.call("Primary/Dispose", json!({"encounter": encounter, "lane": "1", "travellers": [decision]}))
     }
 
-    fn change(&self, call: &str, case: &Value, steps: Value) {
+    fn change_case(&self, call: &str, case: &Value, steps: Value) {
         let version = self.call("Cases/Get", json!({"id": case}))["version"].take();
         self.call(call, json!({"id": case, "expected_version": version, "steps": steps}));
     }
@@ -92,17 +69,17 @@ fn counts(trial: &Value) -> Value {
 #[test]
 fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
     let hub = port();
-    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::of(&hub.cluster, user));
+    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::signed_on(&hub.cluster, user));
     let wanted = traveller(NAME, "GX4410932");
     let respelled = traveller("Viktor Honcharenko", "HH1200345");
     let namesake = traveller(NAME, "ZZ9000001");
     let stranger = traveller("Maria Okonkwo", "MM5500123");
     // One is checked twice, one gets no decision, and one is known only by a crossing.
     ann.inspect(&wanted);
-    ann.dispose(&ann.inspect(&wanted)["encounter"], &wanted, "admitted");
+    ann.dispose_encounter(&ann.inspect(&wanted)["encounter"], &wanted, "admitted");
     ann.inspect(&respelled);
     ann.inspect(&stranger);
-    ann.dispose(&json!(new_id().to_string()), &namesake, "admitted");
+    ann.dispose_encounter(&json!(new_id().to_string()), &namesake, "admitted");
 
     let mut content = lookout(NAME, "armed-and-dangerous");
     let trial = ann.call("LookoutChecks/Trial", json!({"lookout": content, "level": "1"}));
@@ -148,7 +125,7 @@ fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
     let id = ann.create(&content, "1");
     let zone = "I<USAD231458907<<<<<<<<<<<<<<<\n7408122F1204159USA<<<<<<<<<<<6\nERIKSSON<<ANNA<MARIA<<<<<<<<<<";
     let scanned = json!({"mrz": zone, "document_kind": "enhanced-licence"});
-    ann.dispose(&ann.inspect(&scanned)["encounter"], &scanned, "referred");
+    ann.dispose_encounter(&ann.inspect(&scanned)["encounter"], &scanned, "referred");
     let trial = chief.call("LookoutChecks/Trial", json!({"id": id}));
     assert_eq!((counts(&trial), &trial["unchecked"]), (json!([0, 1, 0, 0]), &json!([])), "{trial}");
     let found = chief.call("LookoutChecks/Encounters", json!({"id": id}));
@@ -160,7 +137,7 @@ fn a_trial_agrees_with_the_lane_and_shows_whom_an_edit_releases() {
 #[test]
 fn duplicates_and_encounters_leave_out_what_is_hidden() {
     let hub = port();
-    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::of(&hub.cluster, user));
+    let [ann, chief, analyst] = ["ann", "chief", "analyst"].map(|user| User::signed_on(&hub.cluster, user));
     let content = lookout(NAME, "refer");
     let (hidden, id) = (chief.create(&lookout(NAME, "information-only"), "4"), ann.create(&content, "1"));
     let duplicates = |user: &User, content: &Value, level: &str| {
@@ -188,7 +165,7 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
 
     let wanted = traveller(NAME, "GX4410932");
     ann.inspect(&wanted);
-    let case = ann.dispose(&ann.inspect(&wanted)["encounter"], &wanted, "referred")["cases"][0]["id"].take();
+    let case = ann.dispose_encounter(&ann.inspect(&wanted)["encounter"], &wanted, "referred")["cases"][0]["id"].take();
     let steps = json!([
         {"take": ""},
         {"confirm": {"lookout": id, "reason": "Fingerprints"}},
@@ -196,8 +173,8 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
         {"notice": {"written": true, "oral": true, "language": "English"}},
         {"conclude": {"disposition": "detained"}},
     ]);
-    ann.change("Secondary/Change", &case, steps);
-    chief.change("Cases/Review", &case, json!([{"sign_off": ""}]));
+    ann.change_case("Secondary/Change", &case, steps);
+    chief.change_case("Cases/Review", &case, json!([{"sign_off": ""}]));
     for (user, level) in [(&ann, "1"), (&chief, "4")] {
         let item = json!({"kind": "weapon", "description": "Pistol", "quantity": "1", "unit": "piece"});
         let seized = Day(Day::of(new_id().time()).0 - 1).to_string();

@@ -10,8 +10,7 @@ use node_core::records::entries::{Batch, Expect};
 use node_core::services::audit_log::queue::scan_state;
 use serde_json::{Value, json};
 
-use crate::cases::retention::eventually;
-use crate::cluster::DEADLINE;
+use crate::cluster::{DEADLINE, eventually};
 use crate::interfaces::Hub;
 
 const OFTEN: Option<Duration> = Some(Duration::from_millis(100));

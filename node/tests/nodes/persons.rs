@@ -5,9 +5,7 @@ use model::access::principal::Category::General;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cases::retention::eventually;
-use crate::cluster::people::Person;
-use crate::cluster::{Cluster, new_id};
+use crate::cluster::{Cluster, User, eventually, new_id};
 
 const BORN: &str = "1981-06-14";
 const PLATE: &str = "TX:KLM4821";
@@ -20,23 +18,7 @@ fn port() -> Cluster {
     Cluster::staffed_by(&[("ann", General, &officer, Dataset::ALL), ("ida", General, &desk, Dataset::ALL)])
 }
 
-struct User<'a>(&'a Cluster, Person);
-
-impl<'a> User<'a> {
-    fn new(cluster: &'a Cluster, user: &str) -> Self {
-        let session = cluster.signed_on(user);
-        Self(cluster, cluster.run(1, async |channel| Person::new(&channel, user)).in_session(&session, "test"))
-    }
-
-    fn try_call(&self, call: &str, request: Value) -> Result<Value, String> {
-        self.0.call_json(self.0.channel_with(1, None), &self.1, call, request)
-    }
-
-    #[track_caller]
-    fn call(&self, call: &str, request: Value) -> Value {
-        self.try_call(call, request).unwrap()
-    }
-
+impl User<'_> {
     /// The page of a record, without its receipt.
     #[track_caller]
     fn page(&self, id: &Value) -> Value {
@@ -47,7 +29,7 @@ impl<'a> User<'a> {
 
     /// Records the decision on a party in a vehicle, which may be empty.
     #[track_caller]
-    fn dispose(&self, disposition: &str, plate: &str, party: &[Value]) -> Value {
+    fn dispose_party(&self, disposition: &str, plate: &str, party: &[Value]) -> Value {
         let class = if disposition == "admitted" { "B2" } else { "" };
         let decided = |it: &Value| json!({"traveller": it, "disposition": disposition, "class_of_admission": class});
         let travellers = Vec::from_iter(party.iter().map(decided));
@@ -57,12 +39,12 @@ impl<'a> User<'a> {
 
     #[track_caller]
     fn admit(&self, traveller: Value) -> Value {
-        self.dispose("admitted", "", &[traveller])["crossings"][0].take()
+        self.dispose_party("admitted", "", &[traveller])["crossings"][0].take()
     }
 
     /// An armed person's lookout with these further fields.
     #[track_caller]
-    fn lookout(&self, name: &str, mut lookout: Value) -> Value {
+    fn list_armed(&self, name: &str, mut lookout: Value) -> Value {
         (lookout["subject"], lookout["names"]) = (json!("person"), json!([{"kind": "primary", "full": name}]));
         (lookout["action"], lookout["reason"]) = (json!("armed-and-dangerous"), json!("Wanted"));
         let id = self.call("Lookouts/Create", json!({"lookout": lookout}))["id"].take();
@@ -96,10 +78,10 @@ fn each(list: &Value, pointer: &str) -> Value {
 #[test]
 fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     let cluster = port();
-    let [ann, ida] = ["ann", "ida"].map(|user| User::new(&cluster, user));
+    let [ann, ida] = ["ann", "ida"].map(|user| User::signed_on(&cluster, user));
     let party = [traveller("Casimiro Dolgorukov", "G1000001"), traveller("Ines Quintanilla", "G2000002")];
-    let crossing = ann.dispose("admitted", PLATE, &party)["crossings"][0].take();
-    ann.dispose("admitted", PLATE, &[traveller("Olaf Tennant", "G3000003")]);
+    let crossing = ann.dispose_party("admitted", PLATE, &party)["crossings"][0].take();
+    ann.dispose_party("admitted", PLATE, &[traveller("Olaf Tennant", "G3000003")]);
     let alias = ann.admit(traveller("Mateo Ibarra", "G4000004"));
     let passenger = |given_names: &str, surname: &str, number: &str, locator: &str| {
         json!({
@@ -114,7 +96,7 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     ];
     let journey = json!({"carrier": "ZZ", "number": "ZZ7", "origin": "MEX", "departure": "2020-03-01"});
     ann.call("Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": travellers}}));
-    let lookout = ida.lookout("Casimiro Dolgorukov", json!({"birth_dates": [BORN]}));
+    let lookout = ida.list_armed("Casimiro Dolgorukov", json!({"birth_dates": [BORN]}));
 
     // The lookout has no document, so it is not among the results, but its warnings are.
     let question = json!({"document": "G1000001", "freshness": "linearizable"});
@@ -159,9 +141,10 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     assert_eq!(each(&joined["totals"], "/records"), json!([1, 2, 2, 1]));
 
     // A cleared namesake loses the warning, although the search does not find the case.
-    let lookout = ida.lookout("Rafael Ostrowski", json!({"birth_dates": [BORN]}));
+    let lookout = ida.list_armed("Rafael Ostrowski", json!({"birth_dates": [BORN]}));
     let id =
-        ann.dispose("referred", "NM:ZQW7305", &[traveller("Rafael Ostrowski", "G7000007")])["cases"][0]["id"].take();
+        ann.dispose_party("referred", "NM:ZQW7305", &[traveller("Rafael Ostrowski", "G7000007")])["cases"][0]["id"]
+            .take();
     let by_plate = json!({"question": {"plate": "NM:ZQW7305", "freshness": "linearizable"}, "kinds": ["crossing"]});
     let warnings = || ann.call("Persons/Search", by_plate.clone())["persons"][0]["person"]["warnings"].take();
     assert_eq!(warnings()[0]["code"], "armed-and-dangerous");
@@ -174,7 +157,7 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
 #[test]
 fn hidden_records_documents_and_verdicts_join_nothing() {
     let cluster = port();
-    let [ann, ida] = ["ann", "ida"].map(|user| User::new(&cluster, user));
+    let [ann, ida] = ["ann", "ida"].map(|user| User::signed_on(&cluster, user));
     let [one, other] =
         [("Ana Prado", "G1000001"), ("Luz Vidal", "G2000002")].map(|it| ann.admit(traveller(it.0, it.1)));
     let search = |user: &User| {
@@ -204,7 +187,7 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
     assert_eq!(refusal(&hidden), refusal(&json!("0123456789abcdef".repeat(2))));
 
     // Only the hidden record connects this lookout to the query. It was shown all the same.
-    let beyond = ida.lookout("Luz Vidal", json!({"birth_dates": [BORN]}));
+    let beyond = ida.list_armed("Luz Vidal", json!({"birth_dates": [BORN]}));
     let found = ida.call("Persons/Search", json!({"question": {"document": "G1000001", "freshness": "linearizable"}}));
     assert!(found["persons"][0]["person"]["records"].as_array().unwrap().contains(&beyond), "{found}");
     let event = ann.event_of(&found);
@@ -217,15 +200,16 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
     // An enhanced licence is for primary alone (R19).
     let licence =
         json!({"name": "Eva Lenz", "birth_date": BORN, "document": "WA5550123", "document_kind": "enhanced-licence"});
-    let crossing = ann.dispose("refused", "", &[licence])["crossings"][0].take();
-    let lookout = ida.lookout("Eva Marten", json!({"documents": [{"kind": "other", "number": "WA5550123"}]}));
+    let crossing = ann.dispose_party("refused", "", &[licence])["crossings"][0].take();
+    let lookout = ida.list_armed("Eva Marten", json!({"documents": [{"kind": "other", "number": "WA5550123"}]}));
     assert!(!ann.page(&crossing).to_string().contains("WA5550123"));
     let page = ann.page(&lookout);
     assert_eq!((each(&page["records"], "/id"), &page["apart"]), (json!([lookout]), &json!([])));
 
     // A confirmed match is not part of an inspection's result.
-    let lookout = ida.lookout("Casimiro Dolgorukov", json!({}));
-    let id = ann.dispose("referred", "", &[traveller("Casimiro Dolgorukov", "G3000003")])["cases"][0]["id"].take();
+    let lookout = ida.list_armed("Casimiro Dolgorukov", json!({}));
+    let id =
+        ann.dispose_party("referred", "", &[traveller("Casimiro Dolgorukov", "G3000003")])["cases"][0]["id"].take();
     // The undecided match groups nothing, so the warning is the inspection's, which is not part of its result.
     let is_armed = |user: &User| user.page(&id)["person"]["warnings"][0]["code"] == "armed-and-dangerous";
     assert_eq!([&ann, &ida].map(is_armed), [true, false]);

@@ -9,7 +9,7 @@ use raft::storage::{Engine, Op, REMEDY_RESTART};
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, until};
+use crate::cluster::{Cluster, DEADLINE, poll_until, until};
 
 const LISTED: &str = "Ottokar Pfefferkorn";
 const STOLEN: &str = "LIND4410";
@@ -25,19 +25,6 @@ fn call(cluster: &Cluster, node: usize, name: &str, request: Value) -> Value {
     let answer = call_as(cluster, node, ["CBP", "test"], name, request);
     assert!(answer.get("error").is_none(), "{name}: {answer}");
     answer
-}
-
-#[track_caller]
-fn eventually(look: impl Fn() -> Value, is_expected: impl Fn(&Value) -> bool) -> Value {
-    let begun = std::time::Instant::now();
-    loop {
-        let seen = look();
-        if is_expected(&seen) {
-            return seen;
-        }
-        assert!(begun.elapsed() < DEADLINE, "{seen}");
-        std::thread::sleep(std::time::Duration::from_millis(100));
-    }
 }
 
 fn lookout(name: &str) -> Value {
@@ -68,14 +55,14 @@ fn advice(cluster: &Cluster, node: usize, name: &str, document: &str) -> Value {
 
 #[track_caller]
 fn await_go(cluster: &Cluster, node: usize) {
-    eventually(|| advice(cluster, node, "Maren Quist", ""), |advice| advice == "go");
+    poll_until(|| advice(cluster, node, "Maren Quist", ""), |advice| advice == "go");
 }
 
 /// Runs the test on all nodes, and returns their results.
 fn run(cluster: &Cluster) -> Vec<Value> {
     call(cluster, 2, "SelfTest/Start", json!({}));
     let has_ended = |nodes: &Value| nodes.as_array().unwrap().iter().all(|node| node["is_running"] == false);
-    eventually(|| call(cluster, 2, "SelfTest/Get", json!({}))["nodes"].take(), has_ended).as_array().unwrap().clone()
+    poll_until(|| call(cluster, 2, "SelfTest/Get", json!({}))["nodes"].take(), has_ended).as_array().unwrap().clone()
 }
 
 /// Waits until `status` has a problem of these nodes, and returns it.
@@ -84,7 +71,7 @@ fn problem(cluster: &Cluster, code: &str, nodes: &[u64]) -> Value {
     let is_it = |it: &&Value| it["code"] == code && it["nodes"] == json!(nodes);
     let find = |all: &Value| all.as_array().unwrap().iter().find(is_it).cloned();
     let problems = || call(cluster, 2, "Overview/Get", json!({}))["problems"].take();
-    find(&eventually(problems, |all| find(all).is_some())).unwrap()
+    find(&poll_until(problems, |all| find(all).is_some())).unwrap()
 }
 
 fn set_threshold(cluster: &Cluster, version: u64, threshold: f64) {
@@ -161,7 +148,7 @@ fn a_node_that_misses_a_stolen_document_clears_nobody_until_it_finds_it_again() 
     });
     cluster.cut_off(1);
     cluster.restart(1);
-    eventually(
+    poll_until(
         || advice(&cluster, 1, "Maren Quist", STOLEN),
         |advice| {
             assert_ne!(advice, "go");
@@ -182,10 +169,10 @@ fn an_index_with_another_version_of_a_lookout_is_rebuilt() {
     let renamed = json!({"id": id.to_string(), "expected_version": 1, "lookout": lookout("Basil Thorne")});
     call(&cluster, 1, "Lookouts/Update", renamed);
     for node in 1..=3 {
-        eventually(|| advice(&cluster, node, LISTED, ""), |advice| advice == "go");
+        poll_until(|| advice(&cluster, node, LISTED, ""), |advice| advice == "go");
         let status = || call(&cluster, node, "Cluster/Status", json!({}))["groups"].take();
         let is_indexed = |it: &Value| it["group"] == group.to_string() && it["indexed"] == it["applied"];
-        eventually(status, |groups| groups.as_array().unwrap().iter().any(is_indexed));
+        poll_until(status, |groups| groups.as_array().unwrap().iter().any(is_indexed));
     }
     // The states go back to the first name, and no feed tells the indexes.
     for node in 1..=3 {
@@ -217,7 +204,7 @@ fn a_replica_that_has_lost_a_record_is_outvoted_and_replaced() {
     (2..=3).for_each(|node| await_go(&cluster, node));
     cluster.disk(1).memory.process_ends();
     cluster.restart(1);
-    eventually(|| advice(&cluster, 1, "Maren Quist", STOLEN), |advice| advice == "refer");
+    poll_until(|| advice(&cluster, 1, "Maren Quist", STOLEN), |advice| advice == "refer");
 }
 
 #[test]
@@ -271,7 +258,7 @@ fn the_highest_threshold_clears_no_exact_match_at_any_time() {
     assert_eq!(advice(&cluster, 1, "Ulrike Eisenhut", ""), "refer");
 
     set_threshold(&cluster, 1, 1.0);
-    eventually(
+    poll_until(
         || {
             for (name, document) in [(LISTED, ""), ("", "X1234567"), ("Basil Thorne", ""), ("Ines Varga", "")] {
                 assert_eq!(advice(&cluster, 1, name, document), "refer", "{name}{document}");
@@ -285,10 +272,10 @@ fn the_highest_threshold_clears_no_exact_match_at_any_time() {
     let subject = json!({"subject": "person", "names": [{"kind": "primary", "full": LISTED}]});
     create(&cluster, "Subjects", json!({ "subject": subject }));
     let find = || call(&cluster, 1, "Inquiries/Find", json!({"question": query, "kinds": ["subject"]}))["found"].take();
-    eventually(find, |found| found.as_array().unwrap().len() == 1);
+    poll_until(find, |found| found.as_array().unwrap().len() == 1);
     let explained = call(&cluster, 1, "Screening/Explain", json!({"question": query, "record": id.to_string()}));
     assert_eq!((&explained["outcome"], &explained["threshold"]), (&json!("found"), &json!(0.7)));
-    eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(|it| it["state"] == "verified"));
+    poll_until(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(|it| it["state"] == "verified"));
 }
 
 #[test]
@@ -298,7 +285,7 @@ fn a_policy_without_birth_dates_clears_no_short_name() {
     let policies = json!([{"name": "tuning", "threshold": 0.98, "birth_date": false}]);
     call(&cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": 1, "policies": policies}}));
     let is_verified = |node: &Value| node["state"] == "verified" && node["last_pass"]["policy_version"] == 1;
-    eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_verified));
+    poll_until(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_verified));
     assert_eq!(advice(&cluster, 1, "Kim Su", ""), "refer");
 }
 
@@ -311,7 +298,7 @@ fn a_policy_that_rejects_a_short_name_is_a_warning_that_only_its_readers_can_loo
     set_threshold(&cluster, 1, 1.0);
 
     let is_counted = |node: &Value| node["state"] == "partly-verified" && node["last_pass"]["lookouts_verified"] == 0;
-    eventually(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_counted));
+    poll_until(|| run(&cluster).into(), |nodes| nodes.as_array().unwrap().iter().all(is_counted));
     assert_eq!(problem(&cluster, "records-unverified", &[1, 2, 3])["severity"], "warning");
     assert_eq!(advice(&cluster, 1, "Maren Quist", ""), "go");
     let findings = |agency| call_as(&cluster, 1, [agency, "test"], "SelfTest/Findings", json!({}))["findings"].take();

@@ -12,7 +12,7 @@ use portcullis_node::env::{SystemClock, SystemEntropy};
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, until};
+use crate::cluster::{Cluster, retry, until};
 
 const MINUTE_MS: i64 = 60 * 1_000;
 const DAY_MS: i64 = 24 * 60 * MINUTE_MS;
@@ -33,18 +33,6 @@ fn call(cluster: &Cluster, node: usize, who: Who<'_>, method: &str, request: Val
     cluster.call_json(channel, &person, method, request)
 }
 
-#[track_caller]
-fn eventually<T>(what: &str, mut look: impl FnMut() -> Result<T, String>) -> T {
-    let begun = std::time::Instant::now();
-    loop {
-        match look() {
-            Ok(found) => return found,
-            Err(error) => assert!(begun.elapsed() < crate::cluster::DEADLINE, "{what}: {error}"),
-        }
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
 /// Enters a provisional lookout from a client whose clock shows `now`.
 fn list(cluster: &Cluster, node: usize, who: Who<'_>, name: &str, now: UnixMillis) -> Result<Value, String> {
     let names = json!([{"kind": "primary", "full": name}]);
@@ -61,7 +49,7 @@ fn is_on_primary(cluster: &Cluster, node: usize, who: Who<'_>) -> Result<bool, S
 #[track_caller]
 fn wait_until_on_primary(cluster: &Cluster, wanted: bool) {
     let look = || is_on_primary(cluster, 1, OFFICER).and_then(|it| (it == wanted).then_some(()).ok_or(it.to_string()));
-    eventually("the lookout's place on primary", look);
+    retry("the lookout's place on primary", look);
 }
 
 fn put_ahead(cluster: &Cluster, ms: i64) {
@@ -78,7 +66,7 @@ fn restart_ahead(cluster: &mut Cluster, ms: i64) {
 /// `repairs` allows a raise of the level and a long way back.
 fn confirm(cluster: &Cluster, user: &str, repairs: bool) -> Value {
     let request = || json!({"time": cluster.clock(1).now().rfc3339(), "raise_level": repairs, "set_back": repairs});
-    eventually("a confirmation", || call(cluster, 1, (user, None), "ClusterTime/Confirm", request()))
+    retry("a confirmation", || call(cluster, 1, (user, None), "ClusterTime/Confirm", request()))
 }
 
 /// Waits until some node has a condition, or none has.
@@ -89,7 +77,7 @@ fn wait_for_condition(cluster: &Cluster, code: &str, wanted: bool) {
 
 /// A cluster with one provisional lookout, whose directory has recorded the time if it can.
 fn with_a_lookout(cluster: Cluster) -> Cluster {
-    eventually("a lookout", || list(&cluster, 1, OFFICER, LISTED, SystemClock.now()));
+    retry("a lookout", || list(&cluster, 1, OFFICER, LISTED, SystemClock.now()));
     let is_recorded = |node| cluster.node(node).groups().time_record().unwrap().is_some();
     let is_ready = async || cluster.level < Level::INTEGRITY || (1..=3).all(is_recorded);
     cluster.run(1, async |_| until("the time is recorded", is_ready).await);
@@ -101,14 +89,14 @@ fn a_step_of_every_clock_ends_no_lookout_and_no_session_and_stops_no_write() {
     let cluster = Cluster::gated_with(&[("ann", &[PrimaryQuery, LookoutCreate])]);
     let session = cluster.signed_on("ann");
     let ann = ("ann", Some(session.as_str()));
-    eventually("a lookout", || list(&cluster, 1, ann, LISTED, SystemClock.now()));
+    retry("a lookout", || list(&cluster, 1, ann, LISTED, SystemClock.now()));
     for step_ms in [10 * MINUTE_MS, 400 * DAY_MS, -400 * DAY_MS, 0] {
         put_ahead(&cluster, step_ms);
         wait_for_condition(&cluster, "time-differs", step_ms != 0);
         std::thread::sleep(A_WHILE);
         for node in 1..=3 {
-            assert!(eventually("an answer", || is_on_primary(&cluster, node, ann)), "{step_ms} at {node}");
-            eventually("a write", || list(&cluster, node, ann, "Ivo Brandt", SystemClock.now()));
+            assert!(retry("an answer", || is_on_primary(&cluster, node, ann)), "{step_ms} at {node}");
+            retry("a write", || list(&cluster, node, ann, "Ivo Brandt", SystemClock.now()));
         }
     }
     for group in cluster.node(1).groups().iter() {
@@ -122,15 +110,15 @@ fn one_node_with_a_wrong_clock_serves_sessions_by_the_time_of_the_others_even_af
     let mut cluster = Cluster::gated_with(&[("ann", &[PrimaryQuery, LookoutCreate])]);
     let session = cluster.signed_on("ann");
     let ann = ("ann", Some(session.as_str()));
-    eventually("a lookout", || list(&cluster, 1, ann, LISTED, SystemClock.now()));
+    retry("a lookout", || list(&cluster, 1, ann, LISTED, SystemClock.now()));
     cluster.clock(1).put_ahead(20 * MINUTE_MS);
-    assert!(eventually("an answer", || is_on_primary(&cluster, 1, ann)));
+    assert!(retry("an answer", || is_on_primary(&cluster, 1, ann)));
     for off_ms in [20 * MINUTE_MS, 40 * DAY_MS, -DAY_MS] {
         cluster.cut_off(1);
         cluster.clock(1).put_ahead(off_ms);
         cluster.restart(1);
-        assert!(eventually("an answer", || is_on_primary(&cluster, 1, ann)), "{off_ms}");
-        eventually("a write", || list(&cluster, 1, ann, "Ivo Brandt", SystemClock.now()));
+        assert!(retry("an answer", || is_on_primary(&cluster, 1, ann)), "{off_ms}");
+        retry("a write", || list(&cluster, 1, ann, "Ivo Brandt", SystemClock.now()));
     }
     assert_eq!(cluster.node(2).groups().time_hold().unwrap(), None);
 }
@@ -140,7 +128,7 @@ fn after_days_of_downtime_the_cluster_works_and_expires_nothing_until_two_people
     let mut cluster = with_a_lookout(Cluster::start());
     restart_ahead(&mut cluster, 3 * DAY_MS);
     let now = || cluster.clock(1).now();
-    eventually("a write", || list(&cluster, 1, OFFICER, "Ivo Brandt", now()));
+    retry("a write", || list(&cluster, 1, OFFICER, "Ivo Brandt", now()));
     wait_for_condition(&cluster, "expiry-held", true);
     let purge = || {
         let on = Day::of(now().before(DAY_MS as u64)).to_string();
@@ -167,12 +155,12 @@ fn after_days_of_downtime_the_cluster_works_and_expires_nothing_until_two_people
 fn a_restart_with_wrong_clocks_is_undone_when_they_are_corrected() {
     let mut cluster = with_a_lookout(Cluster::start());
     restart_ahead(&mut cluster, 400 * DAY_MS);
-    eventually("a write", || list(&cluster, 1, OFFICER, "Ivo Brandt", cluster.clock(1).now()));
+    retry("a write", || list(&cluster, 1, OFFICER, "Ivo Brandt", cluster.clock(1).now()));
     wait_for_condition(&cluster, "expiry-held", true);
     put_ahead(&cluster, 0);
     wait_for_condition(&cluster, "expiry-held", false);
     for _ in 0..8 {
-        eventually("a write", || list(&cluster, 1, OFFICER, "Mia Solano", SystemClock.now()));
+        retry("a write", || list(&cluster, 1, OFFICER, "Mia Solano", SystemClock.now()));
     }
     wait_until_on_primary(&cluster, true);
     wait_for_condition(&cluster, "time-differs", false);
@@ -186,13 +174,11 @@ fn a_suspension_of_every_machine_is_followed_once_it_is_confirmed() {
     wrong.put_ahead(3 * DAY_MS);
     let alone = json!({"time": wrong.now().rfc3339()});
     let refused = || call(&cluster, 1, OFFICER, "ClusterTime/Confirm", alone.clone()).unwrap_err();
-    eventually("one clock is not enough", || {
-        Some(refused()).filter(|it| it.contains("no majority")).ok_or_else(refused)
-    });
+    retry("one clock is not enough", || Some(refused()).filter(|it| it.contains("no majority")).ok_or_else(refused));
 
     put_ahead(&cluster, 3 * DAY_MS);
     assert_eq!(confirm(&cluster, "ann", false)["expiry"], "delayed");
-    eventually("a write", || list(&cluster, 2, OFFICER, "Ivo Brandt", cluster.clock(2).now()));
+    retry("a write", || list(&cluster, 2, OFFICER, "Ivo Brandt", cluster.clock(2).now()));
     std::thread::sleep(A_WHILE);
     wait_until_on_primary(&cluster, true);
     cluster.pass(Duration::from_millis(DAY_MS as u64));
@@ -204,7 +190,7 @@ fn a_log_that_an_earlier_release_left_ahead_is_set_back_and_its_lookouts_return(
     let mut cluster = with_a_lookout(Cluster::at_level(Level::NATIONAL));
     let needless = json!({"time": SystemClock.now().rfc3339(), "raise_level": true});
     let refused = || call(&cluster, 1, OFFICER, "ClusterTime/Confirm", needless.clone()).unwrap_err();
-    eventually("no raise", || Some(refused()).filter(|it| it.contains("upgrade raise")).ok_or_else(refused));
+    retry("no raise", || Some(refused()).filter(|it| it.contains("upgrade raise")).ok_or_else(refused));
     // Below level 15 nothing holds expiry after a restart.
     restart_ahead(&mut cluster, 2 * DAY_MS);
     wait_until_on_primary(&cluster, false);
@@ -215,13 +201,13 @@ fn a_log_that_an_earlier_release_left_ahead_is_set_back_and_its_lookouts_return(
     confirm(&cluster, "ann", true);
     wait_until_on_primary(&cluster, true);
     for _ in 0..8 {
-        eventually("a write", || list(&cluster, 3, OFFICER, "Mia Solano", SystemClock.now()));
+        retry("a write", || list(&cluster, 3, OFFICER, "Mia Solano", SystemClock.now()));
     }
     let directory = cluster.node(1).groups().get(GroupId::Directory).unwrap();
     let is_rewound = async || directory.read(|it| Ok(it.position()?.time)).unwrap() <= SystemClock.now();
     cluster.run(1, async |_| until("the directory's time is set back", is_rewound).await);
     restart_ahead(&mut cluster, 0);
-    eventually("a write after a restart", || list(&cluster, 2, OFFICER, "Ann Lee", SystemClock.now()));
+    retry("a write after a restart", || list(&cluster, 2, OFFICER, "Ann Lee", SystemClock.now()));
     wait_until_on_primary(&cluster, true);
 }
 
@@ -230,7 +216,7 @@ fn only_an_administrator_confirms_the_time() {
     let cluster = Cluster::gated_with(&[("ann", &[ClusterStatus]), ("bob", &[ClusterAdministration])]);
     let request = json!({"time": SystemClock.now().rfc3339()});
     let refused = || call(&cluster, 1, ("ann", None), "ClusterTime/Confirm", request.clone()).unwrap_err();
-    eventually("a denial", || Some(refused()).filter(|it| it.contains("R11")).ok_or_else(refused));
+    retry("a denial", || Some(refused()).filter(|it| it.contains("R11")).ok_or_else(refused));
     assert_eq!(confirm(&cluster, "bob", false)["expiry"], "running");
 }
 
@@ -247,7 +233,7 @@ fn nodes_that_start_with_different_errors_agree_once_their_clocks_are_set() {
     let is_right = |node| cluster.node(node).groups().router().guard().reading().wall_ahead_ms() == 0;
     cluster.run(1, async |_| until("every node has the time", async || (1..=3).all(is_right)).await);
     for node in cluster.running() {
-        eventually("a write", || list(&cluster, node, OFFICER, "Ivo Brandt", SystemClock.now()));
+        retry("a write", || list(&cluster, node, OFFICER, "Ivo Brandt", SystemClock.now()));
     }
 }
 
@@ -258,7 +244,7 @@ fn a_start_with_clocks_40_days_ahead_makes_no_refusal_old() {
         json!({"name": "Mia Solano", "birth_date": "1981-06-14", "nationality": "MEX", "document": "G1234567:MEX"});
     let inspect = |cluster: &Cluster| {
         let request = json!({"lane": "1", "travellers": [traveller]});
-        eventually("an answer", || call(cluster, 1, OFFICER, "Primary/Inspect", request.clone()))
+        retry("an answer", || call(cluster, 1, OFFICER, "Primary/Inspect", request.clone()))
     };
     let decided = json!({"traveller": traveller, "disposition": "refused"});
     let decision = json!({"encounter": inspect(&cluster)["encounter"], "lane": "1", "travellers": [decided]});
@@ -267,7 +253,7 @@ fn a_start_with_clocks_40_days_ahead_makes_no_refusal_old() {
         let answer = inspect(cluster).to_string();
         answer.contains(Flag::RecentRefusal.code()).then_some(()).ok_or(answer)
     };
-    eventually("the refusal is flagged", || is_flagged(&cluster));
+    retry("the refusal is flagged", || is_flagged(&cluster));
     restart_ahead(&mut cluster, 40 * DAY_MS);
-    eventually("it is still flagged", || is_flagged(&cluster));
+    retry("it is still flagged", || is_flagged(&cluster));
 }

@@ -13,9 +13,8 @@ use proptest::test_runner::TestRunner;
 use proto::v1;
 use serde_json::{Value, json};
 
-use crate::cases::retention::eventually;
 use crate::cluster::people::call;
-use crate::cluster::{new_id, steps};
+use crate::cluster::{eventually, new_id, steps};
 use crate::interfaces::{Caller, Hub, each, with};
 
 const BORN: &str = "1981-06-14";

@@ -2,8 +2,8 @@
 
 use super::admission::{admit, decision, national};
 use super::corrections::staffed;
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 
 const NEEDS_A_REASON: &str = "comment: give a reason for deciding against the advice";
 

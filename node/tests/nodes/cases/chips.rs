@@ -6,8 +6,8 @@ use emrtd::specimen::{Authority, Chip, Forgery};
 use model::screening::verdict::Flag;
 
 use super::offline::{island, isolate, reconnect};
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 use crate::shards::OPERATOR;
 
 const FACE: &[u8] = b"\xff\xd8\xff a photograph";

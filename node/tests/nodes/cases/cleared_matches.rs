@@ -4,8 +4,8 @@ use model::base::ids::RecordId;
 use raft::storage::memory::MemoryEngine;
 
 use super::offline::{isolate, status_when};
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 use crate::shards::{OPERATOR, PORT};
 
 const NAME: &str = "Casimir Oddlethorpe";

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::admission::{admit, decision, national};
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 
 pub(super) fn staffed() -> Cluster {
     let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList, LookoutCreate];

@@ -5,9 +5,9 @@ use model::records::entry::StoredEntry;
 use model::storage::tables::ENTRIES;
 use portcullis_node::entries::{Batch, Collection, Expect, is_conflict, is_full};
 
-use super::retention::{eventually, travel_to};
+use super::retention::travel_to;
 use super::*;
-use crate::cluster::DEADLINE;
+use crate::cluster::{DEADLINE, eventually};
 
 /// The entries in node 1's replicas, expired or not.
 pub fn stored(cluster: &Cluster) -> Vec<StoredEntry> {

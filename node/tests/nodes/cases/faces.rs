@@ -5,8 +5,8 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 use crate::interfaces::{Caller, Hub, with};
 use crate::shards::OPERATOR;
 

@@ -1,6 +1,7 @@
 //! I-94s, currency reports, seizures, MOIRs, warnings and record checks.
 
 use super::*;
+use crate::cluster::people::Person;
 
 #[test]
 fn an_overstay_leaves_the_list_by_an_extension_or_a_departure() {

@@ -1,9 +1,9 @@
 //! The replay of an examination whose visa is hidden from the auditor, or from the officer too.
 
 use super::admission::national;
-use super::retention::eventually;
 use super::stays::{VISA, has_reason};
 use super::*;
+use crate::cluster::eventually;
 
 const CLASS: &str = "B1/B2";
 const ISSUED: &str = "2019-04-14";

@@ -3,8 +3,8 @@
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::level::Level;
 
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 use crate::shards::OPERATOR;
 
 #[test]

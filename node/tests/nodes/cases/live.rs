@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 
 const MINUTE: Duration = Duration::from_secs(60);
 

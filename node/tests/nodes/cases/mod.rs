@@ -34,8 +34,8 @@ use model::records::case::Day;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cluster::people::Person;
-use crate::cluster::{Cluster, new_id};
+use crate::cluster::{Cluster, User, new_id};
+use crate::interfaces::each;
 
 /// Two officers, a supervisor, an analyst who writes lookouts and has only the dataset `tecs`, and a redress officer.
 const STAFF: [&str; 5] = ["ann", "bob", "chief", "analyst", "rita"];
@@ -57,39 +57,7 @@ fn days_ago(days: u32) -> String {
     Day(Day::of(new_id().time()).0 - days).to_string()
 }
 
-/// One field of each element.
-fn each(list: &Value, field: &str) -> Value {
-    list.as_array().unwrap().iter().map(|it| it[field].clone()).collect()
-}
-
-struct User<'a>(&'a Cluster, Person);
-
-impl<'a> User<'a> {
-    fn signed_on(cluster: &'a Cluster, user: &str) -> Self {
-        let session = cluster.signed_on(user);
-        Self(cluster, Self::of(cluster, user, "CBP").1.in_session(&session, "test"))
-    }
-
-    fn of(cluster: &'a Cluster, user: &str, agency: &str) -> Self {
-        Self(cluster, cluster.run(1, async |channel| Person::of(&channel, user, agency)))
-    }
-
-    /// Calls `Service/Method`, with a new request id unless it has one. An error is its code and its text.
-    fn try_call(&self, call: &str, request: Value) -> Result<Value, String> {
-        self.0.call_json(self.0.channel_with(1, None), &self.1, call, request)
-    }
-
-    #[track_caller]
-    fn call(&self, call: &str, request: Value) -> Value {
-        self.try_call(call, request).unwrap()
-    }
-
-    #[track_caller]
-    fn fails(&self, call: &str, request: Value, words: &str) {
-        let error = self.try_call(call, request).unwrap_err();
-        assert!(error.contains(words), "{error}");
-    }
-
+impl User<'_> {
     #[track_caller]
     fn get(&self, id: &Value) -> Value {
         self.call("Cases/Get", json!({"id": id}))

@@ -2,8 +2,8 @@
 
 use model::access::principal::Category::ControlOfficer;
 
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 use crate::interfaces::Hub;
 
 #[test]

@@ -9,7 +9,8 @@ use model::cluster::island::{Place, SpooledEvent};
 use raft::storage::memory::MemoryEngine;
 
 use super::*;
-use crate::cluster::{people, until};
+use crate::cluster::people::Person;
+use crate::cluster::{eventually, people, until};
 use crate::shards::OPERATOR;
 
 pub(super) fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
@@ -201,7 +202,7 @@ fn an_island_with_only_mirrors_screens_and_delivers_its_decisions() {
     reconnect(&mut cluster);
     let ann = User(&cluster, session);
     let inspection = || ann.try_call("Cases/Get", json!({"id": referral["id"]})).ok();
-    retention::eventually(|| inspection().filter(|it| it["state"] == "submitted"));
+    eventually(|| inspection().filter(|it| it["state"] == "submitted"));
 }
 
 #[test]
@@ -214,16 +215,15 @@ fn an_open_referral_that_an_island_did_not_show_is_a_late_hit_for_those_who_see_
 
         reconnect(&mut cluster);
         let [chief, deputy] = ["chief", "deputy"].map(|user| User::signed_on(&cluster, user));
-        let review =
-            retention::eventually(|| chief.try_call("LateHitReviews/List", json!({})).ok()?["reviews"].get(0).cloned());
+        let review = eventually(|| chief.try_call("LateHitReviews/List", json!({})).ok()?["reviews"].get(0).cloned());
         assert_eq!(review["answer"]["encounter"], passed["encounter"]);
         assert_eq!(review["answer"]["documents"], json!([{"asked": "Early Bird", "state": "open-inspection"}]));
         let count = |user: &User<'_>| {
             let work = user.try_call("Work/Wait", json!({"topics": [{"name": "late-hits"}]})).ok()?;
             work["topics"][0]["count"].as_u64()
         };
-        retention::eventually(|| count(&chief).filter(|count| *count == 1));
-        assert_eq!(retention::eventually(|| count(&deputy)), 0);
+        eventually(|| count(&chief).filter(|count| *count == 1));
+        assert_eq!(eventually(|| count(&deputy)), 0);
         assert_eq!(deputy.call("Islands/LateHits", json!({}))["answers"], json!([]));
         let mark = json!({"id": review["id"], "outcome": "located"});
         deputy.fails("LateHitReviews/Mark", mark.clone(), "not a late hit");
@@ -298,7 +298,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     let total = |status: &Value, field: &str| -> u64 {
         status["episodes"].as_array().unwrap().iter().map(|it| it[field].as_u64().unwrap()).sum()
     };
-    let status = retention::eventually(|| {
+    let status = eventually(|| {
         let status = chief.try_call("Islands/Status", json!({})).ok()?;
         (total(&status, "judged") >= 5 && status["decisions_undelivered"] == 0).then_some(status)
     });
@@ -314,7 +314,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     let mut expected = Vec::new();
     for name in ["Mia Solano", "Persis Almqvist"] {
         expected.insert(0, json!([chief.lookout(name, "refer", "1")]));
-        let found = retention::eventually(|| {
+        let found = eventually(|| {
             let late = chief.try_call("Islands/LateHits", json!({"page_size": 10})).ok()?;
             let found = Vec::from_iter(late["answers"].as_array().unwrap().iter().map(|it| each(&it["hits"], "id")));
             found.contains(&expected[0]).then_some(found)
@@ -330,7 +330,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
         [each(&reviews(), "outcome"), each(&reviews(), "handled_by")],
         [json!(["", "located"]), json!(["", "chief"])]
     );
-    retention::eventually(|| {
+    eventually(|| {
         let work = chief.try_call("Work/Wait", json!({"topics": [{"name": "late-hits"}]})).ok()?;
         (work["topics"][0]["count"] == 1).then_some(())
     });
@@ -345,7 +345,7 @@ fn a_port_delivers_to_a_restored_cluster_under_lost_keys_and_lookouts_entered_la
     let restored = cluster.restore(same_backup, groups, 2);
     cluster.serve_from(restored);
     let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
-    retention::eventually(|| {
+    eventually(|| {
         let found = ann.try_call("Primary/Crossings", json!({"encounter": request["encounter"]})).ok()?;
         (each(&found["crossings"], "lane") == json!(["4", "4"])).then_some(())
     });

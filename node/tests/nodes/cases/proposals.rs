@@ -5,8 +5,8 @@ use std::time::Duration;
 use model::access::principal::Category::{ControlOfficer, SecurityAdministrator};
 use model::base::ids::{GroupId, UserId};
 
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 
 /// The digest of an invitation's secret, in Base64.
 const INVITATION: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";

@@ -10,9 +10,9 @@ use model::storage::expiry::Section;
 use model::storage::purges::Track;
 use model::storage::tables::{EXPIRY, FENCE, PURGE_PROGRESS, SCRUB_ORDER};
 
-use super::retention::{counts, crossing_id, eventually, hold, load, load_from, order, tables_naming, travel_to};
+use super::retention::{counts, crossing_id, hold, load, load_from, order, tables_naming, travel_to};
 use super::*;
-use crate::cluster::until;
+use crate::cluster::{eventually, until};
 
 const GROUPS: [GroupId; 2] = [GroupId::Records(0), GroupId::Records(1)];
 const EXPIRED: [&str; 3] = ["2005-01-01", "USC", "USA"];

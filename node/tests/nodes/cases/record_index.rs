@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::retention::{crossing_id, eventually, load, load_from};
+use super::retention::{crossing_id, load, load_from};
 use super::*;
+use crate::cluster::eventually;
 
 fn find(user: &User, name: &str) -> Value {
     user.call("Inquiries/Find", json!({"question": {"name": name}, "page_size": 1000}))

@@ -8,7 +8,7 @@ use model::storage::tables;
 use proto::v1::{self, load_request::Step};
 
 use super::*;
-use crate::cluster::{asked, until};
+use crate::cluster::{asked, eventually, until};
 
 pub const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJ";
 
@@ -22,12 +22,6 @@ pub fn travel_to(cluster: &Cluster, day: &str) {
             until("it takes writes", async || group.propose(&tick, Duration::from_secs(2)).await.is_ok()).await;
         }
     });
-}
-
-#[track_caller]
-pub fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
-    let pause = || std::thread::sleep(Duration::from_millis(50));
-    std::iter::repeat_with(pause).take(1_200).find_map(|()| look()).expect("it happens within a minute")
 }
 
 pub fn crossing_id(number: usize) -> Value {

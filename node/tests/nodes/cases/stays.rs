@@ -6,8 +6,8 @@ use model::base::time::Clock;
 use portcullis_node::cut::Cuts;
 
 use super::admission::{admit, decision, national};
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 
 pub(super) const VISA: &str = "N4471902:USA";
 

@@ -12,10 +12,9 @@ use portcullis_node::cut::Cuts;
 use proto::v1;
 
 use super::admission::{admit, decision, national};
-use super::retention::eventually;
 use super::stays::{VISA, before, has_reason};
 use super::*;
-use crate::cluster::DEADLINE;
+use crate::cluster::{DEADLINE, eventually};
 use crate::shards::PORT;
 
 const NEW: GroupId = GroupId::Records(2);

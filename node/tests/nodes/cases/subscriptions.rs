@@ -7,8 +7,9 @@ use model::base::ids::{RecordId, RequestId};
 use raft::storage::Engine;
 
 use super::entries::stored;
-use super::retention::{eventually, travel_to};
+use super::retention::travel_to;
 use super::*;
+use crate::cluster::eventually;
 
 /// Their rows are 1 to 4.
 const CREW: [&str; 4] = ["Casimir Oddlethorpe", "Dorothea Plinkhurst", "Hesper Brackwater", "Ignatius Vellacourt"];

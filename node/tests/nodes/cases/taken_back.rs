@@ -5,8 +5,8 @@ use node_core::services::take_back::TAKEN_BACK;
 use raft::storage::memory::MemoryEngine;
 
 use super::offline::status_when;
-use super::retention::eventually;
 use super::*;
+use crate::cluster::eventually;
 use crate::shards::OPERATOR;
 
 const PORT: usize = 4;

@@ -14,6 +14,12 @@ use super::people::Person;
 static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| DescriptorPool::decode(proto::v1::DESCRIPTORS).unwrap());
 
 impl Cluster {
+    /// A call to one node by a user of CBP without a session.
+    pub fn call_at(&self, node: usize, user: &str, call: &str, request: Value) -> Result<Value, String> {
+        let channel = self.run(node, async |channel| channel);
+        self.call_json(channel.clone(), &Person::new(&channel, user), call, request)
+    }
+
     /// Calls `Service/Method`, with a new request id unless it has one. An error is its code and its text.
     pub fn call_json(&self, channel: Channel, who: &Person, call: &str, mut request: Value) -> Result<Value, String> {
         let (service, method) = call.split_once('/').unwrap();

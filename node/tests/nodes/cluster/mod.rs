@@ -41,11 +41,16 @@ mod json;
 mod partition;
 pub mod people;
 mod restored;
+mod user;
+mod wait;
+
+pub use user::User;
+pub use wait::{eventually, poll_until, retry};
 
 const NODES: u64 = 3;
 /// The timeout for anything that a test waits for.
 pub const DEADLINE: Duration = Duration::from_secs(60);
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Members of an agency are in its class, and a caller with the purpose `primary` is at a lane.
 fn cut_by_agency(caller: &Caller) -> Cut {
@@ -336,7 +341,7 @@ pub async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     let begun = Instant::now();
     while !holds().await {
         assert!(begun.elapsed() < DEADLINE, "not within {DEADLINE:?}: {what}");
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -502,7 +507,7 @@ impl Cluster {
         while !(fresh.iter().all(is_fresh) && self.running().into_iter().any(is_recorded))
             && begun.elapsed() < CONFIRMED * 3
         {
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 

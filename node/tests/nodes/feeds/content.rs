@@ -92,7 +92,7 @@ fn an_echo_and_a_purge(hub: &Hub, partner: &mut Partner) {
     let keeper = hub.user("keeper");
     let version = keeper.call("Retention/Preview", json!({}))["schedule_version"].take();
     keeper.call("Retention/StartPurge", json!({"on": "2020-01-01", "schedule_version": version, "reason": "Disposal"}));
-    eventually(|| {
+    retry("the feed", || {
         let list = keeper.call("Retention/ListCertificates", json!({}));
         if list["certificates"][0]["state"] == "complete" { Ok(()) } else { Err(list.to_string()) }
     });

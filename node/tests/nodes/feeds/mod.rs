@@ -6,7 +6,7 @@ mod resuming;
 mod sharing;
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use model::access::function::Function::*;
 use model::access::principal::Category::{General, Supervisor};
@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 
 use crate::cluster::certified::certificate_of;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, new_id};
-use crate::interfaces::{Caller, Hub, each};
+use crate::cluster::{Cluster, DEADLINE, new_id, retry};
+use crate::interfaces::{Caller, Hub, each, lookout};
 
 fn hub() -> Hub {
     let writer = [
@@ -39,23 +39,6 @@ fn hub() -> Hub {
         ("chief", Supervisor, &[CaseApprove, RecordView], Dataset::ALL),
         ("keeper", General, &keeper, Dataset::ALL),
     ])
-}
-
-/// Repeats an attempt until it succeeds.
-#[track_caller]
-fn eventually<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
-    let begun = Instant::now();
-    loop {
-        match attempt() {
-            Ok(value) => return value,
-            Err(error) => assert!(begun.elapsed() < DEADLINE, "{error}"),
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
-fn lookout(name: &str) -> Value {
-    json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Wanted"})
 }
 
 fn create(user: &Caller, name: &str, level: &str) -> Value {
@@ -127,7 +110,7 @@ impl Partner {
         let channel = hub.cluster.channel_with(self.node, Some(certificate_of("FBI", "link")));
         let request = json!({"interface": "out", "cursor": self.cursor, "page_size": 4});
         let system = Person::of(&channel, "link", "FBI");
-        eventually(|| hub.cluster.call_json(channel.clone(), &system, "Feeds/Read", request.clone()))
+        retry("the feed", || hub.cluster.call_json(channel.clone(), &system, "Feeds/Read", request.clone()))
     }
 
     fn read(&mut self, hub: &Hub) -> Value {

@@ -38,7 +38,7 @@ fn a_slot_move_and_a_failover_in_mid_feed_lose_nothing() {
     (0..6).for_each(|at| rename(&ann, &ids[at], 1, &name("Second", at)));
     keeper.call("Slots/Move", json!({"to": target.to_string(), "slots": slots}));
     (6..11).for_each(|at| rename(&ann, &ids[at], 1, &name("Second", at)));
-    eventually(|| {
+    retry("the feed", || {
         let status = keeper.call("Slots/Status", json!({}));
         if status["last"]["state"] == "done" { Ok(()) } else { Err(status.to_string()) }
     });
@@ -48,12 +48,12 @@ fn a_slot_move_and_a_failover_in_mid_feed_lose_nothing() {
 
     let (ann, before) = (ann.1, partner.peek(&hub));
     let leads = |node: &usize| hub.cluster.node(*node).groups().get(target).unwrap().leads();
-    let leader = eventually(|| (1..=3).find(leads).ok_or("there is no leader".into()));
+    let leader = retry("an election", || (1..=3).find(leads).ok_or("there is no leader".into()));
     hub.cluster.cut_off(leader);
     partner.node = if leader == 2 { 3 } else { 2 };
     assert_eq!(partner.peek(&hub)["items"][0], before["items"][0]);
     let off = json!({"request_id": new_id().to_string(), "id": ids[0], "step": "off-primary", "reason": "Found"});
-    eventually(|| {
+    retry("the feed", || {
         hub.cluster.call_json(hub.cluster.channel_with(partner.node, None), &ann, "Lookouts/Advance", off.clone())
     });
     assert_eq!(partner.names(&hub), Vec::from_iter((1..11).map(|at| name("Second", at))));

@@ -14,7 +14,7 @@ fn pass(hub: &Hub, time: Duration) {
     hub.cluster.pass(time);
     let tick = raft::outbox::of_the_cluster(Command::Tick(()));
     for group in hub.cluster.node(1).groups().iter() {
-        eventually(|| {
+        retry("the feed", || {
             hub.cluster
                 .run(1, async |_| group.propose(&tick, Duration::from_secs(2)).await)
                 .map_err(|it| it.to_string())
@@ -87,7 +87,7 @@ fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
 
     // Nobody approves the lookout, so it expires.
     pass(&hub, Duration::from_secs(25 * 60 * 60));
-    eventually(|| if partner.names(&hub).is_empty() { Ok(()) } else { Err("it has not expired".into()) });
+    retry("the feed", || if partner.names(&hub).is_empty() { Ok(()) } else { Err("it has not expired".into()) });
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use model::access::interface::DEAD_LETTERS_MAX;
 
-use super::inbound::{item, lookout};
+use super::inbound::item;
 use super::*;
 
 fn of(fields: Value) -> Value {

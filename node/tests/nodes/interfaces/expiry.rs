@@ -6,7 +6,7 @@ use node_core::records::entries::queues::{Letters, expiry_notice};
 
 use super::inbound::item;
 use super::*;
-use crate::cases::retention::{eventually, hold};
+use crate::cases::retention::hold;
 
 #[test]
 fn dead_letters_and_jobs_expire_after_90_days_unless_they_are_held() {

@@ -2,10 +2,6 @@
 
 use super::*;
 
-pub fn lookout(name: &str) -> Value {
-    json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Wanted"})
-}
-
 pub fn item(data_type: &str, reference: &str, version: u64, data: Value) -> Value {
     json!({"type": data_type, "reference": reference, "version": version, "data": data.to_string()})
 }

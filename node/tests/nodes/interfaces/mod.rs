@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 
 use crate::cluster::certified::certificate_of;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, until};
+use crate::cluster::{Cluster, eventually, until};
 
 /// A gated cluster. Besides the given staff it has `manager` and `approver`, who manage interfaces, and three users who
 /// make agreements.
@@ -58,6 +58,11 @@ pub fn with(mut object: Value, fields: Value) -> Value {
 /// One field of each element.
 pub fn each(list: &Value, field: &str) -> Value {
     list.as_array().unwrap().iter().map(|it| it[field].clone()).collect()
+}
+
+/// A person's lookout that refers.
+pub fn lookout(name: &str) -> Value {
+    json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Wanted"})
 }
 
 /// A declaration that is enabled, under the agreement `isa` with the system `link`, unless its fields say otherwise.
@@ -140,10 +145,4 @@ impl Hub {
         }
         self.settle();
     }
-}
-
-#[track_caller]
-fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
-    let pause = || std::thread::sleep(Duration::from_millis(50));
-    std::iter::repeat_with(pause).take(1_200).find_map(|()| look()).expect("it happens within a minute")
 }

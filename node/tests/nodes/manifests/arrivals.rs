@@ -10,8 +10,7 @@ use serde_json::{Value, json};
 use super::carriers::carrier;
 use super::durability::at;
 use super::{lookout, manifest, traveller};
-use crate::cases::retention::eventually;
-use crate::cluster::{Cluster, new_id};
+use crate::cluster::{Cluster, eventually, new_id};
 use crate::interfaces::{Caller, Hub, each, with};
 use crate::shards::PORT;
 

@@ -8,9 +8,8 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::{lookout, manifest, summary, traveller};
-use crate::cases::retention::eventually;
-use crate::cluster::new_id;
 use crate::cluster::people::call;
+use crate::cluster::{eventually, new_id};
 use crate::interfaces::{Caller, Hub, each, with};
 
 pub(super) fn hub() -> Hub {

@@ -16,9 +16,9 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::{lookout, manifest, summary, traveller};
-use crate::cases::retention::{eventually, hold, travel_to};
+use crate::cases::retention::{hold, travel_to};
 use crate::cluster::people::{Person, call, caller, event};
-use crate::cluster::{Cluster, DEADLINE, keyring, new_id};
+use crate::cluster::{Cluster, DEADLINE, eventually, keyring, new_id};
 use crate::interfaces::each;
 
 fn try_at(cluster: &Cluster, node: u64, call: &str, request: Value) -> Option<Value> {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::carriers::{acknowledge, carrier, codes, hub, send, updates};
 use super::lookout;
-use crate::cases::retention::eventually;
+use crate::cluster::eventually;
 use crate::interfaces::each;
 
 const LIST: &str = "745";

@@ -7,9 +7,8 @@ use serde_json::json;
 
 use super::durability::{at, late_records, send, store, voyage};
 use super::lookout;
-use crate::cases::retention::eventually;
-use crate::cluster::Cluster;
 use crate::cluster::people::Person;
+use crate::cluster::{Cluster, eventually};
 
 const TRAVELLERS: usize = 200;
 

@@ -12,9 +12,8 @@ use serde_json::{Value, json};
 
 use super::durability::at;
 use super::{lookout, manifest, summary, traveller};
-use crate::cases::retention::eventually;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, new_id};
+use crate::cluster::{Cluster, DEADLINE, eventually, new_id};
 use crate::interfaces::each;
 use crate::shards::PORT;
 

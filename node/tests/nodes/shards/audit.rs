@@ -9,9 +9,8 @@ use portcullis_node::backup::Vault;
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cases::retention::{eventually, hold, travel_to};
-use crate::cluster::Cluster;
-use crate::cluster::people::Person;
+use crate::cases::retention::{hold, travel_to};
+use crate::cluster::{Cluster, eventually};
 
 const LOG: GroupId = GroupId::Audit(0);
 const USER: &str = "annabel-lee";
@@ -59,28 +58,23 @@ impl Vault for Unreadable {
     }
 }
 
-fn call(cluster: &Cluster, (node, user): (usize, &str), method: &str, request: Value) -> Result<Value, String> {
-    let (person, channel) = cluster.run(node, async |channel| (Person::of(&channel, user, "CBP"), channel));
-    cluster.call_json(channel, &person, method, request)
-}
-
 /// Inspects a traveller, and returns the receipt once it can be proved.
 fn inspect(cluster: &Cluster, user: &str) -> Value {
     let request = json!({"lane": "1", "travellers": [{"name": "Mia Solano"}]});
-    let mut answer = eventually(|| call(cluster, (1, user), "Primary/Inspect", request.clone()).ok());
+    let mut answer = eventually(|| cluster.call_at(1, user, "Primary/Inspect", request.clone()).ok());
     // A crossing keeps the check in the query history.
     let admitted = json!([{"traveller": {"name": "Mia Solano", "nationality": "MEX"}, "disposition": "admitted"}]);
     let decision = json!({"encounter": answer["encounter"], "lane": "1", "travellers": admitted});
-    eventually(|| call(cluster, (1, user), "Primary/Dispose", decision.clone()).ok());
+    eventually(|| cluster.call_at(1, user, "Primary/Dispose", decision.clone()).ok());
     let receipt = answer["audit"]["receipt"].take();
-    eventually(|| call(cluster, (1, "auditor"), "Audit/Prove", json!({"receipt": receipt})).ok());
+    eventually(|| cluster.call_at(1, "auditor", "Audit/Prove", json!({"receipt": receipt})).ok());
     receipt
 }
 
 /// What each kind of reader is told about an inspection.
 fn answers(cluster: &Cluster, node: usize, receipt: &Value) -> Vec<Value> {
     let ask = |method: &str, request: Value, field: &str| {
-        let part = call(cluster, (node, "auditor"), method, request).expect(method)[field].take();
+        let part = cluster.call_at(node, "auditor", method, request).expect(method)[field].take();
         assert!(!part.is_null() && part != json!([]), "{method}");
         part
     };
@@ -139,7 +133,7 @@ fn a_port_answers_audit_requests_like_a_replica() {
     let cluster = cluster.sharded();
     assert!(cluster.group(PORT, LOG).is_mirror());
     assert_eq!(answers(&cluster, PORT, &receipt), answers(&cluster, 1, &receipt));
-    assert_eq!(call(&cluster, (PORT, "auditor"), "Audit/Findings", json!({})).unwrap()["behind"], json!([]));
+    assert_eq!(cluster.call_at(PORT, "auditor", "Audit/Findings", json!({})).unwrap()["behind"], json!([]));
 }
 
 #[test]
@@ -154,10 +148,9 @@ fn an_archived_year_reads_as_before_and_a_bad_object_fails_only_its_readers() {
     let cluster = cluster.sharded();
     for fault in ["is missing", "is damaged"] {
         for node in [1, PORT] {
-            let error = call(&cluster, (node, "auditor"), "Audit/Read", json!({"receipt": receipt})).unwrap_err();
+            let error = cluster.call_at(node, "auditor", "Audit/Read", json!({"receipt": receipt})).unwrap_err();
             assert!(error.contains(fault), "{error}");
-            call(&cluster, (node, "auditor"), "Primary/Queries", json!({"port": "2404", "from": "2126-06-01"}))
-                .unwrap();
+            cluster.call_at(node, "auditor", "Primary/Queries", json!({"port": "2404", "from": "2126-06-01"})).unwrap();
             assert!(cluster.group(node, LOG).failure().is_none());
         }
         *vault.0.lock().unwrap() = objects.iter().map(|(name, bytes)| (name.clone(), bytes[1..].to_vec())).collect();
@@ -177,22 +170,21 @@ fn archived_evidence_keeps_its_key_and_is_unreadable_once_the_key_is_destroyed()
     });
     let names = json!([{"kind": "primary", "full": "Ivo Brandt"}]);
     let create = json!({"lookout": {"subject": "person", "names": names, "action": "refer", "reason": "A test"}});
-    let lookout = call(&cluster, (1, "ann"), "Lookouts/Create", create).unwrap()["id"].take();
-    call(&cluster, (1, "ann"), "Retention/ChangeHold", hold(&lookout, false)).unwrap();
-    let receipt =
-        call(&cluster, (1, "ann"), "Lookouts/Get", json!({"id": lookout})).unwrap()["audit"]["receipt"].take();
+    let lookout = cluster.call_at(1, "ann", "Lookouts/Create", create).unwrap()["id"].take();
+    cluster.call_at(1, "ann", "Retention/ChangeHold", hold(&lookout, false)).unwrap();
+    let receipt = cluster.call_at(1, "ann", "Lookouts/Get", json!({"id": lookout})).unwrap()["audit"]["receipt"].take();
     let vault = archive(&mut cluster);
     let objects = std::mem::take(&mut *vault.0.lock().unwrap());
     let destroy =
-        |user: &str| call(&cluster, (1, user), "Retention/DestroyKey", json!({"key": key, "reason": "Term ended"}));
+        |user: &str| cluster.call_at(1, user, "Retention/DestroyKey", json!({"key": key, "reason": "Term ended"}));
     assert!(destroy("ann").unwrap_err().contains("audit archive"));
     *vault.0.lock().unwrap() = objects;
     assert!(destroy("ann").unwrap_err().contains("held record"));
     for user in ["ann", "bob"] {
-        call(&cluster, (1, user), "Retention/ChangeHold", hold(&lookout, true)).unwrap();
+        cluster.call_at(1, user, "Retention/ChangeHold", hold(&lookout, true)).unwrap();
     }
     destroy("ann").and_then(|_| destroy("bob")).unwrap();
-    let ask = |method: &str| call(&cluster, (1, "auditor"), method, json!({"receipt": receipt})).unwrap();
+    let ask = |method: &str| cluster.call_at(1, "auditor", method, json!({"receipt": receipt})).unwrap();
     eventually(|| (ask("Audit/Read")["events"][0]["payload_destroyed"] == true).then_some(()));
     assert_ne!(ask("Audit/Prove")["checkpoint"], "");
 }

@@ -20,6 +20,7 @@ use tokio::sync::watch;
 use super::OPERATOR;
 use crate::cluster::people::{Person, call};
 use crate::cluster::{Cluster, DEADLINE, create, new_id, steps, until};
+use crate::interfaces::lookout;
 
 const PORT: usize = 4;
 const CLEAR: &str = "Mia Solano";
@@ -38,10 +39,6 @@ struct Site {
     indexing: watch::Sender<bool>,
     /// The port's index files, for each of its starts.
     indexes: Vec<tempfile::TempDir>,
-}
-
-fn lookout(name: &str) -> Value {
-    json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Wanted"})
 }
 
 impl Site {

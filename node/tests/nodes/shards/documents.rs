@@ -11,9 +11,8 @@ use proto::v1::preview_request::Step as PreviewStep;
 use raft::storage::Engine;
 use serde_json::{Value, json};
 
-use crate::cases::retention::eventually;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, asked, until};
+use crate::cluster::{Cluster, DEADLINE, asked, eventually, until};
 
 const PORT: usize = 4;
 const FEED: &str = "passports";

@@ -13,8 +13,7 @@ use raft::outbox::of_the_cluster;
 use raft::storage::memory::MemoryEngine;
 use raft::storage::{Engine, Op};
 
-use crate::cases::retention::eventually;
-use crate::cluster::{Cluster, DEADLINE, asked, create, new_id, until};
+use crate::cluster::{Cluster, DEADLINE, asked, create, eventually, new_id, until};
 
 const CORES: [usize; 3] = [1, 2, 3];
 const PORT: usize = 4;

@@ -9,28 +9,23 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cluster::people::Person;
-use crate::cluster::{Cluster, asked, new_id, until};
+use crate::cluster::{Cluster, asked, eventually, new_id, retry, until};
 
 const LOST: GroupId = GroupId::Records(1);
 
 pub(super) fn try_call(cluster: &Cluster, method: &str, request: Value) -> Result<Value, String> {
-    let channel = cluster.run(PORT, async |channel| channel);
-    cluster.call_json(channel.clone(), &Person::new(&channel, "officer"), method, request)
+    cluster.call_at(PORT, "officer", method, request)
 }
 
 pub(super) fn call(cluster: &Cluster, method: &str, request: Value) -> Value {
     try_call(cluster, method, request).unwrap()
 }
 
-pub(super) fn eventually(cluster: &Cluster, method: &str, request: Value, holds: impl Fn(&Value) -> bool) -> Value {
-    for _ in 0..600 {
-        if let Some(answer) = try_call(cluster, method, request.clone()).ok().filter(&holds) {
-            return answer;
-        }
-        cluster.run(PORT, async |_| tokio::time::sleep(std::time::Duration::from_millis(100)).await);
-    }
-    panic!("{method}: {:?}", try_call(cluster, method, request));
+pub(super) fn call_until(cluster: &Cluster, method: &str, request: Value, holds: impl Fn(&Value) -> bool) -> Value {
+    retry(method, || {
+        let answer = try_call(cluster, method, request.clone())?;
+        if holds(&answer) { Ok(answer) } else { Err(answer.to_string()) }
+    })
 }
 
 pub(super) fn is_lost(cluster: &Cluster, id: RecordId) -> bool {
@@ -92,13 +87,13 @@ fn a_lane_goes_on_without_a_group_and_the_rest_is_done_when_it_returns() {
     for node in stopped {
         cluster.restart(node);
     }
-    let late = eventually(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].get(1).is_some());
+    let late = call_until(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].get(1).is_some());
     for (answer, state) in [(&passed, "holder-mismatch"), (&unchecked, "visa-unknown")] {
         let own = late["answers"].as_array().unwrap().iter().find(|it| it["encounter"] == answer["encounter"]);
         assert_eq!(own.unwrap()["documents"], json!([{ "asked": "Boris Quist", "state": state }]));
     }
     let is_delivered = |it: &Value| it["crossings"][0]["id"] == pending["crossings"][0];
-    eventually(&cluster, "Primary/Crossings", json!({ "document": valid }), is_delivered);
+    call_until(&cluster, "Primary/Crossings", json!({ "document": valid }), is_delivered);
     assert_eq!(call(&cluster, "Audit/Shown", json!({ "receipt": passed["audit"]["receipt"] }))["compared"], "same");
 }
 
@@ -129,7 +124,7 @@ fn refusals_referrals_and_overstays_in_a_lost_group_become_late_hits_after_a_res
         [("Rafael Ortiz", "recent-refusal"), ("Selma Varga", "open-inspection"), ("Oskar Lindt", "open-overstay")];
     for (name, reason) in flagged {
         let party = json!({ "lane": "1", "travellers": [person(name)] });
-        eventually(&cluster, "Primary/Inspect", party, |it| it["verdict"]["reasons"] == json!([reason]));
+        call_until(&cluster, "Primary/Inspect", party, |it| it["verdict"]["reasons"] == json!([reason]));
     }
 
     lose(&mut cluster);
@@ -167,7 +162,7 @@ fn refusals_referrals_and_overstays_in_a_lost_group_become_late_hits_after_a_res
         })
         .await;
     });
-    let late = eventually(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].as_array().unwrap().len() >= 3);
+    let late = call_until(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].as_array().unwrap().len() >= 3);
     let answers = late["answers"].as_array().unwrap();
     let found = BTreeMap::from_iter(answers.iter().map(|it| (it["encounter"].to_string(), it["documents"].clone())));
     assert_eq!((answers.len(), found), (3, expected));
@@ -208,7 +203,7 @@ fn a_referral_says_that_the_history_could_not_be_read() {
     for node in stopped {
         cluster.restart(node);
     }
-    let alerts = eventually(&cluster, "SafetyAlerts/List", json!({}), |it| it["alerts"] != json!([]))["alerts"].take();
+    let alerts = call_until(&cluster, "SafetyAlerts/List", json!({}), |it| it["alerts"] != json!([]))["alerts"].take();
     assert_eq!(alerts.as_array().unwrap().len(), 1);
     assert_eq!(alerts[0]["safety"], json!(["safety-warnings-may-be-missing"]));
 }
@@ -236,10 +231,10 @@ fn a_final_decision_is_stored_while_its_referral_waits_and_concludes_it_later() 
             .read(|state| state.record(model::records::record::Dataset::Bci, id));
         matches!(read, Ok(Some(_)))
     };
-    crate::cases::retention::eventually(|| cluster.running().into_iter().find(|node| is_stored(*node)));
+    eventually(|| cluster.running().into_iter().find(|node| is_stored(*node)));
 
     for node in stopped {
         cluster.restart(node);
     }
-    eventually(&cluster, "Cases/Get", json!({ "id": referral["cases"][0]["id"] }), |it| it["state"] == "submitted");
+    call_until(&cluster, "Cases/Get", json!({ "id": referral["cases"][0]["id"] }), |it| it["state"] == "submitted");
 }

@@ -3,7 +3,7 @@
 use model::base::ids::{RecordId, RequestId};
 use serde_json::json;
 
-use super::lane::{call, eventually, is_lost, lose, try_call};
+use super::lane::{call, call_until, is_lost, lose, try_call};
 use crate::cluster::{Cluster, new_id};
 
 #[test]
@@ -23,11 +23,11 @@ fn a_lookout_refused_by_a_down_group_is_created_once_under_a_new_request_id() {
     assert!(error.contains("group-down") && error.contains("records-1"), "{error}");
     let id = call(&cluster, "Lookouts/Create", request(taken))["id"].take();
     let party = json!({ "lane": "1", "travellers": [{ "name": "Boris Quist" }] });
-    eventually(&cluster, "Primary/Inspect", party, |it| it["advice"] == "refer");
+    call_until(&cluster, "Primary/Inspect", party, |it| it["advice"] == "refer");
 
     for node in stopped {
         cluster.restart(node);
     }
-    let listed = eventually(&cluster, "Lookouts/List", json!({}), |_| true);
+    let listed = call_until(&cluster, "Lookouts/List", json!({}), |_| true);
     assert_eq!(crate::interfaces::each(&listed["lookouts"], "id"), json!([id]));
 }

@@ -14,9 +14,9 @@ use portcullis_node::cut::{Cut, Cuts};
 use raft::remote::query_each;
 use serde_json::{Value, json};
 
-use crate::cases::retention::{counts, eventually, order, tables_naming, travel_to};
+use crate::cases::retention::{counts, order, tables_naming, travel_to};
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE};
+use crate::cluster::{Cluster, DEADLINE, eventually};
 use crate::interfaces::each;
 
 /// The port node of [`Cluster::behind_a_port`].

@@ -15,9 +15,8 @@ use raft::network::{Ground, Router};
 use serde_json::{Value, json};
 use tonic::transport::Channel;
 
-use crate::cases::retention::eventually;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, asked, create, until};
+use crate::cluster::{Cluster, asked, create, eventually, until};
 
 const PORT: usize = 4;
 /// Longer than a mirror of a records group would wait between two pulls.

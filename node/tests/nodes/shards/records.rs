@@ -8,9 +8,8 @@ use portcullis_node::entries::{Batch, Collection, Expect};
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cases::retention::eventually;
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, new_id};
+use crate::cluster::{Cluster, DEADLINE, eventually, new_id};
 
 const NAME: &str = "Ivo Brandt";
 

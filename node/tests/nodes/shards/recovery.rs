@@ -24,9 +24,9 @@ use raft::storage::memory::MemoryEngine;
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cases::retention::{eventually, hold};
+use crate::cases::retention::hold;
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, DEADLINE, keyring, new_id, until};
+use crate::cluster::{Cluster, DEADLINE, eventually, keyring, new_id, until};
 
 const LOST: GroupId = GroupId::Records(1);
 const OTHER: GroupId = GroupId::Records(0);

@@ -8,18 +8,12 @@ use model::storage::tables::{HOME_LOGS, PURGES, TOMBSTONES};
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cases::retention::{PNG, counts, crossing_id, eventually, hold, load, order, travel_to};
-use crate::cluster::Cluster;
-use crate::cluster::people::Person;
-
-fn try_call(cluster: &Cluster, (node, user): (usize, &str), call: &str, request: Value) -> Result<Value, String> {
-    let (person, channel) = cluster.run(node, async |channel| (Person::of(&channel, user, "CBP"), channel));
-    cluster.call_json(channel, &person, call, request)
-}
+use crate::cases::retention::{PNG, counts, crossing_id, hold, load, order, travel_to};
+use crate::cluster::{Cluster, eventually};
 
 #[track_caller]
 fn at_port(cluster: &Cluster, call: &str, request: Value) -> Value {
-    try_call(cluster, (PORT, "ann"), call, request).unwrap()
+    cluster.call_at(PORT, "ann", call, request).unwrap()
 }
 
 /// Forty crossings that are past their term. The directory's leader lacks a records group.
@@ -31,15 +25,14 @@ fn with_expired_crossings() -> Cluster {
     let lacks_a_group = |node: &usize| cluster.node(*node).groups().records().any(|group| group.is_mirror());
     let node = cluster.holders(GroupId::Directory).into_iter().find(lacks_a_group).unwrap();
     eventually(|| {
-        let _ =
-            try_call(&cluster, (1, "operator"), "Cluster/TransferLeader", json!({"group": "directory", "to": node}));
+        let _ = cluster.call_at(1, "operator", "Cluster/TransferLeader", json!({"group": "directory", "to": node}));
         cluster.group(node, GroupId::Directory).leads().then_some(())
     });
     cluster
 }
 
 fn certified(cluster: &Cluster) -> Vec<String> {
-    let newest = || try_call(cluster, (PORT, "ann"), "Retention/ListCertificates", json!({})).ok();
+    let newest = || cluster.call_at(PORT, "ann", "Retention/ListCertificates", json!({})).ok();
     counts(&eventually(|| Some(newest()?["certificates"][0].take()).filter(|it| it["state"] == "complete")))
 }
 
@@ -69,7 +62,7 @@ fn a_port_holds_previews_purges_and_destroys_a_key_across_all_groups() {
     };
     for user in ["ann", "bob"] {
         let request = json!({"key": key()["key"], "reason": "Term ended"});
-        try_call(&cluster, (PORT, user), "Retention/DestroyKey", request).unwrap();
+        cluster.call_at(PORT, user, "Retention/DestroyKey", request).unwrap();
     }
     eventually(|| (key()["state"] == "destroyed").then_some(()));
     assert_eq!(counts(&preview(json!({}))), expected[1..], "what stays can still be decrypted");
@@ -83,7 +76,7 @@ fn a_missing_group_is_named_and_a_purge_waits_for_it() {
     let stopped = cluster.lose(GroupId::Records(1));
     at_port(&cluster, "Retention/StartPurge", order(&preview));
     for call in ["Retention/Preview", "Retention/ListCertificates"] {
-        let error = try_call(&cluster, (PORT, "ann"), call, json!({})).unwrap_err();
+        let error = cluster.call_at(PORT, "ann", call, json!({})).unwrap_err();
         assert!(error.contains("records-1"), "{error}");
     }
     let purge = cluster.group(PORT, GroupId::Directory).read(|state| state.last_purge()).unwrap().unwrap();
@@ -105,10 +98,10 @@ fn a_purge_that_is_stopped_while_it_waits_deletes_no_more_and_gets_its_certifica
     for node in stopped {
         cluster.restart(node);
     }
-    let newest = || try_call(&cluster, (PORT, "ann"), "Retention/ListCertificates", json!({})).ok();
+    let newest = || cluster.call_at(PORT, "ann", "Retention/ListCertificates", json!({})).ok();
     let certificate = eventually(|| Some(newest()?["certificates"][0].take()).filter(|it| it["state"] == "stopped"));
     // The page that a group had begun may still go.
-    let left = eventually(|| try_call(&cluster, (PORT, "ann"), "Retention/Preview", json!({})).ok());
+    let left = eventually(|| cluster.call_at(PORT, "ann", "Retention/Preview", json!({})).ok());
     let records = |answer: &Value| answer["counts"][0]["records"].as_u64().unwrap_or(0);
     assert!(records(&left) > 0 && records(&left) + records(&certificate) == 40, "{left} {certificate}");
 }
@@ -160,7 +153,7 @@ fn a_change_event_is_in_the_home_log_of_its_slot_and_in_no_other() {
     let mut used = [false; 2];
     while used.contains(&false) {
         let subject = json!({"subject": "person", "names": [{"kind": "primary", "full": "Ivo Brandt"}]});
-        let created = try_call(&cluster, (1, "ann"), "Subjects/Create", json!({"subject": subject, "level": "1"}));
+        let created = cluster.call_at(1, "ann", "Subjects/Create", json!({"subject": subject, "level": "1"}));
         let id: RecordId = created.unwrap()["id"].as_str().unwrap().parse().unwrap();
         let home = id.slot().0 / (SLOTS / 2);
         let events = |log: u16| {

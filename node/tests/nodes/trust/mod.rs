@@ -14,9 +14,8 @@ use proto::v1;
 use raft::storage::memory::MemoryEngine;
 use serde_json::{Value, json};
 
-use crate::cases::retention::eventually;
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, new_id};
+use crate::cluster::{Cluster, eventually, new_id};
 use crate::shards::OPERATOR;
 
 pub use seeded::load;

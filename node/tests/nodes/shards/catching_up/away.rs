@@ -6,9 +6,8 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::{ADDED, CLEAR, LISTED, PORT, Site, lookout};
-use crate::cases::retention::eventually;
 use crate::cluster::people::{Person, call};
-use crate::cluster::{DEADLINE, until};
+use crate::cluster::{DEADLINE, eventually, until};
 use crate::shards::OPERATOR;
 use crate::shards::ports::calls;
 

@@ -16,11 +16,11 @@ use crate::system::{SystemClock, SystemEntropy};
 
 /// A client of these endpoints that presents this certificate, with a deadline for each call.
 pub fn client_of(endpoints: Vec<String>, files: Files, deadline: Duration) -> Client {
-    client_as(("officer", "primary"), endpoints, files, deadline)
+    client_as("officer", "primary", endpoints, files, deadline)
 }
 
 /// The same for another playground user. All clients of one user share a session, as that user's processes do.
-pub fn client_as((user, purpose): (&str, &str), endpoints: Vec<String>, files: Files, deadline: Duration) -> Client {
+pub fn client_as(user: &str, purpose: &str, endpoints: Vec<String>, files: Files, deadline: Duration) -> Client {
     let mut config = Config::new(endpoints, user, "CBP", "2404", purpose);
     config.deadline = deadline;
     config.acknowledges = Some(to_hex(&banner_digest()));

@@ -278,7 +278,7 @@ impl Playground {
 
     pub fn client_as(&self, user: &str, purpose: &str) -> Client {
         let files = Context::read(&self.path(&format!("data/context-{user}.json"))).files();
-        client_as((user, purpose), self.context().endpoints(), files, DEADLINE)
+        client_as(user, purpose, self.context().endpoints(), files, DEADLINE)
     }
 
     /// A client with one node's endpoint alone.

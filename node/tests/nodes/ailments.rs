@@ -23,19 +23,22 @@ fn has(cluster: &Cluster, node: usize, ailment: Ailment) -> bool {
 }
 
 /// Degrades a leader, writes through another node until the leader has lost all its groups, and then repairs it.
-fn makes_way(cluster: &Cluster, ailment: Ailment, (harm, mend): (impl Fn(usize), impl Fn(usize))) {
+fn assert_transfers_leadership(cluster: &Cluster, ailment: Ailment, harm: impl Fn(usize), repair: impl Fn(usize)) {
     let ill = (1..=3).find(|node| leads(cluster, *node)).unwrap();
     harm(ill);
     cluster.run(ill % 3 + 1, async |channel| {
         let officer = Person::new(&channel, "officer");
         let writes =
             async || call!(&officer, lookouts_client::LookoutsClient.create(create("Persis Almqvist"))).is_ok();
-        until("it has made way", async || writes().await && has(cluster, ill, ailment) && !leads(cluster, ill)).await;
+        until("it has transferred leadership", async || {
+            writes().await && has(cluster, ill, ailment) && !leads(cluster, ill)
+        })
+        .await;
         for _ in 0..10 {
             until("the others take writes", writes).await;
         }
         assert!(!leads(cluster, ill));
-        mend(ill);
+        repair(ill);
         until("it is well again", async || !has(cluster, ill, ailment)).await;
     });
 }
@@ -43,7 +46,12 @@ fn makes_way(cluster: &Cluster, ailment: Ailment, (harm, mend): (impl Fn(usize),
 #[test]
 fn a_leader_with_a_stalled_disk_transfers_leadership_and_writes_continue() {
     let cluster = Cluster::start();
-    makes_way(&cluster, Ailment::DiskSlow, (|node| cluster.disk(node).shut(), |node| cluster.disk(node).open()));
+    assert_transfers_leadership(
+        &cluster,
+        Ailment::DiskSlow,
+        |node| cluster.disk(node).shut(),
+        |node| cluster.disk(node).open(),
+    );
 }
 
 #[test]
@@ -53,7 +61,7 @@ fn t26_a_leader_whose_clock_is_a_minute_behind_transfers_leadership() {
         let cluster = &cluster;
         move |node| cluster.clock(node).put_ahead(ms)
     };
-    makes_way(&cluster, Ailment::Clock, (put(-60_000), put(0)));
+    assert_transfers_leadership(&cluster, Ailment::Clock, put(-60_000), put(0));
 }
 
 #[test]

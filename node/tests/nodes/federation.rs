@@ -179,8 +179,8 @@ fn f55_numbers_of_enhanced_documents_never_reach_a_partner() {
     let scan = "I<USAD231458907<<<<<<<<<<<<<<<\n7408122F1204159USA<<<<<<<<<<<6\nERIKSSON<<ANNA<MARIA<<<<<<<<<<";
     for (traveller, outcome) in [
         (json!({"mrz": scan}), "clear"),
-        (json!({"mrz": barcode(VIRGINIA, "DL", "D23145890", ("ANNA", "ERIKSSON"))}), "clear"),
-        (json!({"mrz": barcode(VIRGINIA, "EN", "E7775890", ("ANNA", "ERIKSSON"))}), "clear"),
+        (json!({"mrz": barcode(VIRGINIA, "DL", "D23145890", "ANNA", "ERIKSSON")}), "clear"),
+        (json!({"mrz": barcode(VIRGINIA, "EN", "E7775890", "ANNA", "ERIKSSON")}), "clear"),
         (json!({"name": "Anna Eriksson", "document": "passport:d 2314 5890"}), "clear"),
         (json!({"name": "Anna Eriksson D23145890"}), "clear"),
         (json!({"name": "Anna Eriksson", "document": "T7775890", "document_kind": "tribal-card"}), "clear"),
@@ -193,7 +193,7 @@ fn f55_numbers_of_enhanced_documents_never_reach_a_partner() {
         assert!(!sent.contains("5890") && sent.contains("ERIKSSON") && sent.contains("P1234567"), "{sent}");
         assert_eq!(get(&ann, &id)["outcome"], outcome, "{traveller}");
     }
-    ask(&ann, json!({"travellers": [{"mrz": barcode(VIRGINIA, "DL", "K1110001", ("ANNA", "ERIKSSON"))}]}));
+    ask(&ann, json!({"travellers": [{"mrz": barcode(VIRGINIA, "DL", "K1110001", "ANNA", "ERIKSSON")}]}));
     let sent = ncic.answer(json!({}))["subjects"].take();
     assert_eq!([&sent[0]["document"], &sent[0]["document_kind"]], ["K1110001", "driver-licence:US-VA"]);
     assert!(!sent.to_string().contains("CEDAR"), "{sent}");

@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
-use crate::cluster::{Cluster, DEADLINE, asked, asked_by, create, new_id, steps, until};
+use crate::cluster::{Cluster, DEADLINE, asked, create, new_id, request_as, steps, until};
 
 const SOURCE: &str = "list";
 const NAME: &str = "Fabrizio Mwangi";
@@ -97,7 +97,7 @@ async fn approve(channel: &Channel) -> u64 {
         harmed,
         approve: true,
     };
-    sources.review(asked_by(("supervisor", "CBP", "test"), review)).await.unwrap();
+    sources.review(request_as(("supervisor", "CBP", "test"), review)).await.unwrap();
     harmed
 }
 
@@ -294,7 +294,7 @@ fn lookouts_that_look_back_together_each_get_their_own_notices() {
     cluster.run(1, async |channel| {
         let travellers = vec![v1::Traveller { name: NAME.into(), ..Default::default() }];
         let inspection = v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() };
-        PrimaryClient::new(channel.clone()).inspect(asked_by(("jones", "CBP", "primary"), inspection)).await.unwrap();
+        PrimaryClient::new(channel.clone()).inspect(request_as(("jones", "CBP", "primary"), inspection)).await.unwrap();
         let mut expected = BTreeSet::new();
         for name in [OTHER, OTHER, NAME, OTHER, NAME] {
             let created = LookoutsClient::new(channel.clone()).create(asked(create(name))).await.unwrap().into_inner();

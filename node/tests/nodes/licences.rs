@@ -12,7 +12,7 @@ pub const VIRGINIA: u32 = 636_000;
 const TEXAS: u32 = 636_015;
 
 /// A licence that does not expire for a long time. `subfile` is `DL`, or `EN` for an enhanced one.
-pub fn barcode(issuer: u32, subfile: &str, number: &str, (given, family): (&str, &str)) -> String {
+pub fn barcode(issuer: u32, subfile: &str, number: &str, given: &str, family: &str) -> String {
     format!(
         "@\n\x1e\rANSI {issuer}090001{subfile}00310100{subfile}DAQ{number}\nDCS{family}\nDAC{given}\nDBB03141979\n\
          DBA03142179\nDBC2\nDAG12 CEDAR LANE\nDAU067 in\r"
@@ -63,8 +63,8 @@ fn a_licence_hits_by_its_holder_or_as_the_licence_of_its_state() {
         let document = json!({"kind": kind, "number": number, "country": "USA", "status": "stolen"});
         analyst.call("Documents/Create", json!({"document": document}));
     }
-    let of = |issuer, number| barcode(issuer, "DL", number, ("HARRIET", "OAKES"));
-    let joined = barcode(TEXAS, "DL", "K5550005", ("SOLEDAD", "HADDAD")).replace(char::is_control, "");
+    let of = |issuer, number| barcode(issuer, "DL", number, "HARRIET", "OAKES");
+    let joined = barcode(TEXAS, "DL", "K5550005", "SOLEDAD", "HADDAD").replace(char::is_control, "");
     for (scan, advice) in [
         (of(VIRGINIA, "K1110001"), "refer"),
         (of(TEXAS, "K1110001"), "go"),
@@ -88,12 +88,12 @@ fn a_licence_hits_by_its_holder_or_as_the_licence_of_its_state() {
 fn a_crossing_belongs_to_the_licence_of_its_state_and_no_address_is_kept() {
     let hub = hub();
     let ann = hub.user("ann");
-    refuse(&ann, &barcode(VIRGINIA, "DL", "K1110001", ("HARRIET", "OAKES")));
+    refuse(&ann, &barcode(VIRGINIA, "DL", "K1110001", "HARRIET", "OAKES"));
     let crossings = |traveller: Value| {
         ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]}))["travellers"][0]["crossings"]
             .take()
     };
-    let of = |issuer| json!({"mrz": barcode(issuer, "DL", "K1110001", ("EVA", "LENZ"))});
+    let of = |issuer| json!({"mrz": barcode(issuer, "DL", "K1110001", "EVA", "LENZ")});
     let own = eventually(|| Some(crossings(of(VIRGINIA))).filter(|it| *it != json!([])));
     assert_eq!((each(&own, "name"), each(&own, "nationality")), (json!(["HARRIET OAKES"]), json!([""])));
     for other in [of(TEXAS), json!({"name": "Eva Lenz", "document": "passport:K1110001:USA"})] {
@@ -109,7 +109,7 @@ fn a_crossing_belongs_to_the_licence_of_its_state_and_no_address_is_kept() {
 #[test]
 fn an_i94_is_not_silently_issued_under_a_licence() {
     let hub = hub();
-    let (ann, scan) = (hub.user("ann"), barcode(VIRGINIA, "DL", "T64235789", ("HARRIET", "OAKES")));
+    let (ann, scan) = (hub.user("ann"), barcode(VIRGINIA, "DL", "T64235789", "HARRIET", "OAKES"));
     let admission = |nationality: &str, class: &str| {
         let traveller = json!({"mrz": scan, "nationality": nationality});
         let answer = ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]}));
@@ -131,7 +131,7 @@ fn f55_an_enhanced_licence_is_withheld_whether_its_barcode_or_its_issuer_says_so
     crate::feeds::issue_as(&hub, "analyst", "enhanced-licence", "K2220002");
     let all = [("EN", "K1110001"), ("DL", "K2220002"), ("DL", "K3330003")];
     for (subfile, number) in all {
-        refuse(&ann, &barcode(VIRGINIA, subfile, number, ("MIA", "SOLANO")));
+        refuse(&ann, &barcode(VIRGINIA, subfile, number, "MIA", "SOLANO"));
     }
     let person = json!({"name": "Mia Solano", "birth_date": "1979-03-14"});
     let crossings = eventually(|| {

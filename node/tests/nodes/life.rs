@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::cluster::{Cluster, WrongClock, asked_by, create, until};
+use crate::cluster::{Cluster, WrongClock, create, request_as, until};
 use proto::v1;
 use proto::v1::audit_client::AuditClient;
 use proto::v1::lookouts_client::LookoutsClient;
@@ -19,12 +19,12 @@ const SUPERVISOR: Who = ("green", "CBP", "desk");
 const LANE: Who = ("jones", "CBP", "primary");
 
 async fn created(channel: &Channel, message: v1::CreateLookoutRequest) -> String {
-    LookoutsClient::new(channel.clone()).create(asked_by(SMITH, message)).await.unwrap().into_inner().id
+    LookoutsClient::new(channel.clone()).create(request_as(SMITH, message)).await.unwrap().into_inner().id
 }
 
 async fn screened(channel: &Channel, who: Who, name: &str) -> Result<Vec<v1::Hit>, Status> {
     let question = v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() };
-    Ok(ScreeningClient::new(channel.clone()).screen(asked_by(who, question)).await?.into_inner().hits)
+    Ok(ScreeningClient::new(channel.clone()).screen(request_as(who, question)).await?.into_inner().hits)
 }
 
 async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
@@ -35,7 +35,7 @@ async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
 async fn advance(channel: &Channel, clock: &WrongClock, who: Who, id: &str, step: &str) -> Result<String, String> {
     let (request_id, id, step) = (clock.new_id(), id.to_string(), step.to_string());
     let message = v1::AdvanceLookoutRequest { request_id, id, step, ..Default::default() };
-    match LookoutsClient::new(channel.clone()).advance(asked_by(who, message)).await {
+    match LookoutsClient::new(channel.clone()).advance(request_as(who, message)).await {
         Ok(changed) => Ok(changed.into_inner().change),
         Err(status) => Err(status.metadata().get(proto::metadata::CODE).unwrap().to_str().unwrap().to_string()),
     }
@@ -43,10 +43,10 @@ async fn advance(channel: &Channel, clock: &WrongClock, who: Who, id: &str, step
 
 async fn notices(channel: &Channel, who: Who, read: bool) -> Vec<v1::Notice> {
     let message = v1::ListNoticesRequest { read, ..Default::default() };
-    NoticesClient::new(channel.clone()).list(asked_by(who, message)).await.unwrap().into_inner().notices
+    NoticesClient::new(channel.clone()).list(request_as(who, message)).await.unwrap().into_inner().notices
 }
 
-fn told(notices: &[v1::Notice]) -> Vec<(&str, &str)> {
+fn summaries(notices: &[v1::Notice]) -> Vec<(&str, &str)> {
     notices.iter().map(|notice| (notice.kind.as_str(), notice.record.as_str())).collect()
 }
 
@@ -78,21 +78,21 @@ fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
         assert!(met.len() == 1 && met[0].off_primary && !met[0].overdue, "{met:?}");
         assert_eq!(hits(&channel, LANE, SEEN_TO).await.len(), 1);
         let message = v1::ListLookoutsRequest { stage: "expired".into(), ..Default::default() };
-        let listed = LookoutsClient::new(channel.clone()).list(asked_by(SMITH, message)).await.unwrap().into_inner();
+        let listed = LookoutsClient::new(channel.clone()).list(request_as(SMITH, message)).await.unwrap().into_inner();
         assert_eq!(listed.lookouts.iter().map(|record| &record.id).collect::<Vec<_>>(), [&left]);
 
         let newest = notices(&channel, SMITH, false).await;
-        assert_eq!(told(&newest), [("approval-missing", left.as_str()), ("approved", seen_to.as_str())]);
+        assert_eq!(summaries(&newest), [("approval-missing", left.as_str()), ("approved", seen_to.as_str())]);
         assert_eq!((newest[1].by.as_str(), newest[1].name.as_str()), ("green", SEEN_TO));
         let message = v1::ReadNoticesRequest { ids: newest.iter().map(|notice| notice.id.clone()).collect() };
-        NoticesClient::new(channel.clone()).read(asked_by(SMITH, message)).await.unwrap();
+        NoticesClient::new(channel.clone()).read(request_as(SMITH, message)).await.unwrap();
         assert_eq!(notices(&channel, SMITH, false).await, []);
         assert_eq!(notices(&channel, SMITH, true).await.len(), 2);
 
         until("its end is an event", async || {
             let read = v1::ReadAuditRequest { limit: 100, ..Default::default() };
             let events =
-                AuditClient::new(channel.clone()).read(asked_by(SMITH, read)).await.unwrap().into_inner().events;
+                AuditClient::new(channel.clone()).read(request_as(SMITH, read)).await.unwrap().into_inner().events;
             let ended = events.iter().find(|event| event.kind == "expire");
             ended.is_some_and(|event| {
                 assert_eq!((event.user.as_str(), event.changes[0].id.as_str()), ("cluster", left.as_str()));
@@ -121,13 +121,13 @@ fn t06_the_answer_is_the_same_whether_or_not_the_owner_is_notified() {
             assert_eq!(one, other);
         }
         let get = v1::GetLookoutRequest { id: watched.clone(), version: 0 };
-        let record = LookoutsClient::new(channel.clone()).get(asked_by(SUPERVISOR, get)).await.unwrap().into_inner();
+        let record = LookoutsClient::new(channel.clone()).get(request_as(SUPERVISOR, get)).await.unwrap().into_inner();
         assert_eq!(record.lookout.unwrap().notify_on_query, None);
 
         until("the owner is told", async || notices(&channel, SMITH, false).await.len() >= 2).await;
         let newest = notices(&channel, SMITH, false).await;
         // The creator's own query causes no notice.
-        assert_eq!(told(&newest), [("encountered", watched.as_str()), ("queried", watched.as_str())]);
+        assert_eq!(summaries(&newest), [("encountered", watched.as_str()), ("queried", watched.as_str())]);
         assert!(newest.iter().all(|notice| notice.by.is_empty() && notice.port == "2404" && !notice.at.is_empty()));
         assert_eq!(notices(&channel, SUPERVISOR, false).await, []);
     });

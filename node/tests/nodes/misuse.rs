@@ -16,7 +16,7 @@ async fn findings(person: &Person, message: v1::FindingsRequest) -> Result<v1::F
 }
 
 /// The rule and user of every finding that a reader gets, across all pages.
-async fn told(person: &Person, mut message: v1::FindingsRequest) -> Vec<(String, String)> {
+async fn findings_for(person: &Person, mut message: v1::FindingsRequest) -> Vec<(String, String)> {
     let mut all = Vec::new();
     loop {
         let page = findings(person, message.clone()).await.unwrap();
@@ -55,15 +55,15 @@ fn t01_a_reader_sees_misuse_findings_only_about_others() {
         let pair = |rule: &str, user: &str| (rule.to_string(), user.to_string());
         let of_desk = [pair("self", "desk"), pair("relation", "desk")];
         let all = v1::FindingsRequest::default;
-        assert_eq!(told(&opr, all()).await, [&of_desk[..], &[pair("self", "root")]].concat());
-        assert_eq!(told(&root, all()).await, of_desk);
-        assert_eq!(told(&desk, all()).await, [pair("self", "root")]);
+        assert_eq!(findings_for(&opr, all()).await, [&of_desk[..], &[pair("self", "root")]].concat());
+        assert_eq!(findings_for(&root, all()).await, of_desk);
+        assert_eq!(findings_for(&desk, all()).await, [pair("self", "root")]);
         // A search for the reader's own name gives the same result as one for an unknown user.
         let of = |user: &str| v1::FindingsRequest { user: user.into(), ..Default::default() };
         let bare = |page: v1::FindingsResponse| v1::FindingsResponse { end: 0, audit: None, ..page };
         let own = bare(findings(&desk, of("desk")).await.unwrap());
         assert_eq!(own, bare(findings(&desk, of("nobody")).await.unwrap()));
-        assert_eq!(told(&opr, of("desk")).await, of_desk);
+        assert_eq!(findings_for(&opr, of("desk")).await, of_desk);
 
         // Each finding refers to its audit event.
         let found = findings(&opr, of("desk")).await.unwrap();
@@ -75,12 +75,12 @@ fn t01_a_reader_sees_misuse_findings_only_about_others() {
         // Custom rules apply to past events, and a search can resume where another ended.
         let by = |rules: &str| v1::FindingsRequest { rules: rules.into(), ..Default::default() };
         let vip = r#"{"self": null, "relation": null, "protected": {"people": [{"names": ["Somebody Else"]}]}}"#;
-        assert_eq!(told(&opr, by(vip)).await, [pair("protected", "desk")]);
+        assert_eq!(findings_for(&opr, by(vip)).await, [pair("protected", "desk")]);
         assert_eq!(refused(findings(&opr, by(r#"{"fishing": {"minutes": 0}}"#)).await), "invalid");
         assert_eq!(refused(findings(&opr, v1::FindingsRequest { page_token: "x".into(), ..all() }).await), "invalid");
         let on = |from| v1::FindingsRequest { from: Some(from), ..Default::default() };
-        assert_eq!(told(&opr, on(found.end)).await, []);
+        assert_eq!(findings_for(&opr, on(found.end)).await, []);
         asks(&root, "Tom Lindqvist").await;
-        assert_eq!(told(&opr, on(found.end)).await, [pair("relation", "root")]);
+        assert_eq!(findings_for(&opr, on(found.end)).await, [pair("relation", "root")]);
     });
 }

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use proto::v1;
 use proto::v1::screening_client::ScreeningClient;
 
-use crate::cluster::{Cluster, asked_by, until};
+use crate::cluster::{Cluster, request_as, until};
 
 const DESK: (&str, &str, &str) = ("clerk", "CBP", "desk");
 const QUERIES: usize = 64;
@@ -27,13 +27,13 @@ fn queries_and_batch_rows_wait_for_the_audit_log_without_permits_and_share_its_e
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         let query = || v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
-        let screen = async || ScreeningClient::new(channel.clone()).screen(asked_by(DESK, query())).await;
+        let screen = async || ScreeningClient::new(channel.clone()).screen(request_as(DESK, query())).await;
         until("the node answers", async || screen().await.is_ok()).await;
         let before = audit_entries(&cluster);
         (1..=3).for_each(|node| cluster.disk(node).shut());
         let batch = async {
             let rows = Vec::from_iter((1..=ROWS).map(|row| v1::BatchRequest { row, question: Some(query()) }));
-            let rows = asked_by(DESK, futures_util::stream::iter(rows));
+            let rows = request_as(DESK, futures_util::stream::iter(rows));
             let mut answers = ScreeningClient::new(channel.clone()).batch(rows).await.unwrap().into_inner();
             for row in 1..=ROWS {
                 let answer = answers.message().await.unwrap().unwrap();

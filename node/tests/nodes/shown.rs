@@ -1,7 +1,7 @@
 //! An answer is rebuilt from its event with the same digest, whatever has happened to the records since. This reveals
 //! nothing to a reader who may not see a record.
 
-use crate::cluster::{Cluster, asked_by, create, new_id};
+use crate::cluster::{Cluster, create, new_id, request_as};
 use proto::v1;
 use proto::v1::audit_client::AuditClient;
 use proto::v1::lookouts_client::LookoutsClient;
@@ -24,17 +24,17 @@ const NAME: &str = "Casimir Dolgorukov";
 
 async fn created(channel: &Channel, level: &str) -> String {
     let message = v1::CreateLookoutRequest { level: level.into(), ..create(NAME) };
-    LookoutsClient::new(channel.clone()).create(asked_by(SMITH, message)).await.unwrap().into_inner().id
+    LookoutsClient::new(channel.clone()).create(request_as(SMITH, message)).await.unwrap().into_inner().id
 }
 
 async fn screened(channel: &Channel, who: Who, question: v1::ScreenRequest) -> v1::ScreenResponse {
     let question = v1::ScreenRequest { freshness: "linearizable".into(), ..question };
-    ScreeningClient::new(channel.clone()).screen(asked_by(who, question)).await.unwrap().into_inner()
+    ScreeningClient::new(channel.clone()).screen(request_as(who, question)).await.unwrap().into_inner()
 }
 
 async fn shown(channel: &Channel, who: Who, receipt: &str) -> v1::ShownResponse {
     let message = v1::ShownRequest { receipt: receipt.into(), ..Default::default() };
-    AuditClient::new(channel.clone()).shown(asked_by(who, message)).await.unwrap().into_inner()
+    AuditClient::new(channel.clone()).shown(request_as(who, message)).await.unwrap().into_inner()
 }
 
 fn receipt(audit: &Option<v1::AuditRef>) -> String {
@@ -50,22 +50,22 @@ async fn change_everything(channel: &Channel, changed: &str, removed: &str) {
         expected_version: 1,
         lookout: create("Somebody Else Altogether").lookout,
     };
-    assert_eq!(records.update(asked_by(SMITH, update)).await.unwrap().into_inner().version, 2);
+    assert_eq!(records.update(request_as(SMITH, update)).await.unwrap().into_inner().version, 2);
     for (who, change) in [(SMITH, "removal-requested"), (JONES, "removed")] {
         let (request_id, id) = (new_id().to_string(), removed.to_string());
         let remove = v1::RemoveLookoutRequest { request_id, id, ..Default::default() };
-        assert_eq!(records.remove(asked_by(who, remove)).await.unwrap().into_inner().change, change);
+        assert_eq!(records.remove(request_as(who, remove)).await.unwrap().into_inner().change, change);
     }
     let mut overrides = OverridesClient::new(channel.clone());
     let list = v1::ListOverridesRequest { lookout: changed.into() };
-    for one in overrides.list(asked_by(SMITH, list)).await.unwrap().into_inner().overrides {
+    for one in overrides.list(request_as(SMITH, list)).await.unwrap().into_inner().overrides {
         let end = v1::EndOverrideRequest { request_id: new_id().to_string(), lookout: changed.into(), id: one.id };
-        overrides.end(asked_by(SMITH, end)).await.unwrap();
+        overrides.end(request_as(SMITH, end)).await.unwrap();
     }
     let policy = v1::Policy { name: "strict".into(), threshold: 0.99, birth_date: true, ..Default::default() };
     let policies = Some(v1::Policies { version: 1, policies: vec![policy] });
     let put = v1::PutPoliciesRequest { policies };
-    MatchingClient::new(channel.clone()).put_policies(asked_by(SMITH, put)).await.unwrap();
+    MatchingClient::new(channel.clone()).put_policies(request_as(SMITH, put)).await.unwrap();
 }
 
 #[test]
@@ -82,10 +82,11 @@ fn an_answer_is_rebuilt_with_the_same_digest_after_its_records_change() {
             expires: crate::cluster::a_year_from_now(),
             ..Default::default()
         };
-        let id = OverridesClient::new(channel.clone()).record(asked_by(SMITH, innocent)).await.unwrap().into_inner().id;
+        let id =
+            OverridesClient::new(channel.clone()).record(request_as(SMITH, innocent)).await.unwrap().into_inner().id;
         let (request_id, lookout) = (new_id().to_string(), open.clone());
         let approval = v1::ApproveOverrideRequest { request_id, lookout, id, expected_version: 0 };
-        OverrideApprovalsClient::new(channel.clone()).approve(asked_by(JONES, approval)).await.unwrap();
+        OverrideApprovalsClient::new(channel.clone()).approve(request_as(JONES, approval)).await.unwrap();
         let question = v1::ScreenRequest {
             name: "  Kasimir DOLGORUKOW ".into(),
             document: "x 1234567".into(),
@@ -104,7 +105,7 @@ fn an_answer_is_rebuilt_with_the_same_digest_after_its_records_change() {
             answers.push(answer);
         }
         let get = v1::GetLookoutRequest { id: open.clone(), version: 0 };
-        let record = LookoutsClient::new(channel.clone()).get(asked_by(BROWN, get)).await.unwrap().into_inner();
+        let record = LookoutsClient::new(channel.clone()).get(request_as(BROWN, get)).await.unwrap().into_inner();
 
         change_everything(&channel, &open, &hidden).await;
         assert!(screened(&channel, SMITH, v1::ScreenRequest { threshold: None, ..question }).await.hits.is_empty());
@@ -135,14 +136,15 @@ fn r30_hidden_records_stay_hidden_in_a_rebuilt_answer_and_no_digest_is_claimed()
         let ids = |hits: &[v1::Hit]| hits.iter().map(|hit| hit.id.clone()).collect::<Vec<_>>();
         assert_eq!((cut.compared.as_str(), ids(&cut.screen.unwrap().hits)), ("not-compared", vec![open.clone()]));
         let get = v1::GetLookoutRequest { id: hidden.clone(), version: 0 };
-        let record = LookoutsClient::new(channel.clone()).get(asked_by(SMITH, get)).await.unwrap().into_inner();
+        let record = LookoutsClient::new(channel.clone()).get(request_as(SMITH, get)).await.unwrap().into_inner();
         let cut = shown(&channel, BROWN, &receipt(&record.audit)).await;
         assert_eq!((cut.compared.as_str(), cut.record), ("not-compared", None));
 
         // The read is itself an event, which names its records to readers who may see them.
         let of_readers = async |who| {
             let read = v1::ReadAuditRequest { receipt: receipt(&whole.audit), ..Default::default() };
-            let events = AuditClient::new(channel.clone()).read(asked_by(who, read)).await.unwrap().into_inner().events;
+            let events =
+                AuditClient::new(channel.clone()).read(request_as(who, read)).await.unwrap().into_inner().events;
             assert_eq!((events[0].kind.as_str(), events[0].user.as_str()), ("audit-read", "smith"));
             assert!(events[0].terms.iter().any(|term| term.field == "receipt" && term.value == asked));
             events[0].results.iter().map(|result| result.id.clone()).collect::<Vec<_>>()
@@ -152,14 +154,14 @@ fn r30_hidden_records_stay_hidden_in_a_rebuilt_answer_and_no_digest_is_claimed()
 
         // A refusal has no answer to rebuild, and an unknown event is an error.
         let missing = v1::GetLookoutRequest { id: "5e".repeat(16), version: 0 };
-        LookoutsClient::new(channel.clone()).get(asked_by(SMITH, missing)).await.unwrap_err();
+        LookoutsClient::new(channel.clone()).get(request_as(SMITH, missing)).await.unwrap_err();
         let newest = v1::ReadAuditRequest { limit: 1, ..Default::default() };
         let mut audit = AuditClient::new(channel.clone());
-        let refused = audit.read(asked_by(SMITH, newest)).await.unwrap().into_inner().events.remove(0);
+        let refused = audit.read(request_as(SMITH, newest)).await.unwrap().into_inner().events.remove(0);
         assert_eq!(refused.verdict, "refused");
         let nothing = shown(&channel, SMITH, &refused.receipt).await;
         assert_eq!((nothing.compared.as_str(), nothing.screen, nothing.record), ("not-compared", None, None));
         let unknown = v1::ShownRequest { receipt: "ab".repeat(32), ..Default::default() };
-        assert_eq!(audit.shown(asked_by(SMITH, unknown)).await.unwrap_err().code(), tonic::Code::InvalidArgument);
+        assert_eq!(audit.shown(request_as(SMITH, unknown)).await.unwrap_err().code(), tonic::Code::InvalidArgument);
     });
 }

@@ -34,7 +34,7 @@ fn public(of: &str) -> [u8; 32] {
 }
 
 /// An entry in a user's name, signed if a key is given.
-fn entry(who: &str, (whom, version): (&str, u64), change: UserChange, signed_by: Option<&SignerKey>) -> Envelope {
+fn entry(who: &str, whom: &str, version: u64, change: UserChange, signed_by: Option<&SignerKey>) -> Envelope {
     let (request, caller, time) = (new_id(), caller(who), SystemClock.now());
     let event = event(request, &caller, time);
     let command = Command::ChangeUser(ChangeUser { user: user(whom), change, expected_version: version, event });
@@ -58,7 +58,7 @@ fn t16_every_replica_refuses_an_injected_grant_without_the_grantors_signature() 
         }
         root.changes("second", key_of("second")).await.unwrap();
         let enrols = UserChange::SigningKey(public("root"));
-        let enrols = entry("second", ("root", 1), enrols, Some(&key("second")));
+        let enrols = entry("second", "root", 1, enrols, Some(&key("second")));
         assert!(matches!(cluster.inject(&enrols).await, Outcome::Changed(_)), "what is signed is applied");
         assert_eq!(refused(root.changes("desk", Change::Certify(v1::Nothing {})).await), "unsigned");
         root.sees("desk").await.unwrap().version
@@ -73,7 +73,7 @@ fn t16_every_replica_refuses_an_injected_grant_without_the_grantors_signature() 
             // Nor can the member register its own key.
             ("root", UserChange::SigningKey(public("member")), None),
         ] {
-            match cluster.inject(&entry(who, ("desk", version), change, signed_by)).await {
+            match cluster.inject(&entry(who, "desk", version, change, signed_by)).await {
                 Outcome::Refused(refusal) => assert_eq!(refusal.code, RefusalCode::SignatureRefused),
                 other => panic!("{other:?}"),
             }

@@ -1,7 +1,7 @@
 //! Subject records through a node: hidden records read as missing, narratives cannot be altered, and another agency can
 //! report a discrepancy but change nothing.
 
-use crate::cluster::{Cluster, asked_by, new_id};
+use crate::cluster::{Cluster, new_id, request_as};
 use proto::v1;
 use proto::v1::subjects_client::SubjectsClient;
 use tonic::transport::Channel;
@@ -32,7 +32,7 @@ fn subject(name: &str, passport: &str) -> v1::Subject {
 async fn created(channel: &Channel, who: Who, subject: v1::Subject, level: &str) -> String {
     let (request_id, subject, level) = (request_id(), Some(subject), level.into());
     let message = v1::CreateSubjectRequest { request_id, subject, level, labels: Vec::new() };
-    SubjectsClient::new(channel.clone()).create(asked_by(who, message)).await.unwrap().into_inner().id
+    SubjectsClient::new(channel.clone()).create(request_as(who, message)).await.unwrap().into_inner().id
 }
 
 fn of(id: &str, expected_version: u64, subject: v1::Subject) -> v1::UpdateSubjectRequest {
@@ -44,7 +44,7 @@ fn note(id: &str) -> v1::NoteDiscrepancyRequest {
     v1::NoteDiscrepancyRequest { request_id: request_id(), id: id.into(), version: 1, field, on_record, seen }
 }
 
-fn told(refused: Result<impl Sized, Status>) -> (Code, String) {
+fn error_of(refused: Result<impl Sized, Status>) -> (Code, String) {
     let status = refused.err().expect("refused");
     (status.code(), status.message().to_string())
 }
@@ -61,11 +61,11 @@ fn t05_a_hidden_subject_record_reads_as_a_missing_one_and_no_number_finds_it() {
             let history = v1::HistoryRequest { id: id.into(), ..Default::default() };
             let remove = v1::RemoveSubjectRequest { request_id: request_id(), id: id.into(), expected_version: 0 };
             for refused in [
-                told(subjects.get(asked_by(BROWN, get)).await),
-                told(subjects.history(asked_by(BROWN, history)).await),
-                told(subjects.update(asked_by(BROWN, of(id, 1, subject("A", "B")))).await),
-                told(subjects.remove(asked_by(BROWN, remove)).await),
-                told(subjects.note(asked_by(BROWN, note(id))).await),
+                error_of(subjects.get(request_as(BROWN, get)).await),
+                error_of(subjects.history(request_as(BROWN, history)).await),
+                error_of(subjects.update(request_as(BROWN, of(id, 1, subject("A", "B")))).await),
+                error_of(subjects.remove(request_as(BROWN, remove)).await),
+                error_of(subjects.note(request_as(BROWN, note(id))).await),
             ] {
                 assert_eq!(refused, (Code::NotFound, "no record available".to_string()), "{id}");
             }
@@ -77,7 +77,7 @@ fn t05_a_hidden_subject_record_reads_as_a_missing_one_and_no_number_finds_it() {
             (GREEN, "x123", vec![&hidden, &open]),
         ] {
             let list = v1::ListSubjectsRequest { number: number.into(), ..Default::default() };
-            let page = subjects.list(asked_by(who, list)).await.unwrap().into_inner();
+            let page = subjects.list(request_as(who, list)).await.unwrap().into_inner();
             let mut listed: Vec<&String> = page.subjects.iter().map(|record| &record.id).collect();
             listed.sort();
             expected.sort();
@@ -92,19 +92,19 @@ fn f10_r20_another_agency_reports_a_discrepancy_and_only_the_owner_changes_the_r
     cluster.run(2, async |channel| {
         let id = created(&channel, SMITH, subject("Eleonore Sigurdsson", "Y 1"), "").await;
         let mut subjects = SubjectsClient::new(channel.clone());
-        let (code, text) = told(subjects.update(asked_by(BROWN, of(&id, 1, subject("E", "Y 1")))).await);
+        let (code, text) = error_of(subjects.update(request_as(BROWN, of(&id, 1, subject("E", "Y 1")))).await);
         assert_eq!(
             (code, text.as_str()),
             (Code::PermissionDenied, "the record is CBP's, and only its owner can change it")
         );
 
         let message = note(&id);
-        let first = subjects.note(asked_by(BROWN, message.clone())).await.unwrap().into_inner();
-        let again = subjects.note(asked_by(BROWN, message)).await.unwrap().into_inner();
+        let first = subjects.note(request_as(BROWN, message.clone())).await.unwrap().into_inner();
+        let again = subjects.note(request_as(BROWN, message)).await.unwrap().into_inner();
         assert_eq!(again, first, "the same request makes one note");
         let read = async |who, version| {
             let get = v1::GetSubjectRequest { id: id.clone(), version };
-            SubjectsClient::new(channel.clone()).get(asked_by(who, get)).await.unwrap().into_inner()
+            SubjectsClient::new(channel.clone()).get(request_as(who, get)).await.unwrap().into_inner()
         };
         let of_owner = read(GREEN, 0).await;
         assert_eq!((of_owner.version, of_owner.notes.len()), (1, 1), "the record is as it was");
@@ -118,12 +118,12 @@ fn f10_r20_another_agency_reports_a_discrepancy_and_only_the_owner_changes_the_r
 
         let mailbox = async |who| {
             let list = v1::ListDiscrepanciesRequest::default();
-            SubjectsClient::new(channel.clone()).notes(asked_by(who, list)).await.unwrap().into_inner().notes
+            SubjectsClient::new(channel.clone()).notes(request_as(who, list)).await.unwrap().into_inner().notes
         };
         assert_eq!((mailbox(SMITH).await, mailbox(BROWN).await), (of_owner.notes.clone(), vec![]));
         let settle = || v1::SettleDiscrepancyRequest { request_id: request_id(), id: first.id.clone() };
-        assert_eq!(told(subjects.settle(asked_by(BROWN, settle())).await).0, Code::PermissionDenied);
-        subjects.settle(asked_by(SMITH, settle())).await.unwrap();
+        assert_eq!(error_of(subjects.settle(request_as(BROWN, settle())).await).0, Code::PermissionDenied);
+        subjects.settle(request_as(SMITH, settle())).await.unwrap();
         assert!(read(SMITH, 0).await.notes.is_empty() && mailbox(SMITH).await.is_empty());
     });
 }
@@ -135,8 +135,8 @@ fn f4_an_agency_keeps_ownership_of_the_records_it_enters() {
         let id = created(&channel, BROWN, subject("Casimir Dolgorukov", "W 1"), "").await;
         let mut subjects = SubjectsClient::new(channel.clone());
         let get = v1::GetSubjectRequest { id: id.clone(), version: 0 };
-        assert_eq!(subjects.get(asked_by(SMITH, get)).await.unwrap().into_inner().owner, "IRS");
-        let (code, text) = told(subjects.update(asked_by(SMITH, of(&id, 1, subject("C", "W 1")))).await);
+        assert_eq!(subjects.get(request_as(SMITH, get)).await.unwrap().into_inner().owner, "IRS");
+        let (code, text) = error_of(subjects.update(request_as(SMITH, of(&id, 1, subject("C", "W 1")))).await);
         assert_eq!(
             (code, text.as_str()),
             (Code::PermissionDenied, "the record is IRS's, and only its owner can change it")
@@ -162,16 +162,16 @@ fn f7_an_officers_narrative_cannot_be_altered_or_forged() {
             (vec![narrative("smith", "She was not.")], "subject.narratives[0]"),
             (vec![first.clone(), narrative("smith", "Said green.")], "subject.narratives[1].author"),
         ] {
-            let refused = subjects.update(asked_by(GREEN, of(&id, 1, with(narratives)))).await.expect_err(field);
+            let refused = subjects.update(request_as(GREEN, of(&id, 1, with(narratives)))).await.expect_err(field);
             assert_eq!(refused.code(), Code::InvalidArgument);
             assert_eq!(refused.metadata().get("portcullis-field").unwrap(), field, "{refused}");
         }
         let second = narrative("green", "I saw her later.");
         let both = vec![first, second];
-        let changed = subjects.update(asked_by(GREEN, of(&id, 1, with(both.clone())))).await.unwrap().into_inner();
+        let changed = subjects.update(request_as(GREEN, of(&id, 1, with(both.clone())))).await.unwrap().into_inner();
         assert_eq!(changed.version, 2);
         let history = v1::HistoryRequest { id, ..Default::default() };
-        let versions = subjects.history(asked_by(GREEN, history)).await.unwrap().into_inner().versions;
+        let versions = subjects.history(request_as(GREEN, history)).await.unwrap().into_inner().versions;
         let told = versions.into_iter().map(|version| version.subject.unwrap().narratives);
         assert_eq!(told.collect::<Vec<_>>(), [both.clone(), both[..1].to_vec()]);
     });

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::cluster::{Cluster, asked_by, create};
+use crate::cluster::{Cluster, create, request_as};
 use model::base::ids::RequestId;
 use model::base::time::{Clock, Entropy};
 use portcullis_node::env::{SystemClock, SystemEntropy};
@@ -36,7 +36,7 @@ fn request_id() -> String {
 async fn created(channel: &Channel, who: Who, name: &str, level: &str, labels: &[&str]) -> String {
     let labels = labels.iter().map(|label| label.to_string()).collect();
     let message = v1::CreateLookoutRequest { level: level.into(), labels, ..create(name) };
-    LookoutsClient::new(channel.clone()).create(asked_by(who, message)).await.unwrap().into_inner().id
+    LookoutsClient::new(channel.clone()).create(request_as(who, message)).await.unwrap().into_inner().id
 }
 
 /// Everything that a caller can read from a refusal.
@@ -57,7 +57,7 @@ fn question(name: &str) -> v1::ScreenRequest {
 }
 
 async fn screened(channel: &Channel, who: Who, name: &str) -> v1::ScreenResponse {
-    ScreeningClient::new(channel.clone()).screen(asked_by(who, question(name))).await.unwrap().into_inner()
+    ScreeningClient::new(channel.clone()).screen(request_as(who, question(name))).await.unwrap().into_inner()
 }
 
 async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
@@ -68,7 +68,7 @@ async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
 async fn event_of(channel: &Channel, who: Who, answer: &v1::ScreenResponse) -> v1::AuditEvent {
     let receipt = answer.audit.as_ref().unwrap().receipt.clone();
     let read = v1::ReadAuditRequest { receipt, ..Default::default() };
-    AuditClient::new(channel.clone()).read(asked_by(who, read)).await.unwrap().into_inner().events.remove(0)
+    AuditClient::new(channel.clone()).read(request_as(who, read)).await.unwrap().into_inner().events.remove(0)
 }
 
 /// The response of each path for a record id.
@@ -83,23 +83,23 @@ async fn every_path(
     let mut all = Vec::new();
     for version in [0, 1] {
         let get = v1::GetLookoutRequest { id: id.into(), version };
-        all.push(("get", told(records.get(asked_by(who, get)).await)));
+        all.push(("get", told(records.get(request_as(who, get)).await)));
     }
     let history = v1::HistoryRequest { id: id.into(), ..Default::default() };
-    all.push(("history", told(records.history(asked_by(who, history)).await)));
+    all.push(("history", told(records.history(request_as(who, history)).await)));
     for expected_version in [1, 9] {
         let (request_id, lookout) = (request_id(), create("Somebody Else").lookout);
         let update = v1::UpdateLookoutRequest { request_id, id: id.into(), expected_version, lookout };
-        all.push(("update", told(records.update(asked_by(who, update.clone())).await)));
+        all.push(("update", told(records.update(request_as(who, update.clone())).await)));
         // Repeat the request, and then with different content: the log remembers neither.
-        all.push(("update again", told(records.update(asked_by(who, update.clone())).await)));
+        all.push(("update again", told(records.update(request_as(who, update.clone())).await)));
         let update = v1::UpdateLookoutRequest { lookout: create("Another One").lookout, ..update };
-        all.push(("update reused", told(records.update(asked_by(who, update)).await)));
+        all.push(("update reused", told(records.update(request_as(who, update)).await)));
     }
     for expected_version in [0, 9] {
         let request_id = request_id();
         let remove = v1::RemoveLookoutRequest { request_id, id: id.into(), expected_version, ..Default::default() };
-        all.push(("remove", told(records.remove(asked_by(who, remove)).await)));
+        all.push(("remove", told(records.remove(request_as(who, remove)).await)));
     }
     let record = v1::RecordOverrideRequest {
         request_id: request_id(),
@@ -110,13 +110,13 @@ async fn every_path(
         expires: crate::cluster::a_year_from_now(),
         ..Default::default()
     };
-    all.push(("override record", told(overrides.record(asked_by(who, record)).await)));
+    all.push(("override record", told(overrides.record(request_as(who, record)).await)));
     let end = v1::EndOverrideRequest { request_id: request_id(), lookout: id.into(), id: "ab".repeat(16) };
-    all.push(("override end", told(overrides.end(asked_by(who, end)).await)));
+    all.push(("override end", told(overrides.end(request_as(who, end)).await)));
     let list = v1::ListOverridesRequest { lookout: id.into() };
-    all.push(("override list", told(overrides.list(asked_by(who, list)).await)));
+    all.push(("override list", told(overrides.list(request_as(who, list)).await)));
     let explain = v1::ExplainRequest { question: Some(question("Casimir Dolgorukov")), record: id.into() };
-    all.push(("explain", told(screening.explain(asked_by(who, explain)).await)));
+    all.push(("explain", told(screening.explain(request_as(who, explain)).await)));
     all
 }
 
@@ -142,13 +142,13 @@ fn t05_hidden_records_read_as_missing_on_every_path_and_only_the_audit_log_says_
         let mut records = LookoutsClient::new(channel.clone());
         for (who, id) in [(GREEN, &members), (JONES, &named), (SMITH, &named)] {
             let get = v1::GetLookoutRequest { id: id.clone(), version: 0 };
-            assert_eq!(records.get(asked_by(who, get)).await.unwrap().into_inner().version, 1);
+            assert_eq!(records.get(request_as(who, get)).await.unwrap().into_inner().version, 1);
         }
         // Each refusal is an event. Its plaintext part and its length equal those for a missing record. The reason is
         // in its encrypted part, for readers who may see the record.
         let refusals = async |reader: Who| {
             let read = v1::ReadAuditRequest { limit: 1_000, ..Default::default() };
-            let answer = AuditClient::new(channel.clone()).read(asked_by(reader, read)).await.unwrap().into_inner();
+            let answer = AuditClient::new(channel.clone()).read(request_as(reader, read)).await.unwrap().into_inner();
             answer.events.into_iter().filter(|event| event.verdict == "refused").collect::<Vec<_>>()
         };
         let of_smith = refusals(SMITH).await;
@@ -163,7 +163,7 @@ fn t05_hidden_records_read_as_missing_on_every_path_and_only_the_audit_log_says_
         assert!(refusals(BROWN).await.iter().all(|event| event.text == "no record available"), "whoever sees neither");
         let export = v1::ExportAuditRequest { limit: 1_000, ..Default::default() };
         let leaves =
-            AuditClient::new(channel.clone()).export(asked_by(SMITH, export)).await.unwrap().into_inner().leaves;
+            AuditClient::new(channel.clone()).export(request_as(SMITH, export)).await.unwrap().into_inner().leaves;
         let length =
             |event: &v1::AuditEvent| leaves.iter().find(|leaf| leaf.index == event.index).unwrap().payload.len();
         let lengths: Vec<usize> = of_smith.iter().map(length).collect();
@@ -183,15 +183,15 @@ fn reading_a_records_content_in_the_audit_log_counts_as_viewing_it() {
         let read = || v1::ReadAuditRequest { limit: 100, ..Default::default() };
         // A reader who may not see the record is shown that there was a change, but not its content.
         crate::cluster::until("the creation is an event", async || {
-            let events = audit.read(asked_by(BROWN, read())).await.unwrap().into_inner().events;
+            let events = audit.read(request_as(BROWN, read())).await.unwrap().into_inner().events;
             events.iter().any(|event| event.kind == "create")
         })
         .await;
-        audit.read(asked_by(GREEN, read())).await.unwrap();
+        audit.read(request_as(GREEN, read())).await.unwrap();
         let by_smith = v1::SearchAuditRequest { user: "smith".into(), ..Default::default() };
-        audit.search(asked_by(JONES, by_smith)).await.unwrap();
+        audit.search(request_as(JONES, by_smith)).await.unwrap();
         let of_record = v1::SearchAuditRequest { record: id, ..Default::default() };
-        let found = audit.search(asked_by(SMITH, of_record)).await.unwrap().into_inner().events;
+        let found = audit.search(request_as(SMITH, of_record)).await.unwrap().into_inner().events;
         let found: Vec<_> = found.iter().map(|event| (event.kind.as_str(), event.user.as_str())).collect();
         assert_eq!(found, [("create", "smith"), ("audit-read", "green"), ("audit-read", "jones")]);
     });
@@ -203,9 +203,9 @@ fn t01_an_auditor_cannot_see_that_another_searched_the_log_for_them() {
     cluster.run(1, async |channel| {
         let mut audit = AuditClient::new(channel.clone());
         let about = |user: &str| v1::SearchAuditRequest { user: user.into(), ..Default::default() };
-        audit.search(asked_by(JONES, about("smith"))).await.unwrap();
+        audit.search(request_as(JONES, about("smith"))).await.unwrap();
         for (reader, is_told) in [(GREEN, true), (SMITH, false)] {
-            let events = audit.search(asked_by(reader, about("jones"))).await.unwrap().into_inner().events;
+            let events = audit.search(request_as(reader, about("jones"))).await.unwrap().into_inner().events;
             assert_eq!((events.len(), format!("{events:?}").contains("smith")), (1, is_told), "{events:?}");
         }
     });
@@ -229,7 +229,7 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
         let (mut listed, mut token) = (Vec::new(), String::new());
         loop {
             let list = v1::ListLookoutsRequest { page_size: 2, page_token: token, ..Default::default() };
-            let page = records.list(asked_by(BROWN, list)).await.unwrap().into_inner();
+            let page = records.list(request_as(BROWN, list)).await.unwrap().into_inner();
             assert!(page.lookouts.len() == 2, "a page is full of what is seen");
             listed.extend(page.lookouts.into_iter().map(|record| record.id));
             token = page.next_page_token;
@@ -240,15 +240,15 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
         }
         assert_eq!((listed.len(), listed.into_iter().collect::<BTreeSet<_>>()), (open.len(), open.clone()));
         let altered = v1::ListLookoutsRequest { page_token: "00".repeat(49), ..Default::default() };
-        assert_eq!(told(records.list(asked_by(BROWN, altered)).await).0, Code::InvalidArgument);
+        assert_eq!(told(records.list(request_as(BROWN, altered)).await).0, Code::InvalidArgument);
 
         let ids = |hits: &[v1::Hit]| hits.iter().map(|hit| hit.id.clone()).collect::<BTreeSet<_>>();
         let limited = v1::ScreenRequest { limit: 4, ..question(NAME) };
         let mut screening = ScreeningClient::new(channel.clone());
-        let answer = screening.screen(asked_by(BROWN, limited.clone())).await.unwrap().into_inner();
+        let answer = screening.screen(request_as(BROWN, limited.clone())).await.unwrap().into_inner();
         assert_eq!(ids(&answer.hits), open, "what is hidden takes no place within the limit");
         let rows = futures_util::stream::iter([v1::BatchRequest { row: 1, question: Some(limited.clone()) }]);
-        let mut rows = screening.batch(asked_by(BROWN, rows)).await.unwrap().into_inner();
+        let mut rows = screening.batch(request_as(BROWN, rows)).await.unwrap().into_inner();
         assert_eq!(ids(&rows.message().await.unwrap().unwrap().answer.unwrap().hits), open);
         let policies = Some(v1::Policies { version: 1, policies: Vec::new() });
         let compare = v1::CompareRequest {
@@ -258,11 +258,11 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
             purpose: String::new(),
         };
         let compared =
-            MatchingClient::new(channel.clone()).compare(asked_by(BROWN, compare)).await.unwrap().into_inner();
+            MatchingClient::new(channel.clone()).compare(request_as(BROWN, compare)).await.unwrap().into_inner();
         assert_eq!((ids(&compared.first), ids(&compared.second)), (open.clone(), open.clone()));
 
         let everything = v1::ScreenRequest { limit: 100, ..question(NAME) };
-        let primary = screening.screen(asked_by(BROWN_AT_THE_LANE, everything)).await.unwrap().into_inner().hits;
+        let primary = screening.screen(request_as(BROWN_AT_THE_LANE, everything)).await.unwrap().into_inner().hits;
         assert_eq!(primary.len(), 12);
         for hit in primary {
             let minimal = hidden.contains(&hit.id);
@@ -272,16 +272,16 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
         }
         // An auditor who may not see the records reads who queried what, but not what was found, listed or written.
         let list = v1::ListLookoutsRequest::default();
-        assert_eq!(records.list(asked_by(SMITH, list)).await.unwrap().into_inner().lookouts.len(), 12);
+        assert_eq!(records.list(request_as(SMITH, list)).await.unwrap().into_inner().lookouts.len(), 12);
         for id in [open.first(), hidden.first()].map(|id| id.unwrap().clone()) {
-            records.get(asked_by(SMITH, v1::GetLookoutRequest { id: id.clone(), version: 0 })).await.unwrap();
-            records.history(asked_by(SMITH, v1::HistoryRequest { id, ..Default::default() })).await.unwrap();
+            records.get(request_as(SMITH, v1::GetLookoutRequest { id: id.clone(), version: 0 })).await.unwrap();
+            records.history(request_as(SMITH, v1::HistoryRequest { id, ..Default::default() })).await.unwrap();
         }
         let read = v1::ReadAuditRequest { limit: 1_000, ..Default::default() };
         let mut audit = AuditClient::new(channel.clone());
         let mut seen = Vec::new();
         crate::cluster::until("all creations are events", async || {
-            seen = audit.read(asked_by(BROWN, read.clone())).await.unwrap().into_inner().events;
+            seen = audit.read(request_as(BROWN, read.clone())).await.unwrap().into_inner().events;
             seen.iter().filter(|event| event.kind == "create").count() == 12
         })
         .await;
@@ -331,14 +331,14 @@ fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
         for answer in [&denied, &none] {
             let from = event_of(&channel, SMITH, answer).await.index;
             let export = v1::ExportAuditRequest { from, limit: 1, ..Default::default() };
-            let leaf = audit.export(asked_by(SMITH, export)).await.unwrap().into_inner().leaves.remove(0);
+            let leaf = audit.export(request_as(SMITH, export)).await.unwrap().into_inner().leaves.remove(0);
             assert_eq!(leaf.index, from);
             lengths.insert(leaf.payload.len());
         }
         assert_eq!(lengths.len(), 1, "{lengths:?}");
 
         let rows = futures_util::stream::iter([v1::BatchRequest { row: 1, question: Some(question(NAME)) }]);
-        let mut rows = ScreeningClient::new(channel.clone()).batch(asked_by(BROWN, rows)).await.unwrap().into_inner();
+        let mut rows = ScreeningClient::new(channel.clone()).batch(request_as(BROWN, rows)).await.unwrap().into_inner();
         let row = rows.message().await.unwrap().unwrap().answer.unwrap();
         let both = [(members.as_str(), "L3"), (named.as_str(), "L4")];
         for (reader, sees) in [(JONES, &both[..]), (GREEN, &both[..1]), (BROWN, &both[..0])] {
@@ -350,7 +350,7 @@ fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
                 for (record, _) in both {
                     let (record, kinds) = (record.to_string(), vec![event.kind.clone()]);
                     let search = v1::SearchAuditRequest { record: record.clone(), kinds, ..Default::default() };
-                    let found = audit.search(asked_by(reader, search)).await.unwrap().into_inner().events;
+                    let found = audit.search(request_as(reader, search)).await.unwrap().into_inner().events;
                     let is_found = found.iter().any(|found| found.index == event.index);
                     assert_eq!(is_found, expected.iter().any(|(id, _)| *id == record), "{reader:?}");
                 }
@@ -382,8 +382,8 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
         };
         let remove = v1::RemoveLookoutRequest { request_id: request_id(), id: id.clone(), ..Default::default() };
         for (code, text, fields) in [
-            told(records.update(asked_by(BROWN, update(lookout.clone()))).await),
-            told(records.remove(asked_by(BROWN, remove)).await),
+            told(records.update(request_as(BROWN, update(lookout.clone()))).await),
+            told(records.remove(request_as(BROWN, remove)).await),
         ] {
             assert_eq!(
                 (code, text.as_str()),
@@ -391,7 +391,7 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
             );
             assert_eq!(fields, [("portcullis-code".to_string(), "owner".to_string())]);
         }
-        let changed = records.update(asked_by(GREEN, update(lookout))).await.unwrap().into_inner();
+        let changed = records.update(request_as(GREEN, update(lookout))).await.unwrap().into_inner();
         assert_eq!((changed.version, changed.change.as_str()), (2, "updated"));
 
         let entry = |name: &str| v1::ImportEntry { row: 1, source_ref: "1".into(), lookout: create(name).lookout };
@@ -402,7 +402,7 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
             // Each message is answered before the next is sent, as in our client.
             let (send, sent) = crate::cluster::steps();
             let mut client = ImportsClient::new(channel.clone());
-            let mut answers = client.import(asked_by(who, sent)).await?.into_inner();
+            let mut answers = client.import(request_as(who, sent)).await?.into_inner();
             let mut created = 0;
             for step in steps {
                 send.send(v1::ImportRequest { step: Some(step) }).await.unwrap();
@@ -435,7 +435,7 @@ fn r17_r18_labels_must_fit_the_level_and_updates_keep_them() {
                 labels: vec![label.into()],
                 ..create("Gudrun Takahashi")
             };
-            let (code, text, fields) = told(records.create(asked_by(SMITH, message)).await);
+            let (code, text, fields) = told(records.create(request_as(SMITH, message)).await);
             assert_eq!(code, Code::InvalidArgument, "{text}");
             assert!(
                 fields.contains(&("portcullis-field".to_string(), field.to_string())),
@@ -446,19 +446,19 @@ fn r17_r18_labels_must_fit_the_level_and_updates_keep_them() {
         let lookout = create("Gudrun Takahashi-Berg").lookout;
         let update =
             v1::UpdateLookoutRequest { request_id: request_id(), id: id.clone(), expected_version: 1, lookout };
-        records.update(asked_by(JONES, update)).await.unwrap();
+        records.update(request_as(JONES, update)).await.unwrap();
         let get = |version| v1::GetLookoutRequest { id: id.clone(), version };
         for version in [0, 1] {
-            let record = records.get(asked_by(JONES, get(version))).await.unwrap().into_inner();
+            let record = records.get(request_as(JONES, get(version))).await.unwrap().into_inner();
             assert_eq!((record.level.as_str(), record.labels), ("4", vec!["U:jones".to_string()]));
         }
         let history = v1::HistoryRequest { id: id.clone(), ..Default::default() };
-        let versions = records.history(asked_by(JONES, history)).await.unwrap().into_inner().versions;
+        let versions = records.history(request_as(JONES, history)).await.unwrap().into_inner().versions;
         assert_eq!(versions.iter().map(|record| record.version).collect::<Vec<_>>(), [2, 1]);
-        assert_eq!(told(records.get(asked_by(GREEN, get(0))).await).0, Code::NotFound);
+        assert_eq!(told(records.get(request_as(GREEN, get(0))).await).0, Code::NotFound);
         let explain = v1::ExplainRequest { question: Some(question("Gudrun Takahashi")), record: id };
         let explained =
-            ScreeningClient::new(channel.clone()).explain(asked_by(JONES, explain)).await.unwrap().into_inner();
+            ScreeningClient::new(channel.clone()).explain(request_as(JONES, explain)).await.unwrap().into_inner();
         assert_eq!((explained.outcome.as_str(), explained.rank), ("found", 1));
     });
 }

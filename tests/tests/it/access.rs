@@ -88,7 +88,7 @@ fn t03_a_subject_query_is_answered_at_a_tick() {
 async fn t03_no_subject_query_is_answered_before_the_first_tick_however_short_its_deadline() {
     let playground = Playground::start();
     let (endpoint, files) = (vec![playground.node(2).grpc], playground.context().files());
-    let desk = |deadline| client_as(("officer", "secondary"), endpoint.clone(), files.clone(), deadline);
+    let desk = |deadline| client_as("officer", "secondary", endpoint.clone(), files.clone(), deadline);
     desk(SOON).screen(question_named("Ambrose Fennimore", "local")).await.unwrap();
     // It shares the other client's session, connects on its first query, and then repeats it.
     let hurried = desk(Duration::from_millis(22));

@@ -63,7 +63,7 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
     let playground = with_rates();
     let officer = playground.context();
     let supervisor = Context::read(&playground.path("data/context-supervisor.json"));
-    let other = client_as(("supervisor", "primary"), supervisor.endpoints(), supervisor.files(), ANSWERED);
+    let other = client_as("supervisor", "primary", supervisor.endpoints(), supervisor.files(), ANSWERED);
     let mut receipts = BTreeSet::new();
     asks(&other, &mut receipts).await;
 
@@ -152,7 +152,7 @@ async fn t07_r23_a_stopping_node_first_writes_its_pending_refusals_and_denials()
     }
     let privacy = Context::read(&playground.path("data/context-privacy-officer.json"));
     let node_2 = vec![playground.node(2).grpc];
-    let privacy = client_as(("privacy-officer", "primary"), node_2, privacy.files(), ANSWERED);
+    let privacy = client_as("privacy-officer", "primary", node_2, privacy.files(), ANSWERED);
     for _ in 0..3 {
         let error = privacy.screen(question_named("Somebody", "local")).await.expect_err("it is not his");
         assert_eq!(error.kind, client::ErrorKind::Refused, "{error}");

@@ -91,8 +91,8 @@ async fn a_region_gets_its_log_under_load_and_readers_see_both_logs_as_one() {
 
     // The accounting of disclosures, likewise and oldest first.
     let context = Context::read(&playground.path("data/context-privacy-officer.json"));
-    let who = ("privacy-officer", text(&context.value, "purpose"));
-    let client = client_as(who, context.endpoints(), context.files(), SOON);
+    let purpose = text(&context.value, "purpose");
+    let client = client_as("privacy-officer", purpose, context.endpoints(), context.files(), SOON);
     let (mut message, mut entered) =
         (v1::ListDisclosuresRequest { record: id, limit: 2, ..Default::default() }, vec![]);
     while entered.len() <= viewed.len() {

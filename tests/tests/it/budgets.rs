@@ -48,7 +48,7 @@ fn with_a_list() -> (Playground, Vec<String>) {
 /// A client for subject queries at one node.
 fn at_the_desk(playground: &Playground, user: &str, node: u64) -> Client {
     let files = Context::read(&playground.path(&format!("data/context-{user}.json"))).files();
-    client_as((user, "desk"), vec![playground.node(node).grpc], files, Duration::from_secs(10))
+    client_as(user, "desk", vec![playground.node(node).grpc], files, Duration::from_secs(10))
 }
 
 /// A query for anything that slightly resembles a name.

@@ -22,7 +22,7 @@ fn ask_every_node(playground: &Playground, user: &str) {
     let own = Context::read(&playground.path(&format!("data/context-{user}.json")));
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         for endpoint in own.endpoints() {
-            let node = client_as((user, "administration"), vec![endpoint], own.files(), SOON);
+            let node = client_as(user, "administration", vec![endpoint], own.files(), SOON);
             for _ in 0..2 {
                 let refusal = node.status().await.unwrap_err();
                 assert!(["FUNC", "SUSPEND"].contains(&refusal.code.as_str()), "{refusal}");

@@ -25,7 +25,7 @@ async fn a_part_is_withheld_if_it_quotes_a_hidden_record_and_from_other_users() 
         ("supervisor", Context::read(&playground.path("data/context-supervisor.json"))),
     ];
     let [officer, supervisor] = contexts.map(|(user, context)| {
-        client_as((user, "vetting"), context.endpoints(), context.files(), Duration::from_secs(30))
+        client_as(user, "vetting", context.endpoints(), context.files(), Duration::from_secs(30))
     });
     for (name, other) in [("open", open.clone()), ("hidden", hidden), ("absent", JOB.into())] {
         let (job, content, records) = (JOB.into(), b"Petrov".into(), vec![open.clone(), other]);

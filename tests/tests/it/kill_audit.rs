@@ -21,19 +21,19 @@ const ANSWERED_WITHIN: Duration = Duration::from_secs(30);
 
 /// One caller's responses, in order.
 #[derive(Default)]
-struct Told {
+struct Outcomes {
     receipts: Vec<String>,
     errors: Vec<String>,
 }
 
-async fn ask(client: Client, (stop, pause): (Arc<AtomicBool>, Arc<RwLock<()>>), told: Arc<Mutex<Told>>) {
+async fn keep_screening(client: Client, stop: Arc<AtomicBool>, pause: Arc<RwLock<()>>, outcomes: Arc<Mutex<Outcomes>>) {
     while !stop.load(Ordering::Relaxed) {
         drop(pause.read().await);
         let answer = client.screen(question_named("Leontine Okonjo-Baptiste", "local")).await;
-        let mut told = told.lock().unwrap();
+        let mut outcomes = outcomes.lock().unwrap();
         match answer {
-            Ok(answer) => told.receipts.push(answer.audit.expect("an audit reference").receipt),
-            Err(error) => told.errors.push(format!("{error:?}")),
+            Ok(answer) => outcomes.receipts.push(answer.audit.expect("an audit reference").receipt),
+            Err(error) => outcomes.errors.push(format!("{error:?}")),
         }
     }
 }
@@ -44,11 +44,12 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     let kills = KILLS[usize::from(std::env::var("PORTCULLIS_LONG").is_ok())];
     let (mut rng, playground) = (Rng::from_state(seed()), Playground::start());
     let (stop, pause) = (Arc::new(AtomicBool::new(false)), Arc::new(RwLock::new(())));
-    let told: Vec<Arc<Mutex<Told>>> = (0..ASKERS).map(|_| Arc::default()).collect();
-    let asking =
-        |told: &Arc<Mutex<Told>>| tokio::spawn(ask(playground.client(), (stop.clone(), pause.clone()), told.clone()));
-    let askers: Vec<_> = told.iter().map(asking).collect();
-    let answers = || told.iter().map(|told| told.lock().unwrap().receipts.len()).sum::<usize>();
+    let outcomes: Vec<Arc<Mutex<Outcomes>>> = (0..ASKERS).map(|_| Arc::default()).collect();
+    let asking = |outcomes: &Arc<Mutex<Outcomes>>| {
+        tokio::spawn(keep_screening(playground.client(), stop.clone(), pause.clone(), outcomes.clone()))
+    };
+    let askers: Vec<_> = outcomes.iter().map(asking).collect();
+    let answers = || outcomes.iter().map(|outcomes| outcomes.lock().unwrap().receipts.len()).sum::<usize>();
     let more_answers = |count: usize| {
         let goal = answers() + count;
         wait_for("questions are answered", ANSWERED_WITHIN, || (answers() >= goal).then_some(()));
@@ -63,8 +64,11 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
         more_answers(1 + rng.below(ANSWERS_BETWEEN));
         let _paused = if kill % (kills / STARTS_UNDER_LOAD) == 0 { None } else { Some(pause.write().await) };
         // Every answer received so far must already have its event.
-        let held: Vec<Vec<String>> =
-            told.iter().zip(judged).map(|(told, from)| told.lock().unwrap().receipts[from..].to_vec()).collect();
+        let held: Vec<Vec<String>> = outcomes
+            .iter()
+            .zip(judged)
+            .map(|(outcomes, from)| outcomes.lock().unwrap().receipts[from..].to_vec())
+            .collect();
         // The last one is judged again, so that the order holds across kills.
         judged.iter_mut().zip(&held).for_each(|(judged, held)| *judged += held.len().saturating_sub(1));
         events.read_on(&auditor).await;
@@ -80,9 +84,11 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     // Reread the whole log, to detect an event that a later kill removed.
     let mut events = Events::default();
     events.read_on(&auditor).await;
-    let missed: Vec<String> = told.iter().flat_map(|told| events.missed(&told.lock().unwrap().receipts)).collect();
+    let missed: Vec<String> =
+        outcomes.iter().flat_map(|outcomes| events.missed(&outcomes.lock().unwrap().receipts)).collect();
     assert_eq!((&missed, &events.wrong), (&Vec::new(), &Vec::new()), "at the end");
-    let errors: Vec<String> = told.iter().flat_map(|told| std::mem::take(&mut told.lock().unwrap().errors)).collect();
+    let errors: Vec<String> =
+        outcomes.iter().flat_map(|outcomes| std::mem::take(&mut outcomes.lock().unwrap().errors)).collect();
     println!("{kills} kills: {} answers, {} events twice, {} errors", answers(), events.twice, errors.len());
     // A client with all endpoints fails over to the next one.
     assert_eq!(errors, [""; 0]);

@@ -138,7 +138,7 @@ fn hidden_records_neither_crowd_out_a_visible_one_nor_shorten_the_list() {
             let request =
                 proto::v1::CreateSubjectRequest { request_id, level, subject: subject.clone(), labels: Vec::new() };
             let mut client = proto::v1::subjects_client::SubjectsClient::new(channel.clone());
-            async move { client.create(crate::cluster::asked_by(("smith", "CBP", "desk"), request)).await.unwrap() }
+            async move { client.create(crate::cluster::request_as(("smith", "CBP", "desk"), request)).await.unwrap() }
         };
         for _ in 0..32 {
             futures_util::future::join_all((0..16).map(create)).await;

@@ -288,11 +288,11 @@ fn end(node: &mut Option<(Node, Runtime)>) {
 
 /// A request with a caller and a deadline.
 pub fn asked<T>(message: T) -> Request<T> {
-    asked_by(("officer", "CBP", "test"), message)
+    request_as(("officer", "CBP", "test"), message)
 }
 
 /// A request of a user of an agency, for a purpose.
-pub fn asked_by<T>((user, agency, purpose): (&str, &str, &str), message: T) -> Request<T> {
+pub fn request_as<T>((user, agency, purpose): (&str, &str, &str), message: T) -> Request<T> {
     let mut request = Request::new(message);
     for (key, value) in [
         (proto::metadata::USER, user),

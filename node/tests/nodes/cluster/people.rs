@@ -28,7 +28,7 @@ use proto::v1;
 use tonic::Status;
 use tonic::transport::Channel;
 
-use super::{CLUSTER, Cluster, asked_by, keyring, new_id, until};
+use super::{CLUSTER, Cluster, keyring, new_id, request_as, until};
 use Category::{ControlOfficer, General, Supervisor};
 use Function::*;
 
@@ -357,7 +357,7 @@ impl Person {
     }
 
     pub fn asked<T>(&self, message: T) -> tonic::Request<T> {
-        let mut request = asked_by((&self.user, &self.agency, &self.purpose), message);
+        let mut request = request_as((&self.user, &self.agency, &self.purpose), message);
         if let Some(station) = &self.station {
             request.metadata_mut().insert(proto::metadata::PORT, station.parse().unwrap());
         }

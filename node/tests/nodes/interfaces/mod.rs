@@ -119,16 +119,16 @@ impl Hub {
         });
         drafter
             .call("Agreements/Draft", json!({"agency": agency, "agreement": agreement, "terms": with(usual, terms)}));
-        self.advance("isa-reviewer", (agency, agreement), ("review", 1));
-        self.advance("isa-approver", (agency, agreement), ("approve", 2));
+        self.advance("isa-reviewer", agency, agreement, "review", 1);
+        self.advance("isa-approver", agency, agreement, "approve", 2);
         self.system(agency, "link")
     }
 
     pub fn end_agreement(&self, agency: &str, agreement: &str) {
-        self.advance("isa-approver", (agency, agreement), ("end", 3));
+        self.advance("isa-approver", agency, agreement, "end", 3);
     }
 
-    fn advance(&self, user: &str, (agency, agreement): (&str, &str), (step, version): (&str, u64)) {
+    fn advance(&self, user: &str, agency: &str, agreement: &str, step: &str, version: u64) {
         let request = json!({"agency": agency, "agreement": agreement, "step": step, "expected_version": version});
         self.user(user).call("Agreements/Advance", request);
         self.settle();

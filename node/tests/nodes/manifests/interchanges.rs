@@ -12,7 +12,7 @@ const LIST: &str = "745";
 const CHANGE: &str = "745+CP";
 
 /// `stamp` is the time and control reference of UNB.
-fn paxlst(stamp: &str, kind: &str, reference: &str, (surname, passport): (&str, &str)) -> String {
+fn paxlst(stamp: &str, kind: &str, reference: &str, surname: &str, passport: &str) -> String {
     format!(
         "UNB+UNOA:4+ZZDCS:ZZ:LHR+BORDER:ZZ+{stamp}++APIS'UNH+1+PAXLST:D:05B:UN:IATA'BGM+{kind}'TDT+20+ZZ7+++ZZ'\
          LOC+125+MEX'DTM+189:2003010900:201'LOC+87+IAH'NAD+FL+++{surname}:IVO'DTM+329:810614'NAT+2+MEX'RFF+AVF:PNR1'\
@@ -31,7 +31,8 @@ fn a_change_that_looks_older_is_screened_and_withdraws_board() {
     let wanted = analyst.call("Lookouts/Create", lookout("Ivo Brandtner", "armed-and-dangerous", "1"))["id"].take();
     analyst.call("Documents/Create", stolen("K4444404"));
     let result = |stamp: &str, kind: &str, reference: &str, who: (&str, &str)| {
-        let result = send(&hub, &zz, &paxlst(stamp, kind, reference, who)).receipts.remove(0).results.remove(0);
+        let result =
+            send(&hub, &zz, &paxlst(stamp, kind, reference, who.0, who.1)).receipts.remove(0).results.remove(0);
         format!("{} {}", result.result, result.sequence)
     };
     let (clean, listed) = (("ABREU", "G1000001"), ("BRANDTNER", "H2220002"));
@@ -42,7 +43,7 @@ fn a_change_that_looks_older_is_screened_and_withdraws_board() {
         ("PASSPORT", "200301:1700+1", "200301:1130+2", ("ABREU", "K4444404")),
     ] {
         assert_eq!(result(first, LIST, reference, clean), "board 1", "{reference}");
-        assert_eq!(result(second, CHANGE, reference, who), "do-not-board 2", "{reference}");
+        assert_eq!(result(second, CHANGE, reference, who.0, who.1), "do-not-board 2", "{reference}");
         assert_eq!(result(first, LIST, reference, clean), "do-not-board 2", "{reference}");
     }
     acknowledge(&zz, &updates(&zz, &["ABREU do-not-board"; 4]));
@@ -65,12 +66,12 @@ fn a_change_that_looks_older_is_screened_and_withdraws_board() {
 fn answers_and_updates_go_to_every_sender_and_tests_and_receipts_change_nothing() {
     let hub = hub();
     let (zz, ann, analyst) = (carrier(&hub, "ZZ"), hub.user("ann"), hub.user("analyst"));
-    let list = paxlst("200301:0600+1", LIST, "P1", ("ABREU", "G1000001"));
+    let list = paxlst("200301:0600+1", LIST, "P1", "ABREU", "G1000001");
     let answer = send(&hub, &zz, &list);
     assert!(answer.cusres.contains("+BORDER:ZZ+ZZDCS:ZZ:LHR+") && codes(&answer.cusres) == [Board], "{answer:?}");
     send(&hub, &zz, &list.replace("ZZDCS:ZZ:LHR", "ZZWEB:14"));
 
-    let second = paxlst("200301:0700+2", LIST, "P2", ("CORTEZ", "L5555555"));
+    let second = paxlst("200301:0700+2", LIST, "P2", "CORTEZ", "L5555555");
     for (kind, text) in [("266+XF", &list), (LIST, &second)] {
         let test = text.replace("++APIS", "++APIS++++1").replace("BGM+745", &format!("BGM+{kind}"));
         let answer = send(&hub, &zz, &test);

@@ -22,7 +22,7 @@ use tonic::Code;
 
 use super::account::{Account, certificate_name, key_of};
 use crate::cluster::certified::certificate_of;
-use crate::cluster::{Cluster, DEADLINE, asked_by, new_id};
+use crate::cluster::{Cluster, DEADLINE, new_id, request_as};
 
 pub const AGENCY: &str = "CBP";
 pub const PORT: &str = "2404";
@@ -161,7 +161,8 @@ fn found(cluster: &Cluster) {
         let act = Act::found(&founding_from(&message, &Stamp { by: user.clone(), at: request.time() }).unwrap());
         let statement = Statement { cluster: None, request, user: &user, agency: &agency, act: &act };
         let signature = Signature::new(&signer(SECRET), &statement, request.time()).to_string();
-        let mut asked = asked_by((ADMINISTRATOR, AGENCY, "administration"), vec![Bytes::from(message.encode_to_vec())]);
+        let mut asked =
+            request_as((ADMINISTRATOR, AGENCY, "administration"), vec![Bytes::from(message.encode_to_vec())]);
         asked.metadata_mut().insert(proto::metadata::SIGNATURE, signature.parse().unwrap());
         let Some(error) = cluster.exchange(channel.clone(), "Founding/Found", asked).1 else { return };
         assert!(error.code() != Code::InvalidArgument && begun.elapsed() < DEADLINE, "the founding failed: {error}");

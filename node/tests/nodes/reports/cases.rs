@@ -51,7 +51,7 @@ impl Site {
     }
 
     /// Takes a referral as far as the sign-off. A true match is refused entry.
-    async fn conclude(&self, who: Who, (name, lookout): (&str, &str), is_true: bool, wait: u64) -> String {
+    async fn conclude(&self, who: Who, name: &str, lookout: &str, is_true: bool, wait: u64) -> String {
         let id = self.dispose(who, name, "referred").await.unwrap();
         self.pass(wait);
         self.step(who, &id, Step::Take(String::new())).await;
@@ -95,11 +95,11 @@ async fn inspections_give_outcomes_waits_and_false_matches_without_hidden_lookou
         (OFFICER, 1, false, 8),
         (OFFICER, 2, false, 30),
     ] {
-        let id = site.conclude(who, (names[at], &lookouts[at]), is_true, wait).await;
+        let id = site.conclude(who, names[at], &lookouts[at], is_true, wait).await;
         site.pass(10);
         site.step((CHIEF.0, who.1, who.2), &id, Step::SignOff(String::new())).await;
     }
-    site.conclude(OFFICER, (names[1], &lookouts[1]), false, 1).await;
+    site.conclude(OFFICER, names[1], &lookouts[1], false, 1).await;
     site.dispose(OFFICER, "Ann Lee", "referred").await;
     site.pass(45);
 

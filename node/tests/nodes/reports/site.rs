@@ -23,7 +23,7 @@ use raft::storage::memory::MemoryEngine;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use crate::cluster::{DEADLINE, asked_by, free_address, keyring, until};
+use crate::cluster::{DEADLINE, free_address, keyring, request_as, until};
 
 /// User, agency and port.
 pub type Who = (&'static str, &'static str, &'static str);
@@ -54,7 +54,7 @@ pub fn time(text: &str) -> UnixMillis {
 }
 
 pub fn by<T>((user, agency, port): Who, message: T) -> Request<T> {
-    let mut request = asked_by((user, agency, if user == OFFICER.0 { "primary" } else { "desk" }), message);
+    let mut request = request_as((user, agency, if user == OFFICER.0 { "primary" } else { "desk" }), message);
     request.metadata_mut().insert(proto::metadata::PORT, port.parse().unwrap());
     request.set_timeout(DEADLINE);
     request

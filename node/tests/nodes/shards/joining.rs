@@ -10,14 +10,14 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 
 use crate::cluster::certified::certificate_of;
-use crate::cluster::{Cluster, asked, asked_by, until};
+use crate::cluster::{Cluster, asked, request_as, until};
 
 fn client(cluster: &Cluster, system: Option<&str>) -> JoiningClient<Channel> {
     JoiningClient::new(cluster.channel_with(1, system.map(|system| certificate_of("cluster", system))))
 }
 
 fn from<T>(system: &str, message: T) -> Request<T> {
-    asked_by((system, "cluster", "test"), message)
+    request_as((system, "cluster", "test"), message)
 }
 
 fn announce(cluster: &Cluster) {

@@ -38,7 +38,7 @@ fn traveller(name: &str, document: &str) -> Value {
 }
 
 /// Records a crossing, and returns its id.
-fn cross(cluster: &Cluster, agency: &str, (traveller, plate): (&Value, &str), disposition: &str) -> Value {
+fn cross(cluster: &Cluster, agency: &str, traveller: &Value, plate: &str, disposition: &str) -> Value {
     let decision = json!({ "encounter": cluster.clock(1).new_id(), "lane": "1", "plate": plate,
         "travellers": [{ "traveller": traveller, "disposition": disposition }] });
     try_call(cluster, agency, "Primary/Dispose", decision).unwrap()["crossings"][0].take()
@@ -92,9 +92,9 @@ fn by_agency(caller: &Caller) -> Cut {
 fn hidden_crossings_cost_no_further_query_and_displace_no_visible_one() {
     let cluster = Cluster::with_groups(2, Cuts::by(by_agency), usize::MAX);
     let (ivo, stranger) = (traveller("Ivo Brandt", "G1000001"), traveller("Mia Solano", "G2000002"));
-    let own = cross(&cluster, "USCG", (&ivo, ""), "admitted");
+    let own = cross(&cluster, "USCG", &ivo, "", "admitted");
     // More than both groups' history rows hold.
-    (0..12).for_each(|_| drop(cross(&cluster, "CBP", (&ivo, ""), "admitted")));
+    (0..12).for_each(|_| drop(cross(&cluster, "CBP", &ivo, "", "admitted")));
     let cluster = cluster.behind_a_port();
     assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
     assert_eq!([&ivo, &stranger].map(|it| queries(&cluster, "USCG", it)), [2, 2]);
@@ -122,9 +122,9 @@ fn hidden_manifest_entries_cost_no_further_query_and_are_no_gap() {
 fn a_filtered_history_is_read_on_past_the_crossings_of_another_vehicle() {
     let cluster = Cluster::with_groups(1, Cuts::by(by_agency), usize::MAX);
     let (ivo, eva) = (traveller("Ivo Brandt", "G1000001"), traveller("Eva Lind", "G2000002"));
-    let own = cross(&cluster, "USCG", (&ivo, "TX 4471KLM"), "departed");
+    let own = cross(&cluster, "USCG", &ivo, "TX 4471KLM", "departed");
     // More than a group returns at once, under the same number of another state.
-    (0..17).for_each(|_| drop(cross(&cluster, "USCG", (&eva, "CA 4471KLM"), "departed")));
+    (0..17).for_each(|_| drop(cross(&cluster, "USCG", &eva, "CA 4471KLM", "departed")));
     let request = json!({ "lane": "1", "plate": "TX 4471KLM", "travellers": [ivo] });
     let answer = try_call(&cluster, "USCG", "Primary/Inspect", request).unwrap();
     assert_eq!(each(&answer["vehicle_crossings"], "id"), json!([own]));
@@ -134,8 +134,8 @@ fn a_filtered_history_is_read_on_past_the_crossings_of_another_vehicle() {
 fn a_pointer_to_a_corrected_crossing_hides_no_refusal_under_another_passport() {
     let cluster = Cluster::with_groups(4, Cuts::default(), 0).behind_a_port();
     let ivo = traveller("Ivo Brandt", "G1000001");
-    let refused = cross(&cluster, "CBP", (&traveller("Ivo Brandt", "G7000007"), ""), "refused");
-    let ids = [(); 5].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+    let refused = cross(&cluster, "CBP", &traveller("Ivo Brandt", "G7000007"), "", "refused");
+    let ids = [(); 5].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
     await_coverage(&cluster);
     eventually(|| (history(&cluster, "CBP", &ivo)[0] == ids[4]).then_some(()));
     let correction = json!({ "id": ids[0], "expected_version": 1, "reason": "Wrong person", "name": "Leo Quist",
@@ -167,7 +167,7 @@ fn queries_that_share_a_call_keep_their_order_and_outlast_the_node_that_it_went_
     for (lost, left) in [([1, 2], 3), ([2, 3], 1)] {
         let cluster = Cluster::with_groups(3, Cuts::default(), usize::MAX).behind_a_port();
         let ivo = traveller("Ivo Brandt", "G1000001");
-        let ids = [(); 6].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+        let ids = [(); 6].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
         let ids = ids.map(|id| id.as_str().unwrap().parse::<RecordId>().unwrap());
         cluster.run(1, async |_| {
             let routing = cluster.node(PORT).groups().linearize(DEADLINE).await.unwrap();
@@ -192,9 +192,9 @@ fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
     // Coverage allows a new pointer to lag, so the count is of use only once it has grown by the crossing's query.
     eventually(|| (queries(&cluster, "USCG", &ivo) <= 7).then_some(()));
     let of_tokens = (0..3).map(|_| queries(&cluster, "USCG", &ivo)).min().unwrap();
-    let own = cross(&cluster, "USCG", (&ivo, ""), "departed");
+    let own = cross(&cluster, "USCG", &ivo, "", "departed");
     eventually(|| (queries(&cluster, "USCG", &ivo) == of_tokens + 1).then_some(()));
-    let hidden = [(); 12].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+    let hidden = [(); 12].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
     eventually(|| (history(&cluster, "CBP", &ivo)[0] == hidden[11]).then_some(()));
     await_coverage(&cluster);
     assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
@@ -206,11 +206,11 @@ fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
 fn after_the_backfill_an_inspection_asks_a_few_of_many_groups_and_gives_the_same_answer() {
     let mut cluster = Cluster::with_groups(MANY, Cuts::default(), usize::MAX).behind_a_port();
     let (ivo, stranger) = (traveller("Ivo Brandt", "G1000001"), traveller("Mia Solano", "G2000002"));
-    cross(&cluster, "CBP", (&traveller("Ivo Brandt", "G7000007"), ""), "refused");
-    let own = [(); 3].map(|()| cross(&cluster, "CBP", (&ivo, "TX 4471KLM"), "departed"));
+    cross(&cluster, "CBP", &traveller("Ivo Brandt", "G7000007"), "", "refused");
+    let own = [(); 3].map(|()| cross(&cluster, "CBP", &ivo, "TX 4471KLM", "departed"));
     // The same numbers of another issuer and another state fill the start of both lists.
     let other = json!({ "name": "Eva Lind", "document": "G1000001", "document_country": "SWE" });
-    (0..7).for_each(|_| drop(cross(&cluster, "CBP", (&other, "CA 4471KLM"), "departed")));
+    (0..7).for_each(|_| drop(cross(&cluster, "CBP", &other, "CA 4471KLM", "departed")));
     let passport = |number: &str, status: &str| {
         json!({ "document": { "kind": "passport", "number": number, "country": "MEX", "names": ["Ann Lee"],
             "birth_date": "1970-01-02", "status": status } })
@@ -248,9 +248,9 @@ fn after_the_backfill_an_inspection_asks_a_few_of_many_groups_and_gives_the_same
     call(&cluster, "Documents/Create", passport("G2000002", "stolen"));
     assert_eq!(inspect(&cluster, "CBP", &stranger)["document"]["state"], "stolen", "a report needs no pointer");
     let leo = traveller("Leo Quist", "G3000003");
-    let admitted = cross(&cluster, "CBP", (&leo, ""), "departed");
+    let admitted = cross(&cluster, "CBP", &leo, "", "departed");
     eventually(|| (history(&cluster, "CBP", &leo) == json!([admitted])).then_some(()));
-    let referred = cross(&cluster, "CBP", (&leo, ""), "referred");
+    let referred = cross(&cluster, "CBP", &leo, "", "referred");
     assert_eq!(history(&cluster, "CBP", &leo), json!([referred, admitted]), "a referral is shown at once");
 }
 
@@ -260,7 +260,7 @@ fn pointers_follow_a_correction_and_a_move_and_are_gone_before_the_certificate()
     let cluster = Cluster::with_groups(2, Cuts::default(), 0);
     travel_to(&cluster, "2100-06-15");
     let (ivo, leo) = (traveller("Ivo Brandt", "G1000001"), traveller("Leo Brandt", "G3000003"));
-    let ids = [(); 4].map(|()| cross(&cluster, "CBP", (&ivo, ""), "departed"));
+    let ids = [(); 4].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
     await_coverage(&cluster);
     let correction = json!({ "id": ids[0], "expected_version": 1, "reason": "Wrong person", "name": "Leo Brandt",
         "document": "G3000003" });

@@ -6,7 +6,7 @@ use model::records::case::Day;
 use model::records::record::Dataset;
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, User, new_id};
+use crate::cluster::{User, new_id};
 use crate::interfaces::Hub;
 
 const NAME: &str = "Viktor Goncharenko";

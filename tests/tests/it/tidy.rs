@@ -39,6 +39,7 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
             "client",
             "edifact",
             "emrtd",
+            "generator",
             "model",
             "node-accounts",
             "node-admin",

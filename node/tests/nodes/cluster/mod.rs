@@ -229,6 +229,35 @@ pub fn keyring() -> Keyring {
     Keyring::single(1, [5; 32])
 }
 
+/// The configuration that every node in these tests starts from.
+pub fn node_config(node: NodeId, address: &str, start: Start) -> Config {
+    Config {
+        node,
+        listen: address.into(),
+        http: None,
+        start,
+        keyring: keyring(),
+        region: "test".into(),
+        port: "none".into(),
+        timings: Timings::default(),
+        searches: 2,
+        capacity: Capacity::of(64, None),
+        gated: false,
+        ceremony: None,
+        names: Vec::new(),
+        card_policies: Default::default(),
+        zone: "default".into(),
+        island: Default::default(),
+        bind: None,
+        backups: Default::default(),
+        disk_reserve: 0,
+        level: model::cluster::level::Level::NEWEST,
+        index_linger: INDEX_LINGER,
+        cuts: Cuts::default(),
+        witnesses: Default::default(),
+    }
+}
+
 /// The nodes, by number from 1.
 pub struct Cluster {
     disks: Vec<Disk>,
@@ -524,33 +553,18 @@ impl Cluster {
     fn boot(&self, node: usize) -> (Node, Runtime) {
         let (id, disk, clock) = (&NodeId(node as u64), &self.disks[node - 1], &self.clocks[node - 1]);
         let (address, founders) = (&self.members[id], self.members.clone().into_iter().take(NODES as usize).collect());
+        let start = match id.0 <= NODES {
+            true => Start::First { cluster: CLUSTER, members: founders, records_groups: self.records_groups },
+            false => Start::Join(self.address(self.running().first().map_or(1, |node| *node as u64)).into()),
+        };
         let config = Config {
-            node: *id,
-            listen: address.clone(),
-            http: None,
-            start: match id.0 <= NODES {
-                true => Start::First { cluster: CLUSTER, members: founders, records_groups: self.records_groups },
-                false => Start::Join(self.address(self.running().first().map_or(1, |node| *node as u64)).into()),
-            },
-            keyring: keyring(),
-            region: "test".into(),
             port: if self.ports.contains(id) { self.port_code } else { "none" }.into(),
-            timings: Timings::default(),
-            searches: 2,
-            capacity: Capacity::of(64, None),
             gated: self.gated,
             ceremony: self.ceremony.clone(),
-            names: Vec::new(),
-            card_policies: Default::default(),
-            zone: "default".into(),
-            island: Default::default(),
-            bind: None,
             backups: Schedule { logs_every: Duration::from_millis(300), ..Default::default() },
-            disk_reserve: 0,
             level: self.level,
-            index_linger: INDEX_LINGER,
             cuts: self.cuts.clone(),
-            witnesses: Default::default(),
+            ..node_config(*id, address, start)
         };
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let spools = self.spools.iter().filter(|_| id == self.ports.first().unwrap_or(&NodeId(1)));

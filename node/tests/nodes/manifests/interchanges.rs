@@ -43,7 +43,7 @@ fn a_change_that_looks_older_is_screened_and_withdraws_board() {
         ("PASSPORT", "200301:1700+1", "200301:1130+2", ("ABREU", "K4444404")),
     ] {
         assert_eq!(result(first, LIST, reference, clean), "board 1", "{reference}");
-        assert_eq!(result(second, CHANGE, reference, who.0, who.1), "do-not-board 2", "{reference}");
+        assert_eq!(result(second, CHANGE, reference, who), "do-not-board 2", "{reference}");
         assert_eq!(result(first, LIST, reference, clean), "do-not-board 2", "{reference}");
     }
     acknowledge(&zz, &updates(&zz, &["ABREU do-not-board"; 4]));

@@ -12,7 +12,7 @@ use model::cluster::level::Level;
 use model::command::envelope::Caller;
 use model::records::record::Dataset;
 use portcullis_node::Node;
-use portcullis_node::config::{Capacity, Config, INDEX_LINGER, Start};
+use portcullis_node::config::{Config, Start};
 use portcullis_node::cut::{Cut, Cuts};
 use portcullis_node::env::{Env, SystemEntropy};
 use proto::v1;
@@ -23,7 +23,7 @@ use raft::storage::memory::MemoryEngine;
 use tonic::transport::Channel;
 use tonic::{Request, Status};
 
-use crate::cluster::{DEADLINE, free_address, keyring, request_as, until};
+use crate::cluster::{DEADLINE, free_address, node_config, request_as, until};
 
 /// User, agency and port.
 pub type Who = (&'static str, &'static str, &'static str);
@@ -90,31 +90,9 @@ impl Site {
 
     pub async fn start(env: Env, address: String, level: Level, now: UnixMillis) -> Self {
         let members = [(NodeId(1), address.clone())].into();
-        let config = Config {
-            node: NodeId(1),
-            listen: address.clone(),
-            http: None,
-            start: Start::First { cluster: ClusterId([8; 16]), members, records_groups: 2 },
-            keyring: keyring(),
-            region: "test".into(),
-            port: "test".into(),
-            timings: Default::default(),
-            searches: 2,
-            capacity: Capacity::of(64, None),
-            gated: false,
-            ceremony: None,
-            names: Vec::new(),
-            card_policies: Default::default(),
-            zone: "default".into(),
-            island: Default::default(),
-            bind: None,
-            backups: Default::default(),
-            disk_reserve: 0,
-            level,
-            index_linger: INDEX_LINGER,
-            cuts: Cuts::by(cut),
-            witnesses: Default::default(),
-        };
+        let start = Start::First { cluster: ClusterId([8; 16]), members, records_groups: 2 };
+        let config =
+            Config { port: "test".into(), level, cuts: Cuts::by(cut), ..node_config(NodeId(1), &address, start) };
         let clock = Arc::new(SetClock(now.0.into()));
         let node = Box::pin(Node::start(config, Env { clock: clock.clone(), ..env })).await.unwrap();
         let at_level = || node.groups().iter().all(|it| it.read(|state| state.level()).unwrap() >= level);

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::retention::{crossing_id, eventually, load, load_from};
+use super::retention::{crossing_id, load, load_from};
 use super::*;
+use crate::cluster::eventually;
 
 fn find(user: &User, name: &str) -> Value {
     user.call("Inquiries/Find", json!({"question": {"name": name}, "page_size": 1000}))
@@ -137,7 +138,7 @@ fn hidden_records_neither_crowd_out_a_visible_one_nor_shorten_the_list() {
             let request =
                 proto::v1::CreateSubjectRequest { request_id, level, subject: subject.clone(), labels: Vec::new() };
             let mut client = proto::v1::subjects_client::SubjectsClient::new(channel.clone());
-            async move { client.create(crate::cluster::asked_by(("smith", "CBP", "desk"), request)).await.unwrap() }
+            async move { client.create(crate::cluster::request_as(("smith", "CBP", "desk"), request)).await.unwrap() }
         };
         for _ in 0..32 {
             futures_util::future::join_all((0..16).map(create)).await;

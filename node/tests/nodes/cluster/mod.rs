@@ -41,11 +41,16 @@ mod json;
 mod partition;
 pub mod people;
 mod restored;
+mod user;
+mod wait;
+
+pub use user::User;
+pub use wait::{eventually, poll_until, retry};
 
 const NODES: u64 = 3;
 /// The timeout for anything that a test waits for.
 pub const DEADLINE: Duration = Duration::from_secs(60);
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Members of an agency are in its class, and a caller with the purpose `primary` is at a lane.
 fn cut_by_agency(caller: &Caller) -> Cut {
@@ -224,6 +229,35 @@ pub fn keyring() -> Keyring {
     Keyring::single(1, [5; 32])
 }
 
+/// The configuration that every node in these tests starts from.
+pub fn node_config(node: NodeId, address: &str, start: Start) -> Config {
+    Config {
+        node,
+        listen: address.into(),
+        http: None,
+        start,
+        keyring: keyring(),
+        region: "test".into(),
+        port: "none".into(),
+        timings: Timings::default(),
+        searches: 2,
+        capacity: Capacity::of(64, None),
+        gated: false,
+        ceremony: None,
+        names: Vec::new(),
+        card_policies: Default::default(),
+        zone: "default".into(),
+        island: Default::default(),
+        bind: None,
+        backups: Default::default(),
+        disk_reserve: 0,
+        level: model::cluster::level::Level::NEWEST,
+        index_linger: INDEX_LINGER,
+        cuts: Cuts::default(),
+        witnesses: Default::default(),
+    }
+}
+
 /// The nodes, by number from 1.
 pub struct Cluster {
     disks: Vec<Disk>,
@@ -283,11 +317,11 @@ fn end(node: &mut Option<(Node, Runtime)>) {
 
 /// A request with a caller and a deadline.
 pub fn asked<T>(message: T) -> Request<T> {
-    asked_by(("officer", "CBP", "test"), message)
+    request_as(("officer", "CBP", "test"), message)
 }
 
 /// A request of a user of an agency, for a purpose.
-pub fn asked_by<T>((user, agency, purpose): (&str, &str, &str), message: T) -> Request<T> {
+pub fn request_as<T>((user, agency, purpose): (&str, &str, &str), message: T) -> Request<T> {
     let mut request = Request::new(message);
     for (key, value) in [
         (proto::metadata::USER, user),
@@ -336,7 +370,7 @@ pub async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
     let begun = Instant::now();
     while !holds().await {
         assert!(begun.elapsed() < DEADLINE, "not within {DEADLINE:?}: {what}");
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -502,7 +536,7 @@ impl Cluster {
         while !(fresh.iter().all(is_fresh) && self.running().into_iter().any(is_recorded))
             && begun.elapsed() < CONFIRMED * 3
         {
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
@@ -519,33 +553,18 @@ impl Cluster {
     fn boot(&self, node: usize) -> (Node, Runtime) {
         let (id, disk, clock) = (&NodeId(node as u64), &self.disks[node - 1], &self.clocks[node - 1]);
         let (address, founders) = (&self.members[id], self.members.clone().into_iter().take(NODES as usize).collect());
+        let start = match id.0 <= NODES {
+            true => Start::First { cluster: CLUSTER, members: founders, records_groups: self.records_groups },
+            false => Start::Join(self.address(self.running().first().map_or(1, |node| *node as u64)).into()),
+        };
         let config = Config {
-            node: *id,
-            listen: address.clone(),
-            http: None,
-            start: match id.0 <= NODES {
-                true => Start::First { cluster: CLUSTER, members: founders, records_groups: self.records_groups },
-                false => Start::Join(self.address(self.running().first().map_or(1, |node| *node as u64)).into()),
-            },
-            keyring: keyring(),
-            region: "test".into(),
             port: if self.ports.contains(id) { self.port_code } else { "none" }.into(),
-            timings: Timings::default(),
-            searches: 2,
-            capacity: Capacity::of(64, None),
             gated: self.gated,
             ceremony: self.ceremony.clone(),
-            names: Vec::new(),
-            card_policies: Default::default(),
-            zone: "default".into(),
-            island: Default::default(),
-            bind: None,
             backups: Schedule { logs_every: Duration::from_millis(300), ..Default::default() },
-            disk_reserve: 0,
             level: self.level,
-            index_linger: INDEX_LINGER,
             cuts: self.cuts.clone(),
-            witnesses: Default::default(),
+            ..node_config(*id, address, start)
         };
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let spools = self.spools.iter().filter(|_| id == self.ports.first().unwrap_or(&NodeId(1)));

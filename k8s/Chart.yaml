@@ -2,5 +2,5 @@
 apiVersion: v2
 name: portcullis
 description: A Portcullis cluster, with its portal, gateway and monitoring
-version: 0.1.0
-appVersion: 0.1.0
+version: 0.1.1
+appVersion: 0.1.1

@@ -2,7 +2,7 @@
 name: portcullis
 
 x-portcullis: &portcullis
-  image: ${PORTCULLIS_IMAGE:-portcullis:0.1.0}
+  image: ${PORTCULLIS_IMAGE:-portcullis:0.1.1}
   # The image is on no registry, so one of this name would be someone else's.
   pull_policy: never
   entrypoint: [portcullis]

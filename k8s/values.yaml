@@ -1,7 +1,7 @@
 # The defaults are the overlay one-region; each other overlay has a values.yaml. See docs/operate/kubernetes.md#helm.
 image:
   repository: registry.example/portcullis
-  tag: 0.1.0
+  tag: 0.1.1
 
 # Never reuse an id. A node may have a `region` and a `zone`, and the node of a port has its code as `port`.
 nodes: [{id: 1}, {id: 2}, {id: 3}]

@@ -3,7 +3,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: portcullis-portal
 resources: [namespace.yaml, deployment.yaml, network.yaml]
-images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.0}]
+images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.1}]
 configMapGenerator:
   - name: portal
     literals:

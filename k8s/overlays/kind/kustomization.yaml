@@ -4,7 +4,7 @@ kind: Kustomization
 namespace: portcullis
 resources: [../../base]
 components: [../../first-start]
-images: [{name: portcullis, newTag: 0.1.0}]
+images: [{name: portcullis, newTag: 0.1.1}]
 patches:
   - target: {kind: StatefulSet}
     patch: |

@@ -4,4 +4,4 @@ kind: Kustomization
 namespace: portcullis
 resources: [../../base, ../../monitoring]
 components: [../../first-start]
-images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.0}]
+images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.1}]

@@ -7,7 +7,7 @@ components:
   - ../../first-start
   - ../../first-start/join
   - ../../s3
-images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.0}]
+images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.1}]
 patches:
   - target: {kind: StatefulSet, labelSelector: "portcullis/node in (1,4)"}
     patch: |

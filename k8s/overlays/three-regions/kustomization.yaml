@@ -4,7 +4,7 @@ kind: Kustomization
 namespace: portcullis
 resources: [../../base, "4", "5", ../../monitoring]
 components: [../../first-start]
-images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.0}]
+images: [{name: portcullis, newName: registry.example/portcullis, newTag: 0.1.1}]
 patches:
   - target: {kind: StatefulSet, labelSelector: "portcullis/node in (1,4)"}
     patch: |

@@ -63,7 +63,7 @@ pub fn draw(world: &mut World) {
     let mut faults = vec![(start_ms, Kind::Rebalance { add: Vec::new(), drain: Vec::new() })];
     faults.extend(second_rebalance(world, rng).map(|kind| (later(rng), kind)));
     let (node, group) = (port.unwrap_or(world.nodes), rng.below(world.records_groups.into()) as u16);
-    faults.extend(growth(world, (node, group), later(rng), rng));
+    faults.extend(growth(world, node, group, later(rng), rng));
     if rng.percent(50) {
         faults.push((later(rng), Kind::CutFromShard { node, group, for_ms: rng.between(2_000, 7_000) }));
     }
@@ -107,7 +107,7 @@ fn second_rebalance(world: &World, rng: &mut Rng) -> Option<Kind> {
 }
 
 /// A split or a move, unless the world has one, and a node whose mirrors lag meanwhile.
-fn growth(world: &World, (node, group): (u64, u16), at_ms: u64, rng: &mut Rng) -> Vec<(u64, Kind)> {
+fn growth(world: &World, node: u64, group: u16, at_ms: u64, rng: &mut Rng) -> Vec<(u64, Kind)> {
     let mut faults = Vec::new();
     if !adds_group(world) && rng.percent(75) {
         let moved = Kind::MoveSlots { to: group, slots: "384-639".into() };

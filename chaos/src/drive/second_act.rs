@@ -148,8 +148,7 @@ impl Stage {
 
     /// A user's client of these nodes.
     pub fn client(&self, user: &str, nodes: Vec<u64>, deadline: Duration) -> Result<Client, String> {
-        client_at(&self.office.world, (user, nodes), &self.means, deadline)
-            .ok_or_else(|| format!("{user} has no client"))
+        client_at(&self.office.world, user, nodes, &self.means, deadline).ok_or_else(|| format!("{user} has no client"))
     }
 }
 

@@ -53,7 +53,7 @@ fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
         }
     };
     match &inquiry.reply {
-        None => operation.error().map_or(Ok(()), |error| failed_rightly(case, (inquiry, operation), event, error))?,
+        None => operation.error().map_or(Ok(()), |error| failed_rightly(case, inquiry, operation, event, error))?,
         Some(Reply::Proof(proof)) => {
             proves(case, event, proof)?;
             mark(is_archived, "archive: an archived receipt was proven");
@@ -93,7 +93,8 @@ fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
 /// No log may deny an event that it has. It must answer in steady times, unless an object is lost.
 fn failed_rightly(
     case: &Case<'_>,
-    (inquiry, operation): (&Inquiry, &Operation),
+    inquiry: &Inquiry,
+    operation: &Operation,
     event: &Event,
     error: &ClientError,
 ) -> Judged {

@@ -148,7 +148,7 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
             let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
             match message.threshold {
                 None if policies.is_default(list, &purpose) => {
-                    is_default_hit(prepared, (lookout, &record), &scored, &tables)
+                    is_default_hit(prepared, lookout, &record, &scored, &tables)
                 }
                 asked => scored.score >= asked.map_or(threshold, Score::from_fraction).max(threshold),
             }

@@ -169,7 +169,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let mut all: BTreeMap<RecordId, Expected<'_>> = BTreeMap::new();
         for (weighing, versions) in there {
             let known = scores.entry((asked.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
-            score((&query, weighing), versions.iter().map(|(_, version, _)| *version), known, &tables);
+            score(&query, weighing, versions.iter().map(|(_, version, _)| *version), known, &tables);
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
                 let meant = threshold <= THRESHOLD_DEFAULT && is_meant(message, lookout);
@@ -180,7 +180,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                     asked => score >= asked.map_or(threshold, Score::from_fraction) && score != Score::default(),
                 };
                 let hit = is_hit.then(|| {
-                    let causes = match overrides.applying(case, event, (id, lookout), &query) {
+                    let causes = match overrides.applying(case, event, id, lookout, &query) {
                         Some(_) => Vec::new(),
                         None => reported.map(DocumentState::code).into_iter().chain([lookout.action.code()]).collect(),
                     };
@@ -244,7 +244,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// Scores the versions that were not scored before.
 fn score<'a>(
-    (asked, weighing): (&Query, Weighing),
+    asked: &Query,
+    weighing: Weighing,
     versions: impl Iterator<Item = &'a Version<'a>>,
     known: &mut [Option<Scored>],
     tables: &Tables,
@@ -259,7 +260,7 @@ fn score<'a>(
     for version in fresh.into_values() {
         known[version.at] = version.content.as_ref().map(|(lookout, record)| {
             let scored = scorer.score(lookout, record);
-            let by_default = is_default_hit(&prepared, (lookout, record), &scored, tables);
+            let by_default = is_default_hit(&prepared, lookout, record, &scored, tables);
             let rank = model::screening::primary::rank_score(scored.score, &scored.evidence);
             (scored.score, scored.document_state, by_default, is_exact(asked, lookout, &scored.evidence), rank)
         });
@@ -269,7 +270,8 @@ fn score<'a>(
 /// Whether the default policy makes a record a hit. Simulated lists are short, and queries name no issuer.
 pub(super) fn is_default_hit(
     prepared: &PreparedQuery,
-    (lookout, record): (&Lookout, &PreparedRecord),
+    lookout: &Lookout,
+    record: &PreparedRecord,
     scored: &search::Scored,
     tables: &Tables,
 ) -> bool {

@@ -51,7 +51,8 @@ impl<'a> Overrides<'a> {
         &self,
         case: &Case<'_>,
         event: &Event,
-        (id, lookout): (RecordId, &Lookout),
+        id: RecordId,
+        lookout: &Lookout,
         query: &Query,
     ) -> Option<OverrideId> {
         let of_lookout = self.0.get(&id)?;
@@ -96,7 +97,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         for hit in answer.hits.iter().chain(&answer.possible) {
             let Ok(lookout) = hit.id.parse::<RecordId>() else { continue };
             let Some(content) = case.lookouts.get(&(lookout, hit.version)) else { continue };
-            let expected = overrides.applying(case, event, (lookout, content), &query).map(|id| id.to_string());
+            let expected = overrides.applying(case, event, lookout, content, &query).map(|id| id.to_string());
             let marked = hit.overridden.as_ref().map(|mark| mark.id.clone());
             if marked != expected {
                 wrong(format!("{lookout} is marked by {marked:?}, and {expected:?} applies at {positions:?}"));

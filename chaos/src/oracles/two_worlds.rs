@@ -92,10 +92,10 @@ impl<'a> Worlds<'a> {
     fn differs(&self, operation: &Operation, answer: &Answer, grants: &Grants) -> Option<String> {
         match (&operation.call, answer) {
             (Call::Screen { message } | Call::Vet { message }, Answer::Screened(answer)) => {
-                self.screened(operation, (message, answer), grants)
+                self.screened(operation, message, answer, grants)
             }
-            (Call::List { message }, Answer::Listed(answer)) => self.listed(operation, (message, answer), grants),
-            (Call::History { message }, Answer::Versions(answer)) => self.history((message, answer), grants),
+            (Call::List { message }, Answer::Listed(answer)) => self.listed(operation, message, answer, grants),
+            (Call::History { message }, Answer::Versions(answer)) => self.history(message, answer, grants),
             (Call::Get { .. }, Answer::Record(record)) => {
                 let told = v1::LookoutRecord { audit: None, ..(**record).clone() };
                 (!self.is_told_as_it_is(&told)).then(|| format!("{} does not read so", told.id))
@@ -107,7 +107,8 @@ impl<'a> Worlds<'a> {
     fn screened(
         &self,
         operation: &Operation,
-        (message, answer): (&v1::ScreenRequest, &v1::ScreenResponse),
+        message: &v1::ScreenRequest,
+        answer: &v1::ScreenResponse,
         grants: &Grants,
     ) -> Option<String> {
         let event = self.case.evidence.of_screen(answer).filter(|event| self.case.follows_from_positions(event))?;
@@ -185,7 +186,8 @@ impl<'a> Worlds<'a> {
     fn listed(
         &self,
         operation: &Operation,
-        (message, answer): (&v1::ListLookoutsRequest, &v1::ListLookoutsResponse),
+        message: &v1::ListLookoutsRequest,
+        answer: &v1::ListLookoutsResponse,
         grants: &Grants,
     ) -> Option<String> {
         // The workload lists everything that is in force, from the beginning.
@@ -226,11 +228,7 @@ impl<'a> Worlds<'a> {
         std::iter::once(before).chain(meanwhile.map(Some)).collect()
     }
 
-    fn history(
-        &self,
-        (message, answer): (&v1::HistoryRequest, &v1::HistoryResponse),
-        grants: &Grants,
-    ) -> Option<String> {
+    fn history(&self, message: &v1::HistoryRequest, answer: &v1::HistoryResponse, grants: &Grants) -> Option<String> {
         let id = message.id.parse::<RecordId>().ok()?;
         let newest = answer.versions.first().map_or(0, |version| version.version);
         let versions = self.case.seen.versions.range((id, 0)..=(id, newest)).rev();

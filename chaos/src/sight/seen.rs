@@ -196,7 +196,7 @@ impl Seen {
 
     /// Whether these positions include an entry's change to a record, made in some ownership epoch of its slot. They do
     /// if the group with the newest epoch among them has applied the entry, or received the change with the slot.
-    pub fn stands_on(&self, positions: &Positions, id: RecordId, (group, index, epoch): (GroupId, u64, u64)) -> bool {
+    pub fn stands_on(&self, positions: &Positions, id: RecordId, group: GroupId, index: u64, epoch: u64) -> bool {
         let has = |group, index| positions.get(&group).is_some_and(|applied| *applied >= index);
         let newest =
             self.adoptions_of(id.slot()).find(|(_, group, at)| has(*group, *at)).map_or(1, |(epoch, ..)| epoch);
@@ -205,12 +205,12 @@ impl Seen {
 
     /// Whether these positions include a version.
     pub fn has(&self, positions: &Positions, version: &SeenVersion) -> bool {
-        self.stands_on(positions, version.record.header.id, (version.group, version.index, version.epoch))
+        self.stands_on(positions, version.record.header.id, version.group, version.index, version.epoch)
     }
 
     /// Whether these positions include a state of an override.
     pub fn has_override(&self, positions: &Positions, state: &SeenOverride) -> bool {
-        self.stands_on(positions, state.stored.header.lookout, (state.group, state.index, state.epoch))
+        self.stands_on(positions, state.stored.header.lookout, state.group, state.index, state.epoch)
     }
 
     /// Every state of every override, those of each in their order.

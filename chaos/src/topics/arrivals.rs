@@ -79,14 +79,14 @@ async fn race(desk: &mut Desk) -> Option<()> {
     let desk = &*desk;
     let second = async {
         tokio::time::sleep(delay).await;
-        arrange(desk, (&entry.id, what, version), Some("second").filter(|_| !withdraws)).await;
+        arrange(desk, &entry.id, what, version, Some("second").filter(|_| !withdraws)).await;
     };
-    join(arrange(desk, (&entry.id, what, version), Some("first")), second).await;
+    join(arrange(desk, &entry.id, what, version, Some("first")), second).await;
     Some(())
 }
 
 /// `value` is the officer or the place. Without one, the hit is released or the meeting is ended.
-async fn arrange(desk: &Desk, (passenger, what, expected_version): (&str, Arrangement, u64), value: Option<&str>) {
+async fn arrange(desk: &Desk, passenger: &str, what: Arrangement, expected_version: u64, value: Option<&str>) {
     let (client, request) = (&desk.client, desk.client.new_request_id());
     let call = Call::Arrange { request, passenger: passenger.into(), what, expected_version };
     let (request_id, id, text) = (request.to_string(), passenger.to_string(), value.unwrap_or_default().to_string());

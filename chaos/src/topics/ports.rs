@@ -48,7 +48,7 @@ fn draw(world: &mut World, rng: &mut Rng) {
     for node in world.islands() {
         // An added port needs time to become ready.
         let for_ms = rng.between(4_000, if node > world.nodes { 5_000 } else { 9_000 });
-        cut_off(world, rng, node, (return_ms - for_ms, for_ms));
+        cut_off(world, rng, node, return_ms - for_ms, for_ms);
     }
 }
 
@@ -65,8 +65,8 @@ pub(super) fn add_second_port(world: &mut World, rng: &mut Rng) {
         let at_ms = world.settle_ms + rng.between(10_000, world.faulty_ms);
         world.faults.push(Fault { at_ms, kind: Kind::StallMirrors { node, for_ms: rng.between(3_000, 8_000) } });
     }
-    let outage = (world.settle_ms + rng.between(5_000, 9_000), rng.between(4_000, 8_000));
-    cut_off(world, rng, node, outage);
+    let (at_ms, for_ms) = (world.settle_ms + rng.between(5_000, 9_000), rng.between(4_000, 8_000));
+    cut_off(world, rng, node, at_ms, for_ms);
 }
 
 /// Adds a founding node, and renumbers those that join later.
@@ -129,7 +129,7 @@ fn is_spared(world: &World) -> bool {
 }
 
 /// Cuts a port off from all other nodes. Unless it is spared, it may lose power meanwhile, and while it uploads.
-fn cut_off(world: &mut World, rng: &mut Rng, node: u64, (at_ms, for_ms): (u64, u64)) {
+fn cut_off(world: &mut World, rng: &mut Rng, node: u64, at_ms: u64, for_ms: u64) {
     world.faults.push(Fault { at_ms, kind: Kind::Split { nodes: vec![node], for_ms } });
     for (from_ms, to_ms) in [(2_000, for_ms - 1_500), (for_ms + 300, for_ms + 1_500)] {
         if !is_spared(world) && rng.percent(40) {

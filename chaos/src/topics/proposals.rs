@@ -84,13 +84,13 @@ async fn race(desk: &Desk, registrars: &[Client; 2], round: u64, delays: [Durati
     let approval = v1::ApproveProposalRequest { request_id: String::new(), id: id.clone(), text };
     let approve = |number: usize| {
         let approving = registrars[number].approve_proposal(approval.clone());
-        close(desk, &registrars[number], (call("approve", round), delays[number]), approving, TOOK_EFFECT)
+        close(desk, &registrars[number], call("approve", round), delays[number], approving, TOOK_EFFECT)
     };
     let withdraw = async {
         if withdraws {
             let withdrawing =
                 desk.client.withdraw_proposal(v1::WithdrawProposalRequest { request_id: String::new(), id });
-            close(desk, &desk.client, (call("withdraw", round), delays[2]), withdrawing, WITHDRAWN).await;
+            close(desk, &desk.client, call("withdraw", round), delays[2], withdrawing, WITHDRAWN).await;
         }
     };
     futures_util::future::join3(approve(0), approve(1), withdraw).await;
@@ -101,7 +101,8 @@ async fn race(desk: &Desk, registrars: &[Client; 2], round: u64, delays: [Durati
 async fn close(
     desk: &Desk,
     client: &Client,
-    (call, delay): (Call, Duration),
+    call: Call,
+    delay: Duration,
     answer: impl Future<Output = Result<v1::ChangeResponse, ClientError>>,
     mark: &str,
 ) {

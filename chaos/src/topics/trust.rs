@@ -57,7 +57,8 @@ fn authority(root: u64) -> Authority {
 /// Repeats a call until it is acknowledged or the clients stop.
 async fn insist<T: Clone>(
     desk: &Desk,
-    (client, call): (&Client, Call),
+    client: &Client,
+    call: Call,
     attempt: impl Fn() -> BoxFuture<'static, Result<T, ClientError>>,
 ) -> Option<T> {
     while !desk.office.over() {
@@ -75,7 +76,7 @@ async fn import(desk: &Desk, client: &Client, root: u64, files: Vec<Vec<u8>>) ->
         let (client, files) = (client.clone(), files.clone());
         async move { client.import_trust(files).await }.boxed()
     };
-    insist(desk, (client, call("import", root)), attempt).await
+    insist(desk, client, call("import", root), attempt).await
 }
 
 /// Uses the clients of the two policy makers, since an account has few sessions.
@@ -108,7 +109,7 @@ async fn introduce(desk: &Desk, [first, second]: &[Client; 2], root: u64) -> Opt
         let (client, removal) = (second.clone(), removal.clone());
         async move { client.remove_trust(removal).await }.boxed()
     };
-    insist(desk, (second, call(DISTRUST, root)), attempt).await?;
+    insist(desk, second, call(DISTRUST, root), attempt).await?;
     // Neither the root itself nor a link from an approved root may bring it back.
     let link = authority(root - 2).link(&authority(root));
     import(desk, first, root, [files, vec![link]].concat()).await.map(drop)

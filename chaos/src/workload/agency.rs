@@ -58,7 +58,7 @@ pub(super) async fn work(mut desk: Desk, agency: u64) {
             _ => {
                 let subject = desk.rng.below(desk.office.world.subjects) as usize;
                 let request = desk.client.new_request_id();
-                create(&mut desk, request, (subject, edition), agency).await;
+                create(&mut desk, request, subject, edition, agency).await;
             }
         }
     }
@@ -90,7 +90,7 @@ async fn take_off_primary(desk: &Desk, id: RecordId, known: Known) {
 
 /// Creates a lookout. If the outcome is unknown, the agency retries with the same request id, as the error text
 /// advises. It sometimes repeats a request that succeeded, too.
-async fn create(desk: &mut Desk, request: RequestId, (subject, edition): (usize, u64), agency: u64) {
+async fn create(desk: &mut Desk, request: RequestId, subject: usize, edition: u64, agency: u64) {
     let lookout = Some(lookout(desk, subject, edition));
     let (level, labels) = kept_from_others(desk);
     let kept_by = (!level.is_empty()).then_some(agency);

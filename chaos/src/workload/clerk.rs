@@ -80,8 +80,11 @@ async fn enrol(desk: &Desk, means: &Means, control: &Client) -> Result<Option<Co
     let secret = desk.client.new_request_id().to_string();
     change(desk, control, Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec())).await?;
     let world = &desk.office.world;
-    let everywhere = (desk.user.as_str(), (1..=world.nodes).collect());
-    let Some(terminal) = at_terminal(world, everywhere, means, Arc::new(InMemory::default())) else { return Ok(None) };
+    let everywhere = (1..=world.nodes).collect();
+    let Some(terminal) = at_terminal(world, desk.user.as_str(), everywhere, means, Arc::new(InMemory::default()))
+    else {
+        return Ok(None);
+    };
     let (by, new_password) = (Some(By::Enrolment(secret)), PASSWORD.to_string());
     let number = desk.operate("set a password".into());
     let told = terminal.set_password(v1::SetPasswordRequest { by, new_password, ..Default::default() }).await;
@@ -105,7 +108,7 @@ impl Clerk {
         let right = password == PASSWORD;
         let code = if right { self.codes.code(step) } else { NO_CODE.to_string() };
         let (desk, sessions) = (&self.desk, Arc::new(InMemory::default()));
-        let client = at_terminal(&desk.office.world, (desk.user.as_str(), vec![node]), &self.means, sessions)?;
+        let client = at_terminal(&desk.office.world, desk.user.as_str(), vec![node], &self.means, sessions)?;
         let deadline = QUESTION_DEADLINE.as_millis() as u64;
         let number = desk.office.history.begin(&desk.user, deadline, Call::LogOn { node, step, right });
         let factors = v1::Factors { password: password.to_string(), code };
@@ -127,8 +130,8 @@ impl Clerk {
         let sessions = InMemory::default();
         // An in-memory store cannot fail.
         drop(sessions.save(Some(&session)));
-        let everywhere = (self.desk.user.as_str(), nodes);
-        let client = at_terminal(&self.desk.office.world, everywhere, &self.means, Arc::new(sessions));
+        let client =
+            at_terminal(&self.desk.office.world, self.desk.user.as_str(), nodes, &self.means, Arc::new(sessions));
         if let Some(client) = client {
             self.desk.client = client;
             let message = question(&mut self.desk);

@@ -195,7 +195,7 @@ async fn change_by_feed(mut desk: Desk) {
         }
         let call = Call::DocumentFeed { documents: sent.values().cloned().collect() };
         let number = desk.office.history.begin(&desk.user, FEED_DEADLINE_MS, call);
-        let told = feed(&desk, (edition, is_whole), &sent).await;
+        let told = feed(&desk, edition, is_whole, &sent).await;
         if told.is_ok() {
             stated.extend(sent.into_iter().map(|(holder, document)| (holder, document.status)));
         }
@@ -206,7 +206,8 @@ async fn change_by_feed(mut desk: Desk) {
 
 async fn feed(
     desk: &Desk,
-    (edition, is_whole): (u64, bool),
+    edition: u64,
+    is_whole: bool,
     documents: &BTreeMap<u64, v1::TravelDocument>,
 ) -> Result<Vec<v1::ImportProgress>, ClientError> {
     let import = to_hex(&u128::from(edition).to_be_bytes());

@@ -27,7 +27,7 @@ pub(super) async fn work(mut desk: Desk, supervisor: Client) {
             let (choice, decision) =
                 (desk.rng.below(10), *desk.rng.pick(&["approve", "approve", "reject"]).unwrap_or(&""));
             let turn = desk.rng.below(10);
-            let edit = edit(&desk, &record, (choice, edition));
+            let edit = edit(&desk, &record, choice, edition);
             match turn {
                 0..=4 => edit.await,
                 5 => decide(&desk, &desk.client, &record, "withdraw").await,
@@ -57,7 +57,7 @@ async fn advance(desk: &Desk, client: &Client, id: &str, step: &str) -> bool {
 }
 
 /// An addition, a weakening, both, or a request to take the lookout off primary.
-async fn edit(desk: &Desk, record: &v1::LookoutRecord, (choice, edition): (u64, u64)) {
+async fn edit(desk: &Desk, record: &v1::LookoutRecord, choice: u64, edition: u64) {
     let mut lookout = record.lookout.clone().unwrap_or_default();
     if choice == 0 {
         advance(desk, &desk.client, &record.id, "off-primary").await;

@@ -20,7 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(6);
 /// Makes a call and records it. The error is its text.
 async fn call<T>(
     office: &Office,
-    (what, patience): (&str, Duration),
+    what: &str,
+    patience: Duration,
     answer: impl Future<Output = Result<T, ClientError>>,
 ) -> Result<T, String> {
     let number = office.history.begin(people::MAINTENANCE, 60_000, Call::Operate { what: what.to_string() });
@@ -39,7 +40,7 @@ pub(super) async fn readmit(office: &Office, client: &Client, node: u64, after_m
     for turn in 0.. {
         let through = contacts.get(turn % contacts.len().max(1)).and_then(|it| clients.get(*it as usize - 1));
         let answer = through.unwrap_or(client).readmit_node(v1::ReadmitNodeRequest { node });
-        match call(office, ("readmit", READMIT_PATIENCE), answer).await {
+        match call(office, "readmit", READMIT_PATIENCE, answer).await {
             Ok(answer) if answer.waiting_for.is_empty() => break,
             Ok(answer) => event!(office.trace, "readmit waits for {}", answer.waiting_for),
             Err(_) => sleep(PAUSE).await,
@@ -66,7 +67,7 @@ pub(super) async fn remove_group(office: &Office, client: &Client, group: u16, t
     } else if why.contains("slots; move them") {
         office.trace.mark("a removal was refused for its slots");
         // The next refusal says whether this has to be repeated.
-        drop(call(office, ("empty a group", PATIENCE), empty(client, &group, to)).await);
+        drop(call(office, "empty a group", PATIENCE, empty(client, &group, to)).await);
     }
     sleep(PAUSE).await;
     false
@@ -74,7 +75,7 @@ pub(super) async fn remove_group(office: &Office, client: &Client, group: u16, t
 
 async fn remove(office: &Office, client: &Client, group: &str, discard_notices: bool) -> Result<(), String> {
     let answer = client.remove_group(v1::RemoveGroupRequest { group: group.to_string(), discard_notices });
-    call(office, ("remove a group", PATIENCE), answer).await.map(drop)
+    call(office, "remove a group", PATIENCE, answer).await.map(drop)
 }
 
 async fn empty(client: &Client, group: &str, to: u16) -> Result<(), ClientError> {

@@ -295,11 +295,11 @@ pub struct Means {
 
 /// A client of the whole cluster, with a certificate of its user in a gated world.
 pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -> Option<Client> {
-    client_at(world, (user, (1..=world.nodes_at_start()).collect()), means, deadline)
+    client_at(world, user, (1..=world.nodes_at_start()).collect(), means, deadline)
 }
 
 /// A client of only these nodes.
-pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, deadline: Duration) -> Option<Client> {
+pub fn client_at(world: &World, user: &str, nodes: Vec<u64>, means: &Means, deadline: Duration) -> Option<Client> {
     let config = Config {
         acknowledges: world.gated.then(people::banner),
         signing_key: people::signing_key(user).filter(|_| world.gated),
@@ -315,7 +315,8 @@ pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, 
 /// A terminal's client of some nodes. Its certificate does not identify the user, and its session is kept in a store.
 fn at_terminal(
     world: &World,
-    (user, nodes): (&str, Vec<u64>),
+    user: &str,
+    nodes: Vec<u64>,
     means: &Means,
     sessions: Arc<dyn SessionStore>,
 ) -> Option<Client> {

@@ -139,7 +139,7 @@ async fn found(office: &Office, client: &Client, author: &Client) {
 /// Carries out one order after the other.
 pub async fn work(office: Office, orders: Orders, means: Means) {
     let deadline = Duration::from_secs(20);
-    let client_of = |user| client_at(&office.world, (user, (1..=office.world.nodes).collect()), &means, deadline);
+    let client_of = |user| client_at(&office.world, user, (1..=office.world.nodes).collect(), &means, deadline);
     let Some(client) = client_of(people::MAINTENANCE) else { return };
     if office.world.gated {
         let Some(author) = client_of(people::POLICY[0]) else { return };

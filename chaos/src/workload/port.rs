@@ -40,7 +40,7 @@ async fn own_client(desk: &Desk, node: u64, means: &Means) -> Option<Client> {
     while desk.office.trace.now_ms() <= added_ms {
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-    client_at(world, (&desk.user, vec![node]), means, QUESTION_DEADLINE)
+    client_at(world, &desk.user, vec![node], means, QUESTION_DEADLINE)
 }
 
 pub(super) async fn work(mut desk: Desk, means: Means) {

@@ -80,7 +80,9 @@ impl Auditor {
     /// Makes a call and keeps it for the oracle. None if it failed.
     async fn ask(
         &self,
-        (group, receipts, names_the_log): (GroupId, Vec<String>, bool),
+        group: GroupId,
+        receipts: Vec<String>,
+        names_the_log: bool,
         call: impl Future<Output = Result<Reply, ClientError>>,
     ) -> Option<()> {
         let (archived, was_impaired) = (self.archive.archived(group), self.archive.is_impaired());
@@ -94,11 +96,12 @@ impl Auditor {
     /// Proves a receipt, and then reads its event. Reading one that a port has yet to upload would count as a denial.
     async fn follow(&self, (group, receipt): &Receipt, names_the_log: bool) {
         let (client, name) = (&self.desk.client, if names_the_log { group.to_string() } else { String::new() });
-        let about = || (*group, vec![receipt.clone()], names_the_log);
         let prove = v1::ProveRequest { group: name.clone(), receipt: receipt.clone(), index: None };
-        if self.ask(about(), async { client.prove_event(prove).await.map(Reply::Proof) }).await.is_some() {
+        let proof = async { client.prove_event(prove).await.map(Reply::Proof) };
+        if self.ask(*group, vec![receipt.clone()], names_the_log, proof).await.is_some() {
             let read = v1::ReadAuditRequest { group: name, receipt: receipt.clone(), ..Default::default() };
-            self.ask(about(), async { client.read_audit(read).await.map(|it| Reply::Events(it.events)) }).await;
+            let events = async { client.read_audit(read).await.map(|it| Reply::Events(it.events)) };
+            self.ask(*group, vec![receipt.clone()], names_the_log, events).await;
         }
     }
 
@@ -115,7 +118,7 @@ impl Auditor {
                     let request = v1::ProveAllRequest { group, year, size, receipts, indexes: Vec::new() };
                     Ok(Reply::Proofs(checkpoint, client.prove_events(request).await?.leaves))
                 };
-                self.ask((group, receipts.to_vec(), true), call).await?;
+                self.ask(group, receipts.to_vec(), true, call).await?;
             }
         }
         self.archive.note_all_proven();

@@ -64,7 +64,8 @@ impl Table {
     /// Adds a row: what the work adds to an idle cluster's counts, divided by its requests.
     fn measure<T: Send + 'static>(
         &mut self,
-        (name, requests): (&'static str, usize),
+        name: &'static str,
+        requests: usize,
         work: impl Future<Output = T> + Send + 'static,
     ) -> T {
         let begun = self.cluster.now_ms;
@@ -80,8 +81,10 @@ impl Table {
     /// Adds a row for requests that go to each node in turn, so far apart.
     fn each<M: Send + 'static, T: Send + 'static, F>(
         &mut self,
-        (name, interval): (&'static str, Duration),
-        (clients, messages): (&[Client], Vec<M>),
+        name: &'static str,
+        interval: Duration,
+        clients: &[Client],
+        messages: Vec<M>,
         call: fn(Client, M) -> F,
     ) -> Vec<T>
     where
@@ -94,7 +97,7 @@ impl Table {
                 call(client, message).await.expect(name)
             });
         let calls = Vec::from_iter(calls);
-        self.measure((name, count), join_all(calls))
+        self.measure(name, count, join_all(calls))
     }
 
     fn text(&self) -> String {
@@ -166,7 +169,7 @@ async fn import(client: Client, lookouts: Vec<v1::Lookout>) {
 }
 
 /// A signed-in client of each node.
-fn signed_in(cluster: &mut Cluster, (user, purpose): (&str, &str), first: &Traveller) -> Vec<Client> {
+fn signed_in(cluster: &mut Cluster, user: &str, purpose: &str, first: &Traveller) -> Vec<Client> {
     let (client, message) = (cluster.client(user, purpose), screen(first));
     cluster.run(async move {
         let clients = client.per_endpoint(client.config().deadline);
@@ -185,43 +188,43 @@ fn measure() -> Table {
     let inspections = || Vec::from_iter(travellers.iter().map(inspection));
 
     let mut cluster = Cluster::start();
-    let officers = signed_in(&mut cluster, ("officer-0", PURPOSE), &travellers[0]);
-    let agents = signed_in(&mut cluster, ("agency-0", PURPOSE), &travellers[0]);
+    let officers = signed_in(&mut cluster, "officer-0", PURPOSE, &travellers[0]);
+    let agents = signed_in(&mut cluster, "agency-0", PURPOSE, &travellers[0]);
     let importer = cluster.client(people::IMPORTER, PURPOSE);
     let mut table = Table::new(cluster);
-    table.measure(("imported row", LOOKOUTS), import(importer.clone(), lookouts));
+    table.measure("imported row", LOOKOUTS, import(importer.clone(), lookouts));
 
     let screen = |client: Client, message| async move { client.screen(message).await };
-    let answers = table.each(("screen", INTERVAL), (&officers, screens()), screen);
+    let answers = table.each("screen", INTERVAL, &officers, screens(), screen);
     assert!(answers.iter().all(|answer| !answer.partial) && answers.iter().any(|answer| !answer.hits.is_empty()));
-    table.each(("screen, 30 at once", Duration::ZERO), (&officers, screens()), screen);
+    table.each("screen, 30 at once", Duration::ZERO, &officers, screens(), screen);
     let (officer, batch) = (officers[0].clone(), screens());
-    table.measure(("row of a batch", REQUESTS), async move {
+    table.measure("row of a batch", REQUESTS, async move {
         officer.batch(batch, |answer| drop(answer.expect("a row"))).await.expect("a batch");
     });
 
     let inspect = |client: Client, message| async move { client.inspect(message).await };
-    let answers = table.each(("inspection", INTERVAL), (&officers, inspections()), inspect);
+    let answers = table.each("inspection", INTERVAL, &officers, inspections(), inspect);
     let decided = travellers.iter().zip(&answers).map(disposition).collect();
-    table.each(("disposition", INTERVAL), (&officers, decided), |client, it| async move { client.dispose(it).await });
-    let answers = table.each(("inspection, 30 at once", Duration::ZERO), (&officers, inspections()), inspect);
+    table.each("disposition", INTERVAL, &officers, decided, |client, it| async move { client.dispose(it).await });
+    let answers = table.each("inspection, 30 at once", Duration::ZERO, &officers, inspections(), inspect);
     assert!(answers.iter().all(|answer| answer.unchecked.is_empty()));
 
     let create = |lookout| v1::CreateLookoutRequest { lookout: Some(lookout), ..Default::default() };
-    let created = (&agents[..], created.into_iter().map(create).collect());
-    let created =
-        table.each(("new lookout", INTERVAL), created, |client, it| async move { client.create_lookout(it).await });
+    let created = created.into_iter().map(create).collect();
+    let created = table
+        .each("new lookout", INTERVAL, &agents, created, |client, it| async move { client.create_lookout(it).await });
     let reads = created.into_iter().map(|change| v1::GetLookoutRequest { id: change.id, version: 0 }).collect();
-    table.each(("read by id", INTERVAL), (&agents, reads), |client, it| async move { client.get_lookout(it).await });
+    table.each("read by id", INTERVAL, &agents, reads, |client, it| async move { client.get_lookout(it).await });
 
-    let desks = signed_in(&mut table.cluster, (people::CHIEF, "vetting"), &travellers[0]);
-    let entities = (&desks[..], travellers.iter().map(entity).collect());
-    let answers = table.each(("entity with records", INTERVAL), entities, |client, it| async move {
+    let desks = signed_in(&mut table.cluster, people::CHIEF, "vetting", &travellers[0]);
+    let entities = travellers.iter().map(entity).collect();
+    let answers = table.each("entity with records", INTERVAL, &desks, entities, |client, it| async move {
         client.screen_with_records(it).await
     });
     assert!(answers.iter().any(|answer| !answer.records.is_empty()));
     let manifest = manifest(&travellers);
-    let answer = table.measure(("traveller of a manifest", REQUESTS), async move {
+    let answer = table.measure("traveller of a manifest", REQUESTS, async move {
         let answer = importer.submit_manifest(manifest).await.expect("is submitted");
         tokio::time::sleep(RESCREENED_AFTER).await;
         answer

@@ -200,7 +200,7 @@ impl Files {
             .build()
             .map_err(|error| setup(&error))?;
         let (server, client) =
-            self.configurations(provider, (chain.clone(), key), of_clients.clone(), of_servers.clone())?;
+            self.configurations(provider, chain.clone(), key, of_clients.clone(), of_servers.clone())?;
         let (names, ends, digest) = (own.names, own.not_after, contents.digest());
         Ok(Material { server, client, of_clients, of_servers, names, own: Shown::new(chain, None), ends, digest })
     }
@@ -208,7 +208,8 @@ impl Files {
     fn configurations(
         &self,
         provider: Arc<CryptoProvider>,
-        (chain, key): (Vec<CertificateDer<'static>>, PrivateKeyDer<'static>),
+        chain: Vec<CertificateDer<'static>>,
+        key: PrivateKeyDer<'static>,
         of_clients: Arc<dyn ClientCertVerifier>,
         of_servers: Arc<WebPkiServerVerifier>,
     ) -> Result<(Arc<ServerConfig>, Arc<ClientConfig>), FileError> {

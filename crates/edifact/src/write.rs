@@ -83,7 +83,7 @@ pub fn write_ackres(to: &Manifest, is_processed: bool, envelope: &Envelope, part
     let (version, release) = to.version.split_once(':').unwrap_or_default();
     out.segment("UNH", &[&[reference], &["ACKRES", version, release, "IA"], &[&to.common_reference]]);
     out.segment("MSG", &[&["", "23"], &[if is_processed { "3" } else { "8" }]]);
-    out.wrap(envelope, parties, reference, (["IATA", "1"], ""))
+    out.wrap(envelope, parties, reference, ["IATA", "1"], "")
 }
 
 fn parties_of(envelope: &Envelope) -> Parties {
@@ -180,7 +180,7 @@ impl Writer {
             _ => 'W',
         });
         let syntax = format!("UNO{}", charsets.max().unwrap_or('A'));
-        self.wrap(envelope, parties, message_reference, ([&syntax, "4"], "APIS"))
+        self.wrap(envelope, parties, message_reference, [&syntax, "4"], "APIS")
     }
 
     fn wrap(
@@ -188,7 +188,8 @@ impl Writer {
         envelope: &Envelope,
         parties: &Parties,
         message_reference: &str,
-        (syntax, application): ([&str; 2], &str),
+        syntax: [&str; 2],
+        application: &str,
     ) -> String {
         let reference = or_one(&envelope.reference);
         self.segment("UNT", &[&[&(self.segments + 1).to_string()], &[message_reference]]);

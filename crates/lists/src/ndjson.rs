@@ -98,14 +98,14 @@ fn field(values: &mut Fields, columns: &[Column], key: &str, value: &Value) -> R
         let known = fields::names(columns);
         return Err(Fault::new(&shown(key, 40), format!("is not a known field; use one of {known}")));
     };
-    let column = (at, columns[at]);
+    let column = columns[at];
     match value {
-        Value::Array(array) if columns[at].many => array.iter().try_for_each(|value| add(values, column, value)),
-        value => add(values, column, value),
+        Value::Array(array) if column.many => array.iter().try_for_each(|value| add(values, at, column, value)),
+        value => add(values, at, column, value),
     }
 }
 
-fn add(fields: &mut Fields, (at, column): (usize, Column), value: &Value) -> Result<(), Fault> {
+fn add(fields: &mut Fields, at: usize, column: Column, value: &Value) -> Result<(), Fault> {
     let reason = match value {
         Value::Null => return Ok(()),
         value => match text(value) {

@@ -147,7 +147,7 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
     let mut chain = Chain::watching(watch(&manifest)).read_at(SystemClock.now());
     let mut builder = TileBuilder::default();
     for bundle in tiles::bundles(manifest.size) {
-        verify_bundle(&mut files, (&bundle, manifest.first), &mut chain, &mut builder)?;
+        verify_bundle(&mut files, &bundle, manifest.first, &mut chain, &mut builder)?;
     }
     for (tile, hashes) in builder.finish() {
         verify_tile(&mut files, &tile, &hashes)?;
@@ -304,7 +304,8 @@ fn leaves_of(bundle: &Tile, first: u64, entries: &[u8], payloads: &[u8]) -> Resu
 
 fn verify_bundle(
     files: &mut Files<'_>,
-    (bundle, first): (&Tile, u64),
+    bundle: &Tile,
+    first: u64,
     chain: &mut Chain,
     builder: &mut TileBuilder,
 ) -> Result<(), CliError> {
@@ -317,7 +318,7 @@ fn verify_bundle(
         (Ok(entries), Ok(payloads)) => (entries, payloads),
         (entries, payloads) => {
             let error = entries.and(payloads).err();
-            let named = altered(files.dir, (bundle, first), &stated).ok().flatten();
+            let named = altered(files.dir, bundle, first, &stated).ok().flatten();
             let error = error.unwrap_or_else(|| CliError::Verification(format!("{} is altered", bundle.path())));
             return Err(match (named, error) {
                 (Some(index), CliError::Verification(error)) => {
@@ -342,7 +343,7 @@ fn verify_bundle(
 }
 
 /// The first leaf of a bundle that does not match its hash in the tile, or its payload.
-fn altered(dir: &Path, (bundle, first): (&Tile, u64), stated: &[u8]) -> Result<Option<u64>, CliError> {
+fn altered(dir: &Path, bundle: &Tile, first: u64, stated: &[u8]) -> Result<Option<u64>, CliError> {
     let read = |path: &str| read(dir, path, FILE_BYTES_MAX);
     let leaves = leaves_of(bundle, first, &read(&bundle.path())?, &read(&payload_path(bundle))?)?;
     let differs = |raw: &RawLeaf, stated: &[u8]| {

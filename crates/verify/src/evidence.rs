@@ -96,7 +96,7 @@ impl Signed {
     }
 
     /// Checks a leaf, its payload and its inclusion proof.
-    fn check(&self, raw: &RawLeaf, (place, path): (u64, &[Hash])) -> Result<(), CliError> {
+    fn check(&self, raw: &RawLeaf, place: u64, path: &[Hash]) -> Result<(), CliError> {
         let wrong = |error: &dyn std::fmt::Display| CliError::Verification(format!("event {}: {error}", raw.index));
         check_leaf(raw, SystemClock.now()).map_err(|error| wrong(&error))?;
         let Checkpoint { size, root, .. } = &self.stated;
@@ -113,7 +113,7 @@ impl Signed {
         let Proof { index: place, path, checkpoint } = Proof::parse(&proof).map_err(|error| wrong(&error))?;
         let leads_to = among.into_iter().find(|one| one.note == checkpoint);
         let leads_to = leads_to.ok_or_else(|| wrong(&"its proof leads to a checkpoint that is not here"))?;
-        leads_to.check(&RawLeaf { index, leaf, payload }, (place, &path))
+        leads_to.check(&RawLeaf { index, leaf, payload }, place, &path)
     }
 }
 
@@ -278,7 +278,7 @@ impl Writer {
     pub fn push(&mut self, year: u16, raw: &RawLeaf, place: u64, path: Vec<Hash>) -> Result<(), CliError> {
         let missing = || CliError::Failed(format!("there is no checkpoint of {year}"));
         let signed = self.checkpoints.get(&year).ok_or_else(missing)?;
-        signed.check(raw, (place, &path))?;
+        signed.check(raw, place, &path)?;
         let proof = Proof { index: place, path, checkpoint: signed.note.clone() }.to_string();
         for (file, content) in EVENT_FILES.into_iter().zip([&raw.payload[..], &raw.leaf, proof.as_bytes()]) {
             self.write(&format!("{}/{file}", event_path(raw.index)), content)?;

@@ -163,7 +163,8 @@ impl Known {
 pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: &Tables) -> Alignment {
     align_with(
         reading,
-        (&name.tokens[..], name.family),
+        &name.tokens[..],
+        name.family,
         known,
         |word, held| reading.words[word].likeness(held, tables),
         tables,
@@ -174,7 +175,8 @@ pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: 
 /// word of the reading and a listed word.
 pub(crate) fn align_with<T: Borrow<Token>>(
     reading: &Reading,
-    (held, family): (&[T], u32),
+    held: &[T],
+    family: u32,
     known: &mut Known,
     compare: impl Fn(usize, &T) -> Option<Likeness>,
     tables: &Tables,

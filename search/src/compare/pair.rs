@@ -151,7 +151,7 @@ impl QueryWord {
     /// See [`are_spelt_alike`].
     fn is_spelt_like(&self, listed: Shape<'_>) -> bool {
         let [text, folded, _] = self.patterns();
-        spelt_alike(Shape::of(&self.token), (text, folded), listed)
+        spelt_alike(Shape::of(&self.token), text, folded, listed)
     }
 
     /// Whether a Latin word is within one edit of this one when folded, or is this one in another scheme.
@@ -176,10 +176,10 @@ impl QueryWord {
 
 /// Whether two Latin words differ only by a few edits or by OCR errors.
 pub(crate) fn are_spelt_alike(own: Shape<'_>, listed: Shape<'_>) -> bool {
-    spelt_alike(own, (&Pattern::of(own.text.as_bytes()), &Pattern::of(own.folded.as_bytes())), listed)
+    spelt_alike(own, &Pattern::of(own.text.as_bytes()), &Pattern::of(own.folded.as_bytes()), listed)
 }
 
-fn spelt_alike(own: Shape<'_>, (text, folded): (&Pattern, &Pattern), listed: Shape<'_>) -> bool {
+fn spelt_alike(own: Shape<'_>, text: &Pattern, folded: &Pattern, listed: Shape<'_>) -> bool {
     let edits = edits(own).min(edits(listed));
     folded.is_within(listed.folded, edits)
         || text.is_within(listed.text, edits.min(1))

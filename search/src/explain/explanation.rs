@@ -76,7 +76,7 @@ pub fn explain(
     let reason = reason(query, outcome, scored.score, bound, &words);
     let supposed = match outcome {
         Outcome::Found => Vec::new(),
-        _ => supposed(query, (lookout, record), weighing, scored.score, tables),
+        _ => supposed(query, lookout, record, weighing, scored.score, tables),
     };
     let sentence = sentence(&scored.evidence);
     Explained { outcome, reason, bound, words, score: scored.score, evidence: scored.evidence, sentence, supposed }
@@ -179,7 +179,8 @@ fn reason(query: &Query, outcome: Outcome, score: Score, bound: Option<Score>, w
 /// The scores with the record's first birth date, its nationality, and both, where these are higher.
 fn supposed(
     query: &Query,
-    (lookout, record): (&Lookout, &PreparedRecord),
+    lookout: &Lookout,
+    record: &PreparedRecord,
     weighing: Weighing,
     score: Score,
     tables: &Tables,

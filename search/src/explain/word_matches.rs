@@ -81,7 +81,7 @@ impl<'a> WordTeller<'a> {
         let (query_words, listed_words) = (self.asked(found.reading), words_of(name, lookout, tables));
         let alignment = &found.alignment;
         if let Some(copy) = found.copy.filter(|_| found.explained_as_copy) {
-            return of_copy(copy, alignment, (asked, query_words), &listed_words);
+            return of_copy(copy, alignment, asked, query_words, &listed_words);
         }
         let open =
             |at: usize, part: fn(&Met) -> (usize, usize)| !alignment.met.iter().any(|met| overlap(part(met), (at, 1)));
@@ -91,7 +91,7 @@ impl<'a> WordTeller<'a> {
         for met in &alignment.met {
             let (tokens, others) = (&asked[range(met.asked)], &name.tokens[range(met.held)]);
             let (word, other) = (query_words[range(met.asked)].join(" "), listed_words[range(met.held)].join(" "));
-            let (how, edits) = how(met, (tokens, &word), (others, &other), tables);
+            let (how, edits) = how(met, tokens, &word, others, &other, tables);
             let counts = tokens.iter().any(|token| carries(asked, token));
             let swapped = counts && before.is_some_and(|before| met.held.0 < before);
             if counts {
@@ -135,7 +135,8 @@ fn set_words(name: &mut Evidence, words: Vec<WordMet>) {
 fn of_copy(
     Copied { slip, turned: swapped, .. }: Copied,
     alignment: &Alignment,
-    (tokens, asked): (&[Token], &[String]),
+    tokens: &[Token],
+    asked: &[String],
     held: &[String],
 ) -> Vec<WordMet> {
     let is_same = |met: &&Met| met.likeness.how == How::Same && bare(&asked[met.asked.0]) == bare(&held[met.held.0]);
@@ -215,9 +216,16 @@ pub(crate) fn words_of<T: Borrow<Token>>(name: &PreparedName<T>, lookout: &Looko
 }
 
 /// How two words matched, and with how many edits.
-fn how<T: Borrow<Token>>(met: &Met, asked: (&[Token], &str), held: (&[T], &str), tables: &Tables) -> (WordHow, u32) {
-    let how = match (met.likeness.how, asked.0, held.0) {
-        (How::Same, _, _) => return same(asked.1, held.1),
+fn how<T: Borrow<Token>>(
+    met: &Met,
+    asked: &[Token],
+    asked_text: &str,
+    held: &[T],
+    held_text: &str,
+    tables: &Tables,
+) -> (WordHow, u32) {
+    let how = match (met.likeness.how, asked, held) {
+        (How::Same, _, _) => return same(asked_text, held_text),
         (How::Script, _, _) => WordHow::Transliteration,
         (How::Joined, _, _) => WordHow::TogetherOrApart,
         (How::Cut, _, _) => WordHow::Cut,

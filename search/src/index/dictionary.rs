@@ -218,7 +218,7 @@ impl Dictionary {
     fn new_token(&self, id: WordId, tables: &Tables) -> Token {
         let (word, letters) = self.word(id);
         let Known { from, text, folded, ocr_folded, bones, script, class, rarity, letters_rarity, .. } = *word;
-        let token = Token::known(self.shape(id).text.into(), script, class, (letters_rarity, rarity), tables);
+        let token = Token::known(self.shape(id).text.into(), script, class, letters_rarity, rarity, tables);
         if script == Script::Latin {
             return token;
         }

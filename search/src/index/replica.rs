@@ -306,7 +306,7 @@ impl View {
         sought: Sought<'_>,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Vec<Candidate>, IndexError> {
-        Ok(self.look_up(query, (sought, false), still_wanted)?.shown)
+        Ok(self.look_up(query, sought, false, still_wanted)?.shown)
     }
 
     /// Like [`Self::candidates`], and also returns the candidates hidden from the caller.
@@ -316,17 +316,18 @@ impl View {
         sought: Sought<'_>,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Met, IndexError> {
-        self.look_up(query, (sought, true), still_wanted)
+        self.look_up(query, sought, true, still_wanted)
     }
 
     fn look_up(
         &self,
         query: &PreparedQuery,
-        (sought, with_hidden): (Sought<'_>, bool),
+        sought: Sought<'_>,
+        with_hidden: bool,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Met, IndexError> {
         let mut leads = Leads::default();
-        leads.add([self].into_iter(), query, (sought, with_hidden), still_wanted)?;
+        leads.add([self].into_iter(), query, sought, with_hidden, still_wanted)?;
         let candidates = |leads: Vec<Lead>| leads.into_iter().map(Candidate::from).collect();
         Ok(Met { shown: in_order(candidates(leads.shown)), hidden: candidates(leads.hidden) })
     }

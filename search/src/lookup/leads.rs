@@ -94,8 +94,8 @@ impl<'a> Leads<'a> {
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Self, IndexError> {
         let mut leads = Self::default();
-        leads.add(groups.iter().map(|views| &views.open), query, (sought, true), still_wanted)?;
-        leads.add(groups.iter().map(|views| &views.named), query, (sought, false), still_wanted)?;
+        leads.add(groups.iter().map(|views| &views.open), query, sought, true, still_wanted)?;
+        leads.add(groups.iter().map(|views| &views.named), query, sought, false, still_wanted)?;
         Ok(leads)
     }
 
@@ -104,7 +104,8 @@ impl<'a> Leads<'a> {
         &mut self,
         views: impl Iterator<Item = &'a View>,
         query: &PreparedQuery,
-        (sought, with_hidden): (Sought<'_>, bool),
+        sought: Sought<'_>,
+        with_hidden: bool,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<(), IndexError> {
         let views: Vec<_> = views.enumerate().filter(|(_, view)| !view.segments.is_empty()).collect();
@@ -133,7 +134,7 @@ impl<'a> Leads<'a> {
                 if is_shown { self.shown.push(lead) } else { self.hidden.push(lead) }
             };
             let lookup = Lookup { query, dictionary: &dictionary, tables, still_wanted };
-            let matches = lookup.run(&segments, (sought, with_hidden), &mut add)?;
+            let matches = lookup.run(&segments, sought, with_hidden, &mut add)?;
             self.sources.push(Source { dictionary, segments, matches });
         }
         Ok(())
@@ -178,7 +179,7 @@ impl<'a> Leads<'a> {
             let known = matches[reading][word].likeness(held.id);
             known.unwrap_or_else(|| query.readings[reading].words[word].likeness(held.shared, tables))
         };
-        let (score, name, is_compatriot) = scorer.score_row((&body, date), &names, compare)?;
+        let (score, name, is_compatriot) = scorer.score_row(&body, date, &names, compare)?;
         let grade = list_size.map_or(Grade::Nothing, |list_size| {
             let dates = Dates::best(&query.birth_dates, body.born());
             let is_anagram = || query.written.iter().any(|asked| body.has_spelling(letter_sum(asked.chars())));
@@ -201,7 +202,7 @@ impl<'a> Leads<'a> {
         let Source { dictionary, segments, .. } = &self.sources[lead.source as usize];
         let live: &'a Live = segments[lead.segment as usize];
         let words = live.segment.words(lead.record);
-        RowMatch::new(live.segment.body(lead.record), (name, lead.most), |word, carries| {
+        RowMatch::new(live.segment.body(lead.record), name, lead.most, |word, carries| {
             let shared = dictionary.shared_token(words[word], tables);
             if carries == shared.carries { Arc::clone(shared) } else { Arc::new(shared.carrying(carries)) }
         })

@@ -28,7 +28,8 @@ impl<'a> RowMatch<'a> {
     /// None if the row does not tell which written name was found. `token` is as for [`Body::tokens`].
     pub(crate) fn new(
         body: Body<'a>,
-        (found, score): (NameFound, Score),
+        found: NameFound,
+        score: Score,
         token: impl FnMut(usize, bool) -> Arc<Token>,
     ) -> Option<Self> {
         let form = form_of(found.prepared, body.name_count(), body.spellings().len())?;

@@ -44,7 +44,8 @@ impl Lookup<'_> {
     pub fn run(
         &self,
         segments: &[&Live],
-        (sought, with_hidden): (Sought<'_>, bool),
+        sought: Sought<'_>,
+        with_hidden: bool,
         add: &mut dyn FnMut(usize, Admitted, bool),
     ) -> Result<Vec<Vec<Matches>>, IndexError> {
         let Self { query, dictionary, tables, still_wanted } = *self;
@@ -70,7 +71,7 @@ impl Lookup<'_> {
         let (sums, mut admitted) = (sums.unwrap_or_default(), Vec::<Admitted>::new());
         let numbers: Vec<Key> = query.number_keys().iter().map(keys::of_number).collect();
         for (at, live) in searched {
-            self.in_segment(&live.segment, (&numbers[..], &sums[..]), &mut plans, &mut admitted)?;
+            self.in_segment(&live.segment, &numbers[..], &sums[..], &mut plans, &mut admitted)?;
             if admitted.is_empty() {
                 continue;
             }
@@ -89,7 +90,8 @@ impl Lookup<'_> {
     fn in_segment(
         &self,
         segment: &Segment,
-        (numbers, sums): (&[Key], &[u32]),
+        numbers: &[Key],
+        sums: &[u32],
         plans: &mut [Plan<'_>],
         all: &mut Vec<Admitted>,
     ) -> Result<(), IndexError> {

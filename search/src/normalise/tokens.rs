@@ -135,8 +135,8 @@ impl Token {
 
     pub(crate) fn new(text: String, script: Script, tables: &Tables) -> Self {
         let class = tables.class(&text);
-        let rarity = tables.rarity(&text, class);
-        Self::known(text.into(), script, class, rarity, tables)
+        let (letters_rarity, rarity) = tables.rarity(&text, class);
+        Self::known(text.into(), script, class, letters_rarity, rarity, tables)
     }
 
     /// The token of a word whose class and rarities are known.
@@ -144,7 +144,8 @@ impl Token {
         text: Box<str>,
         script: Script,
         class: Class,
-        (letters_rarity, rarity): (u16, u16),
+        letters_rarity: u16,
+        rarity: u16,
         tables: &Tables,
     ) -> Self {
         let (folded, print, skeleton, sounds) = match script {

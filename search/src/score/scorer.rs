@@ -326,7 +326,7 @@ impl<'a> Scorer<'a> {
         if let Some(asked) = query.name.as_deref()
             && let Some((found, text)) = best_name(self, conflict)
         {
-            add_name(&found, (asked, text), &mut tally);
+            add_name(&found, asked, text, &mut tally);
             name = Some(found);
         }
         let bits = name.as_ref().map_or(0, |name| name.bits);
@@ -392,11 +392,12 @@ impl<'a> Scorer<'a> {
     /// name, and whether the nationality agrees.
     pub(crate) fn score_row<T: Borrow<Token>>(
         &mut self,
-        (body, date): (&Body<'_>, Option<i32>),
+        body: &Body<'_>,
+        date: Option<i32>,
         names: &[ListedName<'_, T>],
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<(Score, NameFound, bool)> {
-        let name = self.best_name(names, (body.is_person, date.is_some_and(|gain| gain < 0)), compare)?;
+        let name = self.best_name(names, body.is_person, date.is_some_and(|gain| gain < 0), compare)?;
         if name.alignment.words == 0 && !name.explained_as_copy {
             return Some((scaled(name.bits), name, false));
         }
@@ -413,7 +414,8 @@ impl<'a> Scorer<'a> {
     fn best_name<T: Borrow<Token>>(
         &mut self,
         names: &[ListedName<'_, T>],
-        (is_person, conflict): (bool, bool),
+        is_person: bool,
+        conflict: bool,
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
         let (mut best, mut bits_beyond_doubt) = (None::<NameFound>, NOTHING);
@@ -426,7 +428,8 @@ impl<'a> Scorer<'a> {
             for (prepared, name) in names.iter().enumerate().filter(|(_, name)| counts(name)) {
                 let alignment = align_with(
                     reading,
-                    (name.tokens, name.family),
+                    name.tokens,
+                    name.family,
                     known,
                     |word, held| compare(at, word, held),
                     self.tables,
@@ -492,14 +495,14 @@ impl<'a> Scorer<'a> {
         let (readings, tables) = (&self.prepared.readings, self.tables);
         let compare = |reading: usize, word: usize, held: &Token| readings[reading].words[word].likeness(held, tables);
         let names: Vec<_> = record.names.iter().map(PreparedName::borrowed).collect();
-        let found = self.best_name(&names, (record.traits.is_person, conflict), compare)?;
+        let found = self.best_name(&names, record.traits.is_person, conflict, compare)?;
         let text = text_of(&record.names[found.prepared], lookout);
         Some((found, text))
     }
 }
 
 /// Adds the evidence from a name, given the texts of the query's and of the listed one.
-fn add_name(name: &NameFound, (asked, found): (&str, &str), tally: &mut Tally) {
+fn add_name(name: &NameFound, asked: &str, found: &str, tally: &mut Tally) {
     let (bits, by_number) = (name.bits, tally.bits() > 0);
     let mut note = name_note(name, by_number);
     let counted = match by_number {

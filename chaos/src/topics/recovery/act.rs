@@ -68,11 +68,11 @@ pub(super) async fn play(stage: Stage) -> Result<(), String> {
     pause(2_000).await;
 
     let begun_ms = trace.now_ms();
-    lose(stage, (&target, loss), &load, rng.between(0, 400)).await?;
+    lose(stage, &target, loss, &load, rng.between(0, 400)).await?;
     let lost_ms = trace.now_ms();
     // The other groups elect their leaders first.
     pause(2_000).await;
-    let (plan, crash_ms) = recover(stage, (&target, loss), rng.between(0, 8_000)).await?;
+    let (plan, crash_ms) = recover(stage, &target, loss, rng.between(0, 8_000)).await?;
     let done_ms = trace.now_ms();
     trace.mark(if plan.source.backup.is_some() { FROM_BACKUP } else { FROM_SURVIVOR });
     for (mark, is_reached) in [(ALL_LOST, loss.is_total), (CARRIED, plan.watch.last > plan.source.last)] {
@@ -119,7 +119,7 @@ async fn is_backed_up(stage: &Stage, target: &Target, index: u64) -> Result<(), 
 }
 
 /// The survivor misses a lookout, and mirrors have `lag_ms` to get it. Then the other replicas are lost.
-async fn lose(stage: &Stage, (target, loss): (&Target, Loss), load: &Load, lag_ms: u64) -> Result<(), String> {
+async fn lose(stage: &Stage, target: &Target, loss: Loss, load: &Load, lag_ms: u64) -> Result<(), String> {
     let survivors = Vec::from_iter(target.holders.difference(&target.victims).copied());
     if !survivors.is_empty() {
         stage.fault(Kind::Isolate { nodes: survivors, for_ms: UNTIL_HEALED_MS }).await;
@@ -142,7 +142,8 @@ async fn lose(stage: &Stage, (target, loss): (&Target, Loss), load: &Load, lag_m
 /// Plans and applies the recovery. Returns the plan that was carried out, and when its node crashed.
 async fn recover(
     stage: &Stage,
-    (target, loss): (&Target, Loss),
+    target: &Target,
+    loss: Loss,
     crash_after_ms: u64,
 ) -> Result<(Plan, Option<u64>), String> {
     let (world, trace) = (&stage.office.world, &stage.office.trace);
@@ -152,11 +153,7 @@ async fn recover(
     let from = target.victims.iter().copied().filter(|_| loss.names_backups && world.backed_up).map(location).collect();
     let request = v1::PlanRecoveryRequest { group: target.group.to_string(), reason: "a fire".into(), from, reader: 0 };
     let crash = async {
-        if loss.has_crash {
-            crash_the_source(stage, (witness, target.group), crash_after_ms, end_ms).await
-        } else {
-            None
-        }
+        if loss.has_crash { crash_the_source(stage, witness, target.group, crash_after_ms, end_ms).await } else { None }
     };
     let (plan, crash_ms) = join(operate(stage, &client, request, end_ms), crash).await;
     Ok((plan?, crash_ms))
@@ -198,7 +195,7 @@ async fn operate(
 }
 
 /// Some time after a node has heard of the recovery, crashes the one that rebuilds the group. Returns when.
-async fn crash_the_source(stage: &Stage, (witness, group): (u64, GroupId), after_ms: u64, end_ms: u64) -> Option<u64> {
+async fn crash_the_source(stage: &Stage, witness: u64, group: GroupId, after_ms: u64, end_ms: u64) -> Option<u64> {
     while stage.office.trace.now_ms() < end_ms {
         pause(100).await;
         let Some(node) = source_known_to(stage, witness, group).await else { continue };

@@ -68,12 +68,12 @@ pub async fn play(stage: Stage) -> Step {
     stage.fault(restart).await;
     // The port needs seconds to find the new cluster, so these come before its upload.
     let (agent, mut lookouts) = (stage.client(AGENT, members.clone(), CALL_DEADLINE)?, Lookouts::new());
-    enter_lookouts((&stage, &members), &agent, 0, &mut lookouts).await?;
+    enter_lookouts(&stage, &members, &agent, 0, &mut lookouts).await?;
 
     let (listed_ms, rounds) = (trace.now_ms(), if rng.percent(SECOND_FAULT_PERCENT) { 2 } else { 1 });
     for round in 1..=rounds {
         let taken = Upload::of(&stage, port, &members).await.taken;
-        let harm = harm_the_next_upload(&stage, (port, contact), (&members, taken), &mut rng);
+        let harm = harm_the_next_upload(&stage, port, contact, &members, taken, &mut rng);
         join(lane.work(round * BATCH..(round + 1) * BATCH), harm).await.1?;
     }
     lane.work((rounds + 1) * BATCH..TRAVELLERS.len()).await;
@@ -88,7 +88,7 @@ pub async fn play(stage: Stage) -> Step {
     event!(trace, "delivered");
     let chief = stage.client(PORT_CHIEF, members.clone(), CALL_DEADLINE)?;
     eventually("a traveller is not screened again", SOON, || has_late_hits(&chief, &encounters, &lookouts)).await?;
-    enter_lookouts((&stage, &members), &agent, 1, &mut lookouts).await?;
+    enter_lookouts(&stage, &members, &agent, 1, &mut lookouts).await?;
     eventually("a later lookout is no late hit", SOON, || has_late_hits(&chief, &encounters, &lookouts)).await?;
     eventually("the spools did not arrive whole", SOON, || has_no_incident(&chief)).await?;
     eventually("the backups held more", SOON, || has_the_backups(&stage, &members, &plan)).await?;
@@ -170,26 +170,27 @@ async fn restore(stage: &Stage, backups: Vec<Vault>, members: &[u64]) -> Step<Pl
 }
 
 /// Enters a lookout on every other traveller, from this one on.
-async fn enter_lookouts(cluster: (&Stage, &[u64]), agent: &Client, first: usize, lookouts: &mut Lookouts) -> Step {
+async fn enter_lookouts(stage: &Stage, members: &[u64], agent: &Client, first: usize, lookouts: &mut Lookouts) -> Step {
     for traveller in (first..TRAVELLERS.len()).step_by(2) {
         let request = lookout_on(agent, traveller);
-        let id = eventually("the restored cluster takes no lookout", SOON, || create(cluster, agent, &request)).await?;
+        let id = eventually("the restored cluster takes no lookout", SOON, || create(stage, members, agent, &request))
+            .await?;
         lookouts.insert(traveller, id);
     }
     Ok(())
 }
 
-async fn create(cluster: (&Stage, &[u64]), agent: &Client, request: &v1::CreateLookoutRequest) -> Step<String> {
+async fn create(stage: &Stage, members: &[u64], agent: &Client, request: &v1::CreateLookoutRequest) -> Step<String> {
     let created = agent.create_lookout(request.clone()).await.map_err(said);
     // In a long first act the agent can miss five removed records, which suspends the account.
     if created.as_ref().is_err_and(|why| why.contains("R23 SUSPEND")) {
-        reinstate_agent(cluster).await?;
+        reinstate_agent(stage, members).await?;
     }
     Ok(created?.id)
 }
 
 /// Takes the steps of the control officer and the supervisor. One of them may have been taken before the backup.
-async fn reinstate_agent((stage, members): (&Stage, &[u64])) -> Step {
+async fn reinstate_agent(stage: &Stage, members: &[u64]) -> Step {
     for user in [CONTROL[0], CHIEF] {
         let client = stage.client(user, members.to_vec(), CALL_DEADLINE)?;
         let account = client.get_user(v1::GetUserRequest { user: AGENT.into() }).await.map_err(said)?;
@@ -238,8 +239,10 @@ impl Upload {
 /// Waits until the log has more than `taken` events of the port, and then harms one side, at once or during the delivery.
 async fn harm_the_next_upload(
     stage: &Stage,
-    (port, contact): (u64, u64),
-    (members, taken): (&[u64], u64),
+    port: u64,
+    contact: u64,
+    members: &[u64],
+    taken: u64,
     rng: &mut Rng,
 ) -> Step {
     let end = Instant::now() + AFTER_FAULTS;

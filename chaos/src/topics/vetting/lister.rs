@@ -20,7 +20,7 @@ pub(super) async fn work(mut desk: Desk, second: Client, listed: Listed) {
     while desk.next().await {
         edition += 1;
         match desk.rng.pick(&in_hand).cloned() {
-            Some((id, person)) if desk.rng.percent(65) => change(&mut desk, &second, (&id, person), edition).await,
+            Some((id, person)) if desk.rng.percent(65) => change(&mut desk, &second, &id, person, edition).await,
             _ => {
                 let person = desk.rng.between(1, PEOPLE) as u32;
                 in_hand.extend(create(&mut desk, person, edition, &listed).await.map(|id| (id, person)));
@@ -58,7 +58,7 @@ async fn create(desk: &mut Desk, person: u32, edition: u64, listed: &Listed) -> 
     (level != "3").then_some(id)
 }
 
-async fn change(desk: &mut Desk, second: &Client, (id, person): (&str, u32), edition: u64) {
+async fn change(desk: &mut Desk, second: &Client, id: &str, person: u32, edition: u64) {
     let message = v1::GetLookoutRequest { id: id.into(), version: 0 };
     let (call, reading) = (Call::Get { message: message.clone() }, desk.client.get_lookout(message));
     let record = desk.call(&desk.client, call, reading, |it| Answer::Record(Box::new(it))).await;

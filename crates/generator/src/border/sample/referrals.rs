@@ -63,14 +63,15 @@ impl Planner {
             inspection: if story.finding.is_some() { self.minutes(25, 95) } else { self.minutes(6, 25) },
             sign_off: self.minutes(2, 12),
         };
-        self.refer_by(post, journey, (story, lookout), &course);
+        self.refer_by(post, journey, story, lookout, &course);
     }
 
     pub fn refer_by(
         &mut self,
         post: &Post,
         journey: Journey,
-        (story, lookout): (&'static Story, Option<usize>),
+        story: &'static Story,
+        lookout: Option<usize>,
         course: &Course,
     ) {
         let (index, at) = (self.month.referrals.len(), journey.at);

@@ -59,7 +59,7 @@ impl Planner {
         }
         let statement = "I visit my mother every week, and was sent inside on each of my last three trips. The officers \
                          say that I am not the person they want. Please stop this.";
-        self.petition(&traveller, ("misidentification", "trip"), 8, statement, None);
+        self.petition(&traveller, "misidentification", "trip", 8, statement, None);
 
         let shopper = self.cast.strangers(&FABENS, 1);
         for days in [27, 24] {
@@ -69,17 +69,18 @@ impl Planner {
         let journey = self.arrival(&FABENS, self.days_ago(21), &shopper);
         self.refer(&FABENS, journey, &stories::MEDICINES, None);
         let statement = "Please send me all records of my crossings, and of the inspection of my car.";
-        self.petition(&shopper, ("access", "privacy-act"), 18, statement, None);
+        self.petition(&shopper, "access", "privacy-act", 18, statement, None);
 
         let (other, decision) = (self.cast.visitor(&FABENS), ("no-record", "A search found no record about you."));
-        self.petition(&other, ("access", "foia"), 13, "I request a copy of any record about me.", Some(decision));
+        self.petition(&other, "access", "foia", 13, "I request a copy of any record about me.", Some(decision));
     }
 
     /// Enters a request two days after it was received.
     fn petition(
         &mut self,
         requester: &Household,
-        (request, route): (&'static str, &'static str),
+        request: &'static str,
+        route: &'static str,
         days_ago: u32,
         statement: &'static str,
         decision: Option<(&'static str, &'static str)>,
@@ -157,7 +158,7 @@ impl Planner {
             let party = self.cast.strangers(&FABENS, size);
             let lookout = listing.map(|listing| self.watch(&FABENS, listing, &party, 5));
             let journey = self.journey(&FABENS, self.end.before(minutes_ago * MINUTE), true, &party);
-            self.refer_by(&FABENS, journey, (story, lookout), &Course { officer, wait, inspection, sign_off: DAY });
+            self.refer_by(&FABENS, journey, story, lookout, &Course { officer, wait, inspection, sign_off: DAY });
         }
     }
 }

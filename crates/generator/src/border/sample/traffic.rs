@@ -67,7 +67,7 @@ impl Planner {
             let usual = midnight.after(5 * HOUR + nth * 47 % 170 * MINUTE);
             let (leaves, away) = (usual.after(self.minutes(0, 25)), self.minutes(9 * 60 + 30, 11 * 60));
             if self.rng.percent(90) {
-                self.add_round_trip(post, &car, (leaves, away));
+                self.add_round_trip(post, &car, leaves, away);
             }
         }
     }
@@ -79,11 +79,11 @@ impl Planner {
         for number in (first..).take(post.on(day, usual)) {
             let family = self.cast.household(number, post, car_size(number));
             let (leaves, away) = (self.time_of_day(post, midnight), self.minutes(90, 6 * 60));
-            self.add_round_trip(post, &family, (leaves, away));
+            self.add_round_trip(post, &family, leaves, away);
         }
     }
 
-    fn add_round_trip(&mut self, post: &Post, household: &Household, (leaves, away): (UnixMillis, u64)) {
+    fn add_round_trip(&mut self, post: &Post, household: &Household, leaves: UnixMillis, away: u64) {
         for (at, is_inbound) in [(leaves, !household.lives_here()), (leaves.after(away), household.lives_here())] {
             let journey = self.journey(post, at, is_inbound, household);
             self.record(post, household, journey);

@@ -34,7 +34,7 @@ pub fn person_to(person: &Person) -> v1::CasePerson {
 pub fn details_to(case: &Case, (created, now): (UnixMillis, UnixMillis), party: &[Cmir]) -> Of {
     let today = Day::of(now);
     match case.details.clone() {
-        Details::Secondary(it) => Of::Secondary(secondary(case, it, (created, now))),
+        Details::Secondary(it) => Of::Secondary(secondary(case, it, created, now)),
         Details::Moir(it) => {
             let sent = case.log.iter().find(|entry| entry.step == StepKind::SarSent);
             let sar = it.sar.map(|sar| v1::SarNomination {
@@ -72,7 +72,7 @@ pub fn details_to(case: &Case, (created, now): (UnixMillis, UnixMillis), party: 
     }
 }
 
-fn secondary(case: &Case, it: Secondary, (created, now): (UnixMillis, UnixMillis)) -> v1::SecondaryDetails {
+fn secondary(case: &Case, it: Secondary, created: UnixMillis, now: UnixMillis) -> v1::SecondaryDetails {
     let closed = case.first(&[StepKind::SignOff]);
     let exams =
         it.exams.into_iter().map(|it| v1::CaseExam { kind: it.kind.to_string(), positive: it.positive, text: it.text });

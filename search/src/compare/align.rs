@@ -21,7 +21,7 @@ pub const JOINED: u32 = 150;
 pub const INITIAL: u32 = 80;
 /// The most word comparisons cached for one query.
 const KNOWN_MAX: usize = 100_000;
-/// The listed words that there is room for at first.
+/// The initial capacity for listed words.
 const KNOWN_USUAL: usize = 28;
 /// The most joins tried; real names have no more.
 const JOINS_MAX: usize = 4;
@@ -153,7 +153,7 @@ impl Known {
         }
     }
 
-    /// Takes back the memory of an alignment that is not kept.
+    /// Reuses the allocation of a discarded alignment.
     pub(crate) fn reuse(&mut self, alignment: Alignment) {
         self.met = alignment.met;
     }

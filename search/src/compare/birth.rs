@@ -39,7 +39,7 @@ pub fn compare(query: BirthDate, listed: BirthDate) -> Verdict {
     agreeing.max_by_key(|it| it.gain).unwrap_or(DOUBTFUL)
 }
 
-/// The pairs of dates that two may stand for; None if both are taken as written.
+/// The pairs of dates that the two may mean; `None` if both are taken as written.
 pub(crate) fn readings_if_doubtful(query: BirthDate, listed: BirthDate) -> Option<Vec<(BirthDate, BirthDate)>> {
     let doubts = [(query, is_doubtful(query)), (listed, is_doubtful_in_record(listed))];
     if doubts.iter().all(|(_, is_doubtful)| !is_doubtful) {
@@ -106,7 +106,7 @@ fn one_digit(a: PartialDate, b: PartialDate) -> bool {
     }
 }
 
-/// Month and day, unless they are 1 January, which stands for 'unknown'.
+/// Month and day, unless they are 1 January, which means 'unknown'.
 pub(crate) fn day(date: PartialDate) -> Option<(u8, u8)> {
     date.month().zip(date.day()).filter(|known| *known != (1, 1))
 }

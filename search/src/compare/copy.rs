@@ -123,9 +123,9 @@ impl Originals {
         self.pattern.in_common(other)
     }
 
-    /// The fingerprint sums for all wanted typos, sorted and distinct, apart from those that cannot be listed.
-    /// Wanting a typo implies wanting all likelier ones. `listed` gives the test of the letters for each value of the
-    /// areas that a listed name may have.
+    /// The fingerprint sums for all requested typos, sorted and distinct, except those that no listed name can have.
+    /// Requesting a typo includes all likelier ones. For each [`Sum::areas`] that a listed name may have, `listed`
+    /// returns a filter for [`Sum::letters`].
     pub fn sums<F: Fn(u32) -> bool>(
         &self,
         is_wanted: impl Fn(Slip) -> bool,

@@ -13,16 +13,16 @@ use crate::normalise::tokens::Token;
 use crate::tables::firm_words::Role;
 use crate::tables::frozen::{Class, Tables};
 
-/// Another letter makes another word of this length: `BFZ`, `BFG`.
+/// In a word this short, one different letter makes a different word: `BFZ`, `BFG`.
 const SHORT: usize = 3;
-/// A near spelling has one edit in this many letters, and a far one in this many.
+/// Letters per edit in a near spelling, and in a far one.
 const NEAR_LETTERS: usize = 5;
 const FAR_LETTERS: usize = 3;
 /// The highest spelling cost of a near word, and of a near and a far one in another script.
 const NEAR_COST: u32 = 300;
 const SCRIPT_NEAR_COST: u32 = 400;
 const SCRIPT_FAR_COST: u32 = 900;
-/// Trades that say nothing of what a firm does.
+/// Trade words that do not describe what a firm does.
 const VAGUE: [&str; 10] = [
     "group",
     "holding",
@@ -35,10 +35,10 @@ const VAGUE: [&str; 10] = [
     "association",
     "industry",
 ];
-/// The letters of an abbreviation.
+/// The allowed lengths of an abbreviation.
 const ABBREVIATION: std::ops::RangeInclusive<usize> = 2..=6;
 
-/// What a word says about a firm.
+/// The role of a word in a firm's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
     Distinctive,
@@ -66,7 +66,7 @@ pub(crate) struct Shared {
     /// The weight of the rarest distinctive word, and of all of them, in hundredths of a bit.
     pub rarest: u32,
     pub distinctive: u32,
-    /// How many of those are spelt a little differently, and much.
+    /// How many of the distinctive words have a near spelling, and how many a far one.
     pub near: u32,
     pub far: u32,
     pub common: u32,
@@ -80,7 +80,7 @@ pub(crate) struct Shared {
 /// The words that only one name has.
 #[derive(Debug, Default, Clone, Copy)]
 pub(crate) struct Own {
-    /// Distinctive and common words; of these the short ones, and the longer distinctive ones.
+    /// The counts of distinctive and common words, of the short ones among them, and of the longer distinctive ones.
     pub words: u32,
     pub short: u32,
     pub distinctive: u32,
@@ -220,7 +220,8 @@ impl Comparison {
 }
 
 impl Shared {
-    /// Counts matched words, unless they are different words of firms however alike as people's names.
+    /// Counts matched words. Words that would match as personal names may still differ as words of firms, and are
+    /// skipped.
     fn add(&mut self, met: &Met, asked: &[(&Token, Kind)], held: &[(&Token, Kind)], tables: &Tables) -> bool {
         let text = |words: &[(&Token, Kind)]| words.iter().map(|(token, _)| &*token.text).collect::<String>();
         // A firm or vessel may have a person's name, of which the other side gives the initial.
@@ -258,7 +259,7 @@ impl Shared {
     }
 }
 
-/// Firms coin their names, so less resemblance is chance than among people's names. `None` for different words.
+/// Firms invent their names, so they must be closer than personal names to match. `None` for different words.
 fn closeness(met: &Met, one: &str, other: &str) -> Option<Closeness> {
     let (how, cost) = (met.likeness.how, met.likeness.cost);
     if one == other {

@@ -17,7 +17,7 @@ const PATRONYMIC_ENDINGS: [&str; 20] = [
 const KUNYA: [&str; 6] = ["abu", "abou", "abo", "ابو", "ابي", "абу"];
 /// The particles of Spanish and Portuguese names.
 const IBERIAN: [&str; 10] = ["de", "del", "la", "las", "los", "y", "da", "do", "das", "dos"];
-/// More words in common are rarely chance.
+/// Names that share more words than this rarely do so by chance.
 const SHARED_MAX: u32 = 2;
 /// The edits between two spellings of a word, as a share of its letters.
 const SPELLING_EDITS_PERCENT: usize = 43;
@@ -29,7 +29,7 @@ const FAMILY_NAME_FROM: usize = 4;
 pub(crate) enum Kinship {
     /// Each has a given or family name that the other lacks.
     OtherName,
-    /// The same, and what they share is a patronymic or kunya.
+    /// Like `OtherName`, and the shared part is a patronymic or kunya.
     Patronymic,
 }
 
@@ -88,11 +88,11 @@ pub(crate) fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held:
     if asked_left.clone().any(|one| held_left.clone().any(|other| may_be_one(one, other))) {
         return None;
     }
-    // Middle names come and go. Lists and forms differ in which end has the family name.
+    // Middle names are often omitted. Lists and forms differ in which end has the family name.
     let ends_differ = are_double
         || (alignment.asked_first_left || alignment.asked_last_left)
             && (alignment.held_first_left || alignment.held_last_left || alignment.family_left);
-    // Between these scripts and others a word may miss its own transliteration.
+    // Across these scripts, a word may fail to match its own transliteration.
     let is_loose = |token: &Token| !matches!(token.script, Script::Latin | Script::Cyrillic | Script::Greek);
     let are_comparable = asked_left.clone().any(is_loose) == held_left.clone().any(is_loose);
     match ends_differ {

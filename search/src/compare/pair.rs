@@ -78,7 +78,7 @@ pub const FAR_MAX: u32 = 1_600;
 /// The fewest consonants by which an unknown word matches its spelling without vowels.
 const COINED_CONSONANTS: usize = 4;
 
-/// The scripts for which a query word stays prepared.
+/// The number of scripts for which a query word caches its channel source.
 const SOURCES_KEPT: usize = 3;
 
 /// How two words agree.
@@ -423,7 +423,7 @@ pub const CONSONANTS_FROM: usize = 3;
 /// The most that two words with the same skeleton may differ in length.
 const VOWELS_MORE: usize = 3;
 
-/// Whether a word of another script may stand for a Latin one.
+/// Whether a word of another script may be a transliteration of a Latin one.
 fn stands_for(native: &Token, latin: &Token, tables: &Tables) -> bool {
     native.bones(tables).iter().any(|bones| equal(bones, &latin.skeleton))
 }

@@ -13,7 +13,7 @@ use crate::tables::channel::are_adjacent_keys;
 pub struct Sum {
     /// Counts only the letters in each area of the keyboard.
     pub areas: u32,
-    /// Tells multisets of letters apart. It is the sum of a fingerprint.
+    /// Distinguishes multisets of letters. A fingerprint stores it as its sum.
     pub letters: u32,
 }
 
@@ -27,7 +27,7 @@ impl Add for Sum {
 
 /// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
 const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
-/// What a typo can add, drop or exchange. The first stands for nothing.
+/// The characters that a typo can add, drop or replace. The first means no character.
 const SIGNS: &[u8; 32] = b"\0abcdefghijklmnopqrstuvwxyz01568";
 /// The areas of the keyboard, separated by spaces.
 const AREAS: &[u8] = b"qawz sxdc er tfgv yhb uji nm kl op 0123456789";
@@ -47,7 +47,7 @@ const TERMS: &[Sum; 128] = &{
     terms
 };
 
-/// For each of the [`SIGNS`] as written and as meant, the typo that explains it.
+/// The typo for each pair of a written and an intended character, indexed by position in [`SIGNS`].
 const SLIPS: &[[Option<Slip>; 32]; 32] = &{
     let (mut slips, mut at) = ([[None; 32]; 32], 0);
     while at < 32 * 32 {
@@ -57,7 +57,7 @@ const SLIPS: &[[Option<Slip>; 32]; 32] = &{
     slips
 };
 
-/// For each of the [`SIGNS`] as written, a bit for each that may have been meant: by a likely typo, and by any.
+/// For each written character of [`SIGNS`], two bit sets of intended characters: for a likely typo, and for any typo.
 const MEANT: &[[u32; 2]; 32] = &{
     let (mut meant, mut at) = ([[0; 2]; 32], 0);
     while at < 32 * 32 {
@@ -167,7 +167,7 @@ impl Typos {
         while TYPOS[slot].0 != 0 && TYPOS[slot].0 != change {
             slot = (slot + 1) % SLOTS;
         }
-        // A free slot has nothing for nothing, which is no typo.
+        // A free slot maps no character to no character, which is no typo.
         let (_, written, meant) = TYPOS[slot];
         SLIPS[usize::from(written)][usize::from(meant)].filter(|_| self.0 >> written & 1 == 1)
     }
@@ -181,7 +181,7 @@ mod tests {
 
     use super::*;
 
-    /// The changes of a fingerprint's sum by one typo, listed one by one.
+    /// Reference implementation: enumerates every change of a fingerprint's sum by one typo.
     fn plainly(row: &[u8]) -> BTreeMap<u32, Slip> {
         let (term, mut all) = (|letter: u8| mixed(letter.into()), BTreeMap::new());
         for letter in b'a'..=b'z' {

@@ -91,7 +91,7 @@ impl Hint {
             && matches!(later(self.day, gregorian.day), 6..=11 | -25..=-19)
     }
 
-    /// The order of a segment's records. Neighbours in it span nearly the same years.
+    /// The sort key of a segment's records. Adjacent records span nearly the same years.
     pub fn rank(self) -> (u8, u8) {
         let span = self.last - self.first;
         (u8::from(span > 0) + u8::from(span > SHORT_SPAN), self.first)

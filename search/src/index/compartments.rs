@@ -116,7 +116,7 @@ impl Compartments {
         Ok(Self { open, named })
     }
 
-    /// The damage for which one of the two was emptied when it was opened.
+    /// The damage that caused either index to be emptied on opening.
     #[doc(hidden)]
     pub fn damage(&self) -> Option<&str> {
         self.open.damage().or_else(|| self.named.damage())
@@ -176,7 +176,7 @@ impl Compartments {
         }
         let ([named, open], open_is_due) = (split(changes), self.open.covered() <= covered);
         if self.named.covered() <= covered {
-            // An index that covers nothing cannot be told from a lost one, so it is always committed.
+            // An index that covers nothing looks the same as a lost one, so it is always committed.
             if open_is_due && self.named.last_commit().covered > 0 && !self.named.is_touched_by(&named) {
                 self.named.unchanged_to(covered);
             } else {
@@ -199,7 +199,7 @@ impl Compartments {
         Ok(self.named.merge_due(RATIO_AT_REST)? | self.open.merge_due(RATIO_AT_REST)?)
     }
 
-    /// Removes what is left of deleted records from the files, once for each purge number. Call it after a write.
+    /// Removes the remains of deleted records from the files, once for each purge number. Call it after a write.
     pub fn expunge(&self, purge: u64) -> Result<(), IndexError> {
         self.named.expunge(purge)?;
         self.open.expunge(purge)

@@ -139,7 +139,7 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Question, Grants)>) -> Result<(), Te
         let (shown, hidden): (Vec<_>, Vec<_>) = world.iter().partition(|(_, (_, labels))| visible(&grants, labels));
         let met = views.met(&query, Sought::Of(&grants), &|| true).expect("answers");
         prop_assert_eq!(met.shown, expected(shown.into_iter(), &query));
-        // All the rest is hidden, and nothing hidden is shown.
+        // Every other candidate is reported as hidden, and no hidden record is shown.
         let of_level_4 = views.hidden_of_level_4(&query, Sought::Of(&grants), &|| true).expect("answers");
         let level_4 = |candidate: &Candidate| is_named(&world[&candidate.id].1.visibility);
         prop_assert!(of_level_4.iter().all(level_4) && !met.hidden.iter().any(level_4));
@@ -214,7 +214,7 @@ fn level_4_is_committed_when_it_changes_and_a_restart_knows_how_far_that_holds()
     let place = Place::Directory(directory.path().join("records-0"));
     let open = || Compartments::open(place.clone(), tables()).expect("opens");
     let ordinary = |n| put(n, "Aurelio Zawahiri", testing::level_one());
-    // Each after a restart: the change, then the last level 4 commit and its records.
+    // Each case follows a restart, and lists the change, the last level 4 commit and its records.
     let steps = [
         (ordinary(1), 1, 0),
         (ordinary(2), 1, 0),

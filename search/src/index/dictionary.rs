@@ -21,7 +21,7 @@ use crate::tables::frozen::{Class, Tables};
 
 /// Words per page. Adding words copies the last page.
 const PAGE: WordId = 256;
-/// The keys per word that there is room for at first.
+/// The initial capacity for the keys of each word.
 const KEYS_USUAL: usize = 80;
 
 pub type WordId = u32;
@@ -63,7 +63,7 @@ pub struct Dictionary {
     pub sums: Arc<SumFilter>,
 }
 
-/// Key tables, and the one that replaces them.
+/// The key tables to merge, and the merged table that replaces them.
 pub struct Merge(Vec<Arc<KeyTable>>, KeyTable);
 
 impl Page {

@@ -220,7 +220,7 @@ fn is_unreadable(error: &IndexError) -> bool {
     !matches!(error, TantivyError::LockFailure(..) | TantivyError::OpenDirectoryError(_) | TantivyError::SystemError(_))
 }
 
-/// Removes the files of a directory; folders are never ours.
+/// Removes the files of a directory. The index creates no subdirectories, so those are left alone.
 fn empty(path: &Path) -> std::io::Result<()> {
     for entry in std::fs::read_dir(path)? {
         let entry = entry?;

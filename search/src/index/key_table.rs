@@ -21,7 +21,7 @@ struct Bucket {
 #[derive(Debug)]
 pub struct KeyTable<V = u32> {
     entries: Vec<(Hash, V)>,
-    /// One more than are used, for the end of the last.
+    /// Has one extra entry, which marks the end of the last bucket.
     buckets: Vec<Bucket>,
 }
 
@@ -105,7 +105,7 @@ pub fn hash(key: Key) -> Hash {
     (key.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as Hash
 }
 
-/// One of `places`, by the upper bits of a hash.
+/// Maps a hash to a slot below `places`, using its upper bits.
 #[inline]
 pub fn place(hash: Hash, places: usize) -> usize {
     ((u64::from(hash) * places as u64) >> Hash::BITS) as usize

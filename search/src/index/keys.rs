@@ -33,9 +33,9 @@ enum Kind {
     /// A prefix of a longer word.
     Beginning,
     NativeNeighbour,
-    /// The Latin skeleton that a word of another script stands for; for Han, the Latin word.
+    /// The Latin skeleton that a word of another script transliterates; for Han, the Latin word.
     StandsFor,
-    /// The skeleton of a Latin word that a word of another script may stand for.
+    /// The skeleton of a Latin word that a word of another script may transliterate.
     StoodFor,
     /// A class of equivalent names.
     Variant,
@@ -43,7 +43,7 @@ enum Kind {
     Sound,
 }
 
-/// The keys that there is room for at first.
+/// The initial capacity for keys.
 const KEYS_USUAL: usize = 96;
 
 /// A random factor for each position in a word, from SplitMix64.
@@ -153,7 +153,7 @@ pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -
                     keys.push(key(Kind::Beginning, &token.text));
                 }
                 keys.extend(respelt.iter().map(of_folded));
-                // Listed words in other scripts that may stand for this one.
+                // Listed words in other scripts that may transliterate this one.
                 keys.push(key(Kind::StandsFor, &token.skeleton));
                 keys.push(key(Kind::StandsFor, &token.text));
             }

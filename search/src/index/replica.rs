@@ -115,7 +115,7 @@ impl Index {
         })
     }
 
-    /// The damage for which the index was emptied when it was opened.
+    /// The damage that caused the index to be emptied on opening.
     pub(crate) fn damage(&self) -> Option<&str> {
         self.files.as_ref()?.damage.as_deref()
     }
@@ -188,7 +188,7 @@ impl Index {
         *lock(&self.committed) = Payload::default();
         let text = payload.text(self.records());
         if let Some(Err(error)) = self.files.as_ref().map(|files| files.commit(pending, &text)) {
-            // The rows may have reached the disk, and the next commit must not double them.
+            // The rows may have reached the disk, and the next commit must not duplicate them.
             pending.rows.values_mut().for_each(|row| row.replaces = true);
             return Err(error);
         }

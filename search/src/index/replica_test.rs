@@ -405,7 +405,7 @@ fn a_directory_survives_reopening_and_damage_empties_it() {
         let index = open().expect("opens again");
         assert_eq!((index.covered(), ids(index.candidates(&zawahiri, Sought::All))), (42, vec![id(1)]));
     }
-    // Each file in turn is damaged: what opens is either whole or empty.
+    // Damages each file in turn. The reopened index must be complete or empty.
     let files = || {
         std::fs::read_dir(directory.path().join("index")).expect("lists").map(|entry| entry.expect("an entry").path())
     };

@@ -183,7 +183,7 @@ impl<'a> Body<'a> {
         all
     }
 
-    /// The same of one name.
+    /// Like [`Self::tokens`], for one name.
     pub fn tokens_of<T>(&self, name: usize, mut token: impl FnMut(usize, bool) -> T) -> Option<Box<[T]>> {
         let WrittenName { count, mut tokens, .. } = self.written_names().nth(name)?;
         Some((0..count).map(|_| tokens.number() as usize).map(|word| token(word >> 1, word & 1 != 0)).collect())

@@ -75,7 +75,7 @@ pub struct Entry<'a> {
 pub struct Segment {
     ids: Vec<RecordId>,
     stamps: Vec<u64>,
-    /// One more than there are records.
+    /// Has one extra entry, which marks the end of the last record.
     heads: Vec<Head>,
     words: Vec<WordId>,
     bodies: Vec<u8>,
@@ -86,7 +86,7 @@ pub struct Segment {
     blocks: Vec<Block>,
     by_id: KeyTable,
     numbers: KeyTable,
-    /// By the sum of a name: the rest of its fingerprint, and its record.
+    /// Maps the sum of a name to the rest of its fingerprint and its record.
     fingerprints: KeyTable<(u32, DocId)>,
     pub labelled: Labelled,
 }

@@ -57,7 +57,7 @@ impl SumFilter {
         filter
     }
 
-    /// How many sums it can hold before it passes too many others.
+    /// How many sums it can hold before it has too many false positives.
     pub fn room(&self) -> usize {
         2 * PER_LINE * self.lines.len()
     }
@@ -71,7 +71,7 @@ impl SumFilter {
         }
     }
 
-    /// Whether a listed name with these areas may have some letters. None if no listed name has these areas.
+    /// A filter for the letter sums of listed names with these areas. `None` if no listed name has these areas.
     #[inline]
     pub fn within(&self, areas: u32) -> Option<impl Fn(u32) -> bool> {
         let line = are_set(self.area_bits(areas)).then(|| self.line(areas))?;

@@ -38,9 +38,9 @@ pub struct Lead {
     pub most: Score,
     /// If not, it is at best a possible match.
     pub may_hit: bool,
-    /// Whether it may hold a number of the query. Only the stored record tells what that means.
+    /// Whether it may hold a number of the query. Only the stored record can confirm that.
     pub by_number: bool,
-    /// The bound that the lookup gave, which scoring leaves as it is.
+    /// The bound from the lookup. Scoring does not change it.
     bound: Score,
     source: u32,
     segment: u32,
@@ -145,7 +145,7 @@ impl<'a> Leads<'a> {
         self.sources[lead.source as usize].segments[lead.segment as usize].segment.labelled.labels(lead.record)
     }
 
-    /// Scores a lead from memory. None if it is certainly no match; otherwise the result errs only in its favour.
+    /// Scores a lead from memory. `None` if it is certainly no match; otherwise the result is an upper bound.
     ///
     /// `scorer` must be that of the query. `list_size` is set if the default policy may apply.
     pub fn score(&self, lead: Lead, scorer: &mut Scorer<'_>, list_size: Option<ListSize>) -> Option<Lead> {
@@ -186,7 +186,7 @@ impl<'a> Leads<'a> {
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
-            // A row has no places, so any may be the same.
+            // A row stores no places of birth, so assume that they match.
             let has_place = query.particulars.as_ref().is_some_and(|it| it.has_place());
             grade_by_place(&name, has_place, |name| {
                 grader.by_any_date(name, names[name.prepared].tokens, facts, || body.born())
@@ -196,7 +196,7 @@ impl<'a> Leads<'a> {
         (may_hit || grade != Grade::Nothing).then_some((Lead { most: score, may_hit, ..lead }, Some(name)))
     }
 
-    /// What is needed to explain the result of [`Self::score_and_name`]. None if that takes the stored record.
+    /// The data needed to explain the result of [`Self::score_and_name`]. `None` if that needs the stored record.
     #[doc(hidden)]
     pub fn row_match(&self, lead: &Lead, name: NameFound, tables: &Tables) -> Option<RowMatch<'a>> {
         let Source { dictionary, segments, .. } = &self.sources[lead.source as usize];

@@ -26,7 +26,7 @@ use crate::tables::frozen::Class;
 
 /// The postings read between two checks for cancellation.
 const LONG: usize = 4_096;
-/// A list of up to this length is read whole, without a look at the summaries of its birth dates.
+/// A list of up to this length is read in full, ignoring the summaries of its birth dates.
 const SHORT: usize = 24;
 /// The most tiers for a word's lists.
 const TIERS_MAX: usize = 8;
@@ -123,7 +123,7 @@ struct Read {
 #[derive(Clone, Copy)]
 struct Admission {
     most: Score,
-    /// If not, it is a candidate only unless [`PreparedQuery::needs_namesake`].
+    /// If `false`, the record is dropped when [`PreparedQuery::needs_namesake`] holds.
     is_certain: bool,
 }
 
@@ -203,8 +203,8 @@ impl<'a> Plan<'a> {
         }
     }
 
-    /// Passes each candidate of a segment to `add`, with its highest score. `copies` are checked whatever their
-    /// postings say.
+    /// Passes each candidate of a segment to `add`, with its highest score. `copies` are checked regardless of their
+    /// postings.
     pub fn find(
         &mut self,
         segment: &Segment,
@@ -367,7 +367,7 @@ impl<'a> Plan<'a> {
         Ok(())
     }
 
-    /// What the words of a record with these bits may be enough for.
+    /// Whether the words of a record with these bits may be enough, without a date and despite a conflicting one.
     fn enough(&mut self, bits: u64) -> Enough {
         if let Some(known) = self.known.get(&bits) {
             return *known;

@@ -25,7 +25,7 @@ pub struct RowMatch<'a> {
 pub struct RowName(pub(crate) PreparedName<Arc<Token>>);
 
 impl<'a> RowMatch<'a> {
-    /// None if the row does not tell which written name was found. `token` is as for [`Body::tokens`].
+    /// `None` if the row does not identify which written name was found. `token` is as for [`Body::tokens`].
     pub(crate) fn new(
         body: Body<'a>,
         found: NameFound,

@@ -21,7 +21,7 @@ pub struct Sieve {
 }
 
 impl Sieve {
-    /// A sieve in which no word matches, with room for some that will.
+    /// An empty sieve, with capacity for this many matching words.
     pub fn new(words: usize) -> Self {
         let mut pages = Vec::with_capacity(words.min((1 << Mark::BITS) / PAGE) + 2);
         pages.push([NONE; PAGE]);

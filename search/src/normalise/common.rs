@@ -1,5 +1,5 @@
-//! Answers for the letters that most names consist of, without searching Unicode's tables. Each function agrees with
-//! the general routine, which a test checks for every character.
+//! Fast paths for the most common letters, which avoid searching Unicode's tables. Each function agrees with the
+//! general routine, which a test checks for every character.
 
 use unicode_normalization::char::decompose_canonical;
 

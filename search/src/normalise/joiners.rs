@@ -5,7 +5,7 @@ use std::borrow::Cow;
 /// The most names taken from one text.
 const NAMES_MAX: usize = 8;
 
-/// What a single word beside a joiner stands for.
+/// How a single word beside a joiner is interpreted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Single {
     /// A part of the name on the other side.

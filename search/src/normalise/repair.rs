@@ -14,13 +14,13 @@ const LEAD_BYTES: &str = "ÂÃÄÅÎÏÐÑØÙ";
 /// This many accented letters in a row are Cyrillic, Greek or Arabic read in a Western encoding.
 const ACCENTED_RUN: usize = 4;
 
-/// The text as it was meant; None if it shows no damage that can be undone.
+/// The repaired text; `None` if it shows no damage that can be undone.
 pub(crate) fn repaired(text: &str) -> Option<String> {
     let step = |text: &str| unescaped(text).or_else(|| decoded(text));
     std::iter::successors(step(text), |text| step(text)).take(ROUNDS_MAX).last()
 }
 
-/// Whether letters of a name are lost or unreadable, so that finding nothing proves nothing.
+/// Whether letters of a name are lost or unreadable, so that a search without hits is inconclusive.
 pub(crate) fn is_garbled(text: &str) -> bool {
     if text.is_ascii() && !text.contains('?') {
         return false;

@@ -11,7 +11,7 @@ use crate::normalise::common;
 pub enum Role {
     /// Part of a word.
     Letter,
-    /// Invisible or decoration: the word goes on as if it were not there.
+    /// Invisible or decorative: it is skipped and does not end the word.
     Dropped,
     /// Ends a word.
     Break,
@@ -92,7 +92,8 @@ impl Script {
     }
 }
 
-/// Whether a character is written inside names as an apostrophe (`O'Neill`, `Ba'ath`): dropped, the word goes on.
+/// Whether a character is written inside names as an apostrophe (`O'Neill`, `Ba'ath`). It is dropped and does not end
+/// the word.
 pub fn apostrophe(c: char) -> bool {
     matches!(
         c,

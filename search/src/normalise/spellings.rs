@@ -13,7 +13,7 @@ use crate::tables::frozen::Tables;
 const PARTS_MAX: usize = 8;
 /// Words that separate the names of a list.
 const BETWEEN_NAMES: [&str; 3] = ["or", "/", "@"];
-/// Latin letters, and those of two other scripts that they are typed for.
+/// Latin letters, and the look-alikes in two other scripts that they are typed in place of.
 const CYRILLIC: [&str; 2] = ["abcehijkmopstxyïë", "авсеніјкморѕтхуїё"];
 const GREEK: [&str; 2] = ["abehikmnoptuvxyzáéíó", "αβεηικμνορτυνχυζάέίό"];
 

@@ -77,8 +77,8 @@ impl<T> PartialEq for Derived<T> {
 impl<T> Eq for Derived<T> {}
 
 impl Token {
-    /// The consonant skeleton of a Latin word. For another script, the skeletons of the Latin words it may stand for;
-    /// for Han, those words themselves. Computed lazily, because that takes a thousand times longer than the rest of a
+    /// The consonant skeleton of a Latin word. For another script, the skeletons of its possible Latin spellings; for
+    /// Han, those spellings themselves. Computed lazily, because that takes a thousand times longer than the rest of a
     /// token.
     pub fn bones(&self, tables: &Tables) -> &[Box<str>] {
         self.bones.0.get_or_init(|| match (self.script, tables.channel(self.script)) {

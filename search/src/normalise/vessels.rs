@@ -11,7 +11,7 @@ const AFTER_NUMBER: [&str; 6] = ["st", "nd", "rd", "th", "e", "y"];
 const NUMERALS: [&str; 10] = ["", "i", "ii", "iii", "iv", "v", "vi", "vii", "viii", "ix"];
 const NUMBER_WORDS: [&str; 10] = ["one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
-/// What becomes of a word.
+/// How a word is rewritten.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Rewrite {
     Keep,
@@ -19,7 +19,7 @@ pub(crate) enum Rewrite {
     Number(u64),
 }
 
-/// What becomes of each word of a name. Digits lose leading zeros and ordinal endings anywhere; other numerals are read
+/// The rewrite for each word of a name. Digits lose leading zeros and ordinal endings anywhere; other numerals are read
 /// only at the end or after `No`.
 pub(crate) fn rewrite<'a>(words: &'a [&str]) -> impl Iterator<Item = Rewrite> + 'a {
     let last = words.len().saturating_sub(1);

@@ -37,7 +37,7 @@ pub struct Values<'a> {
     pub registrations: &'a [String],
 }
 
-/// What was understood of an entity.
+/// The parsed values of an entity.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Entity {
@@ -102,7 +102,7 @@ impl Reader<'_> {
         Presented::read(input, self.at, self.tables)
     }
 
-    /// Reads each distinct value of a field beside `base`, and notes what is wrong with it.
+    /// Reads each distinct value of a field together with `base`, and records its faults.
     fn values<'v>(&mut self, (field, set): Field, texts: &'v [String], base: Input<'_>) -> Vec<Value<'v>> {
         let mut values = Vec::new();
         for (number, text) in distinct(texts) {
@@ -181,7 +181,7 @@ impl Entity {
     /// Fails if the entity is too large, if no name or number is good, if no birth date can be read, or if its main
     /// name was corrupted in transit. A corrupted number also fails if it is all that the entity has besides one name.
     pub fn read(values: Values<'_>, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
-        // Without `..`, so that a new field cannot miss the checklist.
+        // No `..` in this pattern, so that a new field fails to compile until it is handled.
         let Values { names, birth_dates, nationalities, documents, plates, registrations } = values;
         let fields = [
             (NAME, names),
@@ -226,7 +226,7 @@ impl Entity {
                 .map(|(kind, number)| Number::new(kind, number))
                 .collect(),
         };
-        // A date that cannot be read, or lies in the future, may stand for any.
+        // An unreadable or future date could be any date.
         let mut may_be_undated = dates.iter().any(|date| date.fault.is_some());
         for date in dates.iter().filter(|date| date.fault.is_none()) {
             let read = reader.read(Input { birth_date: date.text, ..main })?;

@@ -31,7 +31,7 @@ use crate::tables::frozen::Tables;
 
 /// The reason for a zone of which nothing could be used.
 pub const UNREADABLE_ZONE: &str = "the machine readable zone could not be read";
-/// What people write where they have no number.
+/// Placeholders that people enter when they have no number.
 const PLACEHOLDERS: [&str; 8] = ["NA", "NONE", "NULL", "NIL", "UNK", "UNKNOWN", "TBA", "TBD"];
 /// A piece of a field with this many characters may be a number of its own.
 pub(crate) const NUMBER_CHARS_MIN: usize = 7;
@@ -80,7 +80,7 @@ impl From<Query> for Probe {
     }
 }
 
-/// What was understood of an input.
+/// The parsed form of an input.
 #[derive(Debug, Clone)]
 pub struct Presented {
     /// The most likely reading.
@@ -103,7 +103,7 @@ pub struct Presented {
 impl Presented {
     /// Reads an input as of a time. Fails only if a field exceeds its size limit.
     pub fn read(input: Input<'_>, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
-        // Without `..`, so that a new field cannot miss the checklist.
+        // No `..` in this pattern, so that a new field fails to compile until it is handled.
         let Input {
             mrz,
             name,
@@ -178,7 +178,8 @@ impl Presented {
         std::iter::once(&self.main).chain(&self.others)
     }
 
-    /// Notes, for a lane, a name that seems to hold other fields as well: those are not screened as what they are.
+    /// Warns a lane about a name that seems to contain other fields too, since those are screened only as part of the
+    /// name.
     pub fn expect_person(&mut self) {
         let name = self.main.query.name.as_deref().unwrap_or_default();
         let digits = name.chars().filter(char::is_ascii_digit).count();

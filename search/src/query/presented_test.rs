@@ -112,7 +112,7 @@ fn names() -> impl Strategy<Value = (&'static str, &'static str)> {
     (given, select(&["SMITH", "GARCIA", "ZHANG", "KHAN", "HALUSHKO", "OKONKWO", "NGUYEN", "LINDQVIST", "HALL"][..]))
 }
 
-/// Whether a check digit misses this substitution although no reader makes it, such as 0 for U.
+/// Whether this substitution escapes the check digit but is one that no reader makes, such as 0 for U.
 fn is_undetectable_and_unlike(one: char, other: char) -> bool {
     let value = |c: char| c.to_digit(36).unwrap_or(0) % 10;
     value(one) == value(other)

@@ -15,9 +15,10 @@ use super::{Keyed, Search, Word};
 const NAME: u16 = 30;
 /// The weight of a word with a digit: a house number, or part of a postcode.
 const NUMBER: u16 = 10;
-/// The weight of a word of a country's name, or of a common word.
+/// The weight of a common word, or of a word in a country's name.
 const SLIGHT: u16 = 1;
-/// The least share that matches. One of two names is not enough, but a name without a postcode of two parts is.
+/// The least share that matches. One of two distinctive words is too little; one that lacks only a two-part postcode is
+/// enough.
 const FLOOR_PERCENT: u64 = 55;
 const COUNTRY_WORDS_MAX: usize = 8;
 

@@ -13,7 +13,7 @@ const GROUPS: &str = "street st str|saint st|road rd|avenue ave av avenida avda|
 const COMMON: &str = "the and de del la el al du des po box unit block plot flat level house tower centre center zone \
     industrial area way via city town village district county region province state postcode zip";
 
-/// Whether a word says little about which address is meant.
+/// Whether a word is too common to identify an address.
 pub(super) fn is_common(word: &str) -> bool {
     let is_letter = word.len() == 1 && word.bytes().all(|byte| byte.is_ascii_alphabetic());
     is_letter || GROUPS.split(['|', ' ']).chain(COMMON.split(' ')).any(|common| common == word)

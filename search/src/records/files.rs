@@ -18,7 +18,7 @@ use crate::tables::frozen::Tables;
 
 /// Files of another layout are deleted, and the index is rebuilt.
 const LAYOUT_VERSION: u32 = 1;
-/// Segments of this size are merged no further, so that no merge holds indexing up for long.
+/// Segments of this size are merged no further, so that no merge blocks indexing for long.
 const FULL_SEGMENT: u32 = 1 << 18;
 
 pub(super) const KEYS: Field = Field::from_field_id(0);

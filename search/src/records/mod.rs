@@ -70,7 +70,7 @@ pub struct Search {
 /// Scopes of one search.
 pub const SCOPES_MAX: usize = 16;
 
-/// A candidate. The greater one is the better, and then the newer.
+/// A candidate. Ordered by rank and then by recency; greater is better.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Ranked {
     pub rank: u16,

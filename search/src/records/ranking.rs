@@ -1,4 +1,5 @@
-//! Finds the best candidates of each scope. Visibility is decided first, so a hidden record takes no place.
+//! Finds the best candidates of each scope. Visibility is decided first, so a hidden record never displaces a visible
+//! one.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +57,7 @@ impl Best<'_> {
     }
 }
 
-/// What a segment's entry has matched so far.
+/// The matches of a segment's entry so far.
 #[derive(Clone, Copy, Default)]
 struct Tally {
     rank: u16,

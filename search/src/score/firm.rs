@@ -28,16 +28,16 @@ const TRADE: (i32, u32) = (90, 5);
 const PLACE: (i32, u32) = (105, 2);
 const NUMBER: (i32, u32) = (150, 1);
 const ABBREVIATED: (i32, u32) = (40, 6);
-/// The names share only trades and places, and no more than this many.
+/// The penalty if the names share only trades and places, and the most shared words for which it applies.
 const NOTHING_DISTINCTIVE: i32 = -80;
 const KNOWN_WORDS_MAX: u32 = 2;
 const OTHER_FORM: i32 = -300;
 const OTHER_TRADE: i32 = -120;
 const OTHER_LETTER: i32 = -100;
-/// A person who has a firm's name and another: `Ignatia Daniels` is not `IGNATIA LLC`.
+/// The penalty for a person who shares one word with a firm's name: `Ignatia Daniels` is not `IGNATIA LLC`.
 const PERSON: i32 = -400;
 
-/// The penalties for what one name has alone.
+/// The penalties for words that only one name has.
 struct Penalties {
     anything: i32,
     word: i32,
@@ -58,7 +58,7 @@ const POSSIBLE_FROM: i32 = 480;
 const POSSIBLE: i32 = 790;
 /// A shorter abbreviation is only a possible match.
 const ABBREVIATION_HIT_FROM: u32 = 5;
-/// Lighter matches are ranked by their words alone.
+/// Matches below this weight are ranked by their words alone.
 const COMPARED_FROM: i32 = 300;
 
 /// How well two names agree.
@@ -84,7 +84,7 @@ pub(crate) struct Pair<'a, T> {
 }
 
 impl<T: Borrow<Token>> Pair<'_, T> {
-    /// Its weight, of which its words or its letters allow at most `most`.
+    /// The pair's weight, capped at `most`, which is the limit from its words or letters.
     pub fn weight(&self, most: i32, tables: &Tables) -> Weight {
         if most <= COMPARED_FROM {
             return Weight::certain(most);

@@ -10,15 +10,15 @@ use crate::score::evidence::{Field, Tally};
 const NOTE: &str = "another number of the same scheme";
 /// Fewer edits may be a typo.
 const EDITS_MIN: usize = 2;
-/// The fewest digits of a number. From the second count on, few schemes have the same length.
+/// The fewest digits of a number, and the length from which few schemes have numbers of the same length.
 const DIGITS_MIN: usize = 5;
 const TELLING_DIGITS: usize = 10;
 const IMO_DIGITS: usize = 7;
 /// `HRA` and `HRB` are one register.
 const PREFIX_LETTERS: usize = 2;
 
-/// Adds the evidence if one of the `asked` numbers contradicts a listed one, and none agrees with any. Against the same
-/// name, the shape of the numbers must leave no doubt of their scheme.
+/// Adds the evidence if one of the `asked` numbers contradicts a listed one, and none agrees with any. If the names are
+/// the same, the numbers' format must identify their scheme beyond doubt.
 pub(crate) fn compare(asked: &[&Number], lookout: &Lookout, is_same_name: bool, tally: &mut Tally) {
     let documents =
         lookout.documents.iter().map(|it| (it.kind != DocumentKind::Other, NumberKind::Document, &it.number));

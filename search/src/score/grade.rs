@@ -31,13 +31,13 @@ const WITH_SAME_DATE: i32 = -250;
 const WITH_MISTYPED_DATE: i32 = 800;
 const WITH_SAME_YEAR: i32 = 550;
 const WITHOUT_DATE: i32 = 770;
-/// Kinship matters only without a complete date, where a lighter name is no hit anyway.
+/// Kinship matters only without a complete date, where a name below this weight is no hit anyway.
 pub(crate) const KINSHIP_FROM: i32 = WITH_SAME_YEAR;
 const _: () = assert!(KINSHIP_FROM <= WITHOUT_DATE - SAME_NATIONALITY);
 /// The extra weight needed each time the list doubles; more if each name has a word that the other lacks.
 const PER_DOUBLING: i32 = 100;
 const PER_DOUBLING_WITH_OTHER_WORD: i32 = 150;
-/// Each name has a word that the other lacks; and those are the family names.
+/// The extra weight needed if each name has a word that the other lacks, and if those words are the family names.
 const OTHER_WORD: i32 = 100;
 const OTHER_FAMILY_NAME: i32 = 250;
 /// The family names differ, and one given name is all that agrees.
@@ -48,7 +48,7 @@ const SAME_NATIONALITY: i32 = 150;
 /// In shorter names, such as Chinese and Korean ones, one character makes another person.
 const TYPO_LENGTH_MIN: usize = 5;
 const ROTATIONS_MAX: usize = 8;
-/// The agreement from which a number identifies: a plate of another state has less.
+/// The least agreement at which a number identifies its holder. A plate of another state has less.
 const NUMBER_AGREES: Score = Score::from_parts(800_000);
 /// A possible match keeps this share of its score, in hundredths, which puts it below every hit.
 const POSSIBLE_SHARE: u32 = 65;
@@ -235,7 +235,7 @@ impl Dates {
     }
 }
 
-/// What grading a name needs to know of the rest of the record.
+/// The facts about the rest of the record that are needed to grade a name.
 #[derive(Clone, Copy)]
 pub(crate) struct NameFacts<'a> {
     pub score: Score,
@@ -367,7 +367,7 @@ impl Grader<'_> {
             (false, _) => OTHER_WORD * i32::from(both_differ),
         };
         let needed = match dates {
-            // However common the name, nothing that is known tells the two apart.
+            // However common the name, no known field distinguishes the two people.
             Dates::Same if is_whole || is_within(1) => return Grade::Hit,
             Dates::Mistyped if is_within(0) => return Grade::Hit,
             Dates::Same => WITH_SAME_DATE + growth + contradiction,
@@ -378,7 +378,7 @@ impl Grader<'_> {
                 WITHOUT_DATE - SAME_NATIONALITY * i32::from(is_compatriot) + if both_differ { growth } else { 0 }
             }
         };
-        // Only a birth date tells a relative or namesake from the listed person, or else another of the listed names.
+        // Only a birth date or another listed name distinguishes a relative or namesake from the listed person.
         let may_be_relative =
             matches!((dates, name.kinship), (Dates::Missing, Some(_)) | (Dates::SameYear, Some(Kinship::Patronymic)));
         match dates {

@@ -19,8 +19,8 @@ use crate::tables::frozen::Tables;
 /// The fields of the evidence.
 pub(crate) const SEX: &str = "sex";
 pub(crate) const BIRTH_PLACE: &str = "birth_place";
-/// What the same place of birth makes up for, in hundredths of a bit. It is not fitted, and low because many listed
-/// people come from the same few cities.
+/// The weight credited for the same place of birth, in hundredths of a bit. It is not fitted, and low because many
+/// listed people come from the same few cities.
 const SAME_PLACE: i32 = 200;
 
 /// What is known about a person besides the fields of a query.
@@ -33,7 +33,7 @@ pub struct Particulars {
 }
 
 impl Particulars {
-    /// The sex in a zone or barcode. It says nothing if another name was typed, which may be another person's.
+    /// The sex in a zone or barcode. It is ignored if a different name was typed, which may be another person's.
     pub fn of_document(presented: &Presented) -> Self {
         let check = presented.document_checks.iter().find(|check| check.field == SEX);
         let is_holder = presented.warnings.iter().all(|warning| warning.field != "name");
@@ -124,7 +124,7 @@ pub(crate) fn grade_by_place(name: &NameFound, is_same_place: bool, grade_name: 
     }
 }
 
-/// Whether a hit stands whatever the sex, which lists and carriers get wrong and people change.
+/// Whether a hit remains one despite a different sex. Lists and carriers record it wrongly, and people change it.
 fn is_strong(name: &NameFound, evidence: &[Evidence], facts: NameFacts<'_>) -> bool {
     let words = &name.alignment;
     let is_contained = words.words > 1 && (words.asked_left == 0 || words.held_left == 0);

@@ -12,7 +12,7 @@ use crate::tables::frozen::Tables;
 
 /// The most localities of one place that are compared.
 const LOCALITIES_MAX: usize = 4;
-/// Words for a kind of place, for none, or for a former union of countries.
+/// Words that name no locality: kinds of place, placeholders, and former unions of countries.
 const NO_LOCALITY: &str = "city town village district county province region oblast governorate state republic of near the unknown none ussr soviet union";
 
 /// A query's place of birth.

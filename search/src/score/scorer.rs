@@ -140,7 +140,7 @@ pub struct NameFound {
     pub bits: i32,
     /// Never set below [`KINSHIP_FROM`].
     pub(crate) kinship: Option<Kinship>,
-    /// The weight of the record's best name that is not as likely a relative's or a sister firm's.
+    /// The weight of the record's best name, excluding those that could equally be a relative's or a sister firm's.
     pub(crate) bits_beyond_doubt: i32,
     /// The weight of the record's best name that is no weak alias.
     pub(crate) bits_of_real_name: i32,
@@ -437,7 +437,7 @@ impl<'a> Scorer<'a> {
                 let weak = name.is_weak;
                 let copy = self.prepared.copy_of(name);
                 let by_words = if is_person { by_words } else { by_words_of_firm }(&alignment, conflict);
-                // The same letters are ranked and explained as they were written.
+                // Names with the same letters are ranked and explained as they were written.
                 if is_person && self.prepared.split == Some(at) && copy.is_some_and(|copy| copy.slip == Slip::None) {
                     continue;
                 }

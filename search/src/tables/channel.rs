@@ -98,7 +98,7 @@ pub struct Channel {
     alone: Vec<(u16, u16)>,
     /// The least joint cost of each target run.
     other_least: Vec<u16>,
-    /// For each target run, the Latin runs it may stand for, with their costs, likeliest first.
+    /// For each target run, the Latin runs it may transliterate, with their costs, likeliest first.
     stand_for: FxHashMap<&'static str, Vec<(&'static str, u16)>>,
     /// Longest runs in a pair.
     source_max: usize,
@@ -106,7 +106,7 @@ pub struct Channel {
 }
 
 impl Channel {
-    /// Reads the rows `SCRIPT latin other cost` of a script; `-` is nothing, `*` anything.
+    /// Reads the rows `SCRIPT latin other cost` of a script; `-` is the empty run, and `*` any run.
     pub(crate) fn new(script: Script, text: &'static str) -> Self {
         let latin = script == Script::Latin;
         let mut channel = Self {

@@ -18,7 +18,7 @@ const ENDING_MAX: usize = 4;
 /// Articles and prepositions that Arabic and Hebrew attach to a word.
 const ATTACHED: [&str; 8] = ["ال", "لل", "وال", "بال", "و", "ה", "ל", "ו"];
 
-/// What a word says about a firm.
+/// The role of a word in a firm's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Role {
     Form,
@@ -58,7 +58,7 @@ pub(crate) struct FirmWords {
     exact: FxHashMap<Box<str>, Meaning>,
     /// By [`loose`] spelling.
     loose: FxHashMap<Box<str>, Meaning>,
-    /// The same for phrases. Two words may spell any one by chance.
+    /// Phrases by [`loose`] spelling. They are kept apart, because two words may spell a single word by chance.
     loose_phrases: FxHashMap<Box<str>, Meaning>,
     stems: FxHashMap<Box<str>, Meaning>,
     /// The most characters of a word in a script without spaces.
@@ -160,7 +160,7 @@ impl FirmWords {
         ATTACHED.iter().find_map(|attached| self.exact(text.strip_prefix(attached)?))
     }
 
-    /// The words that the others become, with their roles.
+    /// The English forms that other words map to, with their roles.
     pub fn english(&self) -> impl Iterator<Item = (&'static str, Role)> {
         let meanings = self.exact.values().chain(self.stems.values()).filter(|it| it.role != Role::Filler);
         meanings.flat_map(|meaning| meaning.english().map(|word| (word, meaning.role)))

@@ -38,7 +38,7 @@ impl HanReadings {
         self.0.get_or_init(Table::parse)
     }
 
-    /// The distinct Latin words that a word may stand for: those of the learned channel, then its readings.
+    /// The distinct Latin spellings of a word: those of the learned channel, then its readings.
     pub fn with_learned(&self, word: &str, channel: &Channel) -> Box<[Box<str>]> {
         let mut all = channel.forms(word, &|latin, to| to.extend_from_slice(latin)).into_vec();
         for spelling in self.spellings(word) {

@@ -67,7 +67,7 @@ impl Channel {
         let [texts, forms] = [(); 2].map(|()| Vec::with_capacity(spellings * ends.len()));
         let mut search = Search { form, most, kept: Vec::with_capacity(spellings), texts, forms, queue };
         search.kept.push(Spelling::default());
-        // Indexed by the position reached. Only the next few positions have steps, so they take turns.
+        // Indexed by the position reached. Only the next few positions have steps, so the slots are reused in rotation.
         let mut steps: Vec<Vec<Step>> = (0..self.target_max).map(|_| Vec::with_capacity(most * tried)).collect();
         let (mut least, mut beam) = ([u32::MAX; LETTERS_MAX], 0);
         for at in 0..ends.len() - 1 {
@@ -144,7 +144,7 @@ mod tests {
     use crate::normalise::skeleton;
     use crate::tables::frozen::Tables;
 
-    /// The same search, which builds every text.
+    /// Reference implementation: the same search, building every text.
     fn plainly(channel: &Channel, text: &str, form: fn(&str) -> String) -> Vec<String> {
         let letters: Vec<char> = text.chars().take(LETTERS_MAX - 1).collect();
         let (most, tried) =

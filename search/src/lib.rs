@@ -19,11 +19,11 @@
 //! - In field names, `asked` is the query's side, `held` the record's, `met` means matched and `left` unmatched.
 
 mod compare;
+mod compat;
 mod explain;
 pub mod index;
 mod lookup;
 pub mod normalise;
-mod paths;
 mod query;
 #[doc(hidden)]
 pub mod records;
@@ -33,6 +33,7 @@ pub mod tables;
 mod testing;
 
 pub use compare::copy::Slip;
+pub use compat::*;
 pub use explain::explanation::{Explained, Supposed, WordFound, explain};
 pub use explain::sentence::{SENTENCE_CHARS_MAX, sentence};
 pub use explain::word_matches::WordTeller;
@@ -43,7 +44,6 @@ pub use index::replica::{Index, IndexChange, IndexError, Place, View};
 pub use lookup::leads::{Lead, Leads};
 #[doc(hidden)]
 pub use lookup::row_match::{RowMatch, RowName};
-pub use paths::*;
 pub use query::prepared::{PreparedQuery, PreparedRecord};
 pub use score::acquaintance::{Acquaintance, alike};
 pub use score::candidate::{Best, Candidate, Met, is_candidate};

@@ -293,7 +293,7 @@ impl Model for Writes {
             Property::always(ONCE, |model: &Writes, state: &State| {
                 (0..state.clients.len()).all(|client| model.versions(state, client).len() <= 1)
             }),
-            Property::always(TOLD, |model: &Writes, state: &State| {
+            Property::always(ANSWERS_HOLD, |model: &Writes, state: &State| {
                 state.clients.iter().enumerate().all(|(number, client)| match client.word {
                     Some(Word::Done(version)) => model.versions(state, number) == [version],
                     // This also covers the future: attempts still in flight are explored from this state.
@@ -343,7 +343,7 @@ impl Model for Writes {
 }
 
 const ONCE: &str = "a request takes place once at most";
-const TOLD: &str = "what a client was told is so and stays so";
+const ANSWERS_HOLD: &str = "what a client was told is so and stays so";
 const EVENT: &str = "each change has one event, and no other has one";
 const FOUND: &str = "what is acknowledged is found by its number and by search";
 
@@ -364,15 +364,15 @@ fn a_request_id_for_each_attempt_is_detected() {
 
 #[test]
 fn a_snapshot_without_request_ids_is_detected() {
-    fails("lookout write, snapshot without request ids", with(Mistake::SnapshotWithoutRequests), TOLD);
+    fails("lookout write, snapshot without request ids", with(Mistake::SnapshotWithoutRequests), ANSWERS_HOLD);
 }
 
 #[test]
 fn taking_every_refusal_as_final_is_detected() {
-    fails("lookout write, every refusal is final", with(Mistake::EveryRefusalIsFinal), TOLD);
+    fails("lookout write, every refusal is final", with(Mistake::EveryRefusalIsFinal), ANSWERS_HOLD);
 }
 
 #[test]
 fn an_answer_before_the_commit_is_detected() {
-    fails("lookout write, answer before commit", with(Mistake::AnswersBeforeCommit), TOLD);
+    fails("lookout write, answer before commit", with(Mistake::AnswersBeforeCommit), ANSWERS_HOLD);
 }

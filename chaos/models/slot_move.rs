@@ -128,7 +128,7 @@ struct State {
     handed: BTreeMap<MoveId, UnixMillis>,
     adopted: BTreeSet<MoveId>,
     /// The final answers that each write was ever given.
-    answers: [BTreeSet<Said>; 2],
+    answers: [BTreeSet<WriteOutcome>; 2],
     /// The newest version that each group has ever committed.
     committed: [u64; 2],
     question: Option<Question>,
@@ -136,7 +136,7 @@ struct State {
 
 /// A final answer to a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Said {
+enum WriteOutcome {
     Done(u64),
     Refused(u16),
 }
@@ -184,7 +184,7 @@ impl SlotMove {
         Self { bounds, mistake, writes, record, messages: (1..=bounds.messages).map(message).collect() }
     }
 
-    fn write(&self, state: &mut State, write: usize, side: usize) -> Option<Said> {
+    fn write(&self, state: &mut State, write: usize, side: usize) -> Option<WriteOutcome> {
         if state.sides[side].holding.answer() != Answer::Take {
             return None;
         }
@@ -193,9 +193,9 @@ impl SlotMove {
         let outcome = state.sides[side].group.apply(&envelope);
         state.committed[side] = state.committed[side].max(state.sides[side].group.version(self.record));
         match (&outcome, code(&outcome)) {
-            (Outcome::Changed(changed), _) => Some(Said::Done(changed.version)),
+            (Outcome::Changed(changed), _) => Some(WriteOutcome::Done(changed.version)),
             (_, Some(RefusalCode::RequestTooOld)) => None,
-            (_, Some(code)) => Some(Said::Refused(code.number())),
+            (_, Some(code)) => Some(WriteOutcome::Refused(code.number())),
             other => unreachable!("{other:?}"),
         }
     }
@@ -212,9 +212,9 @@ impl SlotMove {
 
     /// The newest version that was acknowledged to a client.
     fn acknowledged(&self, state: &State) -> u64 {
-        let done = |said: &Said| match said {
-            Said::Done(version) => *version,
-            Said::Refused(_) => 0,
+        let done = |said: &WriteOutcome| match said {
+            WriteOutcome::Done(version) => *version,
+            WriteOutcome::Refused(_) => 0,
         };
         state.answers.iter().flatten().map(done).max().unwrap_or(0)
     }
@@ -399,7 +399,7 @@ impl SlotMove {
             leaves.filter(|leaf| leaf.request == request && leaf.verdict == Some(Verdict::Changed)).count()
         };
         let told = (0..2).all(|write| match state.answers[write].first() {
-            Some(Said::Done(_)) => changes(write) == 1,
+            Some(WriteOutcome::Done(_)) => changes(write) == 1,
             _ => changes(write) <= 1,
         });
         let effects = self.effects(state).into_iter().all(|count| count == 1);

@@ -351,7 +351,7 @@ impl Model for Storage {
                 let survives = state.replica.log.last.max(state.replica.flushed.index);
                 state.replica.acknowledged <= survives
             }),
-            Property::always(AS_THE_LOG_SAYS, |model: &Storage, State { replica, .. }: &State| {
+            Property::always(MATCHES_THE_LOG, |model: &Storage, State { replica, .. }: &State| {
                 let right = |index: u64, group: &Group| *group == model.states[index as usize];
                 right(replica.seen.index, &replica.seen.group)
                     && right(replica.flushed.index, &replica.flushed.group)
@@ -388,7 +388,7 @@ impl Model for Storage {
 
 const NOT_ABOVE: &str = "nothing is purged above what the state has durably";
 const NOT_LOST: &str = "what was acknowledged survives a crash at any moment";
-const AS_THE_LOG_SAYS: &str = "state and snapshots are what the log says";
+const MATCHES_THE_LOG: &str = "state and snapshots are what the log says";
 const NOT_AHEAD: &str = "no start finds a snapshot ahead of its state";
 
 #[test]
@@ -421,6 +421,6 @@ fn purging_before_the_install_is_detected() {
 #[test]
 fn a_snapshot_without_cursors_or_request_ids_is_detected() {
     let mistake = Some(Mistake::SnapshotWithoutMemory);
-    fails("snapshot and purge, without cursors", || Storage::audit(true, mistake), AS_THE_LOG_SAYS);
-    fails("snapshot and purge, without request ids", || Storage::records(true, mistake), AS_THE_LOG_SAYS);
+    fails("snapshot and purge, without cursors", || Storage::audit(true, mistake), MATCHES_THE_LOG);
+    fails("snapshot and purge, without request ids", || Storage::records(true, mistake), MATCHES_THE_LOG);
 }

@@ -452,7 +452,7 @@ impl Kind {
     }
 
     /// Whether the fault affects this node itself, or the clients' connections to it.
-    pub fn befalls(&self, number: u64) -> bool {
+    pub fn affects_node(&self, number: u64) -> bool {
         match self {
             Self::Crash { node, .. }
             | Self::KillAt { node, .. }
@@ -500,7 +500,7 @@ pub fn deaf_to_the_directory(world: &World, rng: &mut Rng) -> Vec<Fault> {
 pub fn around_the_port(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let mut faults = world.faults.clone();
     let Some(Port { node, spared }) = world.port else { return faults };
-    faults.retain(|fault| !(fault.kind.ends(node) || spared && fault.kind.befalls(node)));
+    faults.retain(|fault| !(fault.kind.ends(node) || spared && fault.kind.affects_node(node)));
     for cut in 0..rng.between(1, 2) {
         let at_ms = world.settle_ms + cut * world.faulty_ms / 2 + rng.between(3_000, 6_000);
         let for_ms = rng.between(4_000, 9_000);

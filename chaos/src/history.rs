@@ -107,7 +107,7 @@ pub enum Answer {
 }
 
 /// A screening query and its answer.
-pub type Asked<'a> = (Cow<'a, v1::ScreenRequest>, Cow<'a, v1::ScreenResponse>);
+pub type QueryAndAnswer<'a> = (Cow<'a, v1::ScreenRequest>, Cow<'a, v1::ScreenResponse>);
 
 /// The node's default limit of hits for each traveller at a lane.
 const LANE_HITS: u32 = 10;
@@ -320,7 +320,7 @@ impl Operation {
     }
 
     /// Like `screening`, but an inspection yields one query for each traveller and one for the vehicle.
-    pub fn screenings(&self) -> Vec<Asked<'_>> {
+    pub fn screenings(&self) -> Vec<QueryAndAnswer<'_>> {
         if let Some((message, answer)) = self.screening() {
             return vec![(Cow::Borrowed(message), Cow::Borrowed(answer))];
         }
@@ -339,7 +339,7 @@ impl Operation {
         };
         let travellers = message.travellers.iter().zip(&answer.travellers);
         let travellers =
-            travellers.map(|(traveller, it)| (question_about(traveller), told(&it.hits, &it.possible, it.more_hits)));
+            travellers.map(|(traveller, it)| (query_about(traveller), told(&it.hits, &it.possible, it.more_hits)));
         let vehicle = (!message.plate.is_empty()).then(|| {
             let plate = plate_with_state(&message.plate);
             (
@@ -372,7 +372,7 @@ impl Operation {
 }
 
 /// The screening query that is equivalent to a lane's check of a traveller.
-fn question_about(traveller: &v1::Traveller) -> v1::ScreenRequest {
+fn query_about(traveller: &v1::Traveller) -> v1::ScreenRequest {
     let v1::Traveller { mrz, name, birth_date, nationality, document, .. } = traveller.clone();
     v1::ScreenRequest { mrz, name, birth_date, nationality, document, limit: LANE_HITS, ..Default::default() }
 }

@@ -220,16 +220,16 @@ fn run(command: Command) -> Result<bool> {
         }
         Command::Minimize { seed, output, bug } => {
             let Some(world) = minimise::minimise(World::of(seed), bug)? else {
-                say(&format!("seed {seed} does not fail"))?;
+                print_line(&format!("seed {seed} does not fail"))?;
                 return Ok(false);
             };
             std::fs::write(&output, serde_json::to_string_pretty(&world)? + "\n")?;
-            say(&format!("{world}\nwritten to {output}; run it with: chaos scenario {output}"))?;
+            print_line(&format!("{world}\nwritten to {output}; run it with: chaos scenario {output}"))?;
             Ok(true)
         }
         Command::Bugs { names, rotate, record } => bugs::bank_recording(&names, rotate, record.as_deref()),
         Command::World { seed } => {
-            say(&serde_json::to_string_pretty(&World::of(seed))?)?;
+            print_line(&serde_json::to_string_pretty(&World::of(seed))?)?;
             Ok(true)
         }
         Command::Report { seeds, first_seed, only } => report(first_seed, only, seeds),
@@ -246,14 +246,14 @@ fn run(command: Command) -> Result<bool> {
             let trace = Trace::default();
             CodeMarks::install(&trace, None);
             let outcome = Outcome::of(world, trace);
-            say(&serde_json::to_string(&outcome)?)?;
+            print_line(&serde_json::to_string(&outcome)?)?;
             Ok(true)
         }
     }
 }
 
 /// Prints a line to standard output, which other programs may parse.
-fn say(line: &str) -> std::io::Result<()> {
+fn print_line(line: &str) -> std::io::Result<()> {
     let mut out = std::io::stdout().lock();
     writeln!(out, "{line}")?;
     out.flush()
@@ -269,18 +269,18 @@ fn plant(bug: Option<String>) -> Result<()> {
 fn replay(world: World, verbose: bool, log: Option<String>, bug: Option<String>) -> Result<bool> {
     plant(bug)?;
     let log = log.map(tracing_subscriber::EnvFilter::try_new).transpose()?;
-    say(&world.to_string())?;
+    print_line(&world.to_string())?;
     let trace = if verbose { Trace::written(Box::new(std::io::stderr())) } else { Trace::default() };
     CodeMarks::install(&trace, log);
     let outcome = Outcome::of(world, trace);
     for (mark, count) in outcome.marks.iter().filter(|(mark, _)| verbose || !mark.starts_with(code_marks::PREFIX)) {
-        say(&format!("{count:>8} {mark}"))?;
+        print_line(&format!("{count:>8} {mark}"))?;
     }
     for broken in &outcome.broken {
-        say(&format!("broken: {} at {} ms: {}", broken.promise, broken.at_ms, broken.what))?;
+        print_line(&format!("broken: {} at {} ms: {}", broken.promise, broken.at_ms, broken.what))?;
     }
-    say(&format!("{} ms simulated in {} ms", outcome.simulated_ms, outcome.real_ms))?;
-    say(&format!("trace hash: {}", outcome.trace_hash))?;
+    print_line(&format!("{} ms simulated in {} ms", outcome.simulated_ms, outcome.real_ms))?;
+    print_line(&format!("trace hash: {}", outcome.trace_hash))?;
     Ok(outcome.passed())
 }
 
@@ -303,7 +303,7 @@ fn many(
         ledger.passed(*seed).into_iter().for_each(|outcome| totals.add(outcome));
     }
     if totals.seeds > 0 {
-        say(&format!("{} seeds were passed by this program before ({})", totals.seeds, ledger.path.display()))?;
+        print_line(&format!("{} seeds were passed by this program before ({})", totals.seeds, ledger.path.display()))?;
     }
     let passed: std::collections::BTreeSet<u64> =
         known.into_iter().filter(|seed| ledger.passed(*seed).is_some()).collect();
@@ -314,28 +314,33 @@ fn many(
     let mut problem: std::io::Result<()> = Ok(());
     pool::run(jobs, |job, outcome| {
         if !outcome.passed() {
-            problem = say_broken(&outcome);
+            problem = print_broken(&outcome);
             failed.push(outcome.seed);
             return keep_going && problem.is_ok();
         }
         totals.add(&outcome);
         problem = ledger.note(&outcome);
         if problem.is_ok() && totals.seeds.is_multiple_of(25) {
-            problem = say(&format!("seed {}: {}", job.seed, totals.line()));
+            problem = print_line(&format!("seed {}: {}", job.seed, totals.line()));
         }
         problem.is_ok()
     })?;
     problem?;
-    say(&totals.line())?;
+    print_line(&totals.line())?;
     for seed in &failed {
-        say(&format!("seed {seed} FAILED; replay it with: cargo run --release -p chaos -- replay {seed} --verbose"))?;
+        print_line(&format!(
+            "seed {seed} FAILED; replay it with: cargo run --release -p chaos -- replay {seed} --verbose"
+        ))?;
     }
     Ok(failed.is_empty())
 }
 
-fn say_broken(outcome: &Outcome) -> std::io::Result<()> {
+fn print_broken(outcome: &Outcome) -> std::io::Result<()> {
     outcome.broken.iter().try_for_each(|broken| {
-        say(&format!("seed {}: broken: {} at {} ms: {}", outcome.seed, broken.promise, broken.at_ms, broken.what))
+        print_line(&format!(
+            "seed {}: broken: {} at {} ms: {}",
+            outcome.seed, broken.promise, broken.at_ms, broken.what
+        ))
     })
 }
 
@@ -350,9 +355,9 @@ fn twice(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
         }
         true
     })?;
-    say(&format!("{equal} pairs of equal hashes, {} different", different.len()))?;
+    print_line(&format!("{equal} pairs of equal hashes, {} different", different.len()))?;
     for seed in &different {
-        say(&format!("seed {seed} DIFFERS: compare `replay {seed} --verbose` of two processes"))?;
+        print_line(&format!("seed {seed} DIFFERS: compare `replay {seed} --verbose` of two processes"))?;
     }
     Ok(different.is_empty() && equal == seeds)
 }
@@ -362,15 +367,15 @@ fn report(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
     let mut totals = Totals::default();
     only.seeds(first_seed, seeds).filter_map(|seed| ledger.passed(seed)).for_each(|outcome| totals.add(outcome));
     if totals.seeds == 0 {
-        say(
+        print_line(
             "this program has passed none of these seeds yet; run them first: cargo run --release -p chaos -- run --seeds 500",
         )?;
         return Ok(false);
     }
-    say(&totals.line())?;
-    say(&format!("{:>8} {:>10}  reached", "seeds", "times"))?;
+    print_line(&totals.line())?;
+    print_line(&format!("{:>8} {:>10}  reached", "seeds", "times"))?;
     for (mark, (seeds, times)) in &totals.marks {
-        say(&format!("{seeds:>8} {times:>10}  {mark}"))?;
+        print_line(&format!("{seeds:>8} {times:>10}  {mark}"))?;
     }
     let missing_of =
         |marks: &[&'static str]| Vec::from_iter(marks.iter().copied().filter(|it| !totals.marks.contains_key(*it)));
@@ -383,7 +388,7 @@ fn report(first_seed: u64, only: Selection, seeds: u64) -> Result<bool> {
         (None, Family::Standard) => chaos::marks::missing(&totals),
     };
     for mark in &missing {
-        say(&format!("{:>8} {:>10}  {mark}: NOT REACHED", 0, 0))?;
+        print_line(&format!("{:>8} {:>10}  {mark}: NOT REACHED", 0, 0))?;
     }
     Ok(missing.is_empty())
 }

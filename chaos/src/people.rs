@@ -76,7 +76,7 @@ pub const ROAMING: &str = "roaming";
 
 use Function::*;
 
-const ASKING: &[Function] = &[PrimaryQuery, SubjectQuery, BatchVetting, RecordView, RecordHistory, RecordList];
+const QUERY_FUNCTIONS: &[Function] = &[PrimaryQuery, SubjectQuery, BatchVetting, RecordView, RecordHistory, RecordList];
 /// The outsider's functions under the broadest agreement.
 pub const OUTSIDERS: [Function; 4] = [SubjectQuery, RecordView, RecordHistory, RecordList];
 const WRITING: &[Function] = &[LookoutCreate, LookoutUpdate, LookoutRemove];
@@ -95,15 +95,15 @@ const RECORD_KEEPING: &[&[Function]] = &[IMPORTING, DECIDING, &[LegalHold, Reten
 
 /// The roles and their functions.
 const ROLES: [(&str, &[&[Function]]); 13] = [
-    ("officer", &[ASKING, DECIDING]),
-    ("agency", &[ASKING, WRITING, LINKING]),
+    ("officer", &[QUERY_FUNCTIONS, DECIDING]),
+    ("agency", &[QUERY_FUNCTIONS, WRITING, LINKING]),
     (IMPORTER, &[IMPORTING]),
     ("auditor", &[&[AuditRead, ClusterStatus]]),
-    ("supervisor", &[ASKING, OVERRIDING, &[UserReinstate, UserView, UserRequest, AgreementApprove]]),
+    ("supervisor", &[QUERY_FUNCTIONS, OVERRIDING, &[UserReinstate, UserView, UserRequest, AgreementApprove]]),
     (MAINTENANCE, &[&[ClusterStatus, ClusterAdministration, MatchingPolicies]]),
     // Strangers' other functions are granted and revoked during the run.
     ("stranger", &[&[SubjectQuery, RecordView]]),
-    ("control", &[KEEPING, ASKING, WRITING, IMPORTING]),
+    ("control", &[KEEPING, QUERY_FUNCTIONS, WRITING, IMPORTING]),
     ("policy", &[MAKING]),
     ("liaison", &[KEEPING, &OUTSIDERS, &[MemorandumAccept]]),
     ("outsider", &[&OUTSIDERS]),
@@ -112,7 +112,7 @@ const ROLES: [(&str, &[&[Function]]); 13] = [
 ];
 
 /// What control officers may assign.
-const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, IMPORTING];
+const ASSIGNED: &[&[Function]] = &[QUERY_FUNCTIONS, WRITING, IMPORTING];
 
 /// Accounts, each with its role.
 pub fn accounts(world: &World) -> Vec<(String, &'static str)> {

@@ -58,6 +58,6 @@ fn the_quick_scenarios_pass() {
 
 #[test]
 #[ignore = "long: scripts/test --full scenarios"]
-fn no_scenario_goes_wrong_again() {
+fn no_saved_scenario_regresses() {
     run(false);
 }

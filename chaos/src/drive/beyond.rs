@@ -4,7 +4,7 @@ use model::base::ids::GroupId;
 use model::records::record::Dataset;
 use raft::storage::Engine;
 
-use super::{Driver, Meant};
+use super::{Driver, IntendedState};
 use crate::family::beyond::{GO_EXCUSED, GROWN, STOPPED};
 use crate::host::Ended;
 use crate::vault::Vault;
@@ -26,7 +26,7 @@ impl Driver {
         }
         let is_sound = !self.sight.seen().replaced.contains(&id) && !self.sight.seen().rotted(id);
         if let Some(node) = self.nodes.get_mut(&id) {
-            node.meant = Meant::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
+            node.meant = IntendedState::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
             node.gave_up = is_own_choice && is_sound && self.evidence.was_member(id);
         }
     }

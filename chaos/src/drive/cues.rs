@@ -32,7 +32,7 @@ impl Driver {
     /// Begins the faults whose cue has come. One whose cue never comes does not hold up the end of the run.
     pub(super) fn look_at_cues(&mut self, now: u64) {
         for (cue, kind) in std::mem::take(&mut self.cued) {
-            if self.closed_ms.is_none() && self.has_come(cue) {
+            if self.closed_ms.is_none() && self.is_cue_reached(cue) {
                 self.trace.mark(&format!("cue: {cue:?}"));
                 self.faults.push_front(Fault { at_ms: now, kind });
             } else {
@@ -41,7 +41,7 @@ impl Driver {
         }
     }
 
-    fn has_come(&self, cue: Cue) -> bool {
+    fn is_cue_reached(&self, cue: Cue) -> bool {
         let lost = self.readmitting.as_ref().map(|it| it.node);
         let reset = lost.filter(|node| !self.sight.seen().replaced.contains(node));
         let groups_of = |node: u64| self.nodes.get(&node)?.slot.inside().groups.clone();

@@ -3,7 +3,7 @@
 use model::base::ids::{GroupId, NodeId};
 use raft::storage::memory::MemoryEngine;
 
-use super::{Driver, Meant, Sim};
+use super::{Driver, IntendedState, Sim};
 use crate::disk::Left;
 use crate::family::Family;
 
@@ -11,7 +11,9 @@ impl Driver {
     /// Stops a node, and starts it later on its last copy, or on an empty disk. False if that would ask more of the
     /// cluster than it promises, unless the world is meant to.
     pub(super) fn lose_disk(&mut self, sim: &mut Sim<'_>, id: u64, is_copy: bool, up_at: u64) -> bool {
-        let Some(node) = self.nodes.get(&id).filter(|it| matches!(it.meant, Meant::Up | Meant::DownUntil(_))) else {
+        let Some(node) =
+            self.nodes.get(&id).filter(|it| matches!(it.meant, IntendedState::Up | IntendedState::DownUntil(_)))
+        else {
             return false;
         };
         let Some(content) = (if is_copy { node.copy.clone() } else { Some(MemoryEngine::default()) }) else {
@@ -32,7 +34,7 @@ impl Driver {
         self.end_process(sim, id, Left::Nothing, true);
         if let Some(node) = self.nodes.get_mut(&id) {
             node.disk.replace_content(&content);
-            node.meant = Meant::DownUntil(up_at);
+            node.meant = IntendedState::DownUntil(up_at);
         }
         true
     }

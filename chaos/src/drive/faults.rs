@@ -8,7 +8,7 @@ use model::base::time::UnixMillis;
 use model::cluster::level::Level;
 use model::cluster::outbox::Destination;
 
-use super::{Driver, Meant, Sim, name};
+use super::{Driver, IntendedState, Sim, name};
 use crate::brink::Kill;
 use crate::clock::EPOCH_MS;
 use crate::disk::Left;
@@ -52,7 +52,7 @@ const KILLED_WITHIN_MS: u64 = 3_000;
 
 impl Driver {
     /// Ends expired faults and starts those that are due.
-    pub(super) fn heal_and_harm(&mut self, sim: &mut Sim<'_>, now: u64) {
+    pub(super) fn heal_and_inject(&mut self, sim: &mut Sim<'_>, now: u64) {
         let due: Vec<u64> = self.heals.range(..=now).map(|(at, _)| *at).collect();
         for heal in due.iter().filter_map(|at| self.heals.remove(at)).flatten().collect::<Vec<_>>() {
             // Another fault of the same kind may last longer.
@@ -211,7 +211,7 @@ impl Driver {
             Kind::Pause { node, .. } => {
                 self.nodes.get(node).is_some_and(|it| it.process.lives() && !it.process.stands())
             }
-            Kind::RemoveNode { node } => self.nodes.get(node).is_some_and(|it| it.meant != Meant::Removed),
+            Kind::RemoveNode { node } => self.nodes.get(node).is_some_and(|it| it.meant != IntendedState::Removed),
             _ => true,
         };
         let name = kind.name();
@@ -469,9 +469,9 @@ impl Driver {
         self.evidence.crashed(node, self.trace.now_ms());
         self.end_process(sim, node, left, silent);
         if let Some(node) = self.nodes.get_mut(&node)
-            && !matches!(node.meant, Meant::Removed | Meant::Damaged)
+            && !matches!(node.meant, IntendedState::Removed | IntendedState::Damaged)
         {
-            node.meant = Meant::DownUntil(up_at);
+            node.meant = IntendedState::DownUntil(up_at);
         }
     }
 

@@ -54,7 +54,7 @@ use crate::world::World;
 
 /// The intended state of a node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Meant {
+enum IntendedState {
     /// It joins later.
     NotStarted,
     Up,
@@ -73,7 +73,7 @@ struct NodeHost {
     /// The last copy that was made of its disk.
     copy: Option<MemoryEngine>,
     slot: Slot,
-    meant: Meant,
+    meant: IntendedState,
     incarnation: u64,
     /// Not a founder: it joins through a member.
     joins: bool,
@@ -382,7 +382,7 @@ impl Driver {
         }
         for node in self.world.nodes + 1..=self.world.nodes_at_start() {
             self.add_host(sim, node, true);
-            self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = Meant::NotStarted);
+            self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = IntendedState::NotStarted);
         }
         if self.world.family != Family::Raft {
             self.start_clients(sim);
@@ -435,7 +435,7 @@ impl Driver {
             disk,
             copy: None,
             slot: Slot::default(),
-            meant: Meant::Up,
+            meant: IntendedState::Up,
             incarnation: 0,
             joins,
             stopping: false,
@@ -478,7 +478,7 @@ impl Driver {
         let join = self.member_to_join(id);
         let Some(node) = self.nodes.get_mut(&id) else { return };
         node.incarnation += 1;
-        node.meant = Meant::Up;
+        node.meant = IntendedState::Up;
         node.stopping = false;
         let (network, side) = wire();
         *node.bridge.lock().unwrap_or_else(PoisonError::into_inner) = Some(side);
@@ -538,7 +538,7 @@ impl Driver {
         for process in self.nodes.values_mut().map(|node| &mut node.process).chain(&mut self.clients) {
             process.clock.set_now_ms(now);
         }
-        self.heal_and_harm(sim, now);
+        self.heal_and_inject(sim, now);
         self.look_after_nodes(sim, now);
         let mut order: Vec<u64> = self.nodes.keys().copied().collect();
         self.rng.shuffle(&mut order);
@@ -606,7 +606,7 @@ impl Driver {
             for node in order.removes().into_iter().filter(|_| done) {
                 self.end_process(sim, node, Left::All, false);
                 if let Some(node) = self.nodes.get_mut(&node) {
-                    node.meant = Meant::Removed;
+                    node.meant = IntendedState::Removed;
                 }
                 self.trace.mark("membership change");
             }
@@ -625,7 +625,8 @@ impl Driver {
                 event!(self.trace, "ended {id} {} {}", ended.exit_code, ended.reason);
                 self.ended(sim, id, ended, now);
             }
-            let again = self.nodes.get(&id).is_some_and(|node| matches!(node.meant, Meant::DownUntil(at) if at <= now));
+            let again =
+                self.nodes.get(&id).is_some_and(|node| matches!(node.meant, IntendedState::DownUntil(at) if at <= now));
             if again {
                 self.start(sim, id);
             }
@@ -645,17 +646,17 @@ impl Driver {
         let is_replaced = self.sight.seen().replaced.contains(&id);
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let full = node.was_full && ended.reason.contains("no space left");
-        if matches!(node.meant, Meant::Removed) {
+        if matches!(node.meant, IntendedState::Removed) {
             return;
         }
         if ended.exit_code == 0 || full || (node.joins && ended.exit_code == 1) {
-            node.meant = Meant::DownUntil(now + 500);
+            node.meant = IntendedState::DownUntil(now + 500);
         } else if rotted && ended.reason.contains(raft::storage::REMEDY_RESTART) {
             self.trace.mark("damage found");
-            node.meant = Meant::DownUntil(now + 500);
+            node.meant = IntendedState::DownUntil(now + 500);
         } else if (rotted || is_replaced) && ended.exit_code == 3 {
             self.trace.mark(if rotted { "damage found" } else { "a lost disk was refused" });
-            node.meant = Meant::Damaged;
+            node.meant = IntendedState::Damaged;
             self.replace(sim, id, now);
         } else {
             let what = format!("node {id} ended: {} (exit code {})", ended.reason, ended.exit_code);

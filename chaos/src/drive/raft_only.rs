@@ -5,7 +5,7 @@ use std::time::Duration;
 use model::base::ids::{GroupId, NodeId};
 use raft::group::Step;
 
-use super::{Driver, Meant};
+use super::{Driver, IntendedState};
 use crate::fault::Kind;
 
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -38,7 +38,10 @@ impl Driver {
         let is_calm = now > self.world.settle_ms + self.world.faulty_ms
             && self.faults.is_empty()
             && self.heals.values().flatten().all(|heal| heal.is_only_a_time_limit())
-            && self.nodes.values().all(|node| node.meant == Meant::Up && !node.stopping && !node.process.stands());
+            && self
+                .nodes
+                .values()
+                .all(|node| node.meant == IntendedState::Up && !node.stopping && !node.process.stands());
         let mut writes = self.writes.inner();
         writes.is_closing = is_calm;
         if is_calm && writes.checked.len() == self.nodes.len() {

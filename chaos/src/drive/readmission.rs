@@ -9,7 +9,7 @@ use raft::readmission::DAMAGED_FILE;
 use raft::storage::memory::MemoryEngine;
 use raft::storage::{Engine, REMEDY_DAMAGED};
 
-use super::{Driver, Meant, Sim};
+use super::{Driver, IntendedState, Sim};
 use crate::data_directory::DataDirectory;
 use crate::disk::Left;
 use crate::fault::{Fault, Kind};
@@ -69,7 +69,7 @@ impl Driver {
         }
         self.end_process(sim, node, Left::Nothing, true);
         disk.replace_content(&content);
-        self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = Meant::DownUntil(now + down_ms));
+        self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = IntendedState::DownUntil(now + down_ms));
         let directory = DataDirectory::new(node, disk, self.sight.clone(), cut_after);
         self.readmitting = Some(Readmitting { node, loss, directory });
         self.orders.give(Order::Readmit { node, after_ms: noticed_ms });
@@ -92,7 +92,7 @@ impl Driver {
         } else {
             return false;
         }
-        self.nodes.get_mut(&id).into_iter().for_each(|host| host.meant = Meant::DownUntil(now + AGAIN_MS));
+        self.nodes.get_mut(&id).into_iter().for_each(|host| host.meant = IntendedState::DownUntil(now + AGAIN_MS));
         true
     }
 

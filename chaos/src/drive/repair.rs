@@ -2,7 +2,7 @@
 
 use model::base::ids::GroupId;
 
-use super::{Driver, Meant, Sim};
+use super::{Driver, IntendedState, Sim};
 use crate::disk::Left;
 
 impl Driver {
@@ -10,7 +10,7 @@ impl Driver {
     pub(super) fn lose_node(&mut self, sim: &mut Sim<'_>, node: u64, now: u64) {
         self.end_process(sim, node, Left::Nothing, true);
         if let Some(host) = self.nodes.get_mut(&node) {
-            host.meant = Meant::Removed;
+            host.meant = IntendedState::Removed;
         }
         self.disturb(&[], now);
     }
@@ -37,6 +37,6 @@ impl Driver {
     }
 
     fn is_gone(&self, node: u64) -> bool {
-        self.nodes.get(&node).is_some_and(|host| host.meant == Meant::Removed)
+        self.nodes.get(&node).is_some_and(|host| host.meant == IntendedState::Removed)
     }
 }

@@ -7,7 +7,7 @@ use model::audit::groups::FIRST;
 use model::base::ids::GroupId;
 use raft::group::Group;
 
-use super::{Driver, Meant, name};
+use super::{Driver, IntendedState, name};
 use crate::family::Family;
 
 /// The cluster must be healthy and in use for this long before the clients stop.
@@ -44,7 +44,7 @@ impl Driver {
             self.disturbed_ms = self.disturbed_ms.max(now);
         }
         let members: Vec<u64> =
-            self.nodes.values().filter(|node| node.meant != Meant::Removed).map(|node| node.id).collect();
+            self.nodes.values().filter(|node| node.meant != IntendedState::Removed).map(|node| node.id).collect();
         let cuts = &self.cuts;
         let one_way = |a: u64, b: u64| cuts.contains_key(&(name(a), name(b)));
         let cut = |a: u64, b: u64| !cuts.is_empty() && (one_way(a, b) || one_way(b, a));
@@ -58,7 +58,7 @@ impl Driver {
         for node in self.nodes.values_mut() {
             let runs = node.process.lives() && !node.process.stands() && !apart.contains(&node.id);
             serving += usize::from(runs);
-            let well = runs && node.meant == Meant::Up && !node.stopping && node.slot.inside().groups.is_some();
+            let well = runs && node.meant == IntendedState::Up && !node.stopping && node.slot.inside().groups.is_some();
             if !well {
                 node.disturbed_ms = node.disturbed_ms.max(now);
             }
@@ -117,7 +117,7 @@ impl Driver {
     /// Whether a replica lacks an entry that another has applied, or has a message in its outbox.
     fn is_something_under_way(&self) -> bool {
         let committed = self.sight.seen().committed.clone();
-        let up = self.nodes.values().filter(|node| node.meant == Meant::Up);
+        let up = self.nodes.values().filter(|node| node.meant == IntendedState::Up);
         up.filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
             groups.iter().filter(|group| !group.is_mirror()).any(|group| {
                 committed.get(&group.id()).is_some_and(|index| group.status().applied < *index)
@@ -165,9 +165,9 @@ impl Driver {
         let steady = self.steady.last().filter(|span| span.to_ms + 40 >= now);
         let healthy = steady.is_some_and(|span| span.to_ms - span.from_ms >= WELL_MS);
         let all_well = self.nodes.values().all(|node| match node.meant {
-            Meant::Up => now >= node.disturbed_ms + STEADY_AFTER_MS,
-            Meant::Removed | Meant::NotStarted => true,
-            Meant::DownUntil(_) | Meant::Damaged => false,
+            IntendedState::Up => now >= node.disturbed_ms + STEADY_AFTER_MS,
+            IntendedState::Removed | IntendedState::NotStarted => true,
+            IntendedState::DownUntil(_) | IntendedState::Damaged => false,
         });
         let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS + longer_ms;
         if !pending && healthy && all_well && now >= calm_from_ms && !self.is_moving() && self.is_archive_at_rest(now) {

@@ -39,10 +39,10 @@ const DEADLINE: Duration = Duration::from_secs(2);
 
 /// The writes acknowledged to any node; clones share it.
 #[derive(Clone, Default)]
-pub struct Writes(Arc<Mutex<Told>>);
+pub struct Writes(Arc<Mutex<WriteProgress>>);
 
 #[derive(Default)]
-pub struct Told {
+pub struct WriteProgress {
     /// The keys of the acknowledged writes, in order.
     keys: Vec<String>,
     /// The faults are over.
@@ -52,7 +52,7 @@ pub struct Told {
 }
 
 impl Writes {
-    pub fn inner(&self) -> MutexGuard<'_, Told> {
+    pub fn inner(&self) -> MutexGuard<'_, WriteProgress> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -53,7 +53,7 @@ fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
         }
     };
     match &inquiry.reply {
-        None => operation.error().map_or(Ok(()), |error| failed_rightly(case, inquiry, operation, event, error))?,
+        None => operation.error().map_or(Ok(()), |error| check_failure(case, inquiry, operation, event, error))?,
         Some(Reply::Proof(proof)) => {
             proves(case, event, proof)?;
             mark(is_archived, "archive: an archived receipt was proven");
@@ -91,7 +91,7 @@ fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
 }
 
 /// No log may deny an event that it has. It must answer in steady times, unless an object is lost.
-fn failed_rightly(
+fn check_failure(
     case: &Case<'_>,
     inquiry: &Inquiry,
     operation: &Operation,

@@ -43,7 +43,7 @@ fn has_spent(error: &ClientError) -> bool {
 }
 
 /// Whether the error is an access denial, and the caller did lack the function at some time during the call.
-fn is_refused_rightly(case: &Case<'_>, operation: &Operation, error: &ClientError) -> bool {
+fn is_expected_refusal(case: &Case<'_>, operation: &Operation, error: &ClientError) -> bool {
     // For a log-on, the directory itself reports the denial.
     let by_rule = error.code == "not-entitled" || Denial::ALL.iter().any(|denial| denial.code() == error.code);
     let Some(function) = function_of(operation).filter(|_| by_rule) else { return false };
@@ -88,7 +88,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             }
             // Judged by the directory at that time: for an unauthorised account, a refusal counts as an answer.
             Some((_, _, Err(error)))
-                if is_refused_rightly(case, operation, error)
+                if is_expected_refusal(case, operation, error)
                     || is_ended_meanwhile(case, operation, error)
                     || has_spent(error) => {}
             Some((_, at, Err(error))) => {

@@ -172,7 +172,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             score(&query, weighing, versions.iter().map(|(_, version, _)| *version), known, &tables);
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
-                let meant = threshold <= THRESHOLD_DEFAULT && is_meant(message, lookout);
+                let meant = threshold <= THRESHOLD_DEFAULT && must_match(message, lookout);
                 let (score, reported, by_default, is_exact, rank) = known[version.at].unwrap_or_default();
                 let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
                 let is_hit = match message.threshold {
@@ -281,7 +281,7 @@ pub(super) fn is_default_hit(
 
 /// By the generator's ground truth, independent of scores: a query with a listed number, or with only a listed name,
 /// must match.
-fn is_meant(asked: &v1::ScreenRequest, lookout: &Lookout) -> bool {
+fn must_match(asked: &v1::ScreenRequest, lookout: &Lookout) -> bool {
     let same = |number: &str, asked: &str| !asked.is_empty() && number == asked;
     let by_number = lookout.documents.iter().any(|document| same(&document.number, &asked.document))
         || lookout.plates.iter().any(|plate| same(&plate.number, &asked.plate))

@@ -45,7 +45,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for group in case.evidence.events().map(|event| event.group).collect::<BTreeSet<_>>() {
         found.extend(out_of_order(case, group));
     }
-    found.extend(told_otherwise(case));
+    found.extend(conflicting_events(case));
     if has_untold_rows(case) {
         case.run.trace.mark("a row of a batch recorded and not told");
     }
@@ -93,13 +93,19 @@ fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
             .filter(|event| event.group == group && event.leaf.spooled.is_none())?
             .leaf
             .index;
-        Some(Told { begun: operation.begun, ended: *ended, ended_ms: *ended_ms, index, number: held.operation })
+        Some(AnswerPosition {
+            begun: operation.begun,
+            ended: *ended,
+            ended_ms: *ended_ms,
+            index,
+            number: held.operation,
+        })
     };
-    let mut by_begin: Vec<Told> = case.evidence.held.iter().filter_map(told).collect();
+    let mut by_begin: Vec<AnswerPosition> = case.evidence.held.iter().filter_map(told).collect();
     let mut by_end = by_begin.clone();
     by_begin.sort_by_key(|told| told.begun);
     by_end.sort_by_key(|told| told.ended);
-    let (mut found, mut before, mut newest) = (Vec::new(), by_end.iter().peekable(), None::<&Told>);
+    let (mut found, mut before, mut newest) = (Vec::new(), by_end.iter().peekable(), None::<&AnswerPosition>);
     for told in &by_begin {
         while let Some(earlier) = before.next_if(|earlier| earlier.ended < told.begun) {
             newest = newest.into_iter().chain([earlier]).max_by_key(|told| told.index);
@@ -117,7 +123,7 @@ fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
 
 /// An answer's position in the order of call starts and ends, and the position of its event.
 #[derive(Clone)]
-struct Told {
+struct AnswerPosition {
     begun: u64,
     ended: u64,
     ended_ms: u64,
@@ -126,7 +132,7 @@ struct Told {
 }
 
 /// Events of one request that describe different answers. A repeated proposal may log an event twice, but identically.
-fn told_otherwise(case: &Case<'_>) -> Findings {
+fn conflicting_events(case: &Case<'_>) -> Findings {
     let mut answers = BTreeMap::new();
     let mut found = Vec::new();
     for event in case.evidence.events() {

@@ -26,8 +26,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         return found;
     }
     for (number, operation) in case.operations.iter().enumerate() {
-        for what in
-            allowed(case, operation).into_iter().chain(content(case, operation)).chain(told_of_hidden(case, operation))
+        for what in allowed(case, operation)
+            .into_iter()
+            .chain(content(case, operation))
+            .chain(hidden_record_leak(case, operation))
         {
             let call = operation.call.name();
             found.push((operation.begun_ms, format!("{call} {number} of {}: {what}", operation.user)));
@@ -145,7 +147,7 @@ const OF_A_RECORD: [Denial; 7] = [
 ];
 
 /// Checks that a request by id for a hidden record gets the same response as one for a missing record.
-fn told_of_hidden(case: &Case<'_>, operation: &Operation) -> Option<String> {
+fn hidden_record_leak(case: &Case<'_>, operation: &Operation) -> Option<String> {
     let id = match &operation.call {
         Call::Get { message } => &message.id,
         Call::History { message } => &message.id,

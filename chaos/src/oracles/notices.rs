@@ -17,7 +17,7 @@ use crate::workload::PURPOSE;
 
 /// In a healthy cluster, a query's notice arrives within this time of the answer. The node sends notices sequentially,
 /// and may try a leader that has just failed.
-const TOLD_WITHIN_MS: u64 = 8_000;
+const NOTIFIED_WITHIN_MS: u64 = 8_000;
 
 /// By group and owner.
 type Mailboxes<'a> = BTreeMap<(GroupId, &'a UserId), &'a Mailbox>;
@@ -40,7 +40,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             if !told.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind))) {
                 found.push((now, format!("{group}: notice {number} tells {owner} of {record} and {cause} once more")));
             }
-            if !events.get(&cause.0).into_iter().flatten().any(|event| tells_of(notice, event, owner)) {
+            if !events.get(&cause.0).into_iter().flatten().any(|event| corresponds_to(notice, event, owner)) {
                 found.push((
                     now,
                     format!("{group}: notice {number} tells {owner} of {cause}, which did not take place"),
@@ -53,7 +53,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 }
 
 /// Whether a notice to this owner corresponds to an audit event.
-fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
+fn corresponds_to(notice: &Notice, event: &Event, owner: &UserId) -> bool {
     let (header, at) = (&event.leaf.header, (notice.record.0, notice.version));
     if Review::of(notice).is_some() {
         return notice.by.as_ref().is_some_and(|by| header.user == by.as_str()) && !header.changes.is_empty();
@@ -88,7 +88,7 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
         let Some((event, (_, ended_ms, _))) = event.zip(operation.ended.as_ref()) else { continue };
         let header = &event.leaf.header;
         let is_well = |span: &Steady| {
-            let lies_in = span.from_ms <= operation.begun_ms && ended_ms + TOLD_WITHIN_MS <= span.to_ms;
+            let lies_in = span.from_ms <= operation.begun_ms && ended_ms + NOTIFIED_WITHIN_MS <= span.to_ms;
             lies_in && span.well.contains(&header.node)
         };
         if !case.run.steady.iter().any(is_well) {

@@ -19,18 +19,18 @@ use crate::history::Answer;
 use crate::sight::SeenOverride;
 
 /// A decrypted state of an override.
-struct Told<'a> {
+struct DecryptedOverride<'a> {
     seen: &'a SeenOverride,
     content: Opened,
 }
 
 /// By lookout and override, its states in order.
-pub(super) struct Overrides<'a>(BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'a>>>>);
+pub(super) struct Overrides<'a>(BTreeMap<RecordId, BTreeMap<OverrideId, Vec<DecryptedOverride<'a>>>>);
 
 impl<'a> Overrides<'a> {
     /// Decrypts every override, and reports those that fail.
     pub(super) fn gather(case: &Case<'a>, found: &mut Findings) -> Self {
-        let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'_>>>> = BTreeMap::new();
+        let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<DecryptedOverride<'_>>>> = BTreeMap::new();
         for seen in case.seen.override_states() {
             let (header, id) = (&seen.stored.header, &seen.stored.header.id);
             let plain =
@@ -38,7 +38,7 @@ impl<'a> Overrides<'a> {
             match plain.and_then(|plain| Opened::decode(&plain).ok()) {
                 Some(content) => {
                     let of = told.entry(header.lookout).or_default().entry(*id).or_default();
-                    of.push(Told { seen, content });
+                    of.push(DecryptedOverride { seen, content });
                 }
                 None => found.push((0, format!("override {id} does not open"))),
             }

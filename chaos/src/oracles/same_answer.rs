@@ -21,11 +21,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     // The comparison key: the query and whether it was in a batch; with authentication, the caller, function and index
     // of the grants; the policy version and the number of passed deadlines; the positions.
-    type Asked<'a> =
+    type ComparisonKey<'a> =
         ((Vec<u8>, bool), Option<(&'a str, Option<Function>, usize)>, (u64, usize), BTreeMap<GroupId, u64>);
     let mut deadlines: Vec<UnixMillis> = case.seen.versions.values().filter_map(|seen| until(&seen.record)).collect();
     deadlines.sort_unstable();
-    let mut known: BTreeMap<Asked<'_>, (usize, &[u8])> = BTreeMap::new();
+    let mut known: BTreeMap<ComparisonKey<'_>, (usize, &[u8])> = BTreeMap::new();
     let mut all_sights: Vec<Rc<[Grants]>> = Vec::new();
     for held in &case.evidence.held {
         let Some(operation) = case.operations.get(held.operation) else { continue };

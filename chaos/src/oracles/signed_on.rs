@@ -115,23 +115,23 @@ fn unasked(case: &Case<'_>) -> Findings {
 }
 
 /// What an event says about the clerk's password log-on.
-enum Told {
+enum LogOnEvent {
     Failed,
     LetIn,
     Opened,
 }
 
-fn told(header: &EventHeader, clerk: &UserId) -> Option<Told> {
+fn told(header: &EventHeader, clerk: &UserId) -> Option<LogOnEvent> {
     let own = header.user == clerk.as_str();
     let account = Party::User(clerk.clone()).object();
     let changed = header.verdict() == Some(Verdict::Changed);
     match header.kind()? {
-        EventKind::LogOn if own && changed => Some(Told::LetIn),
-        EventKind::PasswordSet if own && changed => Some(Told::Opened),
-        EventKind::Unlock if header.changes.iter().any(|changed| changed.id == account.0) => Some(Told::Opened),
+        EventKind::LogOn if own && changed => Some(LogOnEvent::LetIn),
+        EventKind::PasswordSet if own && changed => Some(LogOnEvent::Opened),
+        EventKind::Unlock if header.changes.iter().any(|changed| changed.id == account.0) => Some(LogOnEvent::Opened),
         EventKind::LogOn | EventKind::PasswordSet if own => {
             let fault = LogOnFault::from_code(header.code.as_deref()?)?;
-            fault.counts().then_some(Told::Failed)
+            fault.counts().then_some(LogOnEvent::Failed)
         }
         _ => None,
     }
@@ -154,13 +154,13 @@ fn unlocked(case: &Case<'_>) -> Findings {
     }
     for ((_, index), (event, told)) in events {
         match told {
-            Told::Failed => failures += 1,
-            Told::Opened => failures = 0,
-            Told::LetIn if failures >= failures_max(Category::General) => {
+            LogOnEvent::Failed => failures += 1,
+            LogOnEvent::Opened => failures = 0,
+            LogOnEvent::LetIn if failures >= failures_max(Category::General) => {
                 let what = format!("event {index}: he was let in by his password after {failures} failures");
                 found.push((event.applied_ms, what));
             }
-            Told::LetIn => failures = 0,
+            LogOnEvent::LetIn => failures = 0,
         }
     }
     found

@@ -10,7 +10,7 @@ use model::audit::event::Verdict;
 use super::{Case, Findings};
 
 /// A denial reaches the directory within this time.
-const TOLD_WITHIN_MS: u64 = 3_000;
+const NOTIFIED_WITHIN_MS: u64 = 3_000;
 /// In a healthy cluster, a denial's event is logged within this time of the response.
 const RECORDED_WITHIN_MS: u64 = 1_000;
 
@@ -40,7 +40,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         times.sort_unstable();
         for together in times.windows(needed) {
             let (Some(first), Some(last)) = (together.first(), together.last()) else { continue };
-            let (from, to) = (first.saturating_sub(RECORDED_WITHIN_MS), last + TOLD_WITHIN_MS);
+            let (from, to) = (first.saturating_sub(RECORDED_WITHIN_MS), last + NOTIFIED_WITHIN_MS);
             if !case.run.steady.iter().any(|span| span.from_ms <= from && to <= span.to_ms) {
                 continue;
             }

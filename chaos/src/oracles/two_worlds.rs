@@ -98,7 +98,7 @@ impl<'a> Worlds<'a> {
             (Call::History { message }, Answer::Versions(answer)) => self.history(message, answer, grants),
             (Call::Get { .. }, Answer::Record(record)) => {
                 let told = v1::LookoutRecord { audit: None, ..(**record).clone() };
-                (!self.is_told_as_it_is(&told)).then(|| format!("{} does not read so", told.id))
+                (!self.is_reported_faithfully(&told)).then(|| format!("{} does not read so", told.id))
             }
             _ => None,
         }
@@ -200,7 +200,9 @@ impl<'a> Worlds<'a> {
             let mut there = during.iter().copied().flatten();
             if let Some(record) = told.next_if(|record| record.id == id.to_string()) {
                 let is_it = |(seen, _): &Labelled<'_>| seen.record.header.version == record.version;
-                if !there.any(|version| is_it(version) && is_shown(version, grants)) || !self.is_told_as_it_is(record) {
+                if !there.any(|version| is_it(version) && is_shown(version, grants))
+                    || !self.is_reported_faithfully(record)
+                {
                     return Some(format!("{id} in version {} is not what there was to list", record.version));
                 }
             } else if told.peek().is_none() && !answer.next_page_token.is_empty() {
@@ -246,7 +248,7 @@ impl<'a> Worlds<'a> {
     }
 
     /// Whether a returned version is the same as in a world with no other record.
-    fn is_told_as_it_is(&self, told: &v1::LookoutRecord) -> bool {
+    fn is_reported_faithfully(&self, told: &v1::LookoutRecord) -> bool {
         let id = told.id.parse::<RecordId>().ok();
         let seen = id.and_then(|id| self.case.seen.versions.get(&(id, told.version)));
         let expected = seen.and_then(|seen| self.other.record(&seen.record).ok());

@@ -30,7 +30,7 @@ fn acknowledged_ms(operation: &Operation) -> Option<u64> {
 }
 
 /// Since when the cluster has acknowledged both a passenger's data and a record that stops them.
-fn wanted_since(case: &Case<'_>, Statement { traveller, operation }: &Statement<'_>) -> Option<u64> {
+fn stopped_since(case: &Case<'_>, Statement { traveller, operation }: &Statement<'_>) -> Option<u64> {
     let name = full_name(traveller);
     let is_unchanged = |id: &str| id.parse().is_ok_and(|id: RecordId| !case.seen.versions.contains_key(&(id, 2)));
     let stops = |it: &&Operation| match (&it.call, it.answer()) {
@@ -73,7 +73,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let Call::Manifest { travellers } = &operation.call else { continue };
         stated.extend(travellers.iter().map(|it| (it.reference.as_str(), Statement { traveller: it, operation })));
     }
-    let wanted = BTreeMap::from_iter(stated.iter().filter_map(|(key, it)| Some((*key, wanted_since(case, it)?))));
+    let wanted = BTreeMap::from_iter(stated.iter().filter_map(|(key, it)| Some((*key, stopped_since(case, it)?))));
     let mut answered = Vec::from_iter(case.operations.iter().enumerate().filter(|(_, it)| it.ended.is_some()));
     answered.sort_by_key(|(_, it)| it.ended.as_ref().map(|(order, ..)| *order));
     let (mut held, mut found) = (BTreeMap::<&str, &v1::BoardingResult>::new(), Vec::new());

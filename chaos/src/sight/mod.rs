@@ -26,7 +26,7 @@ use crate::event;
 use crate::host::HeldCopy;
 use crate::trace::Trace;
 pub use purges::SeenPurge;
-pub use seen::{Decided, Leader, Positions, Seen, SeenOverride, SeenPowers, SeenVersion};
+pub use seen::{Decided, Leader, Positions, Seen, SeenOverride, SeenPrivileges, SeenVersion};
 use seen::{Replica, Voters};
 
 /// A promise that was broken.

@@ -12,7 +12,7 @@ use model::screening::policy::Policies;
 use raft::storage::{Batch, Op, keys};
 use raft::{Position, StoredEntry, StoredPayload};
 
-use super::seen::{Leader, Replica, Seen, SeenOverride, SeenPowers, SeenVersion};
+use super::seen::{Leader, Replica, Seen, SeenOverride, SeenPrivileges, SeenVersion};
 
 /// The tags of account and privilege rows, and the tag of floors among them.
 const PEOPLE: std::ops::RangeInclusive<u8> = 0x60..=0x7f;
@@ -162,7 +162,7 @@ impl Seen {
         }
         let news = self.powers.last().is_none_or(|last| last.index < applied);
         if group == GroupId::Directory && news && !rows.is_empty() {
-            self.powers.push(SeenPowers { index: applied, at_ms: now, rows });
+            self.powers.push(SeenPrivileges { index: applied, at_ms: now, rows });
         }
     }
 

@@ -44,7 +44,7 @@ pub type Positions = BTreeMap<GroupId, u64>;
 
 /// The account and privilege rows that a batch wrote to or deleted from the directory.
 #[derive(Debug, Clone)]
-pub struct SeenPowers {
+pub struct SeenPrivileges {
     /// The end of the batch, and when some replica had first applied it.
     pub index: u64,
     pub at_ms: u64,
@@ -100,7 +100,7 @@ pub struct Seen {
     /// By version, the matching policies.
     pub policies: BTreeMap<u64, Policies>,
     /// Account and privilege rows, from the first replica to apply each batch.
-    pub powers: Vec<SeenPowers>,
+    pub powers: Vec<SeenPrivileges>,
     /// By group and key, when a floor reached each value: the end of the shortest batch that held the raising entry.
     pub floors: BTreeMap<(GroupId, Vec<u8>), BTreeMap<u64, u64>>,
     /// By position and leader, an entry's authorisation decision.
@@ -196,7 +196,7 @@ impl Seen {
 
     /// Whether these positions include an entry's change to a record, made in some ownership epoch of its slot. They do
     /// if the group with the newest epoch among them has applied the entry, or received the change with the slot.
-    pub fn stands_on(&self, positions: &Positions, id: RecordId, group: GroupId, index: u64, epoch: u64) -> bool {
+    pub fn is_applied_at(&self, positions: &Positions, id: RecordId, group: GroupId, index: u64, epoch: u64) -> bool {
         let has = |group, index| positions.get(&group).is_some_and(|applied| *applied >= index);
         let newest =
             self.adoptions_of(id.slot()).find(|(_, group, at)| has(*group, *at)).map_or(1, |(epoch, ..)| epoch);
@@ -205,12 +205,12 @@ impl Seen {
 
     /// Whether these positions include a version.
     pub fn has(&self, positions: &Positions, version: &SeenVersion) -> bool {
-        self.stands_on(positions, version.record.header.id, version.group, version.index, version.epoch)
+        self.is_applied_at(positions, version.record.header.id, version.group, version.index, version.epoch)
     }
 
     /// Whether these positions include a state of an override.
     pub fn has_override(&self, positions: &Positions, state: &SeenOverride) -> bool {
-        self.stands_on(positions, state.stored.header.lookout, state.group, state.index, state.epoch)
+        self.is_applied_at(positions, state.stored.header.lookout, state.group, state.index, state.epoch)
     }
 
     /// Every state of every override, those of each in their order.

@@ -18,7 +18,7 @@ use crate::family::Family;
 use crate::history::{Answer, Call, Operation};
 use crate::oracles::Case;
 use crate::people;
-use crate::workload::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_of, lane};
+use crate::workload::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_of, lane};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -89,7 +89,7 @@ pub(crate) async fn work(mut officer: Desk, means: Means) {
     };
     let Some(listed) = enter_lookout(&mut desk).await else { return };
     drop(tokio::spawn(keep_reviewing(other, listed.clone())));
-    for client in desk.client.per_endpoint(QUESTION_DEADLINE) {
+    for client in desk.client.per_endpoint(QUERY_DEADLINE) {
         drop(tokio::spawn(keep_reviewing(Desk { client, ..desk.beside(0) }, listed.clone())));
     }
     while desk.next().await {

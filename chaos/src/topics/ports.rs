@@ -60,7 +60,7 @@ pub(super) fn add_second_port(world: &mut World, rng: &mut Rng) {
     let node = rng.pick(&cores).copied().unwrap_or_else(|| add_founder(world));
     enter(world, node);
     if is_spared(world) {
-        world.faults.retain(|fault| !fault.kind.befalls(node));
+        world.faults.retain(|fault| !fault.kind.affects_node(node));
     } else if world.sharded.is_some() && rng.percent(50) {
         let at_ms = world.settle_ms + rng.between(10_000, world.faulty_ms);
         world.faults.push(Fault { at_ms, kind: Kind::StallMirrors { node, for_ms: rng.between(3_000, 8_000) } });

@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Bug, Topic};
 use crate::history::{Answer, Call};
-use crate::workload::{Desk, QUESTION_DEADLINE};
+use crate::workload::{Desk, QUERY_DEADLINE};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -55,7 +55,7 @@ fn authority(root: u64) -> Authority {
 }
 
 /// Repeats a call until it is acknowledged or the clients stop.
-async fn insist<T: Clone>(
+async fn retry<T: Clone>(
     desk: &Desk,
     client: &Client,
     call: Call,
@@ -76,7 +76,7 @@ async fn import(desk: &Desk, client: &Client, root: u64, files: Vec<Vec<u8>>) ->
         let (client, files) = (client.clone(), files.clone());
         async move { client.import_trust(files).await }.boxed()
     };
-    insist(desk, client, call("import", root), attempt).await
+    retry(desk, client, call("import", root), attempt).await
 }
 
 /// Uses the clients of the two policy makers, since an account has few sessions.
@@ -109,7 +109,7 @@ async fn introduce(desk: &Desk, [first, second]: &[Client; 2], root: u64) -> Opt
         let (client, removal) = (second.clone(), removal.clone());
         async move { client.remove_trust(removal).await }.boxed()
     };
-    insist(desk, second, call(DISTRUST, root), attempt).await?;
+    retry(desk, second, call(DISTRUST, root), attempt).await?;
     // Neither the root itself nor a link from an approved root may bring it back.
     let link = authority(root - 2).link(&authority(root));
     import(desk, first, root, [files, vec![link]].concat()).await.map(drop)
@@ -117,7 +117,7 @@ async fn introduce(desk: &Desk, [first, second]: &[Client; 2], root: u64) -> Opt
 
 /// The first officer works a lane at each node, since a ceremony has no room for more accounts.
 pub(crate) fn start_lanes(desk: &Desk) {
-    let clients = desk.client.per_endpoint(QUESTION_DEADLINE);
+    let clients = desk.client.per_endpoint(QUERY_DEADLINE);
     for (node, client) in (1..=desk.office.world.nodes).zip(clients) {
         drop(tokio::spawn(examine(Desk { client, ..desk.beside(210 + node) }, node)));
     }
@@ -136,7 +136,7 @@ async fn examine(mut desk: Desk, node: u64) {
     let pause = Duration::from_millis(if desk.office.world.is_port(node) { 500 } else { 1_500 });
     while !desk.office.over() {
         let root = desk.rng.below(ROOTS);
-        let number = desk.office.history.begin(&desk.user, QUESTION_DEADLINE.as_millis() as u64, call(EXAMINE, root));
+        let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, call(EXAMINE, root));
         desk.office.history.aim(number, node);
         let told = desk.client.examine(requests[root as usize].clone()).await;
         let result = |answer: v1::InspectResponse| {

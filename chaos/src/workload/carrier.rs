@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::v1;
 use futures_util::future::join;
 
-use super::{Desk, QUESTION_DEADLINE};
+use super::{Desk, QUERY_DEADLINE};
 use crate::history::{Answer, Call};
 
 const FLIGHTS: u64 = 4;
@@ -49,7 +49,7 @@ pub fn full_name(traveller: &v1::ManifestTraveller) -> String {
 }
 
 pub(super) async fn work(mut desk: Desk) {
-    for (node, client) in (1..).zip(desk.client.per_endpoint(QUESTION_DEADLINE)) {
+    for (node, client) in (1..).zip(desk.client.per_endpoint(QUERY_DEADLINE)) {
         drop(tokio::spawn(poll(Desk { client, ..desk.beside(node) }, node)));
     }
     for flight in 0..FLIGHTS {
@@ -136,7 +136,7 @@ async fn poll(mut desk: Desk, node: u64) {
     let mut last_polls = 0;
     while last_polls < LAST_POLLS {
         last_polls += u32::from(desk.office.over());
-        let number = desk.office.history.begin(&desk.user, QUESTION_DEADLINE.as_millis() as u64, Call::Updates);
+        let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, Call::Updates);
         desk.office.history.aim(number, node);
         let answer = desk.client.boarding_updates(v1::BoardingUpdatesRequest::default()).await;
         let ids = Vec::from_iter(answer.iter().flat_map(|page| &page.updates).map(|update| update.id.clone()));

@@ -12,7 +12,7 @@ use v1::change_user_request::Change;
 use v1::set_password_request::By;
 
 use super::officer::{ask, question};
-use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, at_terminal, client_of};
+use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, at_terminal, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 
@@ -109,7 +109,7 @@ impl Clerk {
         let code = if right { self.codes.code(step) } else { NO_CODE.to_string() };
         let (desk, sessions) = (&self.desk, Arc::new(InMemory::default()));
         let client = at_terminal(&desk.office.world, desk.user.as_str(), vec![node], &self.means, sessions)?;
-        let deadline = QUESTION_DEADLINE.as_millis() as u64;
+        let deadline = QUERY_DEADLINE.as_millis() as u64;
         let number = desk.office.history.begin(&desk.user, deadline, Call::LogOn { node, step, right });
         let factors = v1::Factors { password: password.to_string(), code };
         let told = client.log_on(&people::banner(), Some(factors)).await;

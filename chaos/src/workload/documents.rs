@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::{Client, ClientError, v1};
 use model::base::ids::to_hex;
 
-use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, Role, client_of, regulars};
+use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, Role, client_of, regulars};
 use crate::fault::Kind;
 use crate::history::{Answer, Call};
 use crate::people;
@@ -75,14 +75,14 @@ pub(super) fn start(role: Role, desk: &Desk, means: &Means) {
     } else if role == Role::Officer {
         let mut officer = desk.beside(202);
         if !world.gated
-            && let Some(client) = client_of(world, regulars::READER, means, QUESTION_DEADLINE)
+            && let Some(client) = client_of(world, regulars::READER, means, QUERY_DEADLINE)
         {
             (officer.client, officer.user) = (client, regulars::READER.into());
         }
         let mut cores = Vec::from_iter((1..=world.nodes).filter(|node| !world.is_port(*node)));
         officer.rng.shuffle(&mut cores);
         cores.truncate(2);
-        for (node, client) in (1..).zip(officer.client.per_endpoint(QUESTION_DEADLINE)) {
+        for (node, client) in (1..).zip(officer.client.per_endpoint(QUERY_DEADLINE)) {
             if world.is_port(node) || cores.contains(&node) {
                 drop(tokio::spawn(inspect(Desk { client, ..officer.beside(node) }, node)));
             }
@@ -233,7 +233,7 @@ async fn inspect(mut desk: Desk, node: u64) {
         let travellers = holders.by_ref().take(PARTY as usize).map(traveller).collect();
         let message = v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() };
         let call = Call::Inspect { message: message.clone() };
-        let number = desk.office.history.begin(&desk.user, QUESTION_DEADLINE.as_millis() as u64, call);
+        let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, call);
         desk.office.history.aim(number, node);
         let told = desk.client.inspect(message).await;
         desk.office.history.end(number, told.map(Box::new).map(Answer::Inspected));

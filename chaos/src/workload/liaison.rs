@@ -98,7 +98,7 @@ pub(super) async fn work(desk: Desk, means: Means, [chief, author, approver]: [C
         let pause = liaison.desk.rng.between(0, PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
         // A refused change is tried again in a later round.
-        drop(if liaison.desk.rng.percent(50) { liaison.agree_anew().await } else { liaison.open_anew().await });
+        drop(if liaison.desk.rng.percent(50) { liaison.renew_agreement().await } else { liaison.reopen().await });
     }
 }
 
@@ -227,7 +227,7 @@ impl Liaison {
     }
 
     /// Ends the agreement, and after a while puts another in force that omits some functions.
-    async fn agree_anew(&mut self) -> Result<(), ClientError> {
+    async fn renew_agreement(&mut self) -> Result<(), ClientError> {
         let ended = settled!(self.chief.advance_agreement(self.step("end")));
         // It is already ended if the last renewal failed.
         if let Ok(ended) = ended {
@@ -276,7 +276,7 @@ impl Liaison {
     }
 
     /// Ends the memorandum if one is in force, and creates another after a while.
-    async fn open_anew(&mut self) -> Result<(), ClientError> {
+    async fn reopen(&mut self) -> Result<(), ClientError> {
         if let Some((memorandum, expected_version)) = self.memorandum.take() {
             let step = "end".to_string();
             let end = v1::AdvanceMemorandumRequest { memorandum, step, expected_version, ..Default::default() };

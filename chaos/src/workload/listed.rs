@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use model::base::ids::{RecordId, RequestId};
 
-use super::{Desk, Means, QUESTION_DEADLINE, client_of};
+use super::{Desk, Means, QUERY_DEADLINE, client_of};
 use crate::event;
 use crate::family::beyond::REFERRED;
 use crate::history::{Answer, Call};
@@ -64,7 +64,7 @@ pub(super) fn inspection(name: &str) -> v1::InspectRequest {
 }
 
 pub(super) async fn work(mut desk: Desk, means: Means) {
-    let Some(officer) = client_of(&desk.office.world, "officer-0", &means, QUESTION_DEADLINE) else {
+    let Some(officer) = client_of(&desk.office.world, "officer-0", &means, QUERY_DEADLINE) else {
         return desk.office.trace.mark("a client without a configuration");
     };
     for (node, lane) in (1..).zip(officer.per_endpoint(PATIENCE)) {

@@ -53,7 +53,7 @@ use crate::wire::Wire;
 use crate::world::World;
 
 /// A primary query must be answered within this time.
-pub const QUESTION_DEADLINE: Duration = Duration::from_secs(5);
+pub const QUERY_DEADLINE: Duration = Duration::from_secs(5);
 /// The deadline of any other call.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(8);
 /// The purpose that callers state.
@@ -320,7 +320,7 @@ fn at_terminal(
     means: &Means,
     sessions: Arc<dyn SessionStore>,
 ) -> Option<Client> {
-    let config = config_of(world, user, nodes, QUESTION_DEADLINE);
+    let config = config_of(world, user, nodes, QUERY_DEADLINE);
     let network = means.network.shows(&people::terminal_name()?);
     Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), sessions).ok().map(pinned)
 }
@@ -361,7 +361,7 @@ fn start_regulars(role: Role, desk: Desk, means: &Means) {
         Role::Officer => {
             let mut reader = desk.beside(0);
             if !desk.office.world.gated
-                && let Some(client) = client_of(&desk.office.world, regulars::READER, means, QUESTION_DEADLINE)
+                && let Some(client) = client_of(&desk.office.world, regulars::READER, means, QUERY_DEADLINE)
             {
                 (reader.client, reader.user) = (client, regulars::READER.into());
             }
@@ -383,7 +383,7 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
     let chief = decides.then(|| client_of(&office.world, people::CHIEF, &means, CALL_DEADLINE)).flatten();
     for (role, number) in staff {
         let asks = matches!(role, Role::Officer | Role::Stranger | Role::Outsider | Role::Clerk);
-        let deadline = if asks { QUESTION_DEADLINE } else { CALL_DEADLINE };
+        let deadline = if asks { QUERY_DEADLINE } else { CALL_DEADLINE };
         let user = role.user(number);
         let shared = chief.clone().filter(|_| user == people::CHIEF);
         let Some(client) = shared.or_else(|| client_of(&office.world, &user, &means, deadline)) else {

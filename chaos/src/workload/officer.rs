@@ -3,7 +3,7 @@
 
 use client::v1;
 
-use super::{Desk, QUESTION_DEADLINE, lane};
+use super::{Desk, QUERY_DEADLINE, lane};
 use crate::history::{Answer, Call};
 
 pub(super) async fn work(mut desk: Desk) {
@@ -34,7 +34,7 @@ pub(super) async fn work(mut desk: Desk) {
 }
 
 pub(super) fn deadline() -> u64 {
-    QUESTION_DEADLINE.as_millis() as u64
+    QUERY_DEADLINE.as_millis() as u64
 }
 
 /// Screens a batch over one stream. Each answer has its own event, whichever node ends up answering the row.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use model::base::time::UnixMillis;
 
-use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_at, lane, officer, regulars, visit};
+use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_at, lane, officer, regulars, visit};
 use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call};
 use crate::people;
@@ -34,13 +34,13 @@ pub(super) fn crashing_node(desk: &Desk) -> Option<u64> {
 async fn own_client(desk: &Desk, node: u64, means: &Means) -> Option<Client> {
     let world = &desk.office.world;
     if node <= world.nodes {
-        return desk.client.per_endpoint(QUESTION_DEADLINE).into_iter().nth(node as usize - 1);
+        return desk.client.per_endpoint(QUERY_DEADLINE).into_iter().nth(node as usize - 1);
     }
     let added_ms = world.faults.iter().find(|fault| fault.kind.brings().contains(&node))?.at_ms;
     while desk.office.trace.now_ms() <= added_ms {
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-    client_at(world, &desk.user, vec![node], means, QUESTION_DEADLINE)
+    client_at(world, &desk.user, vec![node], means, QUERY_DEADLINE)
 }
 
 pub(super) async fn work(mut desk: Desk, means: Means) {

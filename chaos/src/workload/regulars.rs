@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{ClientError, v1};
 use futures_util::future::join;
 
-use super::{Desk, QUESTION_DEADLINE, lane};
+use super::{Desk, QUERY_DEADLINE, lane};
 use crate::history::{Answer, Call};
 
 /// The caller in a world without accounts. An attempt of this user outlasts a node's wait for a silent group.
@@ -80,7 +80,7 @@ pub(super) async fn issue(mut desk: Desk) {
 /// uses up the deadline, so it could not leave a silent node.
 pub(super) async fn cross(mut desk: Desk, reader: Desk) {
     let listed: Arc<Mutex<String>> = Arc::default();
-    for (node, client) in (1..).zip(reader.client.per_endpoint(QUESTION_DEADLINE)) {
+    for (node, client) in (1..).zip(reader.client.per_endpoint(QUERY_DEADLINE)) {
         drop(tokio::spawn(inspect(Desk { client: client.clone(), ..reader.beside(100 + node) }, node)));
         drop(tokio::spawn(read(Desk { client, ..reader.beside(node) }, node, listed.clone())));
     }
@@ -130,7 +130,7 @@ async fn read(mut desk: Desk, node: u64, listed: Arc<Mutex<String>>) {
 }
 
 async fn ask(desk: &Desk, node: u64, call: Call, answer: impl Future<Output = Result<Answer, ClientError>>) {
-    let number = desk.office.history.begin(&desk.user, QUESTION_DEADLINE.as_millis() as u64, call);
+    let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, call);
     desk.office.history.aim(number, node);
     desk.office.history.end(number, answer.await);
 }

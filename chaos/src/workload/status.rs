@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, v1};
 
-use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_of, listed};
+use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_of, listed};
 use crate::history::{Answer, Call};
 use crate::{event, people};
 
@@ -32,7 +32,7 @@ pub(super) async fn work(mut desk: Desk, means: Means) {
         return desk.office.trace.mark("a client without a configuration");
     };
     let operators = operator.per_endpoint(Duration::from_secs(4));
-    let (writers, lanes) = (desk.client.per_endpoint(CALL_DEADLINE), desk.client.per_endpoint(QUESTION_DEADLINE));
+    let (writers, lanes) = (desk.client.per_endpoint(CALL_DEADLINE), desk.client.per_endpoint(QUERY_DEADLINE));
     let trace = desk.office.trace.clone();
     while desk.next().await {
         tokio::time::sleep(Duration::from_millis(500)).await;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use client::{Client, v1};
 
 use super::officer::{ask, question};
-use super::{Desk, QUESTION_DEADLINE};
+use super::{Desk, QUERY_DEADLINE};
 use crate::history::{Answer, Call};
 
 pub(super) async fn work(mut desk: Desk) {
@@ -102,7 +102,7 @@ async fn harvest(desk: &mut Desk) {
 }
 
 fn deadline() -> u64 {
-    QUESTION_DEADLINE.as_millis() as u64
+    QUERY_DEADLINE.as_millis() as u64
 }
 
 async fn get(desk: &Desk, client: &Client, id: String) -> bool {

@@ -8,7 +8,7 @@ use client::{Client, InMemory, SessionStore};
 use model::base::limits::DECISION_VALID_MS;
 use tokio::time::sleep;
 
-use super::{CALL_DEADLINE, Desk, Means, QUESTION_DEADLINE, client_of, config_of, pinned};
+use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_of, config_of, pinned};
 use crate::history::Answer;
 use crate::people;
 
@@ -41,8 +41,7 @@ pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Opti
 
 /// A client of one node that has a session and cannot begin another.
 fn in_session(desk: &Desk, means: &Means, node: u64, session: &str) -> Option<Client> {
-    let (config, store) =
-        (config_of(&desk.office.world, &desk.user, vec![node], QUESTION_DEADLINE), InMemory::default());
+    let (config, store) = (config_of(&desk.office.world, &desk.user, vec![node], QUERY_DEADLINE), InMemory::default());
     store.save(Some(session)).ok()?;
     let network = means.network.shows(&people::certificate_name(&desk.user)?);
     Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), Arc::new(store)).ok().map(pinned)

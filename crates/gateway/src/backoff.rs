@@ -4,12 +4,12 @@ use std::time::Duration;
 
 const FIRST: Duration = Duration::from_millis(250);
 const LONGEST: Duration = Duration::from_secs(30);
-const LONGEST_ASKED: Duration = Duration::from_secs(300);
+const LONGEST_REQUESTED: Duration = Duration::from_secs(300);
 
 /// Doubles with each earlier failure. `jitter` takes off up to half; a partner may ask for longer.
 pub fn pause(earlier_failures: u32, jitter: u8, asked: Option<Duration>) -> Duration {
     let full = FIRST.saturating_mul(2_u32.saturating_pow(earlier_failures)).min(LONGEST);
-    (full - full * u32::from(jitter) / 510).max(asked.unwrap_or_default().min(LONGEST_ASKED))
+    (full - full * u32::from(jitter) / 510).max(asked.unwrap_or_default().min(LONGEST_REQUESTED))
 }
 
 #[cfg(test)]

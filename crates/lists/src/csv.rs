@@ -38,17 +38,17 @@ impl Csv {
         let (handle, progress) = source.input.into_inner().into_parts();
         let reading = table::Options { utc_offset: options.utc_offset.clone(), ..options.table.for_reader() };
         let schema = Schema { fields: C::FIELDS, purpose: Purpose::Storing };
-        let open = if C::STANDS_BY_NAME { crate::open_by_content } else { Table::open };
+        let open = if C::IS_WATCH_LIST { crate::open_by_content } else { Table::open };
         let table = table::Input::from_file(handle, length).and_then(|input| open(&input, schema, &reading));
         let table = table.map_err(|error| refusal(&file, error))?;
         let derives = options.derive_refs || !table.has("ref");
-        if derives && !options.derive_refs && !C::STANDS_BY_NAME {
+        if derives && !options.derive_refs && !C::IS_WATCH_LIST {
             let reason = "lacks the column `ref`; give --derive-refs to make references, or --column 'HEADER=ref'";
             return Err(ImportError::NotThisFormat { file, reason: reason.into() });
         }
         let warnings = table.warnings().iter().map(|warning| format!("{file}: {warning}")).collect();
         let (derived, fields) = (derives.then(Derived::default), Fields::new(C::COLUMNS));
-        let watch_list = C::STANDS_BY_NAME.then(|| WatchList::new(&table.columns()));
+        let watch_list = C::IS_WATCH_LIST.then(|| WatchList::new(&table.columns()));
         Ok(Self {
             file,
             table,
@@ -121,9 +121,9 @@ impl Csv {
 fn rejects<C: Listed>(problem: &Problem, row: &Row) -> bool {
     match problem.kind {
         ProblemKind::Unreadable => true,
-        ProblemKind::Destroyed => !C::STANDS_BY_NAME || row.values("name").is_empty() || problem.column == "ref",
+        ProblemKind::Destroyed => !C::IS_WATCH_LIST || row.values("name").is_empty() || problem.column == "ref",
         // Remarks may really hold such text, and at the end of the row they leave the other cells intact.
-        ProblemKind::HoldsRows { is_last } => !is_last || !C::STANDS_BY_NAME || problem.column != "remarks",
+        ProblemKind::HoldsRows { is_last } => !is_last || !C::IS_WATCH_LIST || problem.column != "remarks",
         ProblemKind::Doubtful | ProblemKind::Repaired => false,
     }
 }

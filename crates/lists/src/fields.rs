@@ -90,7 +90,7 @@ pub(super) trait Listed: Sized {
     /// The columns that a derived reference depends on. Changing them changes the references of stored records.
     const IDENTITY: &'static [&'static str];
     /// Whether this is a watch list: a named entry is kept despite a damaged cell, and a table may have any columns.
-    const STANDS_BY_NAME: bool = false;
+    const IS_WATCH_LIST: bool = false;
 
     /// Merges what only tables have into the documented columns.
     fn merge(_row: &table::Row, _fields: &mut Fields) -> Result<(), Fault> {
@@ -105,7 +105,7 @@ impl Listed for Lookout {
     const COLUMNS: &'static [Column] = &COLUMNS;
     const FIELDS: &'static [table::Field] = schemas::LIST;
     const IDENTITY: &'static [&'static str] = &["name", "dob", "document", "plate", "registration"];
-    const STANDS_BY_NAME: bool = true;
+    const IS_WATCH_LIST: bool = true;
 
     fn merge(row: &table::Row, fields: &mut Fields) -> Result<(), Fault> {
         let kind = row.values("document_kind").first().map_or("passport", |kind| match kind.as_str() {

@@ -96,7 +96,7 @@ fn only_evidence_of_missing_rows_makes_a_file_incomplete() {
 }
 
 #[test]
-fn an_empty_status_is_told_from_a_given_one() {
+fn an_empty_status_differs_from_a_given_one() {
     let lines = r#"{"ref":"1","number":"A1","country":"SWE","status":"valid"}
 {"ref":"2","number":"A2","country":"SWE","status":""}"#;
     for text in ["ref,number,country,status\n1,A1,SWE,Valid\n2,A2,SWE,N/A\n", lines] {

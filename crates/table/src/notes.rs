@@ -54,12 +54,12 @@ pub(crate) fn warning(column: &Column) -> String {
 fn is_misspelt(header: &str, vocabulary: &Vocabulary) -> bool {
     let is_word = words(header).len() == 1 && (Topic::of(header) != Topic::Unknown || unused::is_about_more(header));
     let written = Vec::from_iter(key(header).chars());
-    let is_near = |known: &str| is_one_slip(&written, &Vec::from_iter(known.chars()));
+    let is_near = |known: &str| is_one_typo(&written, &Vec::from_iter(known.chars()));
     !is_word && vocabulary.recognise(header).is_none() && vocabulary.keys().any(is_near)
 }
 
 /// Whether two neighbours are swapped, or one letter is added, missing or wrong.
-fn is_one_slip(written: &[char], known: &[char]) -> bool {
+fn is_one_typo(written: &[char], known: &[char]) -> bool {
     let start = written.iter().zip(known).take_while(|(a, b)| a == b).count();
     let (one, other) = (&written[start..], &known[start..]);
     let end = one.iter().rev().zip(other.iter().rev()).take_while(|(a, b)| a == b).count();

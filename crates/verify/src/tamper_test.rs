@@ -47,7 +47,7 @@ fn write(dir: &Path, leaves: &[RawLeaf], note: &Note) {
     writer.finish(("c".into(), "audit-0".into()), &chain, &note.to_string()).expect("finishes");
 }
 
-fn ours_believes(dir: &Path, trust: &Trust) -> bool {
+fn our_verifier_accepts(dir: &Path, trust: &Trust) -> bool {
     directory::verify(dir, |_| None).is_ok_and(|verified| trust.check(&verified.checkpoint).is_ok())
 }
 
@@ -158,7 +158,7 @@ fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
     let note = signed(&leaves, &log_key);
     let whole = temp.path().join("whole");
     write(&whole, &leaves, &note);
-    assert!(ours_believes(&whole, &trust) && others_verify(&whole, &vkey).is_some(), "the true log");
+    assert!(our_verifier_accepts(&whole, &trust) && others_verify(&whole, &vkey).is_some(), "the true log");
     let mut draws = Draws(9);
     let mut found = BTreeMap::new();
     for turn in 0..TRIES {
@@ -169,7 +169,7 @@ fn t09_a_fully_rewritten_export_is_detected_by_our_and_independent_verifiers() {
         let forged = draws.below(2) == 1;
         let checkpoint = if forged { signed(&altered, &key(2)) } else { note.clone() };
         write(&dir, &altered, &checkpoint);
-        assert!(!ours_believes(&dir, &trust), "try {turn}: {how}, forged {forged}");
+        assert!(!our_verifier_accepts(&dir, &trust), "try {turn}: {how}, forged {forged}");
         assert!(others_verify(&dir, &vkey).is_none(), "try {turn}: {how}, forged {forged}, by others");
         *found.entry((how, forged)).or_insert(0) += 1;
         std::fs::remove_dir_all(&dir).expect("removes");

@@ -93,7 +93,7 @@ pub struct Known {
     rows: FxHashMap<u64, Row>,
     texts: String,
     /// A row for each listed word, with its comparison to each word of the reading.
-    says: Vec<Said>,
+    comparisons: Vec<WordComparison>,
     /// Buffers for one alignment: the row of each listed word, the matrix of query words by listed words, and the
     /// matches.
     listed_rows: Vec<usize>,
@@ -111,7 +111,7 @@ struct Row {
 
 /// The comparison of a listed word with a word of the reading.
 #[derive(Debug, Clone, Copy)]
-struct Said {
+struct WordComparison {
     likeness: Option<Likeness>,
     /// Whether the listed word is the first part of the other, if that is split in two.
     is_first_part: bool,
@@ -125,13 +125,13 @@ impl Known {
         held: &[T],
         compare: impl Fn(usize, &T) -> Option<Likeness>,
     ) {
-        if self.says.len() > KNOWN_MAX {
+        if self.comparisons.len() > KNOWN_MAX {
             *self = Self::default();
         }
         if self.rows.is_empty() {
             self.rows.reserve(KNOWN_USUAL);
             self.texts.reserve(8 * KNOWN_USUAL);
-            self.says.reserve(reading.words.len() * KNOWN_USUAL);
+            self.comparisons.reserve(reading.words.len() * KNOWN_USUAL);
         }
         self.listed_rows.clear();
         for listed in held {
@@ -142,8 +142,8 @@ impl Known {
                 self.listed_rows.push(row.start);
                 continue;
             }
-            let (start, from) = (self.says.len(), self.texts.len());
-            self.says.extend(reading.words.iter().enumerate().map(|(at, word)| Said {
+            let (start, from) = (self.comparisons.len(), self.texts.len());
+            self.comparisons.extend(reading.words.iter().enumerate().map(|(at, word)| WordComparison {
                 likeness: compare(at, listed),
                 is_first_part: word.parts.pairs().any(|(first, _)| token.folds_to(first)),
             }));
@@ -189,7 +189,7 @@ pub(crate) fn align_with<T: Borrow<Token>>(
     let mut joins: Vec<Met> = Vec::new();
     for (number, word) in reading.words.iter().enumerate() {
         for (at, row) in rows.iter().enumerate() {
-            let Some(likeness) = known.says[row + number].likeness else { continue };
+            let Some(likeness) = known.comparisons[row + number].likeness else { continue };
             match word.kind {
                 Kind::Single => likenesses[word.from * width + at] = Some(likeness),
                 Kind::Stripped => {
@@ -202,7 +202,7 @@ pub(crate) fn align_with<T: Borrow<Token>>(
             }
         }
         if word.kind == Kind::Single {
-            for at in (1..held.len()).filter(|at| known.says[rows[at - 1] + number].is_first_part) {
+            for at in (1..held.len()).filter(|at| known.comparisons[rows[at - 1] + number].is_first_part) {
                 let both = &held[at - 1..=at];
                 if let Some(likeness) = word.written_apart(both, tables) {
                     joins.push(Met { asked: (word.from, 1), held: (at - 1, 2), likeness });
@@ -480,7 +480,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_assignment_says_more(rows in 1usize..5, columns in 1usize..5, numbers in proptest::collection::vec(0u32..20, 16)) {
+        fn no_assignment_weighs_more(rows in 1usize..5, columns in 1usize..5, numbers in proptest::collection::vec(0u32..20, 16)) {
             let bits: Vec<Vec<u32>> = numbers.chunks(4).map(<[u32]>::to_vec).collect();
             let found = assignment(rows, columns, |row, column| bits[row][column]);
             let sum: u32 = found.iter().map(|(row, column)| bits[*row][*column]).sum();

@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_are_compared_by_what_they_know() {
+    fn dates_are_compared_at_their_shared_precision() {
         for (a, b, note) in [
             ("1970-03-04", "1970-03-04", "same date"),
             ("1970-03-04", "1970-04-03", "day and month swapped"),

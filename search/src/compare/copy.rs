@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_has_one_slip_at_most_and_begins_at_any_word() {
+    fn a_copy_has_at_most_one_typo_and_begins_at_any_word() {
         for (asked, original, copy) in [
             ("timhauck", "tim hauck", Some((Slip::None, false))),
             ("hauck tim", "tim hauck", Some((Slip::None, true))),
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn two_slips_are_a_copy_where_both_are_likely_and_the_name_is_long_enough() {
+    fn a_long_name_with_two_likely_typos_is_a_copy() {
         for (asked, original, copy) in [
             ("hacuk tum", "tim hauck", Some((Slip::Two, true))),
             ("yalibqn", "taliban", Some((Slip::Two, false))),
@@ -299,7 +299,7 @@ mod tests {
     }
 
     #[test]
-    fn slips_of_a_word_are_counted_where_each_is_likely() {
+    fn only_likely_typos_are_counted() {
         for (written, typos) in [
             ("hammid", Some(1)),
             ("hamnyud", Some(2)),
@@ -314,7 +314,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_two_likely_slips_are_found(
+        fn any_two_likely_typos_are_found(
             name in Just(b"qwertasdfgzxcv".to_vec()).prop_shuffle(), typos in [(7usize..13, 0u8..4), (0usize..4, 0u8..4)],
         ) {
             let mut row = name.clone();
@@ -333,7 +333,7 @@ mod tests {
         }
 
         #[test]
-        fn each_copy_is_found_by_its_print(
+        fn each_copy_is_found_by_its_fingerprint(
             words in proptest::collection::vec("[a-z]{3,8}|[ab5s]{3,5}", 2..4), turn in 0usize..2,
             (at, edit, letter) in (0usize..30, 0u8..5, proptest::sample::select(&b"abqsxz5"[..])),
         ) {

@@ -82,7 +82,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn few_edits_are_told_as_the_whole_distance_tells_them(a in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", b in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", edits in 0usize..3) {
+        fn the_bounded_check_agrees_with_the_full_distance(a in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", b in "[ab]{0,9}|[a-e]{0,9}|a{40}[ab]{3}", edits in 0usize..3) {
             prop_assert_eq!(Pattern::of(a.as_bytes()).is_within(&b, edits), strsim::osa_distance(&a, &b) <= edits);
         }
 

@@ -215,7 +215,7 @@ pub fn likeness(query: &QueryWord, listed: &Token, tables: &Tables) -> Option<Li
     let cost = channel.cost(&source, native.target(tables)?, limit);
     let cost = cost.filter(|_| near(query, listed, tables));
     let learned = cheaper(cost, variant(token, Shape::of(listed), tables)).and_then(|cost| {
-        let cost = VARIANT + doubted(cost);
+        let cost = VARIANT + discounted(cost);
         let bits = evidence(rarity, cost, latin.rarity)?;
         Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
     });
@@ -279,12 +279,12 @@ pub fn likeness_in_latin(query: &QueryWord, listed: Shape<'_>, tables: &Tables) 
     let short = if short { SHORT_COST } else { 0 };
     // Another spelling of the same sound is always cheap, however rare it was in training.
     let cost = cheaper(cost, one_sound.then_some(HABIT).or(respelt.then_some(SCHEME)));
-    let cost = cheaper(cost, variant).map(|cost| doubted(cost) + short).filter(|cost| *cost <= limit);
+    let cost = cheaper(cost, variant).map(|cost| discounted(cost) + short).filter(|cost| *cost <= limit);
     let cut = Some(CUT + rarity.saturating_sub(believed.min(listed.rarity.into()))).filter(|_| cut && !query.joined);
     let (cost, how) = match (cost, cut) {
         (Some(cost), Some(cut)) if cut < cost => (cut, How::Cut),
         (None, Some(cut)) => (cut, How::Cut),
-        (Some(cost), _) if cost <= doubted(SPELLING_MAX) + short => (cost, How::Variant),
+        (Some(cost), _) if cost <= discounted(SPELLING_MAX) + short => (cost, How::Variant),
         (Some(cost), _) => (cost, How::Spelt),
         (None, None) => (limit + TYPO_BEYOND, How::Spelt),
     };
@@ -316,7 +316,7 @@ fn cheaper(cost: Option<u32>, variant: Option<u32>) -> Option<u32> {
 }
 
 /// A spelling's cost after the discount; see [`SPELLING_MAX`].
-fn doubted(cost: u32) -> u32 {
+fn discounted(cost: u32) -> u32 {
     cost - cost.min(SPELLING_MAX) * SPELLING_DOUBT / 100
 }
 
@@ -401,8 +401,8 @@ pub fn near(query: &QueryWord, b: &Token, tables: &Tables) -> bool {
         _ if variant(a, Shape::of(b), tables).is_some() => true,
         (Script::Latin, Script::Han) => b.bones(tables).contains(&a.text),
         (Script::Han, Script::Latin) => a.bones(tables).contains(&b.text),
-        (Script::Latin, _) => stands_for(b, a, tables),
-        (_, Script::Latin) => stands_for(a, b, tables),
+        (Script::Latin, _) => may_transliterate(b, a, tables),
+        (_, Script::Latin) => may_transliterate(a, b, tables),
         _ => false,
     }
 }
@@ -424,7 +424,7 @@ pub const CONSONANTS_FROM: usize = 3;
 const VOWELS_MORE: usize = 3;
 
 /// Whether a word of another script may be a transliteration of a Latin one.
-fn stands_for(native: &Token, latin: &Token, tables: &Tables) -> bool {
+fn may_transliterate(native: &Token, latin: &Token, tables: &Tables) -> bool {
     native.bones(tables).iter().any(|bones| equal(bones, &latin.skeleton))
 }
 
@@ -450,7 +450,7 @@ mod tests {
     }
 
     #[test]
-    fn words_say_more_the_rarer_and_the_closer_they_are() {
+    fn rarer_and_closer_words_weigh_more() {
         assert!(bits("zawahiri", "zawahiri") > bits("smith", "smith"));
         assert!(bits("mohamed", "muhammad") > 400);
         assert!(bits("smyth", "smith") > 0);
@@ -466,7 +466,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_word_says_most_when_it_is_the_same(a in "[a-z]{2,12}", b in "[a-z]{2,12}") {
+        fn an_identical_word_weighs_most(a in "[a-z]{2,12}", b in "[a-z]{2,12}") {
             prop_assert!(bits(&a, &b) <= bits(&a, &a));
         }
     }

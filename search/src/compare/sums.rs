@@ -48,7 +48,7 @@ const TERMS: &[Sum; 128] = &{
 };
 
 /// The typo for each pair of a written and an intended character, indexed by position in [`SIGNS`].
-const SLIPS: &[[Option<Slip>; 32]; 32] = &{
+const TYPO_KINDS: &[[Option<Slip>; 32]; 32] = &{
     let (mut slips, mut at) = ([[None; 32]; 32], 0);
     while at < 32 * 32 {
         slips[at / 32][at % 32] = slip(SIGNS[at / 32], SIGNS[at % 32]);
@@ -58,10 +58,10 @@ const SLIPS: &[[Option<Slip>; 32]; 32] = &{
 };
 
 /// For each written character of [`SIGNS`], two bit sets of intended characters: for a likely typo, and for any typo.
-const MEANT: &[[u32; 2]; 32] = &{
+const INTENDED: &[[u32; 2]; 32] = &{
     let (mut meant, mut at) = ([[0; 2]; 32], 0);
     while at < 32 * 32 {
-        let slip = SLIPS[at / 32][at % 32];
+        let slip = TYPO_KINDS[at / 32][at % 32];
         meant[at / 32][0] |= (matches!(slip, Some(Slip::Likely)) as u32) << (at % 32);
         meant[at / 32][1] |= (slip.is_some() as u32) << (at % 32);
         at += 1;
@@ -75,7 +75,7 @@ const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     let (mut typos, mut at) = ([(0u32, 0u8, 0u8); SLOTS], 0);
     while at < 32 * 32 {
         let (written, meant) = (at / 32, at % 32);
-        if SLIPS[written][meant].is_some() {
+        if TYPO_KINDS[written][meant].is_some() {
             let change = change(written, meant).letters;
             let mut slot = change as usize % SLOTS;
             while typos[slot].0 != 0 {
@@ -157,7 +157,7 @@ impl Typos {
             Slip::Unlikely => 1,
         };
         for written in ones(self.0) {
-            ones(MEANT[written][kind]).for_each(|meant| each(change(written, meant)));
+            ones(INTENDED[written][kind]).for_each(|meant| each(change(written, meant)));
         }
     }
 
@@ -169,7 +169,7 @@ impl Typos {
         }
         // A free slot maps no character to no character, which is no typo.
         let (_, written, meant) = TYPOS[slot];
-        SLIPS[usize::from(written)][usize::from(meant)].filter(|_| self.0 >> written & 1 == 1)
+        TYPO_KINDS[usize::from(written)][usize::from(meant)].filter(|_| self.0 >> written & 1 == 1)
     }
 }
 
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     /// Reference implementation: enumerates every change of a fingerprint's sum by one typo.
-    fn plainly(row: &[u8]) -> BTreeMap<u32, Slip> {
+    fn reference_changes(row: &[u8]) -> BTreeMap<u32, Slip> {
         let (term, mut all) = (|letter: u8| mixed(letter.into()), BTreeMap::new());
         for letter in b'a'..=b'z' {
             all.insert(term(letter), Slip::Likely);
@@ -209,7 +209,7 @@ mod tests {
     proptest! {
         #[test]
         fn the_tables_hold_the_typos_of_a_name_and_no_others(name in "[a-z0-9]{1,20}") {
-            let (typos, expected) = (Typos::of(name.as_bytes()), plainly(name.as_bytes()));
+            let (typos, expected) = (Typos::of(name.as_bytes()), reference_changes(name.as_bytes()));
             prop_assert_eq!(sum(name.as_bytes()).letters, name.bytes().map(|it| mixed(it.into())).fold(0, u32::wrapping_add));
             for worst in [Slip::None, Slip::Likely, Slip::Two, Slip::Unlikely] {
                 let mut changes = BTreeSet::<u32>::new();

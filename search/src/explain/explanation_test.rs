@@ -54,7 +54,7 @@ fn a_hit_is_explained_word_by_word() {
 }
 
 #[test]
-fn a_miss_says_what_it_lacks() {
+fn a_miss_explains_what_is_missing() {
     let far = explained(&asks("Peter Quux"), &record(&["Ayman Zawahiri"], None, None));
     assert_eq!((far.outcome, far.score), (Outcome::NoCandidate, Score::default()));
     assert_eq!(far.reason, "no word of the question has a key in common with a word of the record");
@@ -79,7 +79,7 @@ fn a_miss_says_what_it_lacks() {
 }
 
 #[test]
-fn a_date_that_would_help_is_told_and_only_if_it_would() {
+fn a_date_is_suggested_only_if_it_would_help() {
     let lookout = record(&["Ivan Sidorov"], Some("1970-03-04"), None);
     let miss = explained(&asks("Ivan Sidorenko"), &lookout);
     assert!(miss.outcome != Outcome::Found, "{miss:?}");
@@ -179,7 +179,7 @@ fn answered(query: &Query, all: &[Lookout], index: &Index, tables: &Tables) -> B
 }
 
 #[test]
-fn what_is_explained_as_found_is_what_is_answered() {
+fn explanations_agree_with_search_results() {
     let cases = (ProptestConfig::default().cases / 2).clamp(1, 2_000);
     let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
     let question = (

@@ -50,7 +50,7 @@ fn told(asked: &str, (date, country, document): (&str, &str, &str), lookout: &Lo
 }
 
 #[test]
-fn a_hit_is_told_in_one_sentence() {
+fn a_hit_is_described_in_one_sentence() {
     let none = ("", "", "");
     let born = ("1970-03-04", "RUS", "");
     for (asked, with, held, of, expected) in [
@@ -132,7 +132,7 @@ fn names_are_labelled_as_a_reader_would() {
 }
 
 #[test]
-fn a_long_name_is_told_with_less_of_it() {
+fn a_long_name_is_described_in_less_detail() {
     let asked = "Wickramasinghe Ramakrishnann Venkataraghavann Chernishevsky Hodorkovsky Lukashenko Krasnoyarsk Venkat";
     let held = "Vickramasinghe Ramakrishnan Venkataraghavan Chernyshevsky Khodorkovsky Lukashenka";
     let text = told(asked, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, held, ("1970-03-04", "RUS", "")));
@@ -142,7 +142,7 @@ fn a_long_name_is_told_with_less_of_it() {
 
 /// Every note of `compare::birth` has a clause.
 #[test]
-fn every_note_of_two_dates_is_told() {
+fn every_birth_date_note_has_a_clause() {
     let dates = [
         "1970-03-04",
         "1970-04-03",

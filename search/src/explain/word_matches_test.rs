@@ -64,7 +64,7 @@ fn words_meet_as_they_are_written() {
 }
 
 #[test]
-fn the_original_form_is_told_where_it_met_and_a_family_name_that_the_full_form_left_out() {
+fn a_matched_original_form_and_an_omitted_family_name_are_shown() {
     let record = lookout("I. P.", Some("Иван Петров"), None);
     assert_eq!(shown(&told("Иван Петров", &record).1), "Иван~Иван same; Петров~Петров same");
     let record = lookout("Ivan", None, Some("Petrov"));
@@ -72,7 +72,7 @@ fn the_original_form_is_told_where_it_met_and_a_family_name_that_the_full_form_l
 }
 
 #[test]
-fn of_a_copy_whose_words_do_not_meet_the_same_words_are_told_and_the_rest_as_one() {
+fn a_copy_shows_its_equal_words_and_the_rest_as_one_pair() {
     for (asked, held, expected) in [
         ("Mohamad Nouredfine", "Mohamad Noureddine", "Mohamad~Mohamad same; Nouredfine~Noureddine typing-error 1"),
         ("Adel Bensoltane", "Adel Ben Soltane", "Adel~Adel same; Bensoltane~Ben Soltane together-or-apart"),

@@ -127,7 +127,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn words_are_told_as_they_are_written() {
+    fn words_are_shown_as_written() {
         let tables = Tables::shared();
         for (name, expected) in [
             ("Dr. Jörg MÜLLER-Lüdenscheidt", "Jörg|MÜLLER|Lüdenscheidt"),
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_translated_trade_is_told_as_it_is_written() {
+    fn a_translated_trade_is_shown_as_written() {
         let tables = Tables::shared();
         let tokens = ["kelmarion", "oil"].map(|word| Token::of(word, tables));
         assert_eq!(

@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spellings_and_scripts_of_a_name_give_the_clues_that_are_stored() {
+    fn spellings_and_scripts_of_a_name_give_the_stored_blocking_keys() {
         for name in ["Ivan Petrov", "IWAN  PETROFF", "Иван Петров", "Iván J. Petrow"] {
             assert_eq!(sounds(name), ["PN", "PTRP"], "{name}");
         }

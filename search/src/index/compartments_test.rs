@@ -190,7 +190,7 @@ fn words_of_level_4_stand_in_an_index_of_their_own_and_a_relabelled_record_moves
 /// After a crash between the two commits the older one decides the coverage, and a record in both indexes is found
 /// once.
 #[test]
-fn between_the_two_commits_the_older_one_says_what_is_covered() {
+fn between_the_two_commits_the_older_one_decides_coverage() {
     let both = memory();
     both.write(&[put(1, "Aurelio Zawahiri", testing::level_one())], 5).expect("writes");
     both.named.write(&[put(1, "Aurelio Zawahiri", named("smith"))], 6).expect("writes");

@@ -70,8 +70,8 @@ fn key(kind: Kind, text: &str) -> Key {
 }
 
 /// Extends a key with more text.
-fn more(begun: Key, text: impl IntoIterator<Item = u8>) -> Key {
-    text.into_iter().fold(begun, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
+fn more(prefix: Key, text: impl IntoIterator<Item = u8>) -> Key {
+    text.into_iter().fold(prefix, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
 fn weighted(letter: u64, at: usize) -> u64 {
@@ -112,7 +112,7 @@ fn neighbours<T: Copy + Into<u64>>(kind: Kind, letters: &[T], deletes: usize, ke
 
 /// The keys of a word of a record, possibly repeated.
 pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
-    let mut keys = begun(token);
+    let mut keys = initial_keys(token);
     if token.class.compared() {
         match token.script {
             Script::Latin => {
@@ -138,7 +138,7 @@ pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
 
 /// The keys under which a word of a query is looked up, possibly repeated.
 pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -> Vec<Key> {
-    let mut keys = begun(token);
+    let mut keys = initial_keys(token);
     if token.class.compared() {
         match token.script {
             Script::Latin => {
@@ -244,7 +244,7 @@ fn beginnings(token: &Token) -> impl Iterator<Item = &str> {
 }
 
 /// The key that every word has.
-fn begun(token: &Token) -> Vec<Key> {
+fn initial_keys(token: &Token) -> Vec<Key> {
     let mut keys = Vec::with_capacity(KEYS_USUAL);
     keys.push(of_text(&token.text));
     keys

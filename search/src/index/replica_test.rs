@@ -220,7 +220,7 @@ fn a_character_of_han_is_no_initial() {
 
 /// A listed word that matches two query words or both halves of one, or is next to a word that an initial matches.
 #[test]
-fn records_of_one_word_for_the_question_are_told_apart_by_their_outlines() {
+fn outlines_distinguish_records_with_one_matching_word() {
     let names = [
         "Thomas",
         "Thomas Thomas",
@@ -358,7 +358,7 @@ fn a_view_keeps_what_it_covers() {
 }
 
 #[test]
-fn a_lookup_that_nobody_waits_for_is_given_up_and_never_cut() {
+fn a_cancelled_lookup_fails_and_is_never_truncated() {
     let (index, tables) = memory();
     for n in 0..200u8 {
         index.write(&[put(n, "Mohammed Zawahiri", &tables)], n.into()).expect("writes");
@@ -441,7 +441,7 @@ fn another_fingerprint_empties_the_index() {
 }
 
 #[test]
-fn what_is_known_to_be_unchanged_is_covered_until_a_restart_and_never_taken_back() {
+fn an_unchanged_range_stays_covered_until_a_restart() {
     let directory = tempfile::tempdir().expect("a directory");
     let tables = tables();
     let open = || Index::open(Place::Directory(directory.path().into()), tables.clone()).expect("opens");
@@ -455,7 +455,7 @@ fn what_is_known_to_be_unchanged_is_covered_until_a_restart_and_never_taken_back
 }
 
 #[test]
-fn what_is_taken_is_found_at_once_touches_no_file_and_outlasts_a_restart_from_the_next_commit_on() {
+fn applied_changes_are_searchable_at_once_and_durable_after_a_commit() {
     let directory = tempfile::tempdir().expect("a directory");
     let tables = tables();
     let open = || Index::open(Place::Directory(directory.path().into()), tables.clone()).expect("opens");
@@ -485,7 +485,7 @@ fn what_is_taken_is_found_at_once_touches_no_file_and_outlasts_a_restart_from_th
 
 /// Regression: deletions from before the index was emptied removed records added afterwards, so a lookout was missed.
 #[test]
-fn what_is_put_in_after_the_index_was_emptied_stays() {
+fn records_added_after_a_clear_are_kept() {
     let (index, tables) = memory();
     let deletes = |from: u8| (from..=20).map(|n| IndexChange::Delete(id(n))).collect::<Vec<_>>();
     index.write(&deletes(1), 7).expect("writes");

@@ -101,7 +101,7 @@ fn split<'a>(words: &[&'a str]) -> (Vec<Vec<&'a str>>, Vec<Single>) {
         if at > start
             && let Some((single, length)) = joiner(&keys[at..])
             && at + length < words.len()
-            && is_meant(&keys[at], &words[start..], at - start)
+            && is_used_as_joiner(&keys[at], &words[start..], at - start)
         {
             sides.push(trimmed(&words[start..at]));
             singles.push(single);
@@ -124,7 +124,7 @@ fn joiner(keys: &[String]) -> Option<(Single, usize)> {
 
 /// Whether the word at a position is meant as a joiner. One that is also a name must be set apart by punctuation or case,
 /// or stand among enough words for two names.
-fn is_meant(key: &str, words: &[&str], at: usize) -> bool {
+fn is_used_as_joiner(key: &str, words: &[&str], at: usize) -> bool {
     let word = words[at];
     // A Norwegian legal form.
     if word == "Trading" && words.get(at + 1) == Some(&"AS") {

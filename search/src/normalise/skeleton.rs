@@ -52,7 +52,7 @@ pub fn bones(folded: &str) -> String {
 }
 
 /// Appends the skeleton of a word that is not folded yet.
-pub fn bones_into(latin: &[u8], bones: &mut Vec<u8>) {
+pub fn append_skeleton(latin: &[u8], bones: &mut Vec<u8>) {
     let from = bones.len();
     fold_into(latin, bones);
     let mut to = from;
@@ -114,7 +114,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn bones_are_no_longer_than_the_word(latin in "[a-z0-9]{0,60}") {
+        fn a_skeleton_is_no_longer_than_its_word(latin in "[a-z0-9]{0,60}") {
             let folded = fold(&latin);
             prop_assert!(folded.len() <= latin.len() && bones(&folded).len() <= folded.len());
         }
@@ -122,7 +122,7 @@ mod tests {
         #[test]
         fn an_appended_skeleton_ignores_what_precedes_it(latin in "[abchkowy1]{0,12}", before in "[abk]?") {
             let mut all = before.clone().into_bytes();
-            bones_into(latin.as_bytes(), &mut all);
+            append_skeleton(latin.as_bytes(), &mut all);
             prop_assert_eq!(all, format!("{before}{}", bones(&fold(&latin))).into_bytes());
         }
     }

@@ -23,13 +23,13 @@ const VOWEL: u8 = b'a';
 pub fn sounds(latin: &str) -> [Vec<u8>; 2] {
     READERS.map(|reader| {
         let mut code = Vec::with_capacity(latin.len());
-        hear(latin, reader, |sound| code.push(sound));
+        for_each_sound(latin, reader, |sound| code.push(sound));
         code
     })
 }
 
 /// Calls `each` with the sounds of a word's code.
-fn hear(latin: &str, reader: Reader, mut each: impl FnMut(u8)) {
+fn for_each_sound(latin: &str, reader: Reader, mut each: impl FnMut(u8)) {
     let (mut last, mut rest) = (None, latin.as_bytes());
     while !rest.is_empty() {
         let (heard, taken) = next(rest, reader, last);
@@ -85,7 +85,7 @@ impl Hashes {
     pub fn of(latin: &str) -> Self {
         Self(READERS.map(|reader| {
             let (mut hash, mut length) = (0u64, 0);
-            hear(latin, reader, |sound| {
+            for_each_sound(latin, reader, |sound| {
                 hash = (hash.rotate_left(23) ^ u64::from(sound)).wrapping_mul(0x9e37_79b9_7f4a_7c15);
                 length += 1;
             });
@@ -118,7 +118,7 @@ impl Marks {
 pub fn alike(one: &[Vec<u8>; 2], other: &str) -> Option<usize> {
     let is_read = |code: &[u8], reader: Reader| {
         let (mut rest, mut agrees) = (code.iter(), true);
-        hear(other, reader, |sound| agrees &= rest.next() == Some(&sound));
+        for_each_sound(other, reader, |sound| agrees &= rest.next() == Some(&sound));
         agrees && rest.next().is_none()
     };
     let distinctive = one.iter().filter(|code| code.len() >= SOUNDS_FROM);

@@ -85,7 +85,7 @@ impl Token {
             (Script::Latin, _) => Box::from([self.skeleton.clone()]),
             (_, None) => Box::default(),
             (Script::Han, Some(channel)) => tables.han_readings.with_learned(&self.text, channel),
-            (_, Some(channel)) => channel.forms(&self.text, &skeleton::bones_into),
+            (_, Some(channel)) => channel.forms(&self.text, &skeleton::append_skeleton),
         })
     }
 
@@ -680,7 +680,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_lost_the_letter_of_its_script_is_what_its_text_alone_is() {
+    fn a_word_that_loses_its_script_letter_equals_the_token_of_its_text() {
         let tables = Tables::shared();
         for name in ["ーȜ", "・ȝ", "ءȝ", "ーa", "ーー", "ءء"] {
             for token in readings(name, tables).into_iter().flatten() {

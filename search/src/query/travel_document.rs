@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_given_comes_from_the_zone() {
+    fn missing_fields_come_from_the_zone() {
         let (query, warnings) = filled(Query::default());
         assert_eq!(warnings, [""; 0]);
         assert_eq!(query.name.as_deref(), Some("ANNA MARIA ERIKSSON"));
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_stays_and_is_warned_about_where_the_zone_says_otherwise() {
+    fn a_field_that_contradicts_the_zone_is_kept_with_a_warning() {
         let given = |name: &str, born: &str, nationality: &str, document: &str| Query {
             name: Some(name.into()),
             birth_date: Some(born.parse().expect("a date")),

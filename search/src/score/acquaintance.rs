@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn somebody_is_known_by_his_name_however_it_is_written_and_the_better_by_his_birth_date() {
+    fn an_acquaintance_matches_in_any_spelling_and_better_with_a_birth_date() {
         let tables = Tables::shared();
         let born = |text: &str| text.parse().ok();
         let people =

@@ -200,7 +200,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(4_000))]
 
     #[test]
-    fn who_scores_enough_is_a_candidate(
+    fn every_record_that_scores_enough_is_a_candidate(
         (asked, name) in two_names(), threshold in select(vec![THRESHOLD_COMPLETE.parts(), 100_000, 500_000, 600_000, 700_000, 700_000, 800_000]),
         dated in any::<bool>(), national in any::<bool>(), alias in proptest::option::of(name()), parted in any::<bool>(),
     ) {
@@ -239,7 +239,7 @@ fn the_bound_rounds_as_the_score_does() {
 }
 
 #[test]
-fn a_word_of_a_record_serves_one_word_of_the_question() {
+fn a_listed_word_matches_one_query_word() {
     let query =
         Query { name: Some("Li Wu Xu Yu Ma He Hu Lu".into()), threshold: THRESHOLD_DEFAULT, ..Query::default() };
     let tables = Tables::shared();
@@ -247,7 +247,7 @@ fn a_word_of_a_record_serves_one_word_of_the_question() {
 }
 
 #[test]
-fn one_word_of_a_record_is_not_both_halves_of_one_of_the_question() {
+fn one_listed_word_is_not_both_halves_of_a_query_word() {
     let tables = Tables::shared();
     let query = PreparedQuery::new(&Query { name: Some("Chongchong".into()), ..Query::default() }, tables);
     let is_apart = |name| {
@@ -258,7 +258,7 @@ fn one_word_of_a_record_is_not_both_halves_of_one_of_the_question() {
 }
 
 #[test]
-fn a_question_of_frequent_words_finds_who_has_enough_of_them() {
+fn a_query_of_frequent_words_finds_records_with_enough_of_them() {
     let candidate = |asked: &str, name: &str| {
         let query = Query {
             name: Some(asked.into()),
@@ -285,7 +285,7 @@ fn a_question_of_frequent_words_finds_who_has_enough_of_them() {
 /// The penalty for stripping a particle may cancel a word's whole weight. Then neither the score nor the bound counts
 /// it as a match.
 #[test]
-fn what_says_nothing_makes_no_name_whole() {
+fn a_word_without_weight_does_not_complete_a_match() {
     let (tables, mut nothing) = (Tables::shared(), 0);
     for name in WORDS {
         let lookout = held(name);
@@ -309,7 +309,7 @@ fn what_says_nothing_makes_no_name_whole() {
 }
 
 #[test]
-fn a_question_of_any_character_is_refused_or_has_words() {
+fn a_query_of_any_character_is_refused_or_has_words() {
     for c in '\0'..=char::MAX {
         let query = Query { name: Some(c.to_string()), limit: 1, ..Query::default() };
         if query.validate().is_ok() {
@@ -319,7 +319,7 @@ fn a_question_of_any_character_is_refused_or_has_words() {
 }
 
 #[test]
-fn scoring_ends_when_no_other_can_come_among_the_best() {
+fn scoring_ends_when_no_candidate_can_enter_the_best() {
     let candidate = |parts, id| Candidate { id: RecordId([id; 16]), most: Score::from_parts(parts) };
     let mut best = Best::new(2);
     for (parts, id) in [(500_000, 1), (900_000, 2), (700_000, 5)] {

@@ -68,7 +68,7 @@ fn listed(kind: NumberKind, lookout: &Lookout) -> Vec<ListedNumber<'_>> {
 }
 
 /// The weight of a likeness, its agreement in millionths, and its note.
-fn said(likeness: &Likeness, asked: &Number) -> (i32, u32, String) {
+fn describe_likeness(likeness: &Likeness, asked: &Number) -> (i32, u32, String) {
     match likeness {
         Likeness::Same if asked.written().chars().count() < SHORT_NUMBER_CHARS => {
             (SHORT_NUMBER, 1_000_000, "same number, but a short one".into())
@@ -91,11 +91,11 @@ fn said(likeness: &Likeness, asked: &Number) -> (i32, u32, String) {
 /// they are not spelt out.
 fn confusions(pairs: &[(char, char)]) -> String {
     let (latin, others): (Vec<_>, Vec<_>) = pairs.iter().partition(|(one, two)| one.is_ascii() && two.is_ascii());
-    let mut said: Vec<String> = latin.iter().map(|(asked, listed)| format!("{asked} for {listed}")).collect();
+    let mut notes: Vec<String> = latin.iter().map(|(asked, listed)| format!("{asked} for {listed}")).collect();
     if !others.is_empty() {
-        said.push("letters of another alphabet".to_string());
+        notes.push("letters of another alphabet".to_string());
     }
-    said.join(", ")
+    notes.join(", ")
 }
 
 /// A queried number, with the record's first of that kind if none of them matches.
@@ -117,9 +117,9 @@ pub(crate) fn add<'a>(
     for ((kind, text), asked) in query.numbers().into_iter().zip(&prepared.numbers) {
         let listed = listed(kind, lookout);
         let likenesses = listed.iter().filter_map(|listed| Some((listed, asked.likeness(&listed.number)?)));
-        let said = likenesses.map(|(listed, likeness)| (listed, said(&likeness, asked), likeness));
+        let described = likenesses.map(|(listed, likeness)| (listed, describe_likeness(&likeness, asked), likeness));
         // On a tie, prefer a reported document, then the record's first.
-        let best = said.reduce(|best, next| {
+        let best = described.reduce(|best, next| {
             let order = |(listed, (bits, ..), _): &(&ListedNumber<'_>, (i32, u32, String), Likeness)| {
                 (*bits, listed.state.is_some())
             };

@@ -121,7 +121,7 @@ fn one_person_written_in_two_ways_is_a_hit() {
 
 /// Each of these is tokenised differently from the listed name, or into words that do not match.
 #[test]
-fn a_copy_with_one_slip_ranks_above_a_rare_name_in_part() {
+fn a_copy_with_one_typo_ranks_above_a_partial_rare_name() {
     let in_part = name_parts("Gholam Reza Latifi", "Gholam Reza Etaati");
     for (asked, held) in [
         ("Mohamad Nouredfine", "NOUREDDINE, Mohamad"),
@@ -139,7 +139,7 @@ fn a_copy_with_one_slip_ranks_above_a_rare_name_in_part() {
 }
 
 #[test]
-fn two_likely_slips_are_a_hit_and_say_less_than_one() {
+fn two_likely_typos_are_a_hit_and_weigh_less_than_one() {
     for (two, one, held) in [
         ("YALIBQN", "YALIBAN", "TALIBAN"),
         ("Bangk of Irann", "Bangk of Iran", "Bank of Iran"),
@@ -153,7 +153,7 @@ fn two_likely_slips_are_a_hit_and_say_less_than_one() {
 }
 
 #[test]
-fn of_those_who_share_one_frequent_word_the_other_letters_tell_who_is_first() {
+fn records_that_share_one_frequent_word_rank_by_their_other_letters() {
     let [alike, other] = ["KHATTALAH, Ahmad", "SANTOS, Ahmad"].map(|held| name_parts("Ahmad Bukhattalawi", held));
     assert!(other < alike && alike < THRESHOLD_DEFAULT.parts(), "{other} {alike}");
     for names in [["KHATTALAH, Ahmad", "SANTOS, Ahmad"], ["SANTOS, Ahmad", "KHATTALAH, Ahmad"]] {
@@ -215,7 +215,7 @@ fn a_family_name_that_is_part_of_a_compound_is_no_word_too_many() {
 /// Regression: these shared no word. What follows `Abdul` need not belong to it, and short words have little but their
 /// consonants.
 #[test]
-fn what_follows_abdul_and_short_words_of_the_same_consonants_are_met() {
+fn names_after_abdul_and_short_words_with_the_same_consonants_match() {
     for (asked, held) in [("Abdul Haqqani", "HAQQANI, Abdul Aziz"), ("WAHBI, Muhsin Bilal", "WEHBE, Bilal Mohsen")] {
         assert!(name_parts(asked, held) > 300_000, "{asked} / {held}");
     }
@@ -223,7 +223,7 @@ fn what_follows_abdul_and_short_words_of_the_same_consonants_are_met() {
 
 /// The name alone misses the default threshold, and the birth date makes it a hit.
 #[test]
-fn what_half_agrees_needs_a_date() {
+fn a_partial_name_match_needs_a_birth_date() {
     for (asked, held) in [("J. Smith", "John Smith"), ("Ali Bolkiev", "Ali Bakiev")] {
         let alone = name_parts(asked, held);
         assert!(alone < THRESHOLD_DEFAULT.parts(), "{asked} / {held}: {alone}");
@@ -321,7 +321,7 @@ fn a_number_is_strong_and_hides_no_conflict() {
     assert_eq!(parts(&Query { document: Some("9".into()), ..Query::default() }, &held), 0);
 }
 
-fn asks_number(kind: NumberKind, number: &str) -> Query {
+fn number_query(kind: NumberKind, number: &str) -> Query {
     let text = Some(number.to_string());
     let query = Query { threshold: THRESHOLD_DEFAULT, ..Query::default() };
     match kind {
@@ -338,9 +338,9 @@ fn with_plate(mut lookout: Lookout, number: &str, jurisdiction: Option<&str>) ->
 }
 
 #[test]
-fn a_number_that_reads_alike_says_less_and_says_how() {
+fn a_look_alike_number_weighs_less_and_is_explained() {
     let held = with_document(record(&["Ayman al-Zawahiri"]), "P0120015");
-    let asked = |number: &str| judge(&asks_number(NumberKind::Document, number), &held);
+    let asked = |number: &str| judge(&number_query(NumberKind::Document, number), &held);
     let exact = asked("P-0120015");
     let (one, two, four) = (asked("PO120015"), asked("PO1200IS"), asked("PO1Z00lS"));
     assert_eq!(exact.evidence[0].note, "same number");
@@ -353,11 +353,11 @@ fn a_number_that_reads_alike_says_less_and_says_how() {
     let named = |name: &str| parts(&Query { document: Some("PO120015".into()), ..asks(name) }, &held);
     assert!(named("Maria Lopez") < THRESHOLD_DEFAULT.parts());
     assert!(named("Ayman Zawahiri") > name_parts("Ayman Zawahiri", "Ayman al-Zawahiri"));
-    let short = judge(&asks_number(NumberKind::Document, "O12"), &with_document(record(&["A B"]), "O12"));
+    let short = judge(&number_query(NumberKind::Document, "O12"), &with_document(record(&["A B"]), "O12"));
     assert_eq!(short.evidence[0].note, "same number, but a short one");
     assert!(scores.iter().all(|score| *score != short.score), "other evidence, another score");
     for (asked, held) in [("O123", "0123"), ("P1234567", "P1234568")] {
-        let scored = judge(&asks_number(NumberKind::Document, asked), &with_document(record(&["A B"]), held));
+        let scored = judge(&number_query(NumberKind::Document, asked), &with_document(record(&["A B"]), held));
         assert_eq!(scored.score.parts(), 0, "{asked} {held}");
     }
 }
@@ -365,7 +365,7 @@ fn a_number_that_reads_alike_says_less_and_says_how() {
 #[test]
 fn a_plate_is_the_same_without_its_state_and_another_of_another_state() {
     let held = with_plate(record(&["Ivan Petrov"]), "ABC 1234", Some("TX"));
-    let asked = |plate: &str| judge(&asks_number(NumberKind::Plate, plate), &held);
+    let asked = |plate: &str| judge(&number_query(NumberKind::Plate, plate), &held);
     let found: Vec<Scored> =
         ["abc1234", "TX ABC1234", "TXABC1234", "TX A8C1234", "CA ABC1234"].into_iter().map(asked).collect();
     let notes: Vec<&str> = found.iter().map(|scored| scored.evidence[0].note.as_str()).collect();
@@ -383,10 +383,10 @@ fn a_plate_is_the_same_without_its_state_and_another_of_another_state() {
 }
 
 #[test]
-fn a_reported_document_is_said_where_it_is_the_very_one() {
+fn a_document_report_is_shown_only_for_the_exact_number() {
     let mut held = with_document(record(&["Ayman al-Zawahiri"]), "P0120015");
     held.documents[0].state = Some(DocumentState::Stolen);
-    let asked = |number: &str| judge(&asks_number(NumberKind::Document, number), &held);
+    let asked = |number: &str| judge(&number_query(NumberKind::Document, number), &held);
     let very = asked("P0120015");
     assert_eq!(very.evidence[0].note, "same number, document reported stolen");
     assert_eq!(very.document_state, Some(DocumentState::Stolen));
@@ -398,17 +398,17 @@ fn a_reported_document_is_said_where_it_is_the_very_one() {
     let mut turned = twice.clone();
     turned.documents.reverse();
     for lookout in [twice, turned] {
-        let found = judge(&asks_number(NumberKind::Document, "P0120015"), &lookout);
+        let found = judge(&number_query(NumberKind::Document, "P0120015"), &lookout);
         assert_eq!(found.document_state, Some(DocumentState::Stolen));
     }
 }
 
 #[test]
-fn whoever_carries_the_very_document_is_a_hit_whatever_speaks_against_it() {
+fn an_exact_document_is_a_hit_despite_contrary_evidence() {
     let owner = of_country(born(record(&["Anna Maria Eriksson"]), "1974-08-12"), CountryRole::Nationality, "SWE");
     let mut held = with_document(owner, "L898902C3");
     held.documents[0].state = Some(DocumentState::Stolen);
-    let document = asks_number(NumberKind::Document, "L898902C3");
+    let document = number_query(NumberKind::Document, "L898902C3");
     let named = Query { name: Some("Oleg Hussein".into()), ..document.clone() };
     let dated = Query { birth_date: Some("1991-01-30".parse().expect("a date")), ..named.clone() };
     let all = Query { nationality: Some("BRA".into()), ..dated.clone() };
@@ -471,7 +471,7 @@ fn the_officer_reads_why() {
 
 proptest! {
     #[test]
-    fn any_question_and_record_score_alike_twice(
+    fn scoring_is_deterministic(
         asked in ".{0,60}", held in proptest::collection::vec(".{1,60}", 0..4), number in proptest::option::of("[A-C0-2]{1,4}"),
         plate in proptest::option::of("(TX )?[BD0O8]{5}"),
     ) {
@@ -482,7 +482,7 @@ proptest! {
     }
 
     #[test]
-    fn whoever_scores_many_records_scores_each_as_if_it_were_the_first(
+    fn a_reused_scorer_scores_like_a_new_one(
         asked in "[A-Z][a-z]{1,7}( [A-Z][a-z]{1,7}){0,2}",
         held in proptest::collection::vec("[A-Z][a-z]{1,7}( [A-Z][a-z]{1,7}){0,2}", 1..8),
     ) {

@@ -470,7 +470,7 @@ mod tests {
     }
 
     #[test]
-    fn slips_and_misreadings_cost_less_than_any_other_letter() {
+    fn typos_and_misreadings_cost_less_than_any_other_letter() {
         for (right, likely, unlikely) in
             [("smith", "smitj", "smitz"), ("martin", "rnartin", "zartin"), ("smith", "msith", "xmiph")]
         {

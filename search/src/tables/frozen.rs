@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn frequent_names_say_less_than_rare_ones() {
+    fn frequent_names_weigh_less_than_rare_ones() {
         let tables = Tables::shared();
         let rarity = |text| tables.rarity(text, tables.class(text)).1;
         for (frequent, rare) in

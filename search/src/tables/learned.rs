@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn every_row_is_read_and_no_key_stands_twice() {
+    fn every_row_is_read_and_no_key_is_repeated() {
         for text in [FREQUENCY, LETTERS, VARIANTS, SHORT_FORMS] {
             assert!(text.starts_with("# "), "a data file names its source");
         }

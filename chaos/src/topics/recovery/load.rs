@@ -15,7 +15,7 @@ use crate::event;
 use crate::rng::Rng;
 use crate::trace::Trace;
 use crate::workload::listed::{SEEN_AFTER_MS, name};
-use crate::workload::{CALL_DEADLINE, QUESTION_DEADLINE};
+use crate::workload::{CALL_DEADLINE, QUERY_DEADLINE};
 
 /// For calls that are expected to hang.
 const SHORT_DEADLINE: Duration = Duration::from_secs(2);
@@ -90,7 +90,7 @@ impl Load {
             let client = stage.client("agency-0", nodes, deadline)?;
             tasks.push(tokio::spawn(desk.clone().keep_writing(writer, client, rng(writer as u64))));
         }
-        let lane = stage.client("officer-0", outside, QUESTION_DEADLINE)?;
+        let lane = stage.client("officer-0", outside, QUERY_DEADLINE)?;
         tasks.push(tokio::spawn(desk.clone().keep_inspecting(lane, None, rng(3))));
         for node in 1..=world.nodes {
             let lane = stage.client("officer-0", vec![node], SHORT_DEADLINE / 2)?;

@@ -13,7 +13,7 @@ use super::load::{Book, Served, Writer, Written};
 use super::{OLD_QUORUM_WROTE, SERVED, WRITE_LOST};
 use crate::clock::EPOCH_MS;
 use crate::drive::{STEADY_AFTER_MS, Stage};
-use crate::workload::QUESTION_DEADLINE;
+use crate::workload::QUERY_DEADLINE;
 
 /// A plan's times are those of nodes, whose clocks are off by less than this.
 const SKEW_MS: u64 = 500;
@@ -123,7 +123,7 @@ fn judge_service(stage: &Stage, story: &Story) -> Result<(), String> {
 /// Returns the acknowledged writes that are there.
 async fn judge_losses(stage: &Stage, story: &Story) -> Result<Vec<Written>, String> {
     let nodes = (1..=stage.office.world.nodes).filter(|node| !story.target.holders.contains(node)).collect();
-    let (client, mut kept) = (stage.client("agency-0", nodes, QUESTION_DEADLINE)?, Vec::new());
+    let (client, mut kept) = (stage.client("agency-0", nodes, QUERY_DEADLINE)?, Vec::new());
     for some in story.book.written.chunks(READS_MAX) {
         let (client, mut reads) = (&client, Vec::new());
         for written in some {
@@ -175,7 +175,7 @@ async fn has_sound_replicas(stage: &Stage, Story { target, earlier, .. }: &Story
 
 /// The node comes to answer a linearizable query, and its first complete answer has the lookout.
 async fn is_found(stage: &Stage, node: u64, lookout: &Written) -> Result<(), String> {
-    let client = stage.client("officer-0", vec![node], QUESTION_DEADLINE)?;
+    let client = stage.client("officer-0", vec![node], QUERY_DEADLINE)?;
     let hits = eventually(stage, || search(&client, &lookout.name)).await;
     let hits = hits.map_err(|error| format!("node {node} does not serve the recovered group: {error}"))?;
     hits.contains(&lookout.id.to_string()).then_some(()).ok_or_else(|| format!("node {node} misses {lookout:?}"))

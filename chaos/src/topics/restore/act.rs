@@ -23,7 +23,7 @@ use crate::fault::Kind;
 use crate::people::{CHIEF, CONTROL, MAINTENANCE, PORT_CHIEF};
 use crate::rng::Rng;
 use crate::vault::Vault;
-use crate::workload::{CALL_DEADLINE, QUESTION_DEADLINE};
+use crate::workload::{CALL_DEADLINE, QUERY_DEADLINE};
 use crate::{event, host};
 
 const STREAM: u64 = 4_001;
@@ -52,7 +52,7 @@ pub async fn play(stage: Stage) -> Step {
     let (world, trace) = (stage.office.world.clone(), stage.office.trace.clone());
     let (port, mut rng) = (world.port.ok_or("the world has no port")?.node, Rng::new(world.seed, STREAM));
     let members = Vec::from_iter(FIRST_MEMBER..FIRST_MEMBER + if world.sharded.is_some() { 4 } else { 3 });
-    let at_port = stage.client(PORT_CHIEF, vec![port], QUESTION_DEADLINE)?;
+    let at_port = stage.client(PORT_CHIEF, vec![port], QUERY_DEADLINE)?;
     let mut lane = Lane { client: at_port.clone(), trace: trace.clone(), encounters: Vec::new() };
 
     let backups = lose_the_core(&stage, port, rng.percent(KEY_LOST_PERCENT)).await?;
@@ -73,7 +73,7 @@ pub async fn play(stage: Stage) -> Step {
     let (listed_ms, rounds) = (trace.now_ms(), if rng.percent(SECOND_FAULT_PERCENT) { 2 } else { 1 });
     for round in 1..=rounds {
         let taken = Upload::of(&stage, port, &members).await.taken;
-        let harm = harm_the_next_upload(&stage, port, contact, &members, taken, &mut rng);
+        let harm = disrupt_next_upload(&stage, port, contact, &members, taken, &mut rng);
         join(lane.work(round * BATCH..(round + 1) * BATCH), harm).await.1?;
     }
     lane.work((rounds + 1) * BATCH..TRAVELLERS.len()).await;
@@ -237,7 +237,7 @@ impl Upload {
 }
 
 /// Waits until the log has more than `taken` events of the port, and then harms one side, at once or during the delivery.
-async fn harm_the_next_upload(
+async fn disrupt_next_upload(
     stage: &Stage,
     port: u64,
     contact: u64,

@@ -17,7 +17,7 @@ use super::answer::{Failure, fit, parse};
 use super::{Partner, WAIT_MS};
 
 /// The maximum number of concurrent comparisons. Each holds two photographs.
-const ROOM: usize = 32;
+const COMPARISONS_MAX: usize = 32;
 
 #[derive(Deserialize)]
 struct Reply {
@@ -32,7 +32,7 @@ pub async fn serve(client: Client, partner: Arc<Partner>, stop: CancellationToke
     let (mut running, mut open) = (JoinSet::new(), BTreeMap::<String, AbortHandle>::new());
     loop {
         while running.try_join_next().is_some() {}
-        if running.len() >= ROOM {
+        if running.len() >= COMPARISONS_MAX {
             running.join_next().await;
         }
         open.retain(|_, task| !task.is_finished());

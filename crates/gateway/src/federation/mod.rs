@@ -21,7 +21,7 @@ pub(crate) use self::partner::Partner;
 use crate::https::Endpoint;
 
 /// The maximum number of concurrent queries, and likewise of confirmations, which stay open much longer.
-const ROOM: usize = TASKS_MAX / 2;
+const CONCURRENT_MAX: usize = TASKS_MAX / 2;
 /// Short, so that a node that hangs is soon replaced by another.
 const WAIT_MS: u32 = 2_000;
 /// The wait while the limit on concurrent queries is reached.
@@ -42,7 +42,8 @@ pub async fn serve(
     loop {
         while running.try_join_next().is_some() {}
         open.retain(|_, task| !task.is_finished());
-        let room = |kind: &str| ROOM.saturating_sub(open.keys().filter(|id| id.starts_with(kind)).count()) as u32;
+        let room =
+            |kind: &str| CONCURRENT_MAX.saturating_sub(open.keys().filter(|id| id.starts_with(kind)).count()) as u32;
         let (queries, confirmations) = (room(kind::QUERY), room(kind::CONFIRMATION));
         let request = v1::TakePartnerTasksRequest {
             interface: declaration.name.clone(),

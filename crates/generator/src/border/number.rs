@@ -30,7 +30,7 @@ pub(super) struct Plate {
 }
 
 /// Numbers of each kind.
-const ROOM: u64 = 1 << 25;
+const NUMBERS_PER_KIND: u64 = 1 << 25;
 /// The people, or passports, per number.
 pub(super) const PLACES: u64 = 8;
 /// A prime, so that modular multiplication by it never maps two numbers to the same result.
@@ -41,14 +41,15 @@ const PLATE_LETTERS: &[u8; 22] = b"ABCDEFGHJKMNPRSTUVWXYZ";
 const PLATES: u64 = 22 * 22 * 22 * 10_000;
 const STATES: [&str; 7] = ["CA", "TX", "AZ", "NM", "NY", "MI", "WA"];
 
-const _: () = assert!((BORDER_PEOPLE_MAX as u64) < ROOM, "everybody has a number of his own");
-const _: () = assert!((Of::Reported as u64 + 1) * ROOM * PLACES <= PASSPORTS, "and a passport");
-const _: () = assert!((Of::ListedVehicles as u64 + 1) * ROOM <= PLATES, "every vehicle has a plate of its own");
+const _: () = assert!((BORDER_PEOPLE_MAX as u64) < NUMBERS_PER_KIND, "everybody has a number of his own");
+const _: () = assert!((Of::Reported as u64 + 1) * NUMBERS_PER_KIND * PLACES <= PASSPORTS, "and a passport");
+const _: () =
+    assert!((Of::ListedVehicles as u64 + 1) * NUMBERS_PER_KIND <= PLATES, "every vehicle has a plate of its own");
 
 impl Id {
     /// The globally unique number of a position in the party.
     pub fn at(self, place: u64) -> u64 {
-        (self.of as u64 * ROOM + self.number) * PLACES + place
+        (self.of as u64 * NUMBERS_PER_KIND + self.number) * PLACES + place
     }
 
     /// Whether it comes in a vehicle with a plate.
@@ -101,7 +102,7 @@ mod tests {
         let (mut passports, mut plates) = (BTreeSet::new(), BTreeSet::new());
         use Of::{Cars, Flights, Listed, ListedVehicles, Lorries, OnFoot, Reported, Ships};
         for of in [Cars, Lorries, ListedVehicles, OnFoot, Flights, Ships, Listed, Reported] {
-            for number in (0..1_000).chain(ROOM - 1_000..ROOM) {
+            for number in (0..1_000).chain(NUMBERS_PER_KIND - 1_000..NUMBERS_PER_KIND) {
                 let id = Id { of, number };
                 assert!((0..PLACES).all(|place| passports.insert(id.passport(place, u64::MAX))), "{id:?}");
                 assert!(!id.drives() || plates.insert(id.plate(u64::MAX).number), "{id:?}");

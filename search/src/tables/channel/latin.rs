@@ -29,7 +29,7 @@ struct Run {
 
 /// The source side of a pair.
 #[derive(Debug, Clone, Copy)]
-enum Meant {
+enum SourceSide {
     Nothing,
     /// A letter, by its position in the alphabet.
     One(u8),
@@ -43,7 +43,7 @@ pub(super) struct Latin {
     numbers: [[u16; 32]; 32],
     runs: Vec<Run>,
     /// The pairs of each target run, with their joint costs.
-    pairs: Vec<Vec<(Meant, Cost)>>,
+    pairs: Vec<Vec<(SourceSide, Cost)>>,
 }
 
 /// The costs of a source run at each target position, when written as the one letter and the two that end there.
@@ -79,11 +79,11 @@ impl Latin {
         if channel.source_max > 2 || adds_two {
             return None;
         }
-        let (mut numbers, mut meant) = ([[0; 32]; 32], vec![Meant::Nothing; channel.alone.len()]);
+        let (mut numbers, mut meant) = ([[0; 32]; 32], vec![SourceSide::Nothing; channel.alone.len()]);
         for (one, other) in (1..32u8).flat_map(|one| (1..32u8).map(move |other| (one, other))) {
             channel.sources.walk(&[one, other], |taken, run| {
                 let (before, letter, own) =
-                    if taken == 1 { (0, one, Meant::One(one)) } else { (one, other, Meant::Two(run)) };
+                    if taken == 1 { (0, one, SourceSide::One(one)) } else { (one, other, SourceSide::Two(run)) };
                 numbers[usize::from(before)][usize::from(letter)] = run;
                 meant[usize::from(run)] = own;
             });
@@ -111,9 +111,9 @@ impl Latin {
             for (more, run) in runs.iter().enumerate() {
                 for &(meant, cost) in &self.pairs[usize::from(*run)] {
                     let row = match meant {
-                        Meant::Nothing => &mut added,
-                        Meant::One(letter) => &mut letters[usize::from(letter)].written[more],
-                        Meant::Two(id) => {
+                        SourceSide::Nothing => &mut added,
+                        SourceSide::One(letter) => &mut letters[usize::from(letter)].written[more],
+                        SourceSide::Two(id) => {
                             let place = &mut places[usize::from(id)];
                             if *place == 0 {
                                 *place = twos.len() as u16;
@@ -219,7 +219,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_dense_tables_say_what_the_channel_says(words in proptest::collection::vec("[aeshc]{1,6}|[a-z]{1,9}|[a-z0-9]{1,40}", 8)) {
+        fn the_dense_tables_agree_with_the_channel(words in proptest::collection::vec("[aeshc]{1,6}|[a-z]{1,9}|[a-z0-9]{1,40}", 8)) {
             let channel = Tables::shared().channel(Script::Latin).expect("a channel");
             prop_assert!(channel.table.is_some());
             for (a, b) in words.iter().flat_map(|a| words.iter().map(move |b| (a, b))) {

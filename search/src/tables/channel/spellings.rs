@@ -145,7 +145,7 @@ mod tests {
     use crate::tables::frozen::Tables;
 
     /// Reference implementation: the same search, building every text.
-    fn plainly(channel: &Channel, text: &str, form: fn(&str) -> String) -> Vec<String> {
+    fn reference_spellings(channel: &Channel, text: &str, form: fn(&str) -> String) -> Vec<String> {
         let letters: Vec<char> = text.chars().take(LETTERS_MAX - 1).collect();
         let (most, tried) =
             if channel.target_max == 1 { (READINGS_MAX, READINGS_MAX) } else { (SPELLINGS_MAX, RUNS_MAX) };
@@ -193,7 +193,7 @@ mod tests {
             let channel = Tables::shared().channel(script).expect("a channel");
             let forms: [fn(&str) -> String; 2] = [str::to_string, |latin| skeleton::bones(&skeleton::fold(latin))];
             for form in forms {
-                prop_assert_eq!(channel.spellings(&word, form), plainly(channel, &word, form));
+                prop_assert_eq!(channel.spellings(&word, form), reference_spellings(channel, &word, form));
             }
         }
     }

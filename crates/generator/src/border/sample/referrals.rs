@@ -10,7 +10,7 @@ use super::{HOUR, Journey, Referred, Task, Watched};
 use crate::border::volume::car_size;
 
 /// Who inspects a party, and how long each stage lasts.
-pub(super) struct Course {
+pub(super) struct Handling {
     pub officer: &'static str,
     pub wait: u64,
     pub inspection: u64,
@@ -57,7 +57,7 @@ impl Planner {
     pub fn refer(&mut self, post: &Post, journey: Journey, story: &'static Story, lookout: Option<usize>) {
         let local = wall_clock(post.zone, journey.at);
         let load = post.on(Day::of(local), post.hours[(local.0 / HOUR % 24) as usize] as usize);
-        let course = Course {
+        let course = Handling {
             officer: post.officer(journey.at),
             wait: self.minutes(1 + load / 2, 4 + load * 3),
             inspection: if story.finding.is_some() { self.minutes(25, 95) } else { self.minutes(6, 25) },
@@ -72,7 +72,7 @@ impl Planner {
         journey: Journey,
         story: &'static Story,
         lookout: Option<usize>,
-        course: &Course,
+        course: &Handling,
     ) {
         let (index, at) = (self.month.referrals.len(), journey.at);
         if !self.covers(at) {

@@ -4,7 +4,7 @@ use super::cast::{Household, Person};
 use super::flights::TIMETABLE;
 use super::planner::Planner;
 use super::posts::{AIRPORT, BLAINE, DATA_DESK, FABENS, LAREDO, OFFICER, Post, REDRESS_OFFICER};
-use super::referrals::Course;
+use super::referrals::Handling;
 use super::stories::{self, Listing, Story};
 use super::{DAY, HeldDocument, Journey, MINUTE, Petition, Task};
 use crate::border::volume::car_size;
@@ -158,7 +158,7 @@ impl Planner {
             let party = self.cast.strangers(&FABENS, size);
             let lookout = listing.map(|listing| self.watch(&FABENS, listing, &party, 5));
             let journey = self.journey(&FABENS, self.end.before(minutes_ago * MINUTE), true, &party);
-            self.refer_by(&FABENS, journey, story, lookout, &Course { officer, wait, inspection, sign_off: DAY });
+            self.refer_by(&FABENS, journey, story, lookout, &Handling { officer, wait, inspection, sign_off: DAY });
         }
     }
 }

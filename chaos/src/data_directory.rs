@@ -13,14 +13,14 @@ use raft::readmission::FLOORS_FILE;
 use raft::storage::Engine;
 
 use crate::disk::Disk;
-use crate::sight::{Leader, Sight};
+use crate::monitor::{Leader, Monitor};
 
 /// The data directory of a node that has lost its disk; clones share it.
 #[derive(Clone)]
 pub struct DataDirectory {
     node: u64,
     disk: Disk,
-    sight: Sight,
+    monitor: Monitor,
     /// How far each group had committed at the loss.
     committed: BTreeMap<GroupId, u64>,
     power: Arc<Mutex<Power>>,
@@ -40,10 +40,10 @@ struct Attempt<'a> {
 
 impl DataDirectory {
     /// For a disk that was lost just now.
-    pub fn new(node: u64, disk: Disk, sight: Sight, cut_after: Option<u64>) -> Self {
-        let committed = sight.seen().committed.clone();
+    pub fn new(node: u64, disk: Disk, monitor: Monitor, cut_after: Option<u64>) -> Self {
+        let committed = monitor.seen().committed.clone();
         let power = Arc::new(Mutex::new(Power { steps_left: cut_after, is_cut: false }));
-        Self { node, disk, sight, committed, power }
+        Self { node, disk, monitor, committed, power }
     }
 
     fn power(&self) -> MutexGuard<'_, Power> {
@@ -62,10 +62,10 @@ impl DataDirectory {
 
     /// What the program does before it starts the node.
     pub async fn reset_if_taken_out(&self, config: &Config, env: &Env) -> Result<(), NodeError> {
-        let leaders = self.sight.seen().last_leaders();
+        let leaders = self.monitor.seen().last_leaders();
         reset::if_taken_out_in(&Attempt { directory: self, leaders }, config, env).await?;
         if self.has(FLOORS_FILE) && !self.has(OUTDATED_FILE) {
-            self.sight.seen().replaced.remove(&self.node);
+            self.monitor.seen().replaced.remove(&self.node);
         }
         Ok(())
     }
@@ -74,8 +74,8 @@ impl DataDirectory {
 impl reset::DataDirectory for Attempt<'_> {
     /// The first step of a reset.
     fn refuse_in_use(&self) -> io::Result<()> {
-        let DataDirectory { node, sight, committed, .. } = self.directory;
-        sight.resets(*node, committed, &self.leaders);
+        let DataDirectory { node, monitor, committed, .. } = self.directory;
+        monitor.resets(*node, committed, &self.leaders);
         Ok(())
     }
 

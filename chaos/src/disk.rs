@@ -19,8 +19,8 @@ use raft::storage::{Batch, Before, Check, Engine, Manifest, Op, Reader, Result, 
 use raft::{StoredEntry, StoredPayload};
 
 use crate::brink::{Brink, Step};
+use crate::monitor::{Monitor, group_of};
 use crate::rng::Rng;
-use crate::sight::{Sight, group_of};
 
 /// How much unsynced data survives a crash.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -62,7 +62,7 @@ pub struct Disk {
     node: u64,
     memory: MemoryEngine,
     control: Arc<Mutex<Control>>,
-    sight: Sight,
+    monitor: Monitor,
     brink: Brink,
 }
 
@@ -80,7 +80,7 @@ struct Control {
 
 impl Disk {
     /// An empty disk.
-    pub fn new(node: u64, rng: Rng, sync_us: (u64, u64), sight: Sight) -> Self {
+    pub fn new(node: u64, rng: Rng, sync_us: (u64, u64), monitor: Monitor) -> Self {
         let control = Control {
             rng,
             sync_us,
@@ -91,7 +91,7 @@ impl Disk {
             spools: Default::default(),
         };
         let (memory, control) = (MemoryEngine::default(), Arc::new(Mutex::new(control)));
-        Self { node, memory, control, sight, brink: Brink::default() }
+        Self { node, memory, control, monitor, brink: Brink::default() }
     }
 
     /// The kill switch of the process that writes to this disk.
@@ -137,7 +137,7 @@ impl Disk {
     pub fn crash(&self, left: Left, rng: &mut Rng) {
         self.memory.crash_with(&mut Drawn { left, rng });
         self.control().spools.iter().for_each(|spool| spool.crash_with(&mut Drawn { left, rng }));
-        self.sight.lost(self.node);
+        self.monitor.lost(self.node);
     }
 
     /// A copy of what is synced.
@@ -148,7 +148,7 @@ impl Disk {
     /// Replaces all that a stopped node has stored, except its spools.
     pub fn replace_content(&self, content: &MemoryEngine) {
         self.memory.replace_with(content);
-        self.sight.replaced(self.node);
+        self.monitor.replaced(self.node);
     }
 
     /// Deletes what a data directory would hold under names with this prefix.
@@ -179,7 +179,7 @@ impl Disk {
         // Only rows that are read again later: entries and votes, or records, versions, outbox and leaves.
         let tags: &[u8] = if which == Which::Log { &[0x01, 0x02] } else { &[0x11, 0x12, 0x20, 0x40, 0x42, 0x10] };
         let key = self.memory.rot(which, tags, number)?;
-        self.sight.rotted(self.node, which, &key);
+        self.monitor.rotted(self.node, which, &key);
         Some(format!("{which:?} key {:02x}..", key[0]))
     }
 
@@ -204,19 +204,19 @@ impl Disk {
     fn holds_in(&self, group: GroupId, store: Option<Arc<dyn Store>>) -> Holds {
         let mut holds = Holds::default();
         if let Some(store) = store {
-            holds.remains = self.sight.seen().remains(&*store).unwrap_or_default();
+            holds.remains = self.monitor.seen().remains(&*store).unwrap_or_default();
             drop(store.scan(&[0x11], &[0x12], &mut |key, value| {
                 let newest = codec::decode::<StoredRecord>(value).ok().map(|it| (it.header.id, it.header.version));
                 // A rotted row has no readable version, but any later one would have stopped the node.
                 holds.versions.extend(newest.or_else(|| {
-                    let (id, seen) = (raft::storage::keys::record_id(key)?, self.sight.seen());
+                    let (id, seen) = (raft::storage::keys::record_id(key)?, self.monitor.seen());
                     let last = seen.stored.range((id, 0)..=(id, u64::MAX)).next_back().map(|(key, _)| *key);
                     last.filter(|_| seen.damaged(self.node, group))
                 }));
                 true
             }));
             drop(store.scan(&[0x12], &[0x13], &mut |key, _| {
-                holds.versions.extend(crate::sight::version_key(key));
+                holds.versions.extend(crate::monitor::version_key(key));
                 true
             }));
             drop(store.scan(&[0x1b], &[0x1c], &mut |_, value| {
@@ -301,14 +301,14 @@ impl Engine for Disk {
     }
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
         let store = self.memory.state(group)?;
-        self.sight.opened(self.node, group, &*store);
+        self.monitor.opened(self.node, group, &*store);
         Ok(Arc::new(State { disk: self.clone(), group, store }))
     }
     fn remove_group(&self, group: GroupId) -> Result<()> {
         self.memory.remove_group(group)
     }
     fn set_aside(&self, group: GroupId, part: raft::storage::Part) -> Result<()> {
-        self.sight.set_aside(self.node, group, part);
+        self.monitor.set_aside(self.node, group, part);
         self.memory.set_aside(group, part)
     }
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
@@ -422,7 +422,7 @@ impl Before for Log {
 impl Store for Log {
     fn write(&self, batch: Batch) -> Result<()> {
         self.disk.room()?;
-        self.disk.sight.log_written(self.disk.node, &batch);
+        self.disk.monitor.log_written(self.disk.node, &batch);
         let proposed = self.disk.brink.awaits(Step::Proposed) && proposes_events(&batch);
         self.store.write(batch)?;
         if proposed {
@@ -432,12 +432,12 @@ impl Store for Log {
     }
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
         // A sync covers only the writes made before it begins, and only those count as durable for the oracles.
-        let (sync, mark) = (self.store.sync(), self.disk.sight.sync_begins(self.disk.node));
+        let (sync, mark) = (self.store.sync(), self.disk.monitor.sync_begins(self.disk.node));
         Box::pin(async move {
             self.disk.synced().await;
             self.disk.room()?;
             sync.await?;
-            self.disk.sight.synced(self.disk.node, mark);
+            self.disk.monitor.synced(self.disk.node, mark);
             Ok(())
         })
     }
@@ -464,7 +464,7 @@ impl Store for Mirror {
     fn write(&self, batch: Batch) -> Result<()> {
         self.disk.room()?;
         let is_complete = self.disk.mirror_side(self.group) == Some(self.side);
-        self.disk.sight.write_mirror((self.disk.node, self.group, self.side), is_complete, &*self.store, batch)
+        self.disk.monitor.write_mirror((self.disk.node, self.group, self.side), is_complete, &*self.store, batch)
     }
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
         let sync = self.store.sync();
@@ -502,8 +502,8 @@ impl Store for State {
         if events {
             self.disk.brink.reached(Step::Committed);
         }
-        self.disk.sight.state_written(self.disk.node, self.group, &batch, &*self.store);
-        self.disk.sight.write_replica(self.disk.node, self.group, &*self.store, batch)?;
+        self.disk.monitor.state_written(self.disk.node, self.group, &batch, &*self.store);
+        self.disk.monitor.write_replica(self.disk.node, self.group, &*self.store, batch)?;
         if events {
             self.disk.brink.reached(Step::Applied);
         }
@@ -532,7 +532,7 @@ impl StateStore for State {
             // The delay comes first, so that the checkpoint reflects the moment at which it is taken.
             self.disk.synced().await;
             self.store.checkpoint(name).await?;
-            self.disk.sight.checkpointed(self.disk.node, self.group);
+            self.disk.monitor.checkpointed(self.disk.node, self.group);
             Ok(())
         })
     }
@@ -573,7 +573,7 @@ impl StateStore for State {
             self.disk.room()?;
             self.disk.synced().await;
             self.store.install(manifest).await?;
-            self.disk.sight.installed(self.disk.node, self.group, &*self.store);
+            self.disk.monitor.installed(self.disk.node, self.group, &*self.store);
             Ok(())
         })
     }

@@ -40,7 +40,7 @@ impl Outcome {
         let violations = oracles::judge(&run);
         let marks = run.trace.marks();
         let faults = marks.iter().filter(|(mark, _)| mark.starts_with("fault: ")).map(|(_, count)| count).sum();
-        let elections = run.sight.seen().leaders.len() as u64;
+        let elections = run.monitor.seen().leaders.len() as u64;
         let broken = violations.into_iter().map(|violation| Broken {
             promise: violation.promise.to_string(),
             at_ms: violation.at_ms,

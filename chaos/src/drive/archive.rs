@@ -12,7 +12,7 @@ impl Driver {
             node.slot.inside().archive_alerts.iter().for_each(|(metric, value)| alerts.add(metric, *value));
         }
         if let Err(what) = archive.look(alerts, now) {
-            self.sight.violated(PROMISE, what);
+            self.monitor.violated(PROMISE, what);
         }
     }
 
@@ -20,7 +20,7 @@ impl Driver {
     pub(super) fn is_archive_at_rest(&self, now: u64) -> bool {
         let Some(archive) = &self.office.archive else { return true };
         archive.is_at_rest(self.world.clients.auditors > 0, now).unwrap_or_else(|what| {
-            self.sight.violated(PROMISE, what);
+            self.monitor.violated(PROMISE, what);
             false
         })
     }

@@ -24,7 +24,7 @@ impl Driver {
         if is_own_choice && (has_data || !self.world.drops_first_start_flags) {
             self.evidence.stopped_by_itself(id);
         }
-        let is_sound = !self.sight.seen().replaced.contains(&id) && !self.sight.seen().rotted(id);
+        let is_sound = !self.monitor.seen().replaced.contains(&id) && !self.monitor.seen().rotted(id);
         if let Some(node) = self.nodes.get_mut(&id) {
             node.meant = IntendedState::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
             node.gave_up = is_own_choice && is_sound && self.evidence.was_member(id);
@@ -46,7 +46,7 @@ impl Driver {
             }
             let Some(group) = groups.as_ref().and_then(|groups| groups.get(GroupId::Records(0)).ok()) else { continue };
             // Reading a damaged row would tell the node of the damage.
-            if self.sight.seen().rotted(node.id) {
+            if self.monitor.seen().rotted(node.id) {
                 self.evidence.away(node.id, now);
                 continue;
             }
@@ -70,7 +70,7 @@ impl Driver {
             };
             let (node, id, at_ms) = (cleared.node, cleared.listed.id, cleared.listed.acknowledged_ms);
             let what = format!("node {node} said GO for lookout {id}, which was acknowledged at {at_ms} ms: {why}");
-            self.sight.violated("NoGoWithEvidence", what);
+            self.monitor.violated("NoGoWithEvidence", what);
         }
     }
 

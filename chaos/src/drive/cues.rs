@@ -43,7 +43,7 @@ impl Driver {
 
     fn is_cue_reached(&self, cue: Cue) -> bool {
         let lost = self.readmitting.as_ref().map(|it| it.node);
-        let reset = lost.filter(|node| !self.sight.seen().replaced.contains(node));
+        let reset = lost.filter(|node| !self.monitor.seen().replaced.contains(node));
         let groups_of = |node: u64| self.nodes.get(&node)?.slot.inside().groups.clone();
         let directory_of = |node: u64| Some(groups_of(node)?.get(GroupId::Directory).ok()?.status());
         let others = || self.nodes.keys().copied().filter(move |node| Some(*node) != lost);
@@ -59,10 +59,10 @@ impl Driver {
             Cue::Readmitted => reset.is_some() && !self.orders.changes_pending(),
             Cue::SlotsMoving => self.removing.is_some() && self.is_moving(),
             Cue::Emptied => self.removing.is_some_and(|group| {
-                let (seen, founded) = (self.sight.seen(), self.world.records_groups);
+                let (seen, founded) = (self.monitor.seen(), self.world.records_groups);
                 !seen.adoptions.is_empty() && SlotSet::all().iter().all(|slot| seen.owner(slot, founded) != group)
             }),
-            Cue::GroupRemoved => self.removing.is_some_and(|group| self.sight.seen().removed.contains_key(&group)),
+            Cue::GroupRemoved => self.removing.is_some_and(|group| self.monitor.seen().removed.contains_key(&group)),
         }
     }
 }

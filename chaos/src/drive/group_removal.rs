@@ -16,22 +16,24 @@ impl Driver {
 
     /// Ends the run if the group was removed with a slot that no other had adopted.
     pub(super) fn look_at_removal(&mut self) {
-        let Some(group) = self.removing.take_if(|group| self.sight.seen().removed.contains_key(group)) else { return };
-        let seen = self.sight.seen();
+        let Some(group) = self.removing.take_if(|group| self.monitor.seen().removed.contains_key(group)) else {
+            return;
+        };
+        let seen = self.monitor.seen();
         let owned = SlotSet::all().iter().filter(|slot| seen.owner(*slot, self.world.records_groups) == group).count();
         drop(seen);
         if owned > 0 {
-            self.sight.violated("Removed", format!("{group} was removed with {owned} slots"));
+            self.monitor.violated("Removed", format!("{group} was removed with {owned} slots"));
         }
     }
 
     /// At the end, notes what the running nodes have durably kept of removed groups.
     pub(super) fn note_leftovers(&self) {
-        let removed = Vec::from_iter(self.sight.seen().removed.keys().copied());
+        let removed = Vec::from_iter(self.monitor.seen().removed.keys().copied());
         for host in self.nodes.values().filter(|host| host.process.lives()) {
             for group in &removed {
                 let kept = leftovers(&host.disk.copy(), *group).unwrap_or_else(|_| vec!["an unreadable store"]);
-                self.sight.seen().leftovers.extend(kept.into_iter().map(|what| (host.id, *group, what)));
+                self.monitor.seen().leftovers.extend(kept.into_iter().map(|what| (host.id, *group, what)));
             }
         }
     }

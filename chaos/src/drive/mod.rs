@@ -40,10 +40,10 @@ use crate::history::History;
 use crate::host::raft_only::{RaftNode, Writes};
 use crate::host::{self, Slot};
 use crate::machine_clock::MachineClock;
+use crate::monitor::{Monitor, Violation};
 use crate::oracles::dated::BLIND_MS;
 use crate::process::Process;
 use crate::rng::{Rng, mix};
-use crate::sight::{Sight, Violation};
 use crate::trace::Trace;
 use crate::vault::Vault;
 use crate::wire::{Connections, HostSide, wire};
@@ -101,7 +101,7 @@ pub struct Run {
     pub world: Arc<World>,
     pub trace: Trace,
     pub history: History,
-    pub sight: Sight,
+    pub monitor: Monitor,
     /// The final members of each group, with the state of each live node's replica.
     pub stands: Vec<Stand>,
     /// The same for the mirrors.
@@ -149,7 +149,7 @@ pub struct Stand {
 impl Run {
     /// The violations that the monitors found during the run.
     pub fn violations(&self) -> Vec<Violation> {
-        self.sight.seen().violations.clone()
+        self.monitor.seen().violations.clone()
     }
 }
 
@@ -195,7 +195,7 @@ pub fn run(world: World, trace: Trace) -> Run {
     for now in 0.. {
         machine_clock.set_now_ms(now);
         driver.step(&mut sim, now);
-        if !driver.sight.seen().violations.is_empty() || driver.is_over(now) {
+        if !driver.monitor.seen().violations.is_empty() || driver.is_over(now) {
             break;
         }
         if now >= world.end_ms() && driver.closed_ms.is_none() {
@@ -211,14 +211,14 @@ pub fn run(world: World, trace: Trace) -> Run {
     let contradictions = driver.office.contradictions().clone();
     driver.play_second_act(&mut sim, &machine_clock);
     driver.end();
-    let Driver { trace, history, sight, steady, bridged, watch, office, vaults, changes, two_voters, .. } = driver;
+    let Driver { trace, history, monitor, steady, bridged, watch, office, vaults, changes, two_voters, .. } = driver;
     drop(sim);
     let (subjects, travellers) = (office.subjects, office.travellers);
     Run {
         world,
         trace,
         history,
-        sight,
+        monitor,
         stands,
         mirrors,
         queues,
@@ -242,7 +242,7 @@ struct Driver {
     world: Arc<World>,
     trace: Trace,
     history: History,
-    sight: Sight,
+    monitor: Monitor,
     office: Office,
     orders: Orders,
     connections: Connections,
@@ -301,15 +301,15 @@ fn name(node: u64) -> String {
 impl Driver {
     fn new(world: Arc<World>, trace: Trace) -> Self {
         let history = History::new(trace.clone());
-        let sight = match world.family {
-            Family::Beyond => Sight::without_monitors(trace.clone()),
-            _ => Sight::new(trace.clone()),
+        let monitor = match world.family {
+            Family::Beyond => Monitor::without_monitors(trace.clone()),
+            _ => Monitor::new(trace.clone()),
         };
         if world.sharded.is_some() {
-            sight.expect_mirrors();
+            monitor.expect_mirrors();
         }
         let office = Office::new(world.clone(), history.clone(), trace.clone());
-        sight.seen().archive.clone_from(&office.archive);
+        monitor.seen().archive.clone_from(&office.archive);
         let next_node = world.faults.iter().flat_map(|fault| fault.kind.brings()).fold(world.nodes, u64::max) + 1;
         let early_ms = world.faults.iter().find_map(|fault| match fault.kind {
             Kind::Night { short_ms, .. } => Some(DAY_MS.saturating_sub(short_ms) as i64),
@@ -322,7 +322,7 @@ impl Driver {
             world,
             trace,
             history,
-            sight,
+            monitor,
             office,
             orders: Orders::default(),
             connections: Connections::new(),
@@ -428,7 +428,8 @@ impl Driver {
             process.set_drift_ppm(*drift);
             clock.jump_ms(*ahead);
         }
-        let disk = Disk::new(id, Rng::new(self.world.timing_seed(), 100 + id), self.world.sync_us, self.sight.clone());
+        let disk =
+            Disk::new(id, Rng::new(self.world.timing_seed(), 100 + id), self.world.sync_us, self.monitor.clone());
         let node = NodeHost {
             id,
             process,
@@ -487,7 +488,7 @@ impl Driver {
         let join = if node.joins && !known { join } else { None };
         let mut config = host::config(&self.world, id, join);
         config.level = node.level;
-        let has_had_data = known || self.sight.seen().replaced.contains(&id);
+        let has_had_data = known || self.monitor.seen().replaced.contains(&id);
         if (node.joins && known) || (self.world.drops_first_start_flags && has_had_data) {
             config.start = node::config::Start::Known;
         }
@@ -511,7 +512,7 @@ impl Driver {
         self.changes.push((self.trace.now_ms(), self.trace.now_ms()));
         if self.world.family == Family::Raft {
             let (slot, writes) = (node.slot.clone(), self.writes.clone());
-            let main = RaftNode { config, env, slot, writes, sight: self.sight.clone(), trace: self.trace.clone() };
+            let main = RaftNode { config, env, slot, writes, monitor: self.monitor.clone(), trace: self.trace.clone() };
             return node.process.start(mix(self.world.seed, id), node.incarnation, main.live());
         }
         let mut options = host::options(&self.world);
@@ -542,7 +543,7 @@ impl Driver {
         self.look_after_nodes(sim, now);
         let mut order: Vec<u64> = self.nodes.keys().copied().collect();
         self.rng.shuffle(&mut order);
-        let purged = self.sight.seen().purges.len();
+        let purged = self.monitor.seen().purges.len();
         // No node has passed these.
         self.trace.take_passed();
         for id in order {
@@ -552,7 +553,7 @@ impl Driver {
             }
             self.crash_at_marks(sim, id, now);
         }
-        if self.sight.seen().purges.len() > purged && self.is_moving() {
+        if self.monitor.seen().purges.len() > purged && self.is_moving() {
             self.trace.mark("a record was purged during a move");
         }
         let step_ms = network_step_ms(&self.world);
@@ -560,7 +561,7 @@ impl Driver {
             // Clients reach nodes only through the network, so they need no finer steps.
             self.clients.iter().for_each(|client| client.advance(step_ms));
             if let Err(error) = sim.step() {
-                self.sight.violated("Simulation", error.to_string());
+                self.monitor.violated("Simulation", error.to_string());
             }
         }
         self.cut_transfers(sim, now);
@@ -596,7 +597,7 @@ impl Driver {
             if node.stood.last().is_some_and(|(_, to)| now < to + BLIND_MS) {
                 continue;
             }
-            copies.iter().for_each(|copy| self.sight.dated(node.id, copy));
+            copies.iter().for_each(|copy| self.monitor.dated(node.id, copy));
         }
     }
 
@@ -642,8 +643,8 @@ impl Driver {
         if self.restart_unadmitted(id, &ended, now) {
             return;
         }
-        let rotted = self.sight.seen().rotted(id);
-        let is_replaced = self.sight.seen().replaced.contains(&id);
+        let rotted = self.monitor.seen().rotted(id);
+        let is_replaced = self.monitor.seen().replaced.contains(&id);
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let full = node.was_full && ended.reason.contains("no space left");
         if matches!(node.meant, IntendedState::Removed) {
@@ -660,7 +661,7 @@ impl Driver {
             self.replace(sim, id, now);
         } else {
             let what = format!("node {id} ended: {} (exit code {})", ended.reason, ended.exit_code);
-            self.sight.violated("Running", what);
+            self.monitor.violated("Running", what);
         }
     }
 
@@ -711,7 +712,7 @@ impl Driver {
             let Some(groups) = node.slot.inside().groups.clone() else { continue };
             for group in groups.iter().filter(|group| group.is_mirror() == of_mirrors) {
                 let outbox = group.read(|state| state.outbox_length(1_000)).unwrap_or(0);
-                let digest = self.sight.seen().replica(node.id, group.id()).and_then(|(_, digest)| digest);
+                let digest = self.monitor.seen().replica(node.id, group.id()).and_then(|(_, digest)| digest);
                 let holds = if of_mirrors { node.disk.mirror_holds(group.id()) } else { node.disk.holds(group.id()) };
                 let status = group.status();
                 stands.push(Stand { node: node.id, group: group.id(), status, outbox, holds, digest });

@@ -48,7 +48,7 @@ impl Driver {
             self.closed_ms = Some(now);
         } else if now >= self.world.end_ms() {
             let what = format!("only the nodes {:?} could write and read after the last fault", writes.checked);
-            self.sight.violated("Live", what);
+            self.monitor.violated("Live", what);
         }
         self.closed_ms.is_some()
     }

@@ -70,7 +70,7 @@ impl Driver {
         self.end_process(sim, node, Left::Nothing, true);
         disk.replace_content(&content);
         self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = IntendedState::DownUntil(now + down_ms));
-        let directory = DataDirectory::new(node, disk, self.sight.clone(), cut_after);
+        let directory = DataDirectory::new(node, disk, self.monitor.clone(), cut_after);
         self.readmitting = Some(Readmitting { node, loss, directory });
         self.orders.give(Order::Readmit { node, after_ms: noticed_ms });
         true
@@ -82,7 +82,7 @@ impl Driver {
         let Some(Readmitting { directory, .. }) = self.readmitting.as_ref().filter(|it| it.node == id) else {
             return false;
         };
-        let is_lost = self.sight.seen().replaced.contains(&id);
+        let is_lost = self.monitor.seen().replaced.contains(&id);
         if directory.take_cut() {
             self.trace.mark("a reset was cut short");
         } else if is_lost && ended.exit_code == 3 && ended.reason.contains(REMEDY_DAMAGED) {

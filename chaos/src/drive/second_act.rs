@@ -19,9 +19,9 @@ use crate::clock::{SeededEntropy, WallClock};
 use crate::event;
 use crate::fault::{Fault, Kind};
 use crate::machine_clock::MachineClock;
+use crate::monitor::{Monitor, Violation};
 use crate::process::Process;
 use crate::rng::mix;
-use crate::sight::{Sight, Violation};
 use crate::vault::Vault;
 use crate::wire::wire;
 use crate::workload::{Means, Office, client_at};
@@ -56,7 +56,7 @@ pub struct Stage {
     pub office: Office,
     pub means: Means,
     /// What the disks showed in the first act.
-    pub first: Sight,
+    pub first: Monitor,
     requests: mpsc::Sender<Request>,
 }
 
@@ -157,12 +157,12 @@ impl Driver {
     /// first act left it, except for the second's violations.
     pub(super) fn play_second_act(&mut self, sim: &mut Sim<'_>, machine_clock: &MachineClock) {
         let Some(act) = ACTS.iter().find(|act| self.world.topic.as_deref() == Some(act.topic)) else { return };
-        if self.closed_ms.is_none() || !self.sight.seen().violations.is_empty() {
+        if self.closed_ms.is_none() || !self.monitor.seen().violations.is_empty() {
             return;
         }
         event!(self.trace, "second act");
         self.clients.iter_mut().for_each(Process::end);
-        let (first, ended_ms) = (self.sight.split_off(), self.trace.now_ms());
+        let (first, ended_ms) = (self.monitor.split_off(), self.trace.now_ms());
         let spans = (self.steady.clone(), self.bridged.clone(), self.watch.clone());
         let vaults = self.vaults.iter().map(|(node, vault)| (*node, vault.copy())).collect();
         let (mut requests, mut result) = self.begin_act(sim, act, first.clone());
@@ -173,7 +173,7 @@ impl Driver {
             while let Ok(request) = requests.try_recv() {
                 request(self, sim, now);
             }
-            let found = std::mem::take(&mut self.sight.seen().violations);
+            let found = std::mem::take(&mut self.monitor.seen().violations);
             if let Some(Violation { promise, what, .. }) = found.into_iter().find(is_of_the_driver) {
                 break Some((promise, what));
             }
@@ -189,7 +189,7 @@ impl Driver {
         }
         self.end();
         self.trace.set_now_ms(ended_ms);
-        (self.sight, self.vaults) = (first, vaults);
+        (self.monitor, self.vaults) = (first, vaults);
         (self.steady, self.bridged, self.watch) = spans;
     }
 
@@ -197,7 +197,7 @@ impl Driver {
         &mut self,
         sim: &mut Sim<'_>,
         act: &Act,
-        first: Sight,
+        first: Monitor,
     ) -> (mpsc::Receiver<Request>, oneshot::Receiver<Result<(), String>>) {
         let (bridge, (network, side)) = (self.host(sim, HOST), wire());
         *bridge.lock().unwrap_or_else(PoisonError::into_inner) = Some(side);

@@ -116,7 +116,7 @@ impl Driver {
 
     /// Whether a replica lacks an entry that another has applied, or has a message in its outbox.
     fn is_something_under_way(&self) -> bool {
-        let committed = self.sight.seen().committed.clone();
+        let committed = self.monitor.seen().committed.clone();
         let up = self.nodes.values().filter(|node| node.meant == IntendedState::Up);
         up.filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
             groups.iter().filter(|group| !group.is_mirror()).any(|group| {
@@ -131,7 +131,7 @@ impl Driver {
         if self.world.sharded.is_none() || !self.world.backed_up {
             return false;
         }
-        let seen = self.sight.seen();
+        let seen = self.monitor.seen();
         let audit = seen.committed.iter().filter(|(group, _)| matches!(group, GroupId::Audit(_)));
         let due = self.to_back_up.get_or_insert_with(|| audit.map(|(group, index)| (*group, *index)).collect());
         let sound = Vec::from_iter(self.nodes.values().filter(|node| !seen.rotted(node.id)));

@@ -29,8 +29,8 @@ use tonic::codegen::http::{HeaderValue, Response, header};
 
 use super::{Ended, LOOK, Slot, note_copies};
 use crate::family::raft_only::{READ, WRITTEN};
+use crate::monitor::Monitor;
 use crate::rng::Rng;
-use crate::sight::Sight;
 use crate::trace::Trace;
 use crate::{event, people};
 
@@ -63,7 +63,7 @@ pub struct RaftNode {
     pub env: Env,
     pub slot: Slot,
     pub writes: Writes,
-    pub sight: Sight,
+    pub monitor: Monitor,
     pub trace: Trace,
 }
 
@@ -180,7 +180,7 @@ impl RaftNode {
                 Ok(Some(_)) => self.trace.mark(READ),
                 Ok(None) => {
                     let what = format!("node {} does not find the acknowledged write {key}", self.config.node);
-                    self.sight.violated("Linearizable", what);
+                    self.monitor.violated("Linearizable", what);
                 }
                 Err(_) => return false,
             }

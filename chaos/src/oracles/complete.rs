@@ -15,7 +15,7 @@ use crate::history::{Answer, Call, Operation};
 use crate::workload::regulars::Passport;
 
 /// The oldest copy that a connected lane reads, and what clocks may drift meanwhile.
-const COPY_AGE_MAX_MS: u64 = 5_000 + crate::sight::CLOCKS_DIFFER_MS;
+const COPY_AGE_MAX_MS: u64 = 5_000 + crate::monitor::CLOCKS_DIFFER_MS;
 
 /// The time before which a connected node's local answer must know everything. A paused machine does not count its pause.
 pub(super) fn known_before_ms(case: &Case<'_>, operation: &Operation, node: u64) -> u64 {

@@ -1,5 +1,5 @@
 //! A local answer states the maximum staleness of its replica, and the replica is no staler. This is checked against
-//! the writes acknowledged before the time that the answer claims. `sight/` checks each replica's own claim to the
+//! the writes acknowledged before the time that the answer claims. `monitor/` checks each replica's own claim to the
 //! millisecond.
 
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use model::base::time::UnixMillis;
 use super::{Case, Findings};
 use crate::fault::Kind;
 use crate::history::Answer;
-use crate::sight::CLOCKS_DIFFER_MS;
+use crate::monitor::CLOCKS_DIFFER_MS;
 
 /// How long after a suspension a machine's wall clock is set. Until then no clock of its own tells what it missed.
 pub const CLOCK_SET_MS: u64 = 2_000;

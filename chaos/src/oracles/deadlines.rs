@@ -13,7 +13,7 @@ use super::available::SKEW_MS;
 use super::{Case, Findings};
 use crate::clock::EPOCH_MS;
 use crate::fault::Kind;
-use crate::sight::SeenVersion;
+use crate::monitor::SeenVersion;
 
 /// With all nodes healthy, a deadline takes effect within this time: the leader checks every second.
 const SWEPT_WITHIN_MS: u64 = 5_000;

@@ -18,7 +18,7 @@ use super::evidence::Event;
 use super::islands::late_documents;
 use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
-use crate::sight::{Positions, SeenVersion};
+use crate::monitor::{Positions, SeenVersion};
 use crate::workload::documents::is_watched;
 
 const VALID: &str = "valid";

@@ -13,7 +13,7 @@ use prost::Message;
 use sha2::{Digest, Sha256};
 
 use crate::history::{Answer, Call, Operation};
-use crate::sight::Seen;
+use crate::monitor::Seen;
 
 /// A decrypted event.
 pub struct Event {

@@ -8,7 +8,7 @@ use model::records::link::Link;
 use model::records::record::{RecordKind, RecordState};
 
 use super::{Case, Findings};
-use crate::sight::SeenVersion;
+use crate::monitor::SeenVersion;
 
 /// Pairs in which the first record refers to the second.
 type Linked = BTreeSet<(RecordId, RecordId)>;

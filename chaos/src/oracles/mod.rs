@@ -1,5 +1,5 @@
 //! The oracles, each in a file named after the promise that it checks. Invariants are checked as the run proceeds
-//! (`crate::sight`); properties of the whole history are checked here, after the run.
+//! (`crate::monitor`); properties of the whole history are checked here, after the run.
 
 mod append_only_audit;
 mod archived;
@@ -60,7 +60,7 @@ use model::records::record::StoredRecord;
 use crate::drive::{Run, Stand};
 use crate::history::Operation;
 use crate::host::keyring;
-use crate::sight::{Seen, Violation};
+use crate::monitor::{Seen, Violation};
 
 pub use evidence::Evidence;
 pub use powers::Powers;
@@ -118,7 +118,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
     if !run.world.family.has_all_oracles() {
         return violations;
     }
-    let seen = run.sight.seen();
+    let seen = run.monitor.seen();
     let operations = run.history.operations();
     let keyring = match keyring().with(seen.data_keys.values()) {
         Ok(keyring) => keyring,

@@ -27,8 +27,8 @@ use super::severity::{self, Match};
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
 use crate::host::tables;
+use crate::monitor::SeenVersion;
 use crate::people;
-use crate::sight::SeenVersion;
 use crate::workload::PURPOSE;
 
 /// A record that may be in an answer, either as a hit or because it has a queried identifier.

@@ -16,7 +16,7 @@ use super::evidence::Event;
 use super::no_missed_lookout::query;
 use super::{Case, Findings};
 use crate::history::Answer;
-use crate::sight::SeenOverride;
+use crate::monitor::SeenOverride;
 
 /// A decrypted state of an override.
 struct DecryptedOverride<'a> {

@@ -88,7 +88,7 @@ pub struct Powers {
 
 impl Powers {
     /// Builds the history from the observed rows.
-    pub fn gather(case_powers: &[crate::sight::SeenPrivileges]) -> Self {
+    pub fn gather(case_powers: &[crate::monitor::SeenPrivileges]) -> Self {
         let mut rows = Rows::default();
         let mut moments: Vec<Moment> = Vec::new();
         for seen in case_powers {

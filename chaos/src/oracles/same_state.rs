@@ -1,4 +1,4 @@
-//! Replicas that have applied the same entries have the same state; `crate::sight` checks that at every position. At
+//! Replicas that have applied the same entries have the same state; `crate::monitor` checks that at every position. At
 //! the end, after all faults, every member has applied the whole log.
 
 use std::collections::BTreeMap;

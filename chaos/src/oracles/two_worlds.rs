@@ -25,9 +25,9 @@ use super::powers::{function_of, sights};
 use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
 use crate::host::tables;
+use crate::monitor::{SeenOverride, SeenVersion};
 use crate::people;
 use crate::rng::Rng;
-use crate::sight::{SeenOverride, SeenVersion};
 
 /// The percentage of lane answers that are compared.
 const LANE_PERCENT: u64 = 25;

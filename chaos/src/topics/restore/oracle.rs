@@ -21,8 +21,8 @@ use raft::groups::Groups;
 use super::act::Lookouts;
 use super::lane::Encounter;
 use crate::host::keyring;
+use crate::monitor::Seen;
 use crate::people::PORT_CHIEF;
-use crate::sight::Seen;
 
 /// An age is given in whole seconds, by a clock that drifts.
 const AGE_SLACK_MS: u64 = 1_100;

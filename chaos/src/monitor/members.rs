@@ -8,10 +8,10 @@ use model::cluster::scale::RemovedGroups;
 use model::storage::tables::REMOVED_GROUPS;
 use raft::StoredVote;
 
-use super::{Leader, Positions, Seen, Sight};
+use super::{Leader, Monitor, Positions, Seen};
 use crate::event;
 
-impl Sight {
+impl Monitor {
     /// A node begins to move its data aside. It must have stopped voting in each group, which had committed up to `lost_at`
     /// when the disk was lost.
     ///

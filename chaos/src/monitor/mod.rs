@@ -41,7 +41,7 @@ pub struct Violation {
 
 /// The invariant monitor of all disks; clones share it.
 #[derive(Clone)]
-pub struct Sight {
+pub struct Monitor {
     inner: Arc<Mutex<Seen>>,
     trace: Trace,
     /// The monitors assume one history for each group, which some worlds do not have.
@@ -67,7 +67,7 @@ fn is_local(key: &[u8]) -> bool {
     [keys::FEED, keys::FEED_TRIMMED, WATCH_HEAD.tag, UNSCRUBBED.tag].iter().any(|tag| key.starts_with(tag))
 }
 
-impl Sight {
+impl Monitor {
     /// Creates a monitor with no observations.
     pub fn new(trace: Trace) -> Self {
         Self { inner: Arc::default(), trace, is_monitoring: true }

@@ -16,7 +16,7 @@ use raft::Position;
 use raft::machine::State;
 use raft::storage::{Batch, Op, Result, Store, keys};
 
-use super::{Sight, hash_of, is_local};
+use super::{Monitor, hash_of, is_local};
 use crate::event;
 
 /// Digests of watch sets.
@@ -61,7 +61,7 @@ fn station_digests(store: &dyn Store) -> BTreeMap<Station, u64> {
     digests
 }
 
-impl Sight {
+impl Monitor {
     /// Starts comparing watch sets. Worlds without mirrors save the work.
     pub fn expect_mirrors(&self) {
         self.seen().watch_sets = Some(WatchSets::default());

@@ -29,8 +29,8 @@ use tonic::codegen::http::{HeaderValue, Response, header};
 
 use super::{Ended, LOOK, Slot, note_copies};
 use crate::family::raft_only::{READ, WRITTEN};
+use crate::monitor::Monitor;
 use crate::rng::Rng;
-use crate::sight::Sight;
 use crate::trace::Trace;
 use crate::{event, people};
 
@@ -39,10 +39,10 @@ const DEADLINE: Duration = Duration::from_secs(2);
 
 /// The writes acknowledged to any node; clones share it.
 #[derive(Clone, Default)]
-pub struct Writes(Arc<Mutex<Told>>);
+pub struct Writes(Arc<Mutex<WriteProgress>>);
 
 #[derive(Default)]
-pub struct Told {
+pub struct WriteProgress {
     /// The keys of the acknowledged writes, in order.
     keys: Vec<String>,
     /// The faults are over.
@@ -52,7 +52,7 @@ pub struct Told {
 }
 
 impl Writes {
-    pub fn inner(&self) -> MutexGuard<'_, Told> {
+    pub fn inner(&self) -> MutexGuard<'_, WriteProgress> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -63,7 +63,7 @@ pub struct RaftNode {
     pub env: Env,
     pub slot: Slot,
     pub writes: Writes,
-    pub sight: Sight,
+    pub monitor: Monitor,
     pub trace: Trace,
 }
 
@@ -180,7 +180,7 @@ impl RaftNode {
                 Ok(Some(_)) => self.trace.mark(READ),
                 Ok(None) => {
                     let what = format!("node {} does not find the acknowledged write {key}", self.config.node);
-                    self.sight.violated("Linearizable", what);
+                    self.monitor.violated("Linearizable", what);
                 }
                 Err(_) => return false,
             }

@@ -16,21 +16,21 @@ use super::evidence::Event;
 use super::no_missed_lookout::query;
 use super::{Case, Findings};
 use crate::history::Answer;
-use crate::sight::SeenOverride;
+use crate::monitor::SeenOverride;
 
 /// A decrypted state of an override.
-struct Told<'a> {
+struct DecryptedOverride<'a> {
     seen: &'a SeenOverride,
     content: Opened,
 }
 
 /// By lookout and override, its states in order.
-pub(super) struct Overrides<'a>(BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'a>>>>);
+pub(super) struct Overrides<'a>(BTreeMap<RecordId, BTreeMap<OverrideId, Vec<DecryptedOverride<'a>>>>);
 
 impl<'a> Overrides<'a> {
     /// Decrypts every override, and reports those that fail.
     pub(super) fn gather(case: &Case<'a>, found: &mut Findings) -> Self {
-        let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'_>>>> = BTreeMap::new();
+        let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<DecryptedOverride<'_>>>> = BTreeMap::new();
         for seen in case.seen.override_states() {
             let (header, id) = (&seen.stored.header, &seen.stored.header.id);
             let plain =
@@ -38,7 +38,7 @@ impl<'a> Overrides<'a> {
             match plain.and_then(|plain| Opened::decode(&plain).ok()) {
                 Some(content) => {
                     let of = told.entry(header.lookout).or_default().entry(*id).or_default();
-                    of.push(Told { seen, content });
+                    of.push(DecryptedOverride { seen, content });
                 }
                 None => found.push((0, format!("override {id} does not open"))),
             }
@@ -51,7 +51,8 @@ impl<'a> Overrides<'a> {
         &self,
         case: &Case<'_>,
         event: &Event,
-        (id, lookout): (RecordId, &Lookout),
+        id: RecordId,
+        lookout: &Lookout,
         query: &Query,
     ) -> Option<OverrideId> {
         let of_lookout = self.0.get(&id)?;
@@ -96,7 +97,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         for hit in answer.hits.iter().chain(&answer.possible) {
             let Ok(lookout) = hit.id.parse::<RecordId>() else { continue };
             let Some(content) = case.lookouts.get(&(lookout, hit.version)) else { continue };
-            let expected = overrides.applying(case, event, (lookout, content), &query).map(|id| id.to_string());
+            let expected = overrides.applying(case, event, lookout, content, &query).map(|id| id.to_string());
             let marked = hit.overridden.as_ref().map(|mark| mark.id.clone());
             if marked != expected {
                 wrong(format!("{lookout} is marked by {marked:?}, and {expected:?} applies at {positions:?}"));

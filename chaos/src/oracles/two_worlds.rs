@@ -25,9 +25,9 @@ use super::powers::{function_of, sights};
 use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
 use crate::host::tables;
+use crate::monitor::{SeenOverride, SeenVersion};
 use crate::people;
 use crate::rng::Rng;
-use crate::sight::{SeenOverride, SeenVersion};
 
 /// The percentage of lane answers that are compared.
 const LANE_PERCENT: u64 = 25;
@@ -92,13 +92,13 @@ impl<'a> Worlds<'a> {
     fn differs(&self, operation: &Operation, answer: &Answer, grants: &Grants) -> Option<String> {
         match (&operation.call, answer) {
             (Call::Screen { message } | Call::Vet { message }, Answer::Screened(answer)) => {
-                self.screened(operation, (message, answer), grants)
+                self.screened(operation, message, answer, grants)
             }
-            (Call::List { message }, Answer::Listed(answer)) => self.listed(operation, (message, answer), grants),
-            (Call::History { message }, Answer::Versions(answer)) => self.history((message, answer), grants),
+            (Call::List { message }, Answer::Listed(answer)) => self.listed(operation, message, answer, grants),
+            (Call::History { message }, Answer::Versions(answer)) => self.history(message, answer, grants),
             (Call::Get { .. }, Answer::Record(record)) => {
                 let told = v1::LookoutRecord { audit: None, ..(**record).clone() };
-                (!self.is_told_as_it_is(&told)).then(|| format!("{} does not read so", told.id))
+                (!self.is_reported_faithfully(&told)).then(|| format!("{} does not read so", told.id))
             }
             _ => None,
         }
@@ -107,7 +107,8 @@ impl<'a> Worlds<'a> {
     fn screened(
         &self,
         operation: &Operation,
-        (message, answer): (&v1::ScreenRequest, &v1::ScreenResponse),
+        message: &v1::ScreenRequest,
+        answer: &v1::ScreenResponse,
         grants: &Grants,
     ) -> Option<String> {
         let event = self.case.evidence.of_screen(answer).filter(|event| self.case.follows_from_positions(event))?;
@@ -185,7 +186,8 @@ impl<'a> Worlds<'a> {
     fn listed(
         &self,
         operation: &Operation,
-        (message, answer): (&v1::ListLookoutsRequest, &v1::ListLookoutsResponse),
+        message: &v1::ListLookoutsRequest,
+        answer: &v1::ListLookoutsResponse,
         grants: &Grants,
     ) -> Option<String> {
         // The workload lists everything that is in force, from the beginning.
@@ -198,7 +200,9 @@ impl<'a> Worlds<'a> {
             let mut there = during.iter().copied().flatten();
             if let Some(record) = told.next_if(|record| record.id == id.to_string()) {
                 let is_it = |(seen, _): &Labelled<'_>| seen.record.header.version == record.version;
-                if !there.any(|version| is_it(version) && is_shown(version, grants)) || !self.is_told_as_it_is(record) {
+                if !there.any(|version| is_it(version) && is_shown(version, grants))
+                    || !self.is_reported_faithfully(record)
+                {
                     return Some(format!("{id} in version {} is not what there was to list", record.version));
                 }
             } else if told.peek().is_none() && !answer.next_page_token.is_empty() {
@@ -226,11 +230,7 @@ impl<'a> Worlds<'a> {
         std::iter::once(before).chain(meanwhile.map(Some)).collect()
     }
 
-    fn history(
-        &self,
-        (message, answer): (&v1::HistoryRequest, &v1::HistoryResponse),
-        grants: &Grants,
-    ) -> Option<String> {
+    fn history(&self, message: &v1::HistoryRequest, answer: &v1::HistoryResponse, grants: &Grants) -> Option<String> {
         let id = message.id.parse::<RecordId>().ok()?;
         let newest = answer.versions.first().map_or(0, |version| version.version);
         let versions = self.case.seen.versions.range((id, 0)..=(id, newest)).rev();
@@ -248,7 +248,7 @@ impl<'a> Worlds<'a> {
     }
 
     /// Whether a returned version is the same as in a world with no other record.
-    fn is_told_as_it_is(&self, told: &v1::LookoutRecord) -> bool {
+    fn is_reported_faithfully(&self, told: &v1::LookoutRecord) -> bool {
         let id = told.id.parse::<RecordId>().ok();
         let seen = id.and_then(|id| self.case.seen.versions.get(&(id, told.version)));
         let expected = seen.and_then(|seen| self.other.record(&seen.record).ok());

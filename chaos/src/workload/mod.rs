@@ -53,7 +53,7 @@ use crate::wire::Wire;
 use crate::world::World;
 
 /// A primary query must be answered within this time.
-pub const QUESTION_DEADLINE: Duration = Duration::from_secs(5);
+pub const QUERY_DEADLINE: Duration = Duration::from_secs(5);
 /// The deadline of any other call.
 pub const CALL_DEADLINE: Duration = Duration::from_secs(8);
 /// The purpose that callers state.
@@ -295,11 +295,11 @@ pub struct Means {
 
 /// A client of the whole cluster, with a certificate of its user in a gated world.
 pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -> Option<Client> {
-    client_at(world, (user, (1..=world.nodes_at_start()).collect()), means, deadline)
+    client_at(world, user, (1..=world.nodes_at_start()).collect(), means, deadline)
 }
 
 /// A client of only these nodes.
-pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, deadline: Duration) -> Option<Client> {
+pub fn client_at(world: &World, user: &str, nodes: Vec<u64>, means: &Means, deadline: Duration) -> Option<Client> {
     let config = Config {
         acknowledges: world.gated.then(people::banner),
         signing_key: people::signing_key(user).filter(|_| world.gated),
@@ -315,11 +315,12 @@ pub fn client_at(world: &World, (user, nodes): (&str, Vec<u64>), means: &Means, 
 /// A terminal's client of some nodes. Its certificate does not identify the user, and its session is kept in a store.
 fn at_terminal(
     world: &World,
-    (user, nodes): (&str, Vec<u64>),
+    user: &str,
+    nodes: Vec<u64>,
     means: &Means,
     sessions: Arc<dyn SessionStore>,
 ) -> Option<Client> {
-    let config = config_of(world, user, nodes, QUESTION_DEADLINE);
+    let config = config_of(world, user, nodes, QUERY_DEADLINE);
     let network = means.network.shows(&people::terminal_name()?);
     Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), sessions).ok().map(pinned)
 }
@@ -360,7 +361,7 @@ fn start_regulars(role: Role, desk: Desk, means: &Means) {
         Role::Officer => {
             let mut reader = desk.beside(0);
             if !desk.office.world.gated
-                && let Some(client) = client_of(&desk.office.world, regulars::READER, means, QUESTION_DEADLINE)
+                && let Some(client) = client_of(&desk.office.world, regulars::READER, means, QUERY_DEADLINE)
             {
                 (reader.client, reader.user) = (client, regulars::READER.into());
             }
@@ -382,7 +383,7 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
     let chief = decides.then(|| client_of(&office.world, people::CHIEF, &means, CALL_DEADLINE)).flatten();
     for (role, number) in staff {
         let asks = matches!(role, Role::Officer | Role::Stranger | Role::Outsider | Role::Clerk);
-        let deadline = if asks { QUESTION_DEADLINE } else { CALL_DEADLINE };
+        let deadline = if asks { QUERY_DEADLINE } else { CALL_DEADLINE };
         let user = role.user(number);
         let shared = chief.clone().filter(|_| user == people::CHIEF);
         let Some(client) = shared.or_else(|| client_of(&office.world, &user, &means, deadline)) else {

@@ -13,7 +13,7 @@ use crate::tables::channel::are_adjacent_keys;
 pub struct Sum {
     /// Counts only the letters in each area of the keyboard.
     pub areas: u32,
-    /// Tells multisets of letters apart. It is the sum of a fingerprint.
+    /// Distinguishes multisets of letters. A fingerprint stores it as its sum.
     pub letters: u32,
 }
 
@@ -27,7 +27,7 @@ impl Add for Sum {
 
 /// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
 const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
-/// What a typo can add, drop or exchange. The first stands for nothing.
+/// The characters that a typo can add, drop or replace. The first means no character.
 const SIGNS: &[u8; 32] = b"\0abcdefghijklmnopqrstuvwxyz01568";
 /// The areas of the keyboard, separated by spaces.
 const AREAS: &[u8] = b"qawz sxdc er tfgv yhb uji nm kl op 0123456789";
@@ -47,8 +47,8 @@ const TERMS: &[Sum; 128] = &{
     terms
 };
 
-/// For each of the [`SIGNS`] as written and as meant, the typo that explains it.
-const SLIPS: &[[Option<Slip>; 32]; 32] = &{
+/// The typo for each pair of a written and an intended character, indexed by position in [`SIGNS`].
+const TYPO_KINDS: &[[Option<Slip>; 32]; 32] = &{
     let (mut slips, mut at) = ([[None; 32]; 32], 0);
     while at < 32 * 32 {
         slips[at / 32][at % 32] = slip(SIGNS[at / 32], SIGNS[at % 32]);
@@ -57,11 +57,11 @@ const SLIPS: &[[Option<Slip>; 32]; 32] = &{
     slips
 };
 
-/// For each of the [`SIGNS`] as written, a bit for each that may have been meant: by a likely typo, and by any.
-const MEANT: &[[u32; 2]; 32] = &{
+/// For each written character of [`SIGNS`], two bit sets of intended characters: for a likely typo, and for any typo.
+const INTENDED: &[[u32; 2]; 32] = &{
     let (mut meant, mut at) = ([[0; 2]; 32], 0);
     while at < 32 * 32 {
-        let slip = SLIPS[at / 32][at % 32];
+        let slip = TYPO_KINDS[at / 32][at % 32];
         meant[at / 32][0] |= (matches!(slip, Some(Slip::Likely)) as u32) << (at % 32);
         meant[at / 32][1] |= (slip.is_some() as u32) << (at % 32);
         at += 1;
@@ -75,7 +75,7 @@ const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     let (mut typos, mut at) = ([(0u32, 0u8, 0u8); SLOTS], 0);
     while at < 32 * 32 {
         let (written, meant) = (at / 32, at % 32);
-        if SLIPS[written][meant].is_some() {
+        if TYPO_KINDS[written][meant].is_some() {
             let change = change(written, meant).letters;
             let mut slot = change as usize % SLOTS;
             while typos[slot].0 != 0 {
@@ -157,7 +157,7 @@ impl Typos {
             Slip::Unlikely => 1,
         };
         for written in ones(self.0) {
-            ones(MEANT[written][kind]).for_each(|meant| each(change(written, meant)));
+            ones(INTENDED[written][kind]).for_each(|meant| each(change(written, meant)));
         }
     }
 
@@ -167,9 +167,9 @@ impl Typos {
         while TYPOS[slot].0 != 0 && TYPOS[slot].0 != change {
             slot = (slot + 1) % SLOTS;
         }
-        // A free slot has nothing for nothing, which is no typo.
+        // A free slot maps no character to no character, which is no typo.
         let (_, written, meant) = TYPOS[slot];
-        SLIPS[usize::from(written)][usize::from(meant)].filter(|_| self.0 >> written & 1 == 1)
+        TYPO_KINDS[usize::from(written)][usize::from(meant)].filter(|_| self.0 >> written & 1 == 1)
     }
 }
 
@@ -181,8 +181,8 @@ mod tests {
 
     use super::*;
 
-    /// The changes of a fingerprint's sum by one typo, listed one by one.
-    fn plainly(row: &[u8]) -> BTreeMap<u32, Slip> {
+    /// Reference implementation: enumerates every change of a fingerprint's sum by one typo.
+    fn reference_changes(row: &[u8]) -> BTreeMap<u32, Slip> {
         let (term, mut all) = (|letter: u8| mixed(letter.into()), BTreeMap::new());
         for letter in b'a'..=b'z' {
             all.insert(term(letter), Slip::Likely);
@@ -209,7 +209,7 @@ mod tests {
     proptest! {
         #[test]
         fn the_tables_hold_the_typos_of_a_name_and_no_others(name in "[a-z0-9]{1,20}") {
-            let (typos, expected) = (Typos::of(name.as_bytes()), plainly(name.as_bytes()));
+            let (typos, expected) = (Typos::of(name.as_bytes()), reference_changes(name.as_bytes()));
             prop_assert_eq!(sum(name.as_bytes()).letters, name.bytes().map(|it| mixed(it.into())).fold(0, u32::wrapping_add));
             for worst in [Slip::None, Slip::Likely, Slip::Two, Slip::Unlikely] {
                 let mut changes = BTreeSet::<u32>::new();

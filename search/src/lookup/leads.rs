@@ -38,9 +38,9 @@ pub struct Lead {
     pub most: Score,
     /// If not, it is at best a possible match.
     pub may_hit: bool,
-    /// Whether it may hold a number of the query. Only the stored record tells what that means.
+    /// Whether it may hold a number of the query. Only the stored record can confirm that.
     pub by_number: bool,
-    /// The bound that the lookup gave, which scoring leaves as it is.
+    /// The bound from the lookup. Scoring does not change it.
     bound: Score,
     source: u32,
     segment: u32,
@@ -94,8 +94,8 @@ impl<'a> Leads<'a> {
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<Self, IndexError> {
         let mut leads = Self::default();
-        leads.add(groups.iter().map(|views| &views.open), query, (sought, true), still_wanted)?;
-        leads.add(groups.iter().map(|views| &views.named), query, (sought, false), still_wanted)?;
+        leads.add(groups.iter().map(|views| &views.open), query, sought, true, still_wanted)?;
+        leads.add(groups.iter().map(|views| &views.named), query, sought, false, still_wanted)?;
         Ok(leads)
     }
 
@@ -104,7 +104,8 @@ impl<'a> Leads<'a> {
         &mut self,
         views: impl Iterator<Item = &'a View>,
         query: &PreparedQuery,
-        (sought, with_hidden): (Sought<'_>, bool),
+        sought: Sought<'_>,
+        with_hidden: bool,
         still_wanted: &dyn Fn() -> bool,
     ) -> Result<(), IndexError> {
         let views: Vec<_> = views.enumerate().filter(|(_, view)| !view.segments.is_empty()).collect();
@@ -133,7 +134,7 @@ impl<'a> Leads<'a> {
                 if is_shown { self.shown.push(lead) } else { self.hidden.push(lead) }
             };
             let lookup = Lookup { query, dictionary: &dictionary, tables, still_wanted };
-            let matches = lookup.run(&segments, (sought, with_hidden), &mut add)?;
+            let matches = lookup.run(&segments, sought, with_hidden, &mut add)?;
             self.sources.push(Source { dictionary, segments, matches });
         }
         Ok(())
@@ -144,7 +145,7 @@ impl<'a> Leads<'a> {
         self.sources[lead.source as usize].segments[lead.segment as usize].segment.labelled.labels(lead.record)
     }
 
-    /// Scores a lead from memory. None if it is certainly no match; otherwise the result errs only in its favour.
+    /// Scores a lead from memory. `None` if it is certainly no match; otherwise the result is an upper bound.
     ///
     /// `scorer` must be that of the query. `list_size` is set if the default policy may apply.
     pub fn score(&self, lead: Lead, scorer: &mut Scorer<'_>, list_size: Option<ListSize>) -> Option<Lead> {
@@ -178,14 +179,14 @@ impl<'a> Leads<'a> {
             let known = matches[reading][word].likeness(held.id);
             known.unwrap_or_else(|| query.readings[reading].words[word].likeness(held.shared, tables))
         };
-        let (score, name, is_compatriot) = scorer.score_row((&body, date), &names, compare)?;
+        let (score, name, is_compatriot) = scorer.score_row(&body, date, &names, compare)?;
         let grade = list_size.map_or(Grade::Nothing, |list_size| {
             let dates = Dates::best(&query.birth_dates, body.born());
             let is_anagram = || query.written.iter().any(|asked| body.has_spelling(letter_sum(asked.chars())));
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
-            // A row has no places, so any may be the same.
+            // A row stores no places of birth, so assume that they match.
             let has_place = query.particulars.as_ref().is_some_and(|it| it.has_place());
             grade_by_place(&name, has_place, |name| {
                 grader.by_any_date(name, names[name.prepared].tokens, facts, || body.born())
@@ -195,13 +196,13 @@ impl<'a> Leads<'a> {
         (may_hit || grade != Grade::Nothing).then_some((Lead { most: score, may_hit, ..lead }, Some(name)))
     }
 
-    /// What is needed to explain the result of [`Self::score_and_name`]. None if that takes the stored record.
+    /// The data needed to explain the result of [`Self::score_and_name`]. `None` if that needs the stored record.
     #[doc(hidden)]
     pub fn row_match(&self, lead: &Lead, name: NameFound, tables: &Tables) -> Option<RowMatch<'a>> {
         let Source { dictionary, segments, .. } = &self.sources[lead.source as usize];
         let live: &'a Live = segments[lead.segment as usize];
         let words = live.segment.words(lead.record);
-        RowMatch::new(live.segment.body(lead.record), (name, lead.most), |word, carries| {
+        RowMatch::new(live.segment.body(lead.record), name, lead.most, |word, carries| {
             let shared = dictionary.shared_token(words[word], tables);
             if carries == shared.carries { Arc::clone(shared) } else { Arc::new(shared.carrying(carries)) }
         })

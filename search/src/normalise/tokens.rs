@@ -77,15 +77,15 @@ impl<T> PartialEq for Derived<T> {
 impl<T> Eq for Derived<T> {}
 
 impl Token {
-    /// The consonant skeleton of a Latin word. For another script, the skeletons of the Latin words it may stand for;
-    /// for Han, those words themselves. Computed lazily, because that takes a thousand times longer than the rest of a
+    /// The consonant skeleton of a Latin word. For another script, the skeletons of its possible Latin spellings; for
+    /// Han, those spellings themselves. Computed lazily, because that takes a thousand times longer than the rest of a
     /// token.
     pub fn bones(&self, tables: &Tables) -> &[Box<str>] {
         self.bones.0.get_or_init(|| match (self.script, tables.channel(self.script)) {
             (Script::Latin, _) => Box::from([self.skeleton.clone()]),
             (_, None) => Box::default(),
             (Script::Han, Some(channel)) => tables.han_readings.with_learned(&self.text, channel),
-            (_, Some(channel)) => channel.forms(&self.text, &skeleton::bones_into),
+            (_, Some(channel)) => channel.forms(&self.text, &skeleton::append_skeleton),
         })
     }
 
@@ -135,8 +135,8 @@ impl Token {
 
     pub(crate) fn new(text: String, script: Script, tables: &Tables) -> Self {
         let class = tables.class(&text);
-        let rarity = tables.rarity(&text, class);
-        Self::known(text.into(), script, class, rarity, tables)
+        let (letters_rarity, rarity) = tables.rarity(&text, class);
+        Self::known(text.into(), script, class, letters_rarity, rarity, tables)
     }
 
     /// The token of a word whose class and rarities are known.
@@ -144,7 +144,8 @@ impl Token {
         text: Box<str>,
         script: Script,
         class: Class,
-        (letters_rarity, rarity): (u16, u16),
+        letters_rarity: u16,
+        rarity: u16,
         tables: &Tables,
     ) -> Self {
         let (folded, print, skeleton, sounds) = match script {
@@ -679,7 +680,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_lost_the_letter_of_its_script_is_what_its_text_alone_is() {
+    fn a_word_that_loses_its_script_letter_equals_the_token_of_its_text() {
         let tables = Tables::shared();
         for name in ["ーȜ", "・ȝ", "ءȝ", "ーa", "ーー", "ءء"] {
             for token in readings(name, tables).into_iter().flatten() {

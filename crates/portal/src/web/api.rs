@@ -10,15 +10,12 @@ use model::access::function::Function;
 use model::base::ids::{AgencyId, RequestId, UserId};
 use model::command::signed::{Act, Signature, Statement};
 use prost::Message;
-use prost_reflect::{DescriptorError, DescriptorPool, DynamicMessage, MethodDescriptor, SerializeOptions};
+use prost_reflect::{DescriptorError, DescriptorPool, DynamicMessage, MethodDescriptor};
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Cx, Error, Method, Session};
 use crate::server::Peer;
-
-const WRITTEN: SerializeOptions =
-    SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false).stringify_64_bit_integers(false);
 
 /// The calls of the API, by gRPC path.
 pub struct Methods(pub BTreeMap<String, MethodDescriptor>);
@@ -87,39 +84,9 @@ impl Cx {
         R::decode(self.exchange(session, rpc.path, request).await?.as_slice()).map_err(Error::internal)
     }
 
-    /// As [`Self::send`], with JSON for both messages.
-    pub fn call<M, R>(&self, rpc: Rpc<M, R>, request: Value) -> BoxFuture<'_, Result<Value, Error>> {
-        self.call_as(self.session(), rpc.path, request)
-    }
-
-    /// A typed request as [`Self::call`] takes it.
-    pub fn request_of<M: Message, R>(&self, rpc: Rpc<M, R>, request: &M) -> Result<Value, Error> {
-        let method = self.portal.methods.0.get(rpc.path).ok_or_else(|| Error::internal("unknown call"))?;
-        let request = DynamicMessage::decode(method.input(), &*request.encode_to_vec()).map_err(Error::internal)?;
-        request.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
-    }
-
     /// Lets the next write take the form's request id again, after a call that the node did not know.
     pub fn reuse_request_id(&self) {
         self.has_written.store(false, Ordering::Relaxed);
-    }
-
-    /// As [`Self::call`], for a user who is not signed in yet.
-    pub fn call_as(
-        &self,
-        session: Result<Session, Error>,
-        path: &'static str,
-        request: Value,
-    ) -> BoxFuture<'_, Result<Value, Error>> {
-        Box::pin(async move {
-            let answer = self.exchange(session, path, request).await?;
-            let answer = DynamicMessage::decode(self.method(path)?.output(), &*answer).map_err(Error::internal)?;
-            answer.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
-        })
-    }
-
-    fn method(&self, path: &str) -> Result<&MethodDescriptor, Error> {
-        self.portal.methods.0.get(path).ok_or_else(|| Error::internal(format!("unknown call {path}")))
     }
 
     /// Adds the request id and the signature, makes the call, and returns the encoded response.
@@ -130,7 +97,9 @@ impl Cx {
         mut request: Value,
     ) -> BoxFuture<'_, Result<Vec<u8>, Error>> {
         Box::pin(async move {
-            let (client, method) = (self.client_of(&session?)?, self.method(path)?);
+            let client = self.client_of(&session?)?;
+            let method =
+                self.portal.methods.0.get(path).ok_or_else(|| Error::internal(format!("unknown call {path}")))?;
             let id = method.input().get_field_by_name("request_id").map(|_| {
                 let of_form = self
                     .form()

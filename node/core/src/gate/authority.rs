@@ -19,7 +19,7 @@ use model::access::team::CLOSED;
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::merkle::Hash;
 use model::base::error::{Refusal, RefusalCode};
-use model::base::ids::{AgencyId, PortId, UserId};
+use model::base::ids::{PortId, UserId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
 use model::base::time::UnixMillis;

@@ -10,7 +10,7 @@ use model::base::ids::{GroupId, RequestId};
 use model::base::known_bugs::{KnownBug, planted};
 use model::base::limits::AUDIT_BATCH_MAX;
 use model::cluster::island::{Closed, SpooledEvent};
-use model::command::island::upload::{HandOver, HandedOver};
+use model::command::island::hand_over::{HandOver, HandedOver};
 use model::command::{Command, Outcome};
 use proto::metadata::CONNECTED;
 use raft::outbox::of_the_cluster;

@@ -12,8 +12,8 @@ pub type IsCountry = fn(&str) -> bool;
 
 /// Words in the header of a part of a name.
 const PARTS: &str = "first|last|given|middle|family|surname|forename|maiden";
-/// Words in the header of a column of codes.
-const CODES: &str = "code|codes|kode|kod|kodu|codigo|codice|kurzel|sigla|abbr|abbreviation|код|代码|代碼|コード";
+/// Words in the header of a column of codes. `Abbreviation` is none, since lists give abbreviations as aliases.
+const CODES: &str = "code|codes|kode|kod|kodu|codigo|codice|код|代码|代碼|コード";
 const CODE_CHARS_MAX: usize = 6;
 /// Further columns are not searched for the row's name.
 pub(crate) const SEARCHED_COLUMNS_MAX: usize = 256;

@@ -217,3 +217,11 @@ fn short_codes_give_way_to_a_column_of_names() {
     assert!(sides("Name,Ukoo\nAnn,WANG\nBo,SMITH", SideKind::Name).contains(&"Ukoo=Ann WANG".into()));
     assert_eq!(sides("Name,Code name\nAnn Lee,JACKAL", SideKind::Name), ["Code name=JACKAL"]);
 }
+
+#[test]
+fn the_abbreviation_of_a_name_is_screened() {
+    for header in ["Abbreviation", "Abbr", "Sigla", "Kürzel"] {
+        let names = sides(&format!("Name,{header}\nQuill Shipping Lines,QSLN"), SideKind::Name);
+        assert!(names.contains(&format!("{header}=QSLN")), "{header}: {names:?}");
+    }
+}

@@ -162,8 +162,9 @@ impl Vocabulary {
                 None => certainty = Certainty::Vague,
             }
         }
-        // A cell with a birth date and a place is read for its date.
-        if fields.iter().any(|field| self.schema.fields[*field].kind == Kind::BirthDate) {
+        // A cell with a birth date and a place is read for its date. A half that is not understood may mean the date.
+        let has_birth_date = fields.iter().any(|field| self.schema.fields[*field].kind == Kind::BirthDate);
+        if has_birth_date || certainty == Certainty::Vague {
             fields.retain(|field| self.schema.fields[*field].name != crate::fields::BIRTH_PLACE.name);
         }
         // `Nom` and `Nombre` mean the whole name only when they stand alone.

@@ -68,6 +68,9 @@ const VESSELS: &str = "vessel|ship|boat|tanker|supertanker|freighter|containersh
     trawler|dredger|drillship|icebreaker|dhow|bulk-carrier|ore-carrier|gas-carrier|lng-carrier|lpg-carrier|\
     vehicles-carrier|general-cargo|ro-ro|roro|vlcc|schiff|navire|pétrolier|buque|petrolero|navio|судно|танкер";
 
+/// Words that show a type to be about somebody else: `Owner of vessel`, `Person / Vessel`.
+const NOT_VESSELS: &str = "of|on|aboard|de|du|del|do|person|individual|entity|owner|operator|manager|master|captain";
+
 /// The reason of an entry whose list states none.
 const REASON_DEFAULT: &str = "on the list, which states no reason";
 
@@ -282,7 +285,8 @@ pub(super) fn subject_kind(text: &str) -> Option<SubjectKind> {
 pub(super) fn is_vessel_type(text: &str) -> bool {
     let text = format!("-{}", text.replace('/', "-"));
     let ends_with = |words: &str| text.strip_suffix(words).is_some_and(|rest| rest.ends_with('-'));
-    !matches!(text.as_str(), "-vessel" | "-ship") && VESSELS.split('|').any(ends_with)
+    let is_other = |word: &str| NOT_VESSELS.split('|').chain(FIRMS.split('|')).any(|known| known == word);
+    !matches!(text.as_str(), "-vessel" | "-ship") && !text.split('-').any(is_other) && VESSELS.split('|').any(ends_with)
 }
 
 fn codes<T: Copy>(all: &[T], code: fn(T) -> &'static str) -> String {

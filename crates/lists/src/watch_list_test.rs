@@ -108,4 +108,7 @@ fn a_type_of_vessel_makes_a_vessel() {
     for word in ["carrier", "partnership", "ship-owner", "cargo"] {
         assert_ne!(super::fields::subject_kind(word), Some(SubjectKind::Vessel), "{word}");
     }
+    for text in ["Owner of vessel", "Seafarer on tanker", "Person/Vessel", "Company / Ship", "Capitaine de navire"] {
+        assert_eq!(super::fields::subject_kind(&table::keyword(text)), None, "{text}");
+    }
 }

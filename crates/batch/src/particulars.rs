@@ -16,7 +16,8 @@ const UNSTATED: &str = "x|u|o|?|na|none|other|unknown|not-known|unspecified";
 
 /// Whether `M` may stand for `mujer`.
 pub(crate) fn is_m_ambiguous(columns: &ColumnReport) -> bool {
-    columns.used.iter().any(|column| column.field == SEX.name && column.header.to_lowercase().contains("sexo"))
+    let is_spanish = |header: &str| ["sexo", "género", "genero"].iter().any(|word| header.contains(*word));
+    columns.used.iter().any(|column| column.field == SEX.name && is_spanish(&column.header.to_lowercase()))
 }
 
 impl Traveller {

@@ -112,6 +112,7 @@ fn sex_and_place_of_birth_go_only_with_the_rows_own_names() {
         "Name,Sex\nAnn Lee,2",
         "Name,Sex\nAnn Lee,#REF!",
         "Name,Sexo\nAnn Lee,M",
+        "Name,Gender / Género\nAnn Lee,M",
         "Name,Sex,Gender\nAnn Lee,F,M",
         "Name,Sex\nAnn Lee & Bo Roe,F",
         "Company,Vendor,Sex\nAcme Ltd,Bo Roe,M",

@@ -70,18 +70,19 @@ impl Checks {
     /// Runs every check. It also returns the header for a lane's audit event, whose duration leaves out the waits for
     /// undelivered decisions and for partners.
     pub(super) async fn run(&self, inspection: &Inspection<'_>) -> (Report, EventHeader) {
-        // Without `..`, so that a check that is not listed does not compile.
+        // Without `..`, so that a check that is not listed fails the lints.
         let Self { lookouts, documents, chips, stays, history, manifests, partners } = self;
-        let mut before: [&dyn Check; 4] = [lookouts, &**documents, chips, stays];
-        let mut after: [&dyn Check; 3] = [history, manifests, partners];
+        let mut pair: [&dyn Check; 2] = [stays, history];
         // A decision reads undelivered decisions before stays, which may use up its time.
         if matches!(inspection.stage, Stage::Decision { .. }) {
-            std::mem::swap(&mut before[3], &mut after[0]);
+            pair.reverse();
         }
+        let before: &[&dyn Check] = &[lookouts, &**documents, chips, pair[0]];
+        let after: &[&dyn Check] = &[pair[1], manifests, partners];
         let mut report = Report::new(inspection.party);
-        run_each(&before, inspection, &mut report).await;
+        run_each(before, inspection, &mut report).await;
         let header = inspection.admitted.event(EventKind::Inspect);
-        run_each(&after, inspection, &mut report).await;
+        run_each(after, inspection, &mut report).await;
         (report, header)
     }
 }

@@ -45,7 +45,7 @@ pub enum Finding {
 /// What could not be checked.
 #[derive(PartialEq, Eq)]
 pub enum Gap {
-    /// The flag tells the officer, and prevents GO.
+    /// The flag tells the officer. Its state must not be GO.
     Flagged(Flag),
     /// A group did not answer the search. Nobody is clear.
     Lookouts,

@@ -92,8 +92,10 @@ pub async fn cases(cx: Cx) -> Reply {
         ("", "") => cx.page(LIST, ()),
         ("redress", _) => cx.redirect("/redress"),
         _ => {
-            let request = draft::to_message(&draft::read(&cx, "ListCasesRequest", "")?)?;
-            show(&cx, LIST, list(&cx, request, PAGE_SIZE).await)
+            let mut filters = draft::read(&cx, "ListCasesRequest", "")?;
+            // A size in the URL is ignored, even one that the message cannot hold.
+            filters["page_size"] = PAGE_SIZE.into();
+            show(&cx, LIST, list(&cx, draft::to_message(&filters)?, PAGE_SIZE).await)
         }
     }
 }

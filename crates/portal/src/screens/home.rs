@@ -10,6 +10,10 @@ use model::access::function::Function::{
     self, CaseApprove, CaseWrite, DocumentFeed, FindingsRead, IslandAuthorise, ListImport, LookoutApprove,
     ManifestView, QueryHistory, RecordList, RedressCase, SecondaryInspect,
 };
+use model::records::work_topic::WorkTopic::{
+    self, Approvals, Drafts, Escalations, Expiring, Flights, Imports, Lanes, Lapsing, LateHits, Notices, Redress,
+    RedressDue, Reviews, Secondary, SignOffs,
+};
 use serde::Serialize;
 use serde_json::json;
 
@@ -18,12 +22,15 @@ use crate::sign_in::refresh;
 use crate::web::{Cx, Error, Reply, Routes};
 
 /// The live sections of `home.html`, with their topics.
-const SECTIONS: [(&str, &str); 5] = [
-    ("my-work", "secondary sign-offs escalations drafts reviews approvals imports late-hits notices redress flights"),
-    ("waits", "secondary"),
-    ("deadlines", "lapsing expiring redress-due"),
-    ("arriving", "flights"),
-    ("lanes", "lanes"),
+const SECTIONS: [(&str, &[WorkTopic]); 5] = [
+    (
+        "my-work",
+        &[Secondary, SignOffs, Escalations, Drafts, Reviews, Approvals, Imports, LateHits, Notices, Redress, Flights],
+    ),
+    ("waits", &[Secondary]),
+    ("deadlines", &[Lapsing, Expiring, RedressDue]),
+    ("arriving", &[Flights]),
+    ("lanes", &[Lanes]),
 ];
 /// The functions that open any of these topics.
 const WORKERS: [Function; 9] = [
@@ -67,7 +74,7 @@ struct Work {
     counts: BTreeMap<String, v1::WorkCount>,
     queue: Section<Queue>,
     arriving: Section<Arriving>,
-    topics: BTreeMap<&'static str, &'static str>,
+    topics: BTreeMap<&'static str, String>,
 }
 
 #[derive(Serialize)]
@@ -132,15 +139,16 @@ async fn pending_work(cx: &Cx) -> Result<Option<Work>, Error> {
     if !WORKERS.iter().any(|function| cx.may(*function)) {
         return Ok(None);
     }
-    let topics =
-        SECTIONS.iter().filter(|(id, _)| cx.wants(id)).flat_map(|(_, all)| all.split(' ')).map(String::from).collect();
+    let wanted = SECTIONS.into_iter().filter(|(id, _)| cx.wants(id));
+    let topics = wanted.flat_map(|(_, all)| all).map(WorkTopic::to_string).collect();
     let summary = section(cx, true, cx.send(work::SUMMARY, v1::WorkSummaryRequest { topics })).await?;
     let counts: BTreeMap<_, _> =
         summary.content.iter().flat_map(|it| &it.counts).map(|it| (it.topic.clone(), it.clone())).collect();
-    let inspects = counts.contains_key("secondary") && cx.may(SecondaryInspect);
-    let with_hits = counts.get("flights").map_or(0, |it| it.count);
+    let inspects = counts.contains_key(Secondary.code()) && cx.may(SecondaryInspect);
+    let with_hits = counts.get(Flights.code()).map_or(0, |it| it.count);
     let (open, expected) = tokio::join!(section(cx, inspects, queue(cx)), section(cx, true, arriving(cx, with_hits)));
-    Ok(Some(Work { summary, counts, queue: open?, arriving: expected?, topics: SECTIONS.into() }))
+    let topics = SECTIONS.map(|(id, all)| (id, Vec::from_iter(all.iter().map(|it| it.code())).join(" "))).into();
+    Ok(Some(Work { summary, counts, queue: open?, arriving: expected?, topics }))
 }
 
 /// The open inspections, longest wait first.

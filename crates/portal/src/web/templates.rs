@@ -57,6 +57,8 @@ fn case_kinds(test: fn(CaseSpec) -> bool) -> Vec<&'static str> {
 
 #[cfg(test)]
 mod tests {
+    use model::records::work_topic::WorkTopic;
+
     use super::*;
 
     #[test]
@@ -123,6 +125,26 @@ mod tests {
         }
         assert!(screening.contains(r#"href="/batch""#) && screening.contains(r#"href="/lists""#));
         assert!(page("sign_in/enrol.html", profile).contains(r#"type="hidden" name="port" value="no-port""#));
+    }
+
+    /// Those of the start page come from `WorkTopic` itself.
+    #[test]
+    fn every_live_topic_is_known() {
+        let (mut lists, mut folders) = (Vec::new(), vec![&EMBEDDED]);
+        while let Some(folder) = folders.pop() {
+            folders.extend(folder.dirs());
+            for source in folder.files().filter_map(|file| file.contents_utf8()) {
+                let attributes = source.split("data-live=\"").skip(1).filter(|rest| !rest.starts_with("{{"));
+                lists.extend(attributes.filter_map(|rest| rest.split('"').next()));
+            }
+        }
+        let queues = EMBEDDED.get_file("supervisor/base.html").and_then(|file| file.contents_utf8()).expect("a file");
+        let (by_path, _) = queues.split_once("set topics = {").and_then(|(_, it)| it.split_once('}')).expect("a map");
+        lists.extend(by_path.split('"').skip(3).step_by(4));
+        assert!(lists.contains(&"late-hits") && lists.contains(&"lookouts expiring"), "{lists:?}");
+        for topic in lists.iter().flat_map(|list| list.split(' ')) {
+            assert!(WorkTopic::ALL.iter().any(|it| it.code() == topic), "{topic}");
+        }
     }
 
     #[test]

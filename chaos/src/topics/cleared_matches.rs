@@ -74,7 +74,7 @@ impl Listed {
 
     fn row(&self, row: usize, version: u64) -> v1::RowMatch {
         let query = v1::ScreenRequest { name: NAME.into(), birth_date: BIRTH_DATES[row].into(), ..Default::default() };
-        v1::RowMatch { queries: vec![query], reference: String::new(), lookout: self.id.to_string(), version }
+        v1::RowMatch { queries: vec![query], lookout: self.id.to_string(), version, ..Default::default() }
     }
 }
 

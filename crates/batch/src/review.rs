@@ -31,6 +31,7 @@ fn matches_of(Screened { traveller, line, .. }: &Screened, references: &Referenc
     hits.map(|hit| v1::RowMatch {
         queries: traveller.queries.clone(),
         reference: references.of(&traveller.cells, traveller.number),
+        particulars: traveller.particulars.values().next().cloned(),
         lookout: hit.id.clone(),
         version: hit.version,
     })

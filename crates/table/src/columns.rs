@@ -176,7 +176,7 @@ fn claim(grid: &Grid, vocabulary: &Vocabulary, at: usize, header: &str) -> Optio
         None if at > 0 && is_bare_number(header) && holds_kinds(at - 1) => {
             Some((Certainty::Synonym, schema.position(Kind::Document)?))
         }
-        // An ID number may be the file's own key. Screening it as a document hides nobody.
+        // An ID number may be the file's own key. As a document it at worst makes a firm's hit a possible match.
         None if schema.purpose == Purpose::Screening && is_id_number(header) => {
             let mut values = grid.sample.iter().filter_map(|row| row.cells.get(at));
             let field = schema.position(Kind::Document).filter(|_| values.any(|value| number::is_identifier(value)));

@@ -127,7 +127,7 @@ pub const REGISTRATION: Field = Field::new("registration", Kind::Number, "regist
 pub const COMPANY_NUMBER: Field = Field::new(
     "company_number",
     Kind::Number,
-    "company registration|company registration no|company reg no|business registration no|crn|handelsregisternummer|\
+    "company registration|company registration no|company reg no|business registration no|handelsregisternummer|\
      siren|siret|kvk|ogrn|огрн",
 )
 .many();

@@ -143,7 +143,8 @@ fn a_place_of_birth_is_read_unless_it_shares_the_cell_of_the_date() {
 
 #[test]
 fn a_column_that_may_also_hold_birth_dates_is_not_read_as_places() {
-    for header in ["Дата / место рождения", "Fecha / lugar de nacimiento", "Né le / lieu de naissance"] {
+    for header in ["Дата / место рождения", "Fecha / lugar de nacimiento", "Né le / lieu de naissance"]
+    {
         let text = format!("name,{header}\nAl,22.01.1970\n");
         assert_eq!(column(screening(text), "birth_place"), [""], "{header}");
     }

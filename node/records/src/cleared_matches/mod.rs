@@ -84,7 +84,8 @@ impl ClearedMatchService {
         let lookout: RecordId =
             request.lookout.parse().map_err(|error: Invalid| Invalid::new("lookout", error.reason))?;
         let queries = Vec::from_iter(request.queries.into_iter().map(row_query));
-        let row = Row::read(&queries, &request.reference, admitted.at)?;
+        let message::Particulars { sex, birth_places } = request.particulars.unwrap_or_default();
+        let row = Row::read(&queries, &request.reference, admitted.at)?.with_particulars(&sex, &birth_places)?;
         let (agency, ring) = (collection(admitted).id, self.records.keys().ring());
         let key = ring.content(&[&agency.0[..], &lookout.0[..], row.identity()].concat()).to_string();
         Ok(Match { row, lookout, version: request.version, key })

@@ -33,6 +33,16 @@ fn listed() -> Lookout {
 }
 
 #[test]
+fn another_sex_or_place_of_birth_is_another_party() {
+    let plain = || row("Jose Ali|1980-05-06|||1");
+    let with = |sex, place: &str| plain().with_particulars(sex, &[place.into()]).expect("fits").identity().to_vec();
+    assert_eq!(with("", ""), plain().identity());
+    assert_eq!(with("male", "Homs"), with("male", "HOMS"));
+    assert_ne!(with("male", "Homs"), with("male", "Hama"));
+    assert_ne!(with("male", "Homs"), with("female", "Homs"));
+}
+
+#[test]
 fn two_rows_are_one_party_only_if_every_identity_field_agrees() {
     for (one, other, is_same) in [
         ("José Ali|1980-05-06|EGY|A12345|1", "ALI, Jose|1980-05-06|egy|a-12 345|2", true),

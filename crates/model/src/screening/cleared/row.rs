@@ -90,6 +90,16 @@ impl Row {
         Ok(Self { identity: facts.encode(), birth_days, numbers })
     }
 
+    /// Adds the sex and the places of birth, so that a change to either ends a decision about the row.
+    pub fn with_particulars(mut self, sex: &str, birth_places: &[String]) -> Result<Self, Invalid> {
+        bounded("particulars", sex.len() + birth_places.iter().map(|it| it.len() + 1).sum::<usize>(), QUERY_BYTES_MAX)?;
+        let mut facts = Facts::default();
+        facts.add("sex", &[sex]);
+        birth_places.iter().for_each(|place| facts.add("birth_place", &[&name_words(place).join(" ")]));
+        self.identity.extend(facts.encode());
+        Ok(self)
+    }
+
     /// Equal for two rows about the same party.
     pub fn identity(&self) -> &[u8] {
         &self.identity

@@ -7,20 +7,22 @@ use serde_json::{Map, Value};
 use super::job::Job;
 use super::results::{Decision, Row};
 use super::screening::locate;
-use super::subscriptions::query;
+use super::subscriptions::{particulars, query};
 use crate::files::Traveller;
 use crate::web::Error;
 
 /// What identifies a row to the node.
 pub struct Party {
     queries: Vec<v1::ScreenRequest>,
+    particulars: Option<v1::Particulars>,
     reference: String,
 }
 
 impl Party {
     pub fn of(traveller: &Traveller, references: &References) -> Result<Self, Error> {
         let queries = traveller.queries.iter().map(|text| query(text)).collect::<Result<_, _>>()?;
-        Ok(Self { queries, reference: references.of(&traveller.cells, traveller.number) })
+        let particulars = traveller.queries.iter().find_map(|text| particulars(text)).transpose()?;
+        Ok(Self { queries, particulars, reference: references.of(&traveller.cells, traveller.number) })
     }
 
     /// Of the row at an index of a job.
@@ -37,6 +39,7 @@ impl Party {
         let hits = ["hits", "possible"].into_iter().filter_map(|list| row.screened.answer[list].as_array()).flatten();
         hits.map(|hit| v1::RowMatch {
             queries: self.queries.clone(),
+            particulars: self.particulars.clone(),
             reference: self.reference.clone(),
             lookout: hit["id"].as_str().unwrap_or_default().into(),
             version: hit["version"].as_u64().unwrap_or_default(),

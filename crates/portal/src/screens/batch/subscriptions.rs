@@ -57,8 +57,16 @@ async fn subscribe(cx: &Cx) -> Result<String, Error> {
 
 /// Decodes one of [`Traveller::queries`], without the particulars and the header that may follow it.
 pub fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
-    let encoded = text.split([' ', '.']).next().unwrap_or_default();
-    v1::ScreenRequest::decode(&*STANDARD.decode(encoded).map_err(Error::internal)?).map_err(Error::internal)
+    decode(text.split([' ', '.']).next().unwrap_or_default())
+}
+
+/// Decodes those particulars, if it has any.
+pub fn particulars(text: &str) -> Option<Result<v1::Particulars, Error>> {
+    Some(decode(text.split(' ').next()?.split_once('.')?.1))
+}
+
+fn decode<M: Message + Default>(encoded: &str) -> Result<M, Error> {
+    M::decode(&*STANDARD.decode(encoded).map_err(Error::internal)?).map_err(Error::internal)
 }
 
 pub async fn show(cx: Cx, error: Option<Error>) -> Reply {

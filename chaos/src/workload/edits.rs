@@ -66,7 +66,7 @@ async fn edit(desk: &Desk, record: &v1::LookoutRecord, choice: u64, edition: u64
     if choice >= 7 {
         lookout.documents.clear();
     }
-    if choice % 2 == 0 {
+    if choice.is_multiple_of(2) {
         lookout.action = "information-only".into();
     }
     if choice != 2 {

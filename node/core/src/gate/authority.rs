@@ -627,7 +627,7 @@ mod tests {
         let session = Session {
             handle: [1; 32],
             user: UserId::new("sco").expect("code"),
-            agency: AgencyId::new("CBP").expect("code"),
+            agency: model::base::ids::AgencyId::new("CBP").expect("code"),
             station: PortId::new("2404").expect("code"),
             path: LogOnPath::Certificate,
             certificate: None,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::scale::{done, unfit};
+use super::scale::{done, wrong_state};
 use crate::base::ids::{GroupId, RecordId};
 use crate::base::limits::RECORDS_GROUPS_MAX;
 use crate::storage::tables::{REMOVED_CHANGES, REMOVED_TO};
@@ -28,10 +28,10 @@ pub struct CarryChanges {
 
 pub(super) fn decide(CarryChanges { from, adopted, changes }: &CarryChanges) -> Read<Effects> {
     if changes.len() > CARRIED_CHANGES_MAX {
-        return unfit(format!("changes: {} entries, at most {CARRIED_CHANGES_MAX} are allowed", changes.len()));
+        return wrong_state(format!("changes: {} entries, at most {CARRIED_CHANGES_MAX} are allowed", changes.len()));
     }
     if adopted.len() > usize::from(RECORDS_GROUPS_MAX) {
-        return unfit(format!("adopted: {} groups, at most {RECORDS_GROUPS_MAX} are allowed", adopted.len()));
+        return wrong_state(format!("adopted: {} groups, at most {RECORDS_GROUPS_MAX} are allowed", adopted.len()));
     }
     let mut writes = Vec::with_capacity(adopted.len() + changes.len());
     for (holder, index) in adopted {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::scale::{OrderMove, PLACING, done, refuse_move, unfit};
+use super::scale::{OrderMove, PLACING, done, refuse_move, wrong_state};
 use crate::base::ids::{GroupId, NodeId, RequestId};
 use crate::base::limits::RECORDS_GROUPS_MAX;
 use crate::cluster::info::ClusterInfo;
@@ -54,17 +54,17 @@ pub fn split(view: &dyn View, command: &SplitGroup) -> Read<Effects> {
         return done(Vec::new());
     }
     if let Some(reason) = refuse_change(view, *follows)? {
-        return unfit(reason);
+        return wrong_state(reason);
     }
     let Some(cluster) = view.cluster()?.filter(|cluster| order.to == GroupId::Records(cluster.records_groups)) else {
-        return unfit("another group was added meanwhile; try again");
+        return wrong_state("another group was added meanwhile; try again");
     };
     let next = cluster.records_groups;
     if next >= RECORDS_GROUPS_MAX {
-        return unfit(format!("all {RECORDS_GROUPS_MAX} names for records groups are used"));
+        return wrong_state(format!("all {RECORDS_GROUPS_MAX} names for records groups are used"));
     }
     if order.slots.is_empty() {
-        return unfit(format!("{parent} has fewer than two slots"));
+        return wrong_state(format!("{parent} has fewer than two slots"));
     }
     // Without founders, no node starts it with an empty state.
     scale.founders.insert(next, BTreeMap::new());
@@ -90,7 +90,7 @@ pub fn ready(view: &dyn View, id: RequestId) -> Read<Effects> {
         Some((split, order)) if order.id == id && !order.stopped => {
             done(vec![SPLIT.put(&(), &Split { is_ready: true, ..split })?])
         }
-        _ => unfit("the split was stopped"),
+        _ => wrong_state("the split was stopped"),
     }
 }
 
@@ -130,10 +130,10 @@ pub fn remove(view: &dyn View, RemoveGroup { group, follows, tallies }: &RemoveG
     }
     let groups = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
     if !matches!(group, GroupId::Records(number) if (1..groups).contains(number)) {
-        return unfit(format!("{group} cannot be removed"));
+        return wrong_state(format!("{group} cannot be removed"));
     }
     if let Some(reason) = refuse_change(view, *follows)? {
-        return unfit(reason);
+        return wrong_state(reason);
     }
     let mut writes = retire(view, *group, view.scale()?)?;
     writes.extend(ledger::record(view, tallies.iter().cloned().map(Fact::Tally).collect())?);

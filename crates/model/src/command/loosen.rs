@@ -9,7 +9,7 @@ use crate::base::ids::{RecordId, Token};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::hold::{self, ChangeHold};
-use crate::command::people::ground::content;
+use crate::command::people::common::request_digest;
 use crate::command::remember::{once, stamp};
 use crate::command::update::{self, UpdateRecord};
 use crate::command::{Changed, notices};
@@ -80,9 +80,9 @@ impl AllowedRequest<'_> {
         Ok(match self.change {
             Loosening::Release(it) => {
                 let placed = self.before.life.holds.iter().find(|hold| hold.matter == it.matter).map(|it| &it.placed);
-                (Token(RecordId::of_object("hold", it.matter.as_str()).0), content(&placed)?)
+                (Token(RecordId::of_object("hold", it.matter.as_str()).0), request_digest(&placed)?)
             }
-            Loosening::Lift((it, asked)) => (REPORT, content(&(asked, it.expected_version))?),
+            Loosening::Lift((it, asked)) => (REPORT, request_digest(&(asked, it.expected_version))?),
         })
     }
 

@@ -4,7 +4,7 @@ use crate::base::error::RefusalCode;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::Stop;
+use crate::command::people::common::Stop;
 use crate::command::proposal::{self, Gated};
 use crate::screening::calibration::ListSize;
 use crate::screening::policy::Policies;

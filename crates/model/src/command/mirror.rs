@@ -18,7 +18,7 @@ pub fn mark(view: &dyn View, (group, index): (GroupId, u64)) -> Read<Effects> {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
     }
     if super::recovery::refuses_mark(view, group, index)? {
-        return super::scale::unfit(format!("{group} is being recovered, or the mark is of its old log"));
+        return super::scale::wrong_state(format!("{group} is being recovered, or the mark is of its old log"));
     }
     let mut marks = WATCH_MARKS.read(view, &())?.unwrap_or_default();
     let mark = marks.0.entry(group).or_default();

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::remember::misplaced_among;
-use super::scale::{done, unfit};
+use super::scale::{done, wrong_state};
 use crate::base::ids::SlotId;
 use crate::base::known_bugs::injected;
 use crate::base::time::UnixMillis;
@@ -47,14 +47,14 @@ impl Change {
 pub fn decide(view: &dyn View, context: Context, change: &Change) -> Read<Effects> {
     let slots = change.slots();
     if slots.len() > ROWS_MAX {
-        return unfit(format!("a change of pointers has at most {ROWS_MAX} rows"));
+        return wrong_state(format!("a change of pointers has at most {ROWS_MAX} rows"));
     }
     if let Some(refusal) = misplaced_among(view, context, BTreeSet::from_iter(slots))? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     let mut writes = Vec::new();
     match change {
-        Change::Add((until, _)) if context.time > *until => return unfit("the pointers were read too long ago"),
+        Change::Add((until, _)) if context.time > *until => return wrong_state("the pointers were read too long ago"),
         Change::Add((_, pointers)) => {
             // One change may name a pointer twice.
             let mut rows = BTreeMap::<Vec<u8>, (&Pointer, Traits)>::new();

@@ -7,7 +7,7 @@ use crate::audit::event::EventDraft;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, Stop, content, directory, version};
+use crate::command::people::common::{Done, Step, Stop, request_digest, change_directory, check_version};
 use crate::command::remember::stamp;
 use crate::records::record::Stamp;
 use crate::storage::view::{Effects, Read, View, Write};
@@ -24,7 +24,7 @@ pub struct PutTable {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutTable) -> Read<Effects> {
     let PutTable { table, entries, expected_version, event } = command;
-    directory(view, context, envelope, (object(*table), content(&(entries, expected_version))?), event, || {
+    change_directory(view, context, envelope, (object(*table), request_digest(&(entries, expected_version))?), event, || {
         let by = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
         put(view, by, *table, entries, *expected_version)
     })
@@ -37,7 +37,7 @@ fn object(table: TableName) -> RecordId {
 /// Replaces a version of a table.
 pub(super) fn put(view: &dyn View, by: Stamp, table: TableName, entries: &[Entry], expected: u64) -> Step<Done> {
     let before = view.table(table)?.map_or(0, |table| table.version);
-    version(before, expected)?;
+    check_version(before, expected)?;
     validate(entries)?;
     let after = Table::new(table, before + 1, Some(by), entries.to_vec());
     Ok(Done::new(Write::PutTable(after), object(table), before + 1))

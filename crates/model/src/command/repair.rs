@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::growth::{self, SplitGroup};
-use super::scale::{done, unfit};
+use super::scale::{done, wrong_state};
 use super::{place, scale};
 use crate::base::error::RefusalCode;
 use crate::base::ids::{GroupId, NodeId, RequestId};
@@ -56,7 +56,7 @@ pub(super) fn decide(view: &dyn View, change: &Change) -> Read<Effects> {
             place::reached(view, applied.id)
         }
         Change::Reached(_) => done(Vec::new()),
-        _ if repair.is_paused => unfit("repair is paused"),
+        _ if repair.is_paused => wrong_state("repair is paused"),
         Change::Move { id, seen, placement, moved } => {
             let removed = view.state().removed_groups().map_err(unreadable)?;
             let names_removed = removed.iter().any(|group| placement.voters.contains_key(&group.number()));

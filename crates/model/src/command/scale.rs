@@ -13,7 +13,7 @@ use crate::command::Outcome;
 use crate::command::cluster::ClusterInfo;
 use crate::command::decide::Context;
 use crate::command::growth;
-use crate::command::people::ground::at_home;
+use crate::command::people::common::directory_cluster;
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,28 +44,28 @@ pub(super) fn done(writes: Vec<Write>) -> Read<Effects> {
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-pub(super) fn unfit(text: impl Into<String>) -> Read<Effects> {
+pub(super) fn wrong_state(text: impl Into<String>) -> Read<Effects> {
     Ok(Effects::refused(RefusalCode::WrongState, text))
 }
 
 /// Adding a group that already exists changes nothing.
 pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders }: &AddGroup) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     let next = cluster.records_groups;
     if growth::is_removed(view, GroupId::Records(*number))? {
-        return unfit(format!("records-{number} was removed; the next group is records-{next}"));
+        return wrong_state(format!("records-{number} was removed; the next group is records-{next}"));
     }
     if *number < next {
         return done(Vec::new());
     }
     if *number > next || next >= RECORDS_GROUPS_MAX || founders.is_empty() {
-        return unfit(format!("the next group is records-{next}; there may be {RECORDS_GROUPS_MAX}, each with voters"));
+        return wrong_state(format!("the next group is records-{next}; there may be {RECORDS_GROUPS_MAX}, each with voters"));
     }
     if view.placement()?.is_some_and(|applied| !applied.reached) {
-        return unfit(PLACING);
+        return wrong_state(PLACING);
     }
     let mut scale = view.scale()?;
     scale.founders.insert(next, founders.clone());
@@ -81,21 +81,21 @@ pub fn add_audit_group(
     context: Context,
     AddAuditGroup { number, group }: &AddAuditGroup,
 ) -> Read<Effects> {
-    if let Err(refusal) = at_home(view, context)? {
+    if let Err(refusal) = directory_cluster(view, context)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     let mut groups = view.audit_groups()?;
     let next = groups.all().count() as u16;
     match groups.0.get(number) {
         Some(there) if there.region == group.region => return done(Vec::new()),
-        Some(there) => return unfit(format!("audit-{number} is that of {}; the next is audit-{next}", there.region)),
+        Some(there) => return wrong_state(format!("audit-{number} is that of {}; the next is audit-{next}", there.region)),
         None => {}
     }
     if *number != next || next >= AUDIT_GROUPS_MAX || group.founders.is_empty() {
-        return unfit(format!("the next group is audit-{next}; there may be {AUDIT_GROUPS_MAX}, each with voters"));
+        return wrong_state(format!("the next group is audit-{next}; there may be {AUDIT_GROUPS_MAX}, each with voters"));
     }
     if view.placement()?.is_some_and(|applied| !applied.reached) {
-        return unfit(PLACING);
+        return wrong_state(PLACING);
     }
     groups.0.insert(next, group.clone());
     done(vec![Write::PutAuditGroups(groups)])
@@ -108,11 +108,11 @@ pub fn order(view: &dyn View, OrderMove { order, follows }: &OrderMove) -> Read<
         return done(Vec::new());
     }
     if let Some(reason) = refuse_move(view, *follows)? {
-        return unfit(reason);
+        return wrong_state(reason);
     }
     let groups = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
     if !matches!(order.to, GroupId::Records(number) if number < groups) || growth::is_removed(view, order.to)? {
-        return unfit(format!("{} is no records group of this cluster (`portcullis slots add-group`)", order.to));
+        return wrong_state(format!("{} is no records group of this cluster (`portcullis slots add-group`)", order.to));
     }
     done(vec![Write::PutScale(Scale { order: Some(order.clone()), ..scale })])
 }

@@ -10,7 +10,7 @@ use crate::base::ids::{AgencyId, ImportId, RecordId, SourceList, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, Stop, content, directory, unfit};
+use crate::command::people::common::{Done, Step, Stop, request_digest, change_directory, rejected};
 use crate::command::remember::stamp;
 use crate::command::{Changed, Outcome};
 use crate::records::record::Stamp;
@@ -139,7 +139,7 @@ pub(super) fn without_caller() -> Effects {
 pub fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeSource) -> Read<Effects> {
     let Some((state, stamp)) = load(view, context, envelope, &command.source)? else { return Ok(without_caller()) };
     let id = object(&state);
-    directory(view, context, envelope, (id, content(&command.change)?), &command.event, || {
+    change_directory(view, context, envelope, (id, request_digest(&command.change)?), &command.event, || {
         changed(view, state, command.change.clone(), stamp)
     })
 }
@@ -175,7 +175,7 @@ fn apply(view: &dyn View, rows: &mut Rows, change: SourceChange, stamp: Stamp) -
         SourceChange::Review { import, harmed, approve } => {
             let held = rows.source.held().filter(|plan| (plan.import, plan.change.harmed) == (import, harmed));
             let Some(plan) = held.cloned() else {
-                return Err(unfit(RefusalCode::WrongState, "this change is not held; see `portcullis source list`"));
+                return Err(rejected(RefusalCode::WrongState, "this change is not held; see `portcullis source list`"));
             };
             if approve {
                 check_approver(view, &rows.source.state, &plan, &stamp.by)?;
@@ -218,7 +218,7 @@ fn check_approver(view: &dyn View, state: &SourceState, plan: &Plan, approver: &
         true => "another user must approve your import",
         false => "you set this source's URL, so another user must approve its changes",
     };
-    Err(unfit(RefusalCode::SeparationOfDuties, text))
+    Err(rejected(RefusalCode::SeparationOfDuties, text))
 }
 
 pub fn track(view: &dyn View, context: Context, envelope: &Envelope, command: &TrackImport) -> Read<Effects> {

@@ -16,7 +16,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, unfit};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, rejected};
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
@@ -63,9 +63,9 @@ pub fn object() -> RecordId {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeTrust) -> Read<Effects> {
     let ChangeTrust { change, event } = command;
-    directory(view, context, envelope, (object(), content(change)?), event, || {
+    change_directory(view, context, envelope, (object(), request_digest(change)?), event, || {
         let actor = actor(view, context, envelope, FUNCTION)?;
-        actor.is_of_operator()?;
+        actor.require_operating_agency()?;
         let mut edit = Edit::begin(view)?;
         match change {
             Change::Store(additions) => store(view, &mut edit, additions, &actor.stamp())?,
@@ -84,11 +84,11 @@ pub(super) fn approve(
     proposed: UnixMillis,
     roots: &[Root],
 ) -> Step<Done> {
-    actor.is_another(proposer)?;
+    actor.require_other_user(proposer)?;
     let mut edit = Edit::begin(view)?;
     for root in roots {
         let item = stored(view, &root.fingerprint)?;
-        let refuse = |text: &str| unfit(RefusalCode::WrongState, format!("{} {text}", to_hex(&root.fingerprint)));
+        let refuse = |text: &str| rejected(RefusalCode::WrongState, format!("{} {text}", to_hex(&root.fingerprint)));
         if (&item.material.state, &item.material.name) != (&root.state, &root.name) {
             return Err(refuse("has another state or name than the proposal gives"));
         }
@@ -130,7 +130,7 @@ fn store(view: &dyn View, edit: &mut Edit, additions: &[Addition], imported: &St
                 (Kind::RevocationList(new), Kind::RevocationList(old)) if new.is_newer_than(&old) => {}
                 _ => {
                     let text = "a revocation list replaces only older lists of the same issuer";
-                    return Err(unfit(RefusalCode::WrongState, text));
+                    return Err(rejected(RefusalCode::WrongState, text));
                 }
             }
             if touched.insert(*older) {
@@ -145,7 +145,7 @@ fn store(view: &dyn View, edit: &mut Edit, additions: &[Addition], imported: &St
     if edit.head.items > ITEMS_MAX as u64 || edit.head.bytes > BYTES_MAX {
         let mebibytes = BYTES_MAX >> 20;
         let text = format!("the trust store holds at most {ITEMS_MAX} items and {mebibytes} MiB; discard unused items");
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     Ok(())
 }
@@ -154,7 +154,7 @@ fn distrust(view: &dyn View, edit: &mut Edit, fingerprint: &Hash, stamp: Stamp, 
     text("reason", reason, AUTHORITY_CHARS_MAX, true)?;
     let item = stored(view, fingerprint)?;
     if matches!(item.material.kind, Kind::RevocationList(_)) {
-        return Err(unfit(RefusalCode::WrongState, "a revocation list cannot be distrusted; import a newer one"));
+        return Err(rejected(RefusalCode::WrongState, "a revocation list cannot be distrusted; import a newer one"));
     }
     // Distrusting again renews the stamp, and so voids every open proposal to reinstate it.
     let mark = Mark::Distrusted((stamp, reason.to_owned()));
@@ -169,15 +169,15 @@ fn discard(view: &dyn View, edit: &mut Edit, fingerprint: &Hash) -> Step<()> {
             edit.delete(fingerprint, &item);
             Ok(())
         }
-        Mark::Approved(_) => Err(unfit(RefusalCode::WrongState, "an approved certificate can only be distrusted")),
+        Mark::Approved(_) => Err(rejected(RefusalCode::WrongState, "an approved certificate can only be distrusted")),
         Mark::Distrusted(_) => {
-            Err(unfit(RefusalCode::WrongState, "a distrusted certificate is kept, so that no import brings it back"))
+            Err(rejected(RefusalCode::WrongState, "a distrusted certificate is kept, so that no import brings it back"))
         }
     }
 }
 
 fn stored(view: &dyn View, fingerprint: &Hash) -> Step<TrustItem> {
-    let missing = || unfit(RefusalCode::UnknownObject, format!("{} is not in the trust store", to_hex(fingerprint)));
+    let missing = || rejected(RefusalCode::UnknownObject, format!("{} is not in the trust store", to_hex(fingerprint)));
     TRUST_ITEMS.read(view, fingerprint)?.ok_or_else(missing)
 }
 

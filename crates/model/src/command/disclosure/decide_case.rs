@@ -11,9 +11,9 @@ use crate::audit::event::EventDraft;
 use crate::base::error::RefusalCode;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
-use crate::command::disclosure::{discloser, known};
+use crate::command::disclosure::{discloser, existing_case};
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, content, denied, directory, unfit};
+use crate::command::people::common::{Done, request_digest, denied, change_directory, rejected};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,19 +25,19 @@ pub struct DecideDisclosure {
 }
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &DecideDisclosure) -> Read<Effects> {
-    let digest = content(&command.basis)?;
-    directory(view, context, envelope, (command.case, digest), &command.event, || {
+    let digest = request_digest(&command.basis)?;
+    change_directory(view, context, envelope, (command.case, digest), &command.event, || {
         let actor = discloser(view, context, envelope, Function::DisclosureApprove)?;
         if let Some(basis) = &command.basis {
             basis.validate()?;
         }
-        let before = known(view, command.case)?;
+        let before = existing_case(view, command.case)?;
         if before.requested.by == actor.profile.user {
             let text = "somebody else than who asks decides about a case";
             return Err(denied(RefusalCode::SeparationOfDuties, Denial::DisclosureCase, text));
         }
         if before.stage() != CaseStage::Requested {
-            return Err(unfit(RefusalCode::WrongState, format!("the case is {} already", before.stage())));
+            return Err(rejected(RefusalCode::WrongState, format!("the case is {} already", before.stage())));
         }
         let decided = CaseDecision { by: actor.stamp(), agency: actor.agency.id.clone(), basis: command.basis.clone() };
         let (id, version) = (before.id, before.version + 1);

@@ -1,5 +1,5 @@
 //! The directory's disclosure commands: manual entries, cases, and the scope of the accounting. Each builds on
-//! `command/people/ground.rs`, so the caller must be entitled when the entry is applied. The accounting entries
+//! `command/people/common.rs`, so the caller must be entitled when the entry is applied. The accounting entries
 //! themselves go to the audit log with the events.
 
 pub mod decide_case;
@@ -15,7 +15,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Step, actor, denied, unfit};
+use crate::command::people::common::{Actor, Step, actor, denied, rejected};
 use crate::storage::view::View;
 
 /// The user responsible for a disclosure, who must belong to the department whoever the recipient is.
@@ -28,8 +28,8 @@ fn discloser(view: &dyn View, context: Context, envelope: &Envelope, function: F
     Ok(actor)
 }
 
-fn known(view: &dyn View, case: RecordId) -> Step<DisclosureCase> {
-    view.disclosure_case(case)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such case"))
+fn existing_case(view: &dyn View, case: RecordId) -> Step<DisclosureCase> {
+    view.disclosure_case(case)?.ok_or_else(|| rejected(RefusalCode::UnknownObject, "there is no such case"))
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, directory};
+use crate::command::people::common::{Done, change_directory};
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View};
 
@@ -24,7 +24,7 @@ pub struct RecordDisclosure {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordDisclosure) -> Read<Effects> {
     let id = RecordId::of_object("disclosure", &envelope.request.to_string());
-    directory(view, context, envelope, (id, command.content), &command.event, || {
+    change_directory(view, context, envelope, (id, command.content), &command.event, || {
         discloser(view, context, envelope, Function::DisclosureCase)?;
         let changed = Changed { id, version: 1, change: Some(ChangeKind::Created) };
         Ok(Done { writes: Vec::new(), changed, also: Vec::new(), floors: Vec::new() })

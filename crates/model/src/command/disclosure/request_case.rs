@@ -9,7 +9,7 @@ use crate::base::ids::{RecordId, Token};
 use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, directory};
+use crate::command::people::common::{Done, change_directory};
 use crate::crypto::sealed::Sealed;
 use crate::storage::view::{Effects, Read, View, Write};
 
@@ -24,7 +24,7 @@ pub struct RequestDisclosure {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RequestDisclosure) -> Read<Effects> {
     let id = DisclosureCase::id_of(envelope.request);
-    directory(view, context, envelope, (id, command.content), &command.event, || {
+    change_directory(view, context, envelope, (id, command.content), &command.event, || {
         let actor = discloser(view, context, envelope, Function::DisclosureCase)?;
         let case = DisclosureCase {
             id,

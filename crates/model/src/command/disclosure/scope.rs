@@ -11,7 +11,7 @@ use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
-use crate::command::people::ground::{Done, content, directory, version};
+use crate::command::people::common::{Done, request_digest, change_directory, check_version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,12 +24,12 @@ pub struct SetAccounting {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &SetAccounting) -> Read<Effects> {
     let id = RecordId::of_object("accounting", "");
-    let digest = content(&(command.everybody, command.expected_version))?;
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    let digest = request_digest(&(command.everybody, command.expected_version))?;
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = discloser(view, context, envelope, Function::DisclosureApprove)?;
         checks::require(view, Control::EveryView, command.everybody, "switch it off first")?;
         let before = view.accounting()?.map_or(0, |accounting| accounting.version);
-        version(before, command.expected_version)?;
+        check_version(before, command.expected_version)?;
         let after = Accounting { everybody: command.everybody, set: actor.stamp(), version: before + 1 };
         Ok(Done::new(Write::PutAccounting(after), id, before + 1))
     })

@@ -11,9 +11,9 @@ use crate::audit::event::EventDraft;
 use crate::base::error::RefusalCode;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
-use crate::command::disclosure::{discloser, known};
+use crate::command::disclosure::{discloser, existing_case};
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, content, denied, directory};
+use crate::command::people::common::{Done, request_digest, denied, change_directory};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,10 +27,10 @@ pub struct UseDisclosure {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &UseDisclosure) -> Read<Effects> {
     // Without the version: a retry after the record has changed is answered with what was disclosed.
-    let digest = content(&command.case)?;
-    directory(view, context, envelope, (command.case, digest), &command.event, || {
+    let digest = request_digest(&command.case)?;
+    change_directory(view, context, envelope, (command.case, digest), &command.event, || {
         let actor = discloser(view, context, envelope, Function::Export)?;
-        let before = known(view, command.case)?;
+        let before = existing_case(view, command.case)?;
         let refuse = |text: &str| Err(denied(RefusalCode::NotEntitled, Denial::DisclosureCase, text));
         if before.requested.by != actor.profile.user {
             return refuse("a case is good for who asked for it alone");

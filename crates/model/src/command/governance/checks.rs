@@ -6,7 +6,7 @@ use crate::access::people::Agency;
 use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{AgencyId, AgreementId, UserId};
 use crate::base::time::UnixMillis;
-use crate::command::people::ground::{Actor, Step, unfit};
+use crate::command::people::common::{Actor, Step, rejected};
 use crate::storage::view::View;
 
 /// Refuses if a control is on and its condition is not met.
@@ -14,7 +14,7 @@ pub fn require(view: &dyn View, control: Control, is_met: bool, remedy: &str) ->
     if is_met || !view.state().enforces(control)? {
         return Ok(());
     }
-    Err(unfit(RefusalCode::WrongState, format!("the control {control} is on: {remedy}")))
+    Err(rejected(RefusalCode::WrongState, format!("the control {control} is on: {remedy}")))
 }
 
 pub fn within_a_year(until: UnixMillis, now: UnixMillis) -> Result<(), Invalid> {
@@ -29,7 +29,7 @@ pub fn fits_kind(agency: &Agency, kind: Option<AgencyKind>) -> Step<()> {
     match kind {
         Some(kind) if kind != AgencyKind::Component && !agency.external => {
             let text = format!("{} cannot be both a {kind} agency and within the department", agency.id);
-            Err(unfit(RefusalCode::WrongState, text))
+            Err(rejected(RefusalCode::WrongState, text))
         }
         _ => Ok(()),
     }
@@ -39,7 +39,7 @@ pub fn may_have_agreement(view: &dyn View, agency: &AgencyId) -> Step<()> {
     let kind = view.state().agency_kind(agency)?;
     if kind.is_some_and(AgencyKind::is_indirect) {
         let text = "local and tribal agencies get data through ICE, not by an agreement of their own";
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     require(view, Control::AgencyKinds, kind.is_some(), "record the agency's kind first")
 }
@@ -58,7 +58,7 @@ pub fn may_grant_directly(view: &dyn View, function: Function) -> Step<()> {
 /// Nobody approves an account on their own justification.
 pub fn is_justified(view: &dyn View, approver: &Actor, user: &UserId) -> Step<()> {
     match view.state().personnel(user)?.justification {
-        Some((_, stated)) => approver.is_another(&stated.by),
+        Some((_, stated)) => approver.require_other_user(&stated.by),
         None => require(view, Control::NeedToKnow, false, "the requester must state the need to know first"),
     }
 }

@@ -17,7 +17,7 @@ use crate::base::limits::ASSIGN_MAX;
 use crate::base::text::bounded;
 use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
-use crate::command::people::ground::{Actor, Step, denied, facts, known, unfit};
+use crate::command::people::common::{Actor, Step, denied, agency_and_principal, existing_account, rejected};
 use crate::records::record::Stamp;
 use crate::storage::view::View;
 
@@ -41,18 +41,18 @@ pub fn confirm(
 ) -> Step<Profile> {
     let proposed = proposed.filter(|(it, stamp)| it == extension && actor.now.since(stamp.at) < PROPOSAL_VALID_MS);
     let Some((_, stamp)) = proposed else {
-        return Err(unfit(RefusalCode::WrongState, "this extension was not proposed within the last seven days"));
+        return Err(rejected(RefusalCode::WrongState, "this extension was not proposed within the last seven days"));
     };
-    actor.is_another(&stamp.by)?;
-    let (_, proposer) = facts(view, &known(view, &stamp.by)?, actor.now)?;
+    actor.require_other_user(&stamp.by)?;
+    let (_, proposer) = agency_and_principal(view, &existing_account(view, &stamp.by)?, actor.now)?;
     let is_entitled = actor.agency.is_national(&stamp.by) && proposer.holds(Function::FunctionGrant, actor.now);
     if !is_entitled || standing::standing(&proposer, actor.now).is_err() {
-        return Err(unfit(RefusalCode::WrongState, format!("{} may no longer propose it: propose it again", stamp.by)));
+        return Err(rejected(RefusalCode::WrongState, format!("{} may no longer propose it: propose it again", stamp.by)));
     }
     if let Some(id) = &extension.role
         && view.role(id)?.is_some_and(|role| role.put.at > stamp.at)
     {
-        return Err(unfit(RefusalCode::WrongState, "the role has changed since the proposal: propose it again"));
+        return Err(rejected(RefusalCode::WrongState, "the role has changed since the proposal: propose it again"));
     }
     extended(view, before, extension, Stamp { by: stamp.by, at: actor.now })
 }
@@ -60,7 +60,7 @@ pub fn confirm(
 /// A control officer's rights to assign grow with the account, but only within their own agency.
 fn extended(view: &dyn View, before: &Profile, extension: &Extension, stamp: Stamp) -> Step<Profile> {
     if !before.is_active() || before.frozen {
-        return Err(unfit(RefusalCode::WrongState, "only an active account that is not frozen can be extended"));
+        return Err(rejected(RefusalCode::WrongState, "only an active account that is not frozen can be extended"));
     }
     if extension.datasets.is_empty() && extension.role.is_none() {
         return Err(Invalid::new("datasets", "is empty; name a dataset or a role".into()).into());
@@ -86,7 +86,7 @@ fn new_functions(view: &dyn View, account: &Profile, id: &RoleId) -> Step<BTreeS
     if account.category != Category::ControlOfficer {
         return Err(Invalid::new("role", "is only for control officers, who grant roles to other users".into()).into());
     }
-    let role = view.role(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no role {id}")))?;
+    let role = view.role(id)?.ok_or_else(|| rejected(RefusalCode::UnknownObject, format!("there is no role {id}")))?;
     if let Some(other) = role.functions.iter().find(|it| !Level::of_function(**it).has(Feature::ExtensionFunctions)) {
         return Err(Invalid::new(
             "role",

@@ -12,7 +12,7 @@ use crate::base::limits::AUTHORITY_CHARS_MAX;
 use crate::base::text::text;
 use crate::base::time::UnixMillis;
 use crate::cluster::feature::Feature;
-use crate::command::people::ground::{Actor, Done, Step, agency, denied, put_profile, target, unfit};
+use crate::command::people::common::{Actor, Done, Step, agency, denied, put_profile, target_account, rejected};
 use crate::command::people::user::StandingFact;
 use crate::records::record::Stamp;
 use crate::storage::tables::{PERSONNEL, PERSONNEL_HISTORY};
@@ -35,11 +35,11 @@ pub fn recorder(fact: &Fact) -> Function {
 }
 
 pub fn record(view: &dyn View, actor: &Actor, user: &UserId, fact: &Fact, expected: u64) -> Step<Done> {
-    actor.is_another(user)?;
+    actor.require_other_user(user)?;
     if !matches!(fact, Fact::Justification(_) | Fact::RemoveDatasets(_)) {
-        actor.is_of_operator()?;
+        actor.require_operating_agency()?;
     }
-    let before = target(view, user, expected)?;
+    let before = target_account(view, user, expected)?;
     let (mut after, mut file) = (before.clone(), view.state().personnel(user)?);
     match fact {
         Fact::Justification(need) => {
@@ -51,7 +51,7 @@ pub fn record(view: &dyn View, actor: &Actor, user: &UserId, fact: &Fact, expect
             if let Some(code) = position
                 && view.state().registered(&Section::Positions.key(code))?.is_none()
             {
-                return Err(unfit(RefusalCode::UnknownObject, "there is no such position"));
+                return Err(rejected(RefusalCode::UnknownObject, "there is no such position"));
             }
             file.position = position.clone();
             after.epoch += 1;
@@ -68,7 +68,7 @@ pub fn record(view: &dyn View, actor: &Actor, user: &UserId, fact: &Fact, expect
         Fact::ProposeExtension(it) => file.proposed = Some(extension::propose(view, actor, &before, it)?),
         Fact::ConfirmExtension(it) => after = extension::confirm(view, actor, &before, it, file.proposed.take())?,
         Fact::RemoveDatasets(datasets) => {
-            actor.is_above(view, &before)?;
+            actor.require_authority_over(view, &before)?;
             if datasets.is_empty() || !datasets.is_subset(&before.datasets) {
                 return Err(Invalid::new("datasets", "must name datasets that the account has".into()).into());
             }
@@ -78,7 +78,7 @@ pub fn record(view: &dyn View, actor: &Actor, user: &UserId, fact: &Fact, expect
         }
         Fact::Verification(_) => {
             if !view.level()?.has(Feature::Verifications) {
-                return Err(unfit(RefusalCode::WrongState, "a verification needs feature level 9"));
+                return Err(rejected(RefusalCode::WrongState, "a verification needs feature level 9"));
             }
         }
         Fact::Investigation(_) | Fact::OprHold(_) | Fact::Acknowledged(_) => {
@@ -153,7 +153,7 @@ fn check_exception(account: &Profile, exception: &Exception, now: UnixMillis) ->
     checks::within_a_year(exception.until, now)?;
     if account.standing.national || account.standing.background().is_none_or(|(_, until)| until <= now) {
         let text = "an exception is for a non-national with a current, favourably adjudicated investigation";
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     Ok(())
 }

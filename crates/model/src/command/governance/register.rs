@@ -14,7 +14,7 @@ use crate::base::ids::RecordId;
 use crate::base::text::bounded;
 use crate::command::Changed;
 use crate::command::decide::Context;
-use crate::command::people::ground::{Actor, Done, Step, agency, denied, known, unfit, version};
+use crate::command::people::common::{Actor, Done, Step, agency, denied, existing_account, rejected, check_version};
 use crate::records::change::ChangeKind;
 use crate::storage::tables::REGISTER;
 use crate::storage::view::{View, Write};
@@ -26,7 +26,7 @@ fn may_keep(actor: &Actor, key: &ItemKey) -> Step<()> {
         (Section::Transfers, false) => {
             Err(denied(RefusalCode::NotEntitled, Denial::Owner, "you give authority only for your own agency"))
         }
-        _ => actor.is_of_operator(),
+        _ => actor.require_operating_agency(),
     }
 }
 
@@ -34,7 +34,7 @@ pub fn put(view: &dyn View, context: Context, actor: &Actor, item: &Item, expect
     let key = item.key();
     may_keep(actor, &key)?;
     item.validate()?;
-    version(view.state().registered(&key)?.map_or(0, |entry| entry.version), expected)?;
+    check_version(view.state().registered(&key)?.map_or(0, |entry| entry.version), expected)?;
     let entry =
         Entry { item: item.clone(), put: actor.stamp(), put_for: actor.agency.id.clone(), version: expected + 1 };
     let mut done = Done::new(REGISTER.put(&key.row(), &entry)?, key.object(), entry.version);
@@ -44,7 +44,7 @@ pub fn put(view: &dyn View, context: Context, actor: &Actor, item: &Item, expect
         Item::Controls(_) => done.floors.push(everyone),
         Item::Position(position) => {
             if view.state().personnel(&actor.profile.user)?.position.as_ref() == Some(&position.code) {
-                actor.is_another(&actor.profile.user)?;
+                actor.require_other_user(&actor.profile.user)?;
             }
             done.floors.push(everyone);
         }
@@ -66,7 +66,7 @@ pub fn withdraw(view: &dyn View, actor: &Actor, key: &ItemKey) -> Step<Done> {
         return Err(Invalid::new("section", "only courses, matters and transfers can be withdrawn".into()).into());
     }
     let entry = view.state().registered(key)?;
-    let entry = entry.ok_or_else(|| unfit(RefusalCode::UnknownObject, "the register has no such item"))?;
+    let entry = entry.ok_or_else(|| rejected(RefusalCode::UnknownObject, "the register has no such item"))?;
     let mut done = Done::new(REGISTER.delete(&key.row()), key.object(), entry.version + 1);
     done.changed.change = Some(ChangeKind::Removed);
     Ok(done)
@@ -74,7 +74,7 @@ pub fn withdraw(view: &dyn View, actor: &Actor, key: &ItemKey) -> Step<Done> {
 
 /// Puts all agencies of a list, or none.
 pub fn load(view: &dyn View, context: Context, actor: &Actor, id: RecordId, list: &[ListedAgency]) -> Step<Done> {
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     bounded("agencies", list.len(), AGENCIES_LOADED_MAX)?;
     let (mut writes, mut also, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     for listed in list {
@@ -110,7 +110,7 @@ fn enlist(view: &dyn View, ListedAgency { id, name, kind }: &ListedAgency) -> St
     };
     checks::fits_kind(&existing, Some(*kind))?;
     if kind.is_indirect() && view.agreements(id)?.iter().any(|it| it.stage != AgreementStage::Ended) {
-        return Err(unfit(
+        return Err(rejected(
             RefusalCode::WrongState,
             format!("a {kind} agency has no agreements: end those of {id} first"),
         ));
@@ -121,7 +121,7 @@ fn enlist(view: &dyn View, ListedAgency { id, name, kind }: &ListedAgency) -> St
 /// Raises the agreement's version, so that a reviewer cannot approve a charter unseen.
 fn attach(view: &dyn View, actor: &Actor, charter: &Charter, is_first: bool) -> Step<Write> {
     let agreement = view.agreement(&charter.agency, &charter.agreement)?;
-    let mut agreement = agreement.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such agreement"))?;
+    let mut agreement = agreement.ok_or_else(|| rejected(RefusalCode::UnknownObject, "there is no such agreement"))?;
     let allowed = match agreement.stage {
         AgreementStage::Drafted => agreement.drafted.by == actor.profile.user,
         AgreementStage::Approved => is_first,
@@ -129,7 +129,7 @@ fn attach(view: &dyn View, actor: &Actor, charter: &Charter, is_first: bool) -> 
     };
     if !allowed {
         let text = "only the drafter changes a charter, before the review: draft the agreement again";
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     agreement.version += 1;
     Ok(Write::PutAgreement(agreement))
@@ -138,11 +138,11 @@ fn attach(view: &dyn View, actor: &Actor, charter: &Charter, is_first: bool) -> 
 fn check_matter(view: &dyn View, actor: &Actor, matter: &Matter, is_new: bool) -> Step<()> {
     agency(view, &matter.agency)?;
     for user in &matter.users {
-        actor.is_another(&known(view, user)?.user)?;
+        actor.require_other_user(&existing_account(view, user)?.user)?;
     }
     let open = REGISTER.under(view.state(), &(Section::Matters.number(), matter.agency.to_string()));
     if is_new && open.count(MATTERS_MAX)? == MATTERS_MAX {
-        return Err(unfit(
+        return Err(rejected(
             RefusalCode::WrongState,
             format!("the agency has {MATTERS_MAX} matters: withdraw one first"),
         ));

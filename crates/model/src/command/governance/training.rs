@@ -10,7 +10,7 @@ use crate::base::error::RefusalCode;
 use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, denied, facts, unfit};
+use crate::command::people::common::{Done, Step, denied, agency_and_principal, rejected};
 use crate::records::record::Stamp;
 use crate::storage::view::View;
 
@@ -19,7 +19,7 @@ fn own_account(view: &dyn View, now: UnixMillis, envelope: &Envelope) -> Step<Pr
     let caller = envelope.caller.as_ref().ok_or_else(|| refuse(Denial::Suspended))?;
     let profile = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency);
     let profile = profile.ok_or_else(|| refuse(Denial::Suspended))?;
-    remedy(&facts(view, &profile, now)?.1, Remedy::TakeCourse, now).map_err(refuse)?;
+    remedy(&agency_and_principal(view, &profile, now)?.1, Remedy::TakeCourse, now).map_err(refuse)?;
     Ok(profile)
 }
 
@@ -38,10 +38,10 @@ pub fn take_test(view: &dyn View, now: UnixMillis, envelope: &Envelope, attempt:
     let before = own_account(view, now, envelope)?;
     let entry = view.state().registered(&Section::Courses.key(attempt.course.code()))?;
     let Some(Entry { item: Item::Course(course), put, version, .. }) = entry else {
-        return Err(unfit(RefusalCode::UnknownObject, "this course is not offered here"));
+        return Err(rejected(RefusalCode::UnknownObject, "this course is not offered here"));
     };
     if version != attempt.course_version {
-        return Err(unfit(RefusalCode::WrongState, "the course has changed: open it again"));
+        return Err(rejected(RefusalCode::WrongState, "the course has changed: open it again"));
     }
     if put.by == before.user {
         let text = "you loaded this test, so another registrar must record your result";
@@ -51,7 +51,7 @@ pub fn take_test(view: &dyn View, now: UnixMillis, envelope: &Envelope, attempt:
     file.attempts.retain(|(_, at)| now.since(*at) < DAY_MS);
     if file.attempts.iter().filter(|(kind, _)| *kind == course.kind).count() >= ATTEMPTS_A_DAY {
         let text = format!("you have had {ATTEMPTS_A_DAY} attempts within 24 hours: try again tomorrow");
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     let score = course.score(&attempt.answers)?;
     let passed = score >= course.pass_mark;

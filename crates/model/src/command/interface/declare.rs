@@ -14,7 +14,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, facts, known, unfit, version};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, agency_and_principal, existing_account, rejected, check_version};
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::storage::tables::{INTERFACE_VERSIONS, INTERFACES};
@@ -38,19 +38,19 @@ pub struct DisableInterface {
 /// Stores a disabled declaration, or proposes or approves an enabled one.
 pub fn put(view: &dyn View, context: Context, envelope: &Envelope, command: &PutInterface) -> Read<Effects> {
     let (new, expected) = (&*command.declaration, command.expected_version);
-    let request = (Interface::object(&new.name), content(&(new, expected))?);
-    directory(view, context, envelope, request, &command.event, || {
+    let request = (Interface::object(&new.name), request_digest(&(new, expected))?);
+    change_directory(view, context, envelope, request, &command.event, || {
         put_as(view, &actor(view, context, envelope, Function::InterfaceManage)?, new, expected)
     })
 }
 
 /// As [`put`], for a person who may use `interface-manage`.
 pub(in crate::command) fn put_as(view: &dyn View, actor: &Actor, new: &Declaration, expected: u64) -> Step<Done> {
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     let by = actor.stamp();
     new.validate()?;
     let before = INTERFACES.read(view, &new.name)?;
-    version(before.as_ref().map_or(0, |it| it.version), expected)?;
+    check_version(before.as_ref().map_or(0, |it| it.version), expected)?;
     let (current, proposed) = match before {
         Some(before) => (before.declaration, before.proposed),
         None => {
@@ -70,7 +70,7 @@ pub(in crate::command) fn put_as(view: &dyn View, actor: &Actor, new: &Declarati
     match proposed {
         Some((same, first)) if same == *new && still_counts(view, &first, by.at)? => {
             if first.by == by.by {
-                return Err(unfit(RefusalCode::SecondPerson, "another person must confirm this"));
+                return Err(rejected(RefusalCode::SecondPerson, "another person must confirm this"));
             }
             store(&next, ChangeKind::Approved)
         }
@@ -83,9 +83,9 @@ pub(in crate::command) fn put_as(view: &dyn View, actor: &Actor, new: &Declarati
 /// Disables an interface and withdraws any proposal.
 pub fn disable(view: &dyn View, context: Context, envelope: &Envelope, command: &DisableInterface) -> Read<Effects> {
     let DisableInterface { name, event } = command;
-    directory(view, context, envelope, (Interface::object(name), content(name)?), event, || {
+    change_directory(view, context, envelope, (Interface::object(name), request_digest(name)?), event, || {
         let updated = manager(view, context, envelope)?;
-        let unknown = || unfit(RefusalCode::UnknownObject, format!("there is no interface {name}"));
+        let unknown = || rejected(RefusalCode::UnknownObject, format!("there is no interface {name}"));
         let before = INTERFACES.read(view, name)?.ok_or_else(unknown)?;
         let declaration = Declaration { enabled: false, ..before.declaration };
         store(&Interface { declaration, proposed: None, updated, version: before.version + 1 }, ChangeKind::Updated)
@@ -94,13 +94,13 @@ pub fn disable(view: &dyn View, context: Context, envelope: &Envelope, command: 
 
 fn manager(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp> {
     let actor = actor(view, context, envelope, Function::InterfaceManage)?;
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     Ok(actor.stamp())
 }
 
 /// Whether a proposal is recent, and its author could still make it.
 fn still_counts(view: &dyn View, proposed: &Stamp, now: UnixMillis) -> Step<bool> {
-    let (_, author) = facts(view, &known(view, &proposed.by)?, now)?;
+    let (_, author) = agency_and_principal(view, &existing_account(view, &proposed.by)?, now)?;
     Ok(now.since(proposed.at) < PROPOSAL_VALID_MS
         && standing::standing(&author, now).is_ok()
         && author.holds(Function::InterfaceManage, now))

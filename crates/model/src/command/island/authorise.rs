@@ -12,7 +12,7 @@ use crate::base::time::UnixMillis;
 use crate::cluster::island::Authorisation;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, actor, content, denied, directory};
+use crate::command::people::common::{Done, actor, request_digest, denied, change_directory};
 use crate::storage::view::{Effects, Read, View, Write};
 
 /// The caller computes the end time with their own clock, which may be this far ahead.
@@ -28,8 +28,8 @@ pub struct AuthoriseIsland {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &AuthoriseIsland) -> Read<Effects> {
     let AuthoriseIsland { port, until, event } = command;
-    let (id, digest) = (RecordId::of_object("island", port.as_str()), content(until)?);
-    directory(view, context, envelope, (id, digest), event, || {
+    let (id, digest) = (RecordId::of_object("island", port.as_str()), request_digest(until)?);
+    change_directory(view, context, envelope, (id, digest), event, || {
         let actor = actor(view, context, envelope, Function::IslandAuthorise)?;
         standing::station(&actor.principal, port).map_err(|denial| {
             denied(RefusalCode::NotEntitled, denial, "an island is for the port's own supervisors")

@@ -12,7 +12,7 @@ use crate::base::error::RefusalCode;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, known, unfit, version};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, existing_account, rejected, check_version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,8 +26,8 @@ pub struct PutAgency {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutAgency) -> Read<Effects> {
     let id = Party::Agency(command.agency.id.clone()).object();
-    let digest = content(&(&command.agency, command.expected_version))?;
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    let digest = request_digest(&(&command.agency, command.expected_version))?;
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AgencyAdministration)?;
         put(view, &actor, &command.agency, command.expected_version)
     })
@@ -35,29 +35,29 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 
 /// Puts an agency as a person who may use `agency-administration`.
 pub(in crate::command) fn put(view: &dyn View, actor: &Actor, agency: &Agency, expected_version: u64) -> Step<Done> {
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     let before = view.agency(&agency.id)?;
-    version(before.as_ref().map_or(0, |agency| agency.version), expected_version)?;
+    check_version(before.as_ref().map_or(0, |agency| agency.version), expected_version)?;
     let mut after = agency.clone();
     after.validate()?;
     checks::fits_kind(&after, view.state().agency_kind(&after.id)?)?;
     after.operator = before.as_ref().is_some_and(|agency| agency.operator);
     if after.operator && (after.external || !after.active) {
-        return Err(unfit(
+        return Err(rejected(
             RefusalCode::WrongState,
             "the agency that runs the system stays in the department, and active",
         ));
     }
     let was = |user| before.as_ref().is_some_and(|agency| agency.is_national(user));
     if was(&actor.profile.user) != after.is_national(&actor.profile.user) {
-        actor.is_another(&actor.profile.user)?;
+        actor.require_other_user(&actor.profile.user)?;
     }
     for user in after.national.iter().filter(|user| !was(user)) {
-        let officer = known(view, user)?;
+        let officer = existing_account(view, user)?;
         let active = matches!(officer.state, AccountState::Active(_));
         if officer.agency != after.id || officer.category != Category::ControlOfficer || !active {
             let text = format!("{user} is no active control officer of {}", after.id);
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         }
     }
     after.version = expected_version + 1;

@@ -15,8 +15,8 @@ use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
-use crate::command::people::ground::{
-    Actor, Done, Step, actor, agency, content, denied, directory, raise_agency, unfit, version,
+use crate::command::people::common::{
+    Actor, Done, Step, actor, agency, request_digest, denied, change_directory, raise_agency_epoch, rejected, check_version,
 };
 use crate::command::team::are_small_team;
 use crate::records::change::ChangeKind;
@@ -64,9 +64,9 @@ impl AgreementStep {
 }
 
 pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &DraftAgreement) -> Read<Effects> {
-    let digest = content(&(&command.terms, command.expected_version))?;
+    let digest = request_digest(&(&command.terms, command.expected_version))?;
     let id = object(&command.agency, &command.agreement);
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AgreementDraft)?;
         draft_as(view, &actor, &command.agency, &command.agreement, &command.terms, command.expected_version)
     })
@@ -85,10 +85,10 @@ pub(in crate::command) fn draft_as(
     terms.validate()?;
     checks::may_have_agreement(view, agency)?;
     let before = view.agreement(agency, id)?;
-    version(before.as_ref().map_or(0, |agreement| agreement.version), expected_version)?;
+    check_version(before.as_ref().map_or(0, |agreement| agreement.version), expected_version)?;
     if before.is_none() && view.agreements(agency)?.len() >= AGREEMENTS_MAX {
         let text = format!("the agency has {AGREEMENTS_MAX} agreements, which is the most; redraft one");
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     let after = Agreement {
         id: id.clone(),
@@ -106,9 +106,9 @@ pub(in crate::command) fn draft_as(
 }
 
 pub fn advance(view: &dyn View, context: Context, envelope: &Envelope, command: &AdvanceAgreement) -> Read<Effects> {
-    let digest = content(&(command.step, command.expected_version))?;
+    let digest = request_digest(&(command.step, command.expected_version))?;
     let id = object(&command.agency, &command.agreement);
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, command.step.function())?;
         advance_as(view, &actor, &command.agency, &command.agreement, command.step, command.expected_version)
     })
@@ -125,8 +125,8 @@ pub(in crate::command) fn advance_as(
 ) -> Step<Done> {
     may_agree_with(view, actor, agency)?;
     let before = view.agreement(agency, id)?;
-    let before = before.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such agreement"))?;
-    version(before.version, expected_version)?;
+    let before = before.ok_or_else(|| rejected(RefusalCode::UnknownObject, "there is no such agreement"))?;
+    check_version(before.version, expected_version)?;
     let after = step(view, actor, &before, next)?;
     let ended = after.stage == AgreementStage::Ended;
     if !ended {
@@ -145,7 +145,7 @@ fn object(agency: &AgencyId, id: &AgreementId) -> RecordId {
 }
 
 fn may_agree_with(view: &dyn View, actor: &Actor, gains: &AgencyId) -> Step<()> {
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     if agency(view, gains)?.id == actor.agency.id {
         let text = "the agency that runs the system makes no agreement with itself";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Duty, text));
@@ -172,7 +172,7 @@ fn step(view: &dyn View, actor: &Actor, before: &Agreement, step: AgreementStep)
             (after.stage, after.approved) = (AgreementStage::Approved, Some(stamp));
         }
         (AgreementStep::AnnualReview, AgreementStage::Approved) => after.annual_review = Some(stamp),
-        (step, stage) => return Err(unfit(RefusalCode::WrongState, format!("{step} does not follow on {stage}"))),
+        (step, stage) => return Err(rejected(RefusalCode::WrongState, format!("{step} does not follow on {stage}"))),
     }
     // The privacy officer who did the first review may also do the annual ones.
     let again = step == AgreementStep::AnnualReview
@@ -194,7 +194,7 @@ fn put(view: &dyn View, now: UnixMillis, before: Option<&Agreement>, after: Agre
     let (agency, id, version) = (after.agency.clone(), object(&after.agency, &after.id), after.version);
     let mut done = Done::new(Write::PutAgreement(after), id, version);
     if narrowed {
-        let (write, floor) = raise_agency(view, &agency)?;
+        let (write, floor) = raise_agency_epoch(view, &agency)?;
         done.writes.push(write);
         done.floors.push(floor);
     }

@@ -10,7 +10,7 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{RecordId, to_hex};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, raise_agency, unfit};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, raise_agency_epoch, rejected};
 use crate::crypto::merkle::Hash;
 use crate::storage::tables::API_KEYS;
 use crate::storage::view::{Effects, Read, View};
@@ -33,7 +33,7 @@ fn object(digest: &Hash) -> RecordId {
 
 pub fn issue(view: &dyn View, context: Context, envelope: &Envelope, command: &IssueApiKey) -> Read<Effects> {
     let terms = &command.terms;
-    directory(view, context, envelope, (object(&terms.digest), content(terms)?), &command.event, || {
+    change_directory(view, context, envelope, (object(&terms.digest), request_digest(terms)?), &command.event, || {
         issue_as(view, &actor(view, context, envelope, Function::AgreementApprove)?, terms)
     })
 }
@@ -41,7 +41,7 @@ pub fn issue(view: &dyn View, context: Context, envelope: &Envelope, command: &I
 /// Issues a key as a person who may use `agreement-approve`.
 pub(in crate::command) fn issue_as(view: &dyn View, actor: &Actor, terms: &KeyTerms) -> Step<Done> {
     let (id, now) = (object(&terms.digest), actor.now);
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     if terms.expires <= now || terms.expires > now.years_later(2) {
         return Err(Invalid::new("expires", "must be within the next two years".into()).into());
     }
@@ -51,7 +51,7 @@ pub(in crate::command) fn issue_as(view: &dyn View, actor: &Actor, terms: &KeyTe
         return Err(Invalid::new("system", reason).into());
     }
     if API_KEYS.read(view, &terms.digest)?.is_some() {
-        return Err(unfit(RefusalCode::WrongState, "this key was issued before; generate a new one"));
+        return Err(rejected(RefusalCode::WrongState, "this key was issued before; generate a new one"));
     }
     let key = ApiKey { terms: terms.clone(), issued: actor.stamp(), revoked: None };
     Ok(Done::new(API_KEYS.put(&terms.digest, &key)?, id, 1))
@@ -59,14 +59,14 @@ pub(in crate::command) fn issue_as(view: &dyn View, actor: &Actor, terms: &KeyTe
 
 pub fn revoke(view: &dyn View, context: Context, envelope: &Envelope, command: &RevokeApiKey) -> Read<Effects> {
     let (digest, id) = (&command.digest, object(&command.digest));
-    directory(view, context, envelope, (id, content(digest)?), &command.event, || {
+    change_directory(view, context, envelope, (id, request_digest(digest)?), &command.event, || {
         let actor = actor(view, context, envelope, Function::AgreementApprove)?;
-        actor.is_of_operator()?;
+        actor.require_operating_agency()?;
         let key = API_KEYS.read(view, digest)?.filter(|key| key.revoked.is_none());
         let key =
-            key.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such key, or it is already revoked"))?;
+            key.ok_or_else(|| rejected(RefusalCode::UnknownObject, "there is no such key, or it is already revoked"))?;
         // The floor stops writes that were authorised before this entry.
-        let (agency, floor) = raise_agency(view, &key.terms.agency)?;
+        let (agency, floor) = raise_agency_epoch(view, &key.terms.agency)?;
         let mut done = Done::new(API_KEYS.put(digest, &ApiKey { revoked: Some(actor.stamp()), ..key })?, id, 2);
         done.writes.push(agency);
         done.floors.push(floor);

@@ -7,7 +7,7 @@ use crate::access::function::Function;
 use crate::audit::event::EventDraft;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, actor, content, directory, version};
+use crate::command::people::common::{Done, actor, request_digest, change_directory, check_version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,13 +19,13 @@ pub struct PutBudgets {
 }
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutBudgets) -> Read<Effects> {
-    let (id, digest) = (Budgets::object(), content(&(&command.budgets, command.expected_version))?);
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    let (id, digest) = (Budgets::object(), request_digest(&(&command.budgets, command.expected_version))?);
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AccessPolicies)?;
-        actor.is_of_operator()?;
+        actor.require_operating_agency()?;
         command.budgets.validate()?;
         let before = view.budgets()?.map_or(0, |in_force| in_force.version);
-        version(before, command.expected_version)?;
+        check_version(before, command.expected_version)?;
         let after = BudgetsInForce { budgets: command.budgets.clone(), put: actor.stamp(), version: before + 1 };
         Ok(Done::new(Write::PutBudgets(Box::new(after)), id, before + 1))
     })

@@ -6,7 +6,7 @@ use crate::access::people::profile::Profile;
 use crate::access::people::{Agency, Credential, Signatures, SigningKey};
 use crate::base::error::{Invalid, RefusalCode};
 use crate::cluster::feature::Feature;
-use crate::command::people::ground::{Actor, Step, unfit};
+use crate::command::people::common::{Actor, Step, rejected};
 use crate::command::people::passkey::drop_all;
 use crate::command::people::user::UserChange;
 use crate::crypto::note::is_key;
@@ -14,9 +14,9 @@ use crate::storage::view::{Read, View, Write};
 
 /// Allowed for the account's control officer or a national one. It also resets the inactivity period.
 pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    actor.require_authority_over(view, before)?;
     if !before.is_active() {
-        return Err(unfit(RefusalCode::WrongState, "a suspension is lifted by `user reinstate`, by two"));
+        return Err(rejected(RefusalCode::WrongState, "a suspension is lifted by `user reinstate`, by two"));
     }
     Ok(Profile { last_activity: actor.now, ..before.clone() })
 }
@@ -28,7 +28,7 @@ fn may_reset(view: &dyn View, actor: &Actor, account: &Profile) -> Step<()> {
     if actor.profile.user == account.user && takes_two {
         return Ok(());
     }
-    actor.is_above(view, account)
+    actor.require_authority_over(view, account)
 }
 
 pub fn enrol(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {

@@ -16,7 +16,7 @@ use crate::cluster::outbox::Message;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{at_home, content, floor_posts};
+use crate::command::people::common::{directory_cluster, request_digest, floor_posts};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::team::recovery;
 use crate::records::change::ChangeKind;
@@ -37,12 +37,12 @@ pub struct RecordDenials {
 
 /// Only the cluster itself may send this: no user can report another.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordDenials) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     let id = RecordId::of_request(envelope.request);
-    let digest = Some(content(&command.denials)?);
+    let digest = Some(request_digest(&command.denials)?);
     once_here(view, context, envelope, (id, digest), &command.event, || {
         let refused = |code, text: String| {
             let event = told(&command.event, Verdict::Refused, Some(code), Vec::new());

@@ -21,7 +21,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, content, denied, directory, unfit};
+use crate::command::people::common::{Done, Step, request_digest, denied, change_directory, rejected};
 use crate::command::signed::{Act, Statement};
 use crate::command::team;
 use crate::crypto::note::is_key;
@@ -78,8 +78,8 @@ pub fn initialise(view: &dyn View, context: Context, envelope: &Envelope, ceremo
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &Bootstrap) -> Read<Effects> {
     let id = RecordId::of_object("founding", "");
     let users: Vec<&UserId> = command.founders.iter().map(|founder| &founder.user).collect();
-    let digest = content(&(&command.proof, &command.agency, &command.roles, users))?;
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    let digest = request_digest(&(&command.proof, &command.agency, &command.roles, users))?;
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         is_held(view, |ceremony| ceremony.is_proven_by(&command.proof))?;
         found(context, id, &command.agency, &command.roles, &command.founders)
     })
@@ -91,8 +91,8 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let Found { key, founding, event } = command;
     let act = Act::found(founding);
     // Exclude fields that a node sets, because a retry may go through another node.
-    let digest = content(&(key, act.lines()))?;
-    directory(view, context, envelope, (id, digest), event, || {
+    let digest = request_digest(&(key, act.lines()))?;
+    change_directory(view, context, envelope, (id, digest), event, || {
         let signed = envelope.caller.as_ref().zip(envelope.signature).is_some_and(|(caller, signature)| {
             let (request, user, agency) = (envelope.request, &caller.user, &caller.agency);
             signature.holds(key, &Statement { cluster: None, request, user, agency, act: &act })
@@ -110,7 +110,7 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
         if !keyed || !keys.iter().all(|(user, key)| is_founder(user) && is_key(key)) {
             let text = "signing_key: every national control officer among the founders needs one, since nobody else puts \
                         those of others on record";
-            return Err(unfit(RefusalCode::Invalid, text));
+            return Err(rejected(RefusalCode::Invalid, text));
         }
         for (user, key) in keys {
             let enrolled = Stamp { by: user.clone(), at: context.time };
@@ -125,7 +125,7 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
 /// Checks that there is no account yet and that the caller has the secret.
 fn is_held(view: &dyn View, has_it: impl FnOnce(&Ceremony) -> bool) -> Step<()> {
     if view.any_profile()? {
-        return Err(unfit(RefusalCode::AlreadyInitialised, "there are accounts already"));
+        return Err(rejected(RefusalCode::AlreadyInitialised, "there are accounts already"));
     }
     if view.ceremony()?.is_some_and(|ceremony| has_it(&ceremony)) {
         return Ok(());
@@ -142,7 +142,7 @@ fn found(context: Context, id: RecordId, agency: &Agency, roles: &[Role], founde
     let users: BTreeSet<&UserId> = founders.iter().map(|founder| &founder.user).collect();
     if users.is_empty() || users.len() != founders.len() || !agency.national.iter().all(|user| users.contains(user)) {
         let text = "founders: at least one, none twice, and the national control officers among them";
-        return Err(unfit(RefusalCode::Invalid, text));
+        return Err(rejected(RefusalCode::Invalid, text));
     }
     let now = context.time;
     let roles: Vec<Role> = roles.iter().map(|role| put(role, &founders[0].user, now)).collect();
@@ -155,7 +155,7 @@ fn found(context: Context, id: RecordId, agency: &Agency, roles: &[Role], founde
         done.also.push(ChangedRecord::new(object, 1, ChangeKind::Created));
         for name in &founder.certificates {
             if !certificates.insert(name.clone()) {
-                return Err(unfit(RefusalCode::Invalid, "certificates: one is of two founders"));
+                return Err(rejected(RefusalCode::Invalid, "certificates: one is of two founders"));
             }
             done.writes.push(Write::PutCertificate(CertificateKey::of(name), founder.user.clone()));
         }
@@ -193,7 +193,7 @@ fn founded(founder: &Profile, agency: &Agency, roles: &[Role], founders: &[Profi
     if !fits {
         let text =
             format!("founders: {} is of another agency, or stands under or beside what is not there", founder.user);
-        return Err(unfit(RefusalCode::Invalid, text));
+        return Err(rejected(RefusalCode::Invalid, text));
     }
     let refuse = |denial| denied(RefusalCode::WrongState, denial, "a founder is not in standing");
     standing(&principal(&founder, agency, roles, &[], &[], now), now).map_err(refuse)?;

@@ -15,7 +15,7 @@ use crate::base::ids::{AgencyId, RoleId};
 use crate::base::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
 use crate::base::time::UnixMillis;
 use crate::command::governance::checks;
-use crate::command::people::ground::{Actor, Step, agency, denied, facts, unfit};
+use crate::command::people::common::{Actor, Step, agency, denied, agency_and_principal, rejected};
 use crate::command::people::user::{Assignment, Grant};
 use crate::storage::view::View;
 
@@ -37,13 +37,13 @@ pub fn grant(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) ->
 }
 
 pub fn revoke(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    actor.require_authority_over(view, before)?;
     let mut after = before.clone();
     let found = match grant {
         Grant::Role(id) => after.roles.remove(id).is_some(),
         Grant::Function(function) => after.functions.remove(function).is_some(),
     };
-    if found { Ok(after) } else { Err(unfit(RefusalCode::WrongState, "the account has no such grant")) }
+    if found { Ok(after) } else { Err(rejected(RefusalCode::WrongState, "the account has no such grant")) }
 }
 
 pub fn open(view: &dyn View, actor: &Actor, before: &Profile, assignment: Assignment) -> Step<Profile> {
@@ -64,11 +64,11 @@ pub fn open(view: &dyn View, actor: &Actor, before: &Profile, assignment: Assign
 }
 
 pub fn close(view: &dyn View, actor: &Actor, before: &Profile, assignment: Assignment) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    actor.require_authority_over(view, before)?;
     let mut after = before.clone();
     after.transactions.retain(|one| !is(one, &assignment));
     if after.transactions.len() == before.transactions.len() {
-        return Err(unfit(RefusalCode::WrongState, "the account has no such transaction"));
+        return Err(rejected(RefusalCode::WrongState, "the account has no such transaction"));
     }
     Ok(after)
 }
@@ -80,9 +80,9 @@ fn is(one: &Transaction, assignment: &Assignment) -> bool {
 /// The new control officer takes responsibility for all existing grants as if granting them now. Any that they may not
 /// grant must be revoked first.
 pub fn affirm(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.keeps(before)?;
+    actor.require_control_officer(before)?;
     if !before.frozen {
-        return Err(unfit(RefusalCode::WrongState, "nothing is frozen"));
+        return Err(rejected(RefusalCode::WrongState, "nothing is frozen"));
     }
     let mut after = before.clone();
     after.transactions.retain(|one| actor.now < one.to);
@@ -99,13 +99,13 @@ pub fn affirm(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile>
 
 /// Needs two national control officers of the operator, neither of whom is the beneficiary.
 pub fn assign(view: &dyn View, actor: &Actor, before: &Profile, assign: &BTreeSet<AssignRight>) -> Step<Profile> {
-    actor.is_another(&before.user)?;
+    actor.require_other_user(&before.user)?;
     if !(actor.agency.operator && actor.agency.is_national(&actor.profile.user)) {
         let text = "rights to assign come from the national control officers of the operator";
         return Err(denied(RefusalCode::NotEntitled, Denial::Delegation, text));
     }
     if before.category != Category::ControlOfficer || !before.is_active() {
-        return Err(unfit(RefusalCode::WrongState, "only an active control officer assigns"));
+        return Err(rejected(RefusalCode::WrongState, "only an active control officer assigns"));
     }
     check_count("assign", assign.len(), ASSIGN_MAX)?;
     for id in assign.iter().map(|right| &right.agency).collect::<BTreeSet<_>>() {
@@ -129,20 +129,20 @@ pub fn assign(view: &dyn View, actor: &Actor, before: &Profile, assign: &BTreeSe
 }
 
 fn role(view: &dyn View, id: &RoleId) -> Step<Role> {
-    view.role(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no role {id}")))
+    view.role(id)?.ok_or_else(|| rejected(RefusalCode::UnknownObject, format!("there is no role {id}")))
 }
 
 /// The account is the actor's, active, and not frozen. Under the small-team profile administrators share all accounts.
 fn takes_grants(view: &dyn View, actor: &Actor, before: &Profile) -> Step<()> {
     match view.state().is_small_team_administrator(&actor.profile.user)? {
-        true => actor.is_another(&before.user)?,
-        false => actor.keeps(before)?,
+        true => actor.require_other_user(&before.user)?,
+        false => actor.require_control_officer(before)?,
     }
     if !before.is_active() {
-        return Err(unfit(RefusalCode::WrongState, "only an active account is granted anything"));
+        return Err(rejected(RefusalCode::WrongState, "only an active account is granted anything"));
     }
     if before.frozen {
-        return Err(unfit(RefusalCode::WrongState, "affirm what was granted before you first"));
+        return Err(rejected(RefusalCode::WrongState, "affirm what was granted before you first"));
     }
     Ok(())
 }
@@ -157,7 +157,7 @@ fn may_assign(
     window: Option<(UnixMillis, UnixMillis)>,
 ) -> Step<()> {
     let is_administrator = view.state().is_administrator(&actor.profile.user)?;
-    let (_, principal) = facts(view, to, actor.now)?;
+    let (_, principal) = agency_and_principal(view, to, actor.now)?;
     for function in functions {
         may_assign_one(actor, is_administrator, to, principal.agreement.as_ref(), function, window)?;
     }
@@ -195,7 +195,7 @@ fn may_assign_one(
         if to.standing.ncic_until().is_none_or(|until| until <= actor.now) {
             let text =
                 format!("{function}: record the NCIC certification of {} first (`user standing --ncic`)", to.user);
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         }
     } else if !uses {
         return refuse(Denial::Delegation, "you may not use it yourself for as long");

@@ -14,8 +14,8 @@ use crate::base::ids::{AgencyId, MemorandumId, RecordId};
 use crate::base::limits::MEMORANDA_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{
-    Actor, Done, Step, actor, agency, content, denied, directory, known, raise_agency, unfit, version,
+use crate::command::people::common::{
+    Actor, Done, Step, actor, agency, request_digest, denied, change_directory, existing_account, raise_agency_epoch, rejected, check_version,
 };
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};
@@ -47,18 +47,18 @@ crate::coded! {
 
 pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &DraftMemorandum) -> Read<Effects> {
     let id = object(&command.memorandum);
-    directory(view, context, envelope, (id, content(&command.terms)?), &command.event, || {
+    change_directory(view, context, envelope, (id, request_digest(&command.terms)?), &command.event, || {
         let actor = actor(view, context, envelope, Function::AgreementDraft)?;
         is_owner(&actor, &command.terms.owner)?;
         command.terms.validate()?;
         if view.memorandum(&command.memorandum)?.is_some() {
-            return Err(unfit(RefusalCode::WrongState, "there is a memorandum of this id; it is never given again"));
+            return Err(rejected(RefusalCode::WrongState, "there is a memorandum of this id; it is never given again"));
         }
         gaining_agencies(view, &command.terms.grantee)?;
         for party in command.terms.grantee.parties() {
             if view.memoranda_count(&party, MEMORANDA_MAX)? >= MEMORANDA_MAX {
                 let text = format!("{} has {MEMORANDA_MAX} memoranda, which is the most", party.code());
-                return Err(unfit(RefusalCode::WrongState, text));
+                return Err(rejected(RefusalCode::WrongState, text));
             }
         }
         let memorandum = Memorandum {
@@ -75,16 +75,16 @@ pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &D
 }
 
 pub fn advance(view: &dyn View, context: Context, envelope: &Envelope, command: &AdvanceMemorandum) -> Read<Effects> {
-    let digest = content(&(command.step, command.expected_version))?;
-    directory(view, context, envelope, (object(&command.memorandum), digest), &command.event, || {
+    let digest = request_digest(&(command.step, command.expected_version))?;
+    change_directory(view, context, envelope, (object(&command.memorandum), digest), &command.event, || {
         let function = match command.step {
             MemorandumStep::Accept => Function::MemorandumAccept,
             MemorandumStep::End => Function::AgreementDraft,
         };
         let actor = actor(view, context, envelope, function)?;
         let before = view.memorandum(&command.memorandum)?;
-        let before = before.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such memorandum"))?;
-        version(before.version, command.expected_version)?;
+        let before = before.ok_or_else(|| rejected(RefusalCode::UnknownObject, "there is no such memorandum"))?;
+        check_version(before.version, command.expected_version)?;
         match command.step {
             MemorandumStep::Accept => accept(view, &actor, before),
             MemorandumStep::End => end(view, &actor, before),
@@ -105,7 +105,7 @@ fn is_owner(actor: &Actor, owner: &AgencyId) -> Step<()> {
 fn gaining_agencies(view: &dyn View, grantee: &Grantee) -> Step<Vec<AgencyId>> {
     match grantee {
         Grantee::Agency(id) => Ok(vec![agency(view, id)?.id]),
-        Grantee::Users(users) => users.iter().map(|user| Ok(known(view, user)?.agency)).collect(),
+        Grantee::Users(users) => users.iter().map(|user| Ok(existing_account(view, user)?.agency)).collect(),
     }
 }
 
@@ -116,7 +116,7 @@ pub(in crate::command) fn is_party(view: &dyn View, memorandum: &Memorandum, age
 
 fn accept(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
     if before.stage == MemorandumStage::Ended {
-        return Err(unfit(RefusalCode::WrongState, "it is ended, and opens nothing again"));
+        return Err(rejected(RefusalCode::WrongState, "it is ended, and opens nothing again"));
     }
     // Under the small-team profile, two administrators replace a third agency (`team::consent`).
     let user = &actor.profile.user;
@@ -134,7 +134,7 @@ fn accept(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
 fn end(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
     is_owner(actor, &before.terms.owner)?;
     if before.stage == MemorandumStage::Ended {
-        return Err(unfit(RefusalCode::WrongState, "it is ended already"));
+        return Err(rejected(RefusalCode::WrongState, "it is ended already"));
     }
     let (id, version) = (object(&before.id), before.version + 1);
     let took_away = before.in_force(actor.now).then(|| before.terms.grantee.clone());
@@ -144,7 +144,7 @@ fn end(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
     match took_away {
         None => {}
         Some(Grantee::Agency(agency)) => {
-            let (write, floor) = raise_agency(view, &agency)?;
+            let (write, floor) = raise_agency_epoch(view, &agency)?;
             done.writes.push(write);
             done.floors.push(floor);
         }

@@ -1,15 +1,15 @@
-//! The directory's commands that change accounts and privileges. Each builds on `ground.rs`: the caller must be
+//! The directory's commands that change accounts and privileges. Each builds on `common.rs`: the caller must be
 //! entitled when the entry is applied, regardless of the node's earlier access decision.
 
 pub mod agency;
 pub mod agreement;
 pub mod api_key;
 pub mod budgets;
+pub(in crate::command) mod common;
 mod credential;
 pub mod denials;
 pub mod founding;
 mod grants;
-pub(in crate::command) mod ground;
 pub mod memorandum;
 #[doc(hidden)]
 pub mod passkey;

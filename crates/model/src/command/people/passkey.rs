@@ -16,8 +16,8 @@ use crate::base::ids::{RecordId, RequestId, Token, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{
-    Done, Step, account_of, at_home, content, denied, directory, facts, settle, unfit,
+use crate::command::people::common::{
+    Done, Step, account_of, directory_cluster, request_digest, denied, change_directory, agency_and_principal, settle, rejected,
 };
 use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
@@ -85,7 +85,7 @@ pub struct RemovePasskey {
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &UsePasskey) -> Read<Effects> {
     match command {
         UsePasskey::Begin(BeginPasskeySession { session, assertion }) => {
-            let digest = content(&(&session.station, &session.banner, &session.certificate, assertion))?;
+            let digest = request_digest(&(&session.station, &session.banner, &session.certificate, assertion))?;
             let begin = || begun(view, context, envelope, session);
             asserted(view, context, envelope, (&session.handle, digest), (assertion, &session.event), begin)
         }
@@ -93,32 +93,32 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             let prove = || -> Step<Done> {
                 let session = own(view, context, envelope, handle)?;
                 if session.path != LogOnPath::Password || session.certificate != *certificate {
-                    return Err(unfit(
+                    return Err(rejected(
                         RefusalCode::WrongState,
                         "the session was started in another way; sign in again",
                     ));
                 }
                 Ok(put(Session { locked: false, factor: context.time, seen: context.time, ..session }))
             };
-            asserted(view, context, envelope, (handle, content(&(certificate, assertion))?), (assertion, event), prove)
+            asserted(view, context, envelope, (handle, request_digest(&(certificate, assertion))?), (assertion, event), prove)
         }
         UsePasskey::Fail(FailPasskey { fault, event }) => {
-            if let Err(refusal) = at_home(view, context)? {
+            if let Err(refusal) = directory_cluster(view, context)? {
                 return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
             }
-            let about = (RecordId::of_request(envelope.request), Some(content(fault)?));
+            let about = (RecordId::of_request(envelope.request), Some(request_digest(fault)?));
             once_here(view, context, envelope, about, event, || {
                 let known = held(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
                 Ok(failed(event, *fault, known))
             })
         }
         UsePasskey::Add(it) => {
-            let about = (object(&it.handle), content(&(it.challenge, &it.passkey))?);
-            directory(view, context, envelope, about, &it.event, || add(view, context, envelope, it))
+            let about = (object(&it.handle), request_digest(&(it.challenge, &it.passkey))?);
+            change_directory(view, context, envelope, about, &it.event, || add(view, context, envelope, it))
         }
         UsePasskey::Remove(it) => {
-            let about = (object(&it.handle), content(&it.passkey)?);
-            directory(view, context, envelope, about, &it.event, || remove(view, context, envelope, it))
+            let about = (object(&it.handle), request_digest(&it.passkey)?);
+            change_directory(view, context, envelope, about, &it.event, || remove(view, context, envelope, it))
         }
     }
 }
@@ -136,7 +136,7 @@ fn asserted(
     (assertion, event): (&Assertion, &EventDraft),
     change: impl FnOnce() -> Step<Done>,
 ) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
@@ -165,7 +165,7 @@ fn failed(event: &EventDraft, fault: PasskeyFault, known: Option<(Profile, Crede
 
 /// Whether the requirement is on and covers an account.
 pub(super) fn is_required_of(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<bool> {
-    Ok(view.state().requires_passkeys()? && is_approver(&facts(view, profile, now)?.1))
+    Ok(view.state().requires_passkeys()? && is_approver(&agency_and_principal(view, profile, now)?.1))
 }
 
 /// Notes that a passkey has confirmed a session with this `factor`, if its user needs that. Ports are sent every note.
@@ -194,15 +194,15 @@ fn changing(
 ) -> Step<(Session, Profile, Passkeys)> {
     let (session, profile) = (own(view, context, envelope, handle)?, account_of(view, envelope)?);
     if session.locked {
-        return Err(unfit(RefusalCode::WrongState, "the session is locked"));
+        return Err(rejected(RefusalCode::WrongState, "the session is locked"));
     }
     let passkeys = passkeys_of(view, &profile.user)?;
     // Otherwise a stolen password and code could replace the passkey that is required.
     if !passkeys.keys.is_empty()
-        && covers(&session, &facts(view, &profile, context.time)?.1)
+        && covers(&session, &agency_and_principal(view, &profile, context.time)?.1)
         && view.state().lacks_passkey(&session)?
     {
-        return Err(unfit(RefusalCode::NotEntitled, "confirm your identity with one of your passkeys first"));
+        return Err(rejected(RefusalCode::NotEntitled, "confirm your identity with one of your passkeys first"));
     }
     Ok((session, profile, passkeys))
 }
@@ -211,13 +211,13 @@ fn add(view: &dyn View, context: Context, envelope: &Envelope, command: &AddPass
     let ((session, profile, mut passkeys), now) = (changing(view, context, envelope, &command.handle)?, context.time);
     // A passkey would outlast the certificate or the provider's account that it was added with.
     if session.path != LogOnPath::Password {
-        return Err(unfit(RefusalCode::WrongState, "sign in with your password to add a passkey"));
+        return Err(rejected(RefusalCode::WrongState, "sign in with your password to add a passkey"));
     }
     if !session.is_fresh(now) {
-        return Err(unfit(RefusalCode::WrongState, "confirm your identity again to add a passkey"));
+        return Err(rejected(RefusalCode::WrongState, "confirm your identity again to add a passkey"));
     }
     if passkeys.spend(command.challenge, now).is_err() {
-        return Err(unfit(RefusalCode::WrongState, "the challenge has expired or was used; add the passkey again"));
+        return Err(rejected(RefusalCode::WrongState, "the challenge has expired or was used; add the passkey again"));
     }
     passkeys.add(Passkey { added: now, ..command.passkey.clone() })?;
     confirm(view, &mut passkeys, &profile, session.handle, session.factor, now)?;
@@ -227,7 +227,7 @@ fn add(view: &dyn View, context: Context, envelope: &Envelope, command: &AddPass
 fn remove(view: &dyn View, context: Context, envelope: &Envelope, command: &RemovePasskey) -> Step<Done> {
     let (session, profile, mut passkeys) = changing(view, context, envelope, &command.handle)?;
     let at = passkeys.keys.iter().position(|it| it.id() == command.passkey);
-    passkeys.keys.remove(at.ok_or_else(|| unfit(RefusalCode::UnknownObject, "you have no such passkey"))?);
+    passkeys.keys.remove(at.ok_or_else(|| rejected(RefusalCode::UnknownObject, "you have no such passkey"))?);
     passkeys.version += 1;
     // Whoever has the lost device may be signed in with it.
     let mut others = view.sessions_of(&profile.user)?;
@@ -262,13 +262,13 @@ pub(in crate::command) fn require(
     let switched = national_officer(view, second, context.time)?.stamp();
     if view.state().requires_passkeys()? == required {
         let text = format!("passkeys are already {}", if required { "required" } else { "optional" });
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     // It shows that passkeys work here, and leaves two people who can switch the requirement off in the portal.
     for signer in [first, second] {
         if required && passkeys_of(view, signer)?.keys.is_empty() {
             let text = format!("both signers need a passkey first, and {signer} has none");
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         }
     }
     let version = PASSKEY_POLICY.read(view, &())?.map_or(0, |it| it.version) + 1;

@@ -229,8 +229,8 @@ fn adding_a_passkey_needs_a_fresh_unlocked_session_by_password_and_has_limits() 
     assert_eq!(prove(&mut office, "lee", 1, 1), None);
 
     let long_id = Passkey { credential_id: vec![2; 1_024], ..key(2) };
-    for unfit in [key(1), long_id, Passkey { name: "a\nb".into(), ..key(2) }] {
-        assert_eq!(add(&mut office, "lee", 1, unfit), Some(Invalid));
+    for invalid in [key(1), long_id, Passkey { name: "a\nb".into(), ..key(2) }] {
+        assert_eq!(add(&mut office, "lee", 1, invalid), Some(Invalid));
     }
     for number in 2..=PASSKEYS_MAX as u8 {
         assert_eq!(add(&mut office, "lee", 1, key(number)), None);

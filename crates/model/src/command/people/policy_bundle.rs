@@ -13,7 +13,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, denied, directory, unfit, version};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, denied, change_directory, rejected, check_version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,15 +51,15 @@ pub struct TextApproval {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutPolicyBundle) -> Read<Effects> {
     let (id, digest) = match &command.step {
-        PolicyStep::Propose(draft) => (proposed_object(), content(&draft.digest())?),
-        PolicyStep::Approve(approval) => (object(), content(&(approval.version, approval.digest))?),
+        PolicyStep::Propose(draft) => (proposed_object(), request_digest(&draft.digest())?),
+        PolicyStep::Approve(approval) => (object(), request_digest(&(approval.version, approval.digest))?),
         PolicyStep::ApproveText(TextApproval { approval, text_sha256 }) => {
-            (object(), content(&(approval.version, approval.digest, text_sha256))?)
+            (object(), request_digest(&(approval.version, approval.digest, text_sha256))?)
         }
     };
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AccessPolicies)?;
-        actor.is_of_operator()?;
+        actor.require_operating_agency()?;
         match &command.step {
             PolicyStep::Propose(draft) => propose(view, &actor, draft),
             PolicyStep::Approve(approval) => approve(view, context, &actor, approval, None),
@@ -86,7 +86,7 @@ fn in_force(view: &dyn View) -> Step<u64> {
 
 fn propose(view: &dyn View, actor: &Actor, draft: &PolicyDraft) -> Step<Done> {
     draft.validate()?;
-    version(in_force(view)?, draft.version - 1)?;
+    check_version(in_force(view)?, draft.version - 1)?;
     let proposed = ProposedBundle { draft: draft.clone(), proposed: actor.stamp() };
     Ok(Done::new(Write::PutProposedBundle(Box::new(proposed)), proposed_object(), draft.version))
 }
@@ -98,13 +98,13 @@ fn approve(
     approval: &PolicyApproval,
     text_sha256: Option<&[u8; 32]>,
 ) -> Step<Done> {
-    let proposed = view.proposed_bundle()?.ok_or_else(|| unfit(RefusalCode::UnknownObject, "nothing is proposed"))?;
+    let proposed = view.proposed_bundle()?.ok_or_else(|| rejected(RefusalCode::UnknownObject, "nothing is proposed"))?;
     let ProposedBundle { draft, proposed: author } = proposed;
-    version(draft.version, approval.version)?;
-    version(in_force(view)? + 1, draft.version)?;
+    check_version(draft.version, approval.version)?;
+    check_version(in_force(view)? + 1, draft.version)?;
     if draft.digest() != approval.digest || text_sha256.is_some_and(|read| *read != draft.text_sha256()) {
         let text = "another text is proposed by now: read it before you approve it";
-        return Err(unfit(RefusalCode::StaleVersion, text));
+        return Err(rejected(RefusalCode::StaleVersion, text));
     }
     if author.by == actor.profile.user {
         let text = "who proposes access policies does not approve them";
@@ -112,7 +112,7 @@ fn approve(
     }
     // Both people must be active when it takes effect, so refuse if the author has been suspended since.
     if !view.profile(&author.by)?.is_some_and(|author| author.is_active()) {
-        return Err(unfit(RefusalCode::WrongState, format!("{} is not active any more: propose it anew", author.by)));
+        return Err(rejected(RefusalCode::WrongState, format!("{} is not active any more: propose it anew", author.by)));
     }
     let bundle = draft.approved(author.by, actor.profile.user.clone());
     bundle.validate()?;

@@ -16,7 +16,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::{AgencyId, PortId, Token, UserId};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Done, Step, actor, agency, content, denied, directory, known, unfit};
+use crate::command::people::common::{Actor, Done, Step, actor, agency, request_digest, denied, change_directory, existing_account, rejected};
 use crate::command::retention::account::was_purged;
 use crate::crypto::sealed::Sealed;
 use crate::records::record::Dataset;
@@ -46,7 +46,7 @@ pub struct RequestUser {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RequestUser) -> Read<Effects> {
     let id = Party::User(command.draft.user.clone()).object();
-    directory(view, context, envelope, (id, content(&command.draft)?), &command.event, || {
+    change_directory(view, context, envelope, (id, request_digest(&command.draft)?), &command.event, || {
         let actor = actor(view, context, envelope, Function::UserRequest)?;
         request(view, &actor, &command.draft, &command.personal)
     })
@@ -67,7 +67,7 @@ pub(in crate::command) fn request(
         return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
     }
     if view.profile(&draft.user)?.is_some() || was_purged(view, &draft.user)? {
-        return Err(unfit(RefusalCode::WrongState, "there is an account of this id; ids are never given again"));
+        return Err(rejected(RefusalCode::WrongState, "there is an account of this id; ids are never given again"));
     }
     superiors(view, &own, &draft.user, Some(&draft.control_officer), &draft.supervisors)?;
     let profile = requested(actor, draft, personal);
@@ -76,7 +76,7 @@ pub(in crate::command) fn request(
     for name in &draft.certificates {
         let key = CertificateKey::of(name);
         if view.certificate(key)?.is_some() {
-            return Err(unfit(RefusalCode::WrongState, "a certificate is another account's"));
+            return Err(rejected(RefusalCode::WrongState, "a certificate is another account's"));
         }
         done.writes.push(Write::PutCertificate(key, draft.user.clone()));
     }
@@ -134,21 +134,21 @@ pub fn superiors(
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Duty, "nobody is above himself"));
     }
     if let Some(officer) = control_officer {
-        let officer = known(view, officer)?;
+        let officer = existing_account(view, officer)?;
         let reaches = officer.agency == agency.id
             || officer.assign.iter().any(|right| right.agency == agency.id)
             || view.state().is_administrator(&officer.user)?;
         if officer.category != Category::ControlOfficer || !officer.is_active() || !reaches {
             let text = format!("{} is no active control officer for {}", officer.user, agency.id);
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         }
     }
     for supervisor in supervisors {
-        let supervisor = known(view, supervisor)?;
+        let supervisor = existing_account(view, supervisor)?;
         let fits = supervisor.category == Category::Supervisor && supervisor.agency == agency.id;
         if !fits || !supervisor.is_active() {
             let text = format!("{} is no active supervisor of {}", supervisor.user, agency.id);
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         }
     }
     Ok(())

@@ -13,7 +13,7 @@ use crate::base::ids::{RecordId, RoleId};
 use crate::base::limits::FUNCTIONS_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, version};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, check_version};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,9 +26,9 @@ pub struct PutRole {
 }
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutRole) -> Read<Effects> {
-    let digest = content(&(&command.functions, command.expected_version))?;
+    let digest = request_digest(&(&command.functions, command.expected_version))?;
     let id = RecordId::of_object("role", command.role.as_str());
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, Function::AccessPolicies)?;
         put(view, context, &actor, &command.role, command.expected_version, &command.functions)
     })
@@ -43,13 +43,13 @@ pub(in crate::command) fn put(
     expected_version: u64,
     functions: &BTreeSet<Function>,
 ) -> Step<Done> {
-    actor.is_of_operator()?;
+    actor.require_operating_agency()?;
     check_count("functions", functions.len(), FUNCTIONS_MAX)?;
     let before = view.role(id)?;
-    version(before.as_ref().map_or(0, |role| role.version), expected_version)?;
+    check_version(before.as_ref().map_or(0, |role| role.version), expected_version)?;
     let had = before.map(|role| role.functions).unwrap_or_default();
     if actor.profile.roles.contains_key(id) && !functions.is_subset(&had) {
-        actor.is_another(&actor.profile.user)?;
+        actor.require_other_user(&actor.profile.user)?;
     }
     let version = expected_version + 1;
     let role = Role { id: id.clone(), functions: functions.clone(), put: actor.stamp(), version };

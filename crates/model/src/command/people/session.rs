@@ -17,7 +17,7 @@ use crate::cluster::feature::Feature;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, actor, at_home, content, denied, directory, facts, unfit};
+use crate::command::people::common::{Done, Step, actor, directory_cluster, request_digest, denied, change_directory, agency_and_principal, rejected};
 use crate::command::team::recovery;
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
@@ -61,8 +61,8 @@ pub fn object(handle: &Hash) -> RecordId {
 }
 
 pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginSession) -> Read<Effects> {
-    let digest = content(&(&command.handle, &command.station, &command.banner, &command.certificate))?;
-    directory(view, context, envelope, (object(&command.handle), digest), &command.event, || {
+    let digest = request_digest(&(&command.handle, &command.station, &command.banner, &command.certificate))?;
+    change_directory(view, context, envelope, (object(&command.handle), digest), &command.event, || {
         begun(view, context, envelope, command)
     })
 }
@@ -70,20 +70,20 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &B
 /// The session of an authenticated caller.
 pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginSession) -> Step<Done> {
     let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
-    let caller = envelope.caller.as_ref().ok_or_else(|| unfit(RefusalCode::Invalid, "a session needs a caller"))?;
+    let caller = envelope.caller.as_ref().ok_or_else(|| rejected(RefusalCode::Invalid, "a session needs a caller"))?;
     let profile = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency);
     let stored = profile.ok_or_else(|| refuse(Denial::Suspended, "there is no such account at this agency"))?;
     let now = context.time;
     let reinstated = recovery::reinstated(view.state(), &stored, now)?;
     let (is_reinstated, mut profile) = (reinstated.is_some(), reinstated.unwrap_or(stored));
-    let (agency, principal) = facts(view, &profile, now)?;
+    let (agency, principal) = agency_and_principal(view, &profile, now)?;
     // A user whose course or certification has lapsed may log on to learn of it, but can use only the remedies.
     standing::remedy(&principal, Remedy::TakeCourse, now)
         .map_err(|denial| refuse(denial, "no log-on for this account"))?;
     // The operator's national control officers are exempt, or nobody could re-enable inactive accounts.
     if profile.is_inactive(now) && !(agency.operator && agency.is_national(&profile.user)) {
         let text = "the account was not used for 35 days: its control officer must open it (`portcullis user unlock`)";
-        return Err(unfit(RefusalCode::Inactive, text));
+        return Err(rejected(RefusalCode::Inactive, text));
     }
     let current = banner_digest();
     // Replicas of earlier releases refuse the banner of the screening profile.
@@ -93,7 +93,7 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
         _ => refuse(denial, "this is no station of the account's"),
     })?;
     if view.session(&command.handle)?.is_some() {
-        return Err(unfit(RefusalCode::WrongState, "this session has begun already"));
+        return Err(rejected(RefusalCode::WrongState, "this session has begun already"));
     }
     let session = Session {
         handle: command.handle,
@@ -123,12 +123,12 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
 }
 
 pub fn end(view: &dyn View, context: Context, envelope: &Envelope, command: &EndSession) -> Read<Effects> {
-    let digest = content(&(&command.user, &command.handle))?;
+    let digest = request_digest(&(&command.user, &command.handle))?;
     let id = match &command.handle {
         Some(handle) => object(handle),
         None => RecordId::of_object("sessions", command.user.as_str()),
     };
-    directory(view, context, envelope, (id, digest), &command.event, || ended(view, context, envelope, id, command))
+    change_directory(view, context, envelope, (id, digest), &command.event, || ended(view, context, envelope, id, command))
 }
 
 fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, command: &EndSession) -> Step<Done> {
@@ -139,7 +139,7 @@ fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, c
     let own = view.sessions_of(&command.user)?.into_iter().map(|session| session.handle);
     let gone: Vec<Hash> = own.filter(|handle| command.handle.is_none_or(|one| one == *handle)).collect();
     if gone.is_empty() {
-        return Err(unfit(RefusalCode::UnknownObject, "there is no such session"));
+        return Err(rejected(RefusalCode::UnknownObject, "there is no such session"));
     }
     let writes = gone.into_iter().map(|handle| Write::DeleteSession(command.user.clone(), handle)).collect();
     let changed = crate::command::Changed { id, version: 1, change: Some(ChangeKind::Removed) };
@@ -148,7 +148,7 @@ fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, c
 
 /// Only the cluster itself may send this. Activity times never decrease, and an ended session is never revived.
 pub fn seen(view: &dyn View, context: Context, envelope: &Envelope, command: &SeenSessions) -> Read<Effects> {
-    if let Err(refusal) = at_home(view, context)? {
+    if let Err(refusal) = directory_cluster(view, context)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     if envelope.caller.is_some() {

@@ -16,7 +16,7 @@ use crate::base::time::UnixMillis;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::at_home;
+use crate::command::people::common::directory_cluster;
 use crate::command::remember::{AUDIT, post_here, told};
 use crate::command::{Counted, Outcome};
 use crate::storage::view::{Effects, Read, View, Write};
@@ -50,7 +50,7 @@ type Rows = BTreeMap<(Holder, Way), (Shown, bool)>;
 
 /// Only the cluster itself may send this: no user can report another.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &RecordShown) -> Read<Effects> {
-    if let Err(refusal) = at_home(view, context)? {
+    if let Err(refusal) = directory_cluster(view, context)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     if envelope.caller.is_some() {

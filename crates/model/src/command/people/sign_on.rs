@@ -13,7 +13,7 @@ use crate::base::ids::{RecordId, Token, UserId};
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, at_home, content, denied, directory, settle, unfit};
+use crate::command::people::common::{Done, Step, directory_cluster, request_digest, denied, change_directory, settle, rejected};
 use crate::command::people::passkey::{drop_all, is_required_of};
 use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
@@ -81,7 +81,7 @@ pub struct ProveSession {
 
 pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginPasswordSession) -> Read<Effects> {
     let BeginPasswordSession { session, proven } = command;
-    let digest = content(&(&session.handle, &session.station, &session.banner, &session.certificate))?;
+    let digest = request_digest(&(&session.handle, &session.station, &session.banner, &session.certificate))?;
     let about = (object(&session.handle), digest);
     let take = |credential: &mut Credential| credential.take(*proven, context.time);
     factored(view, context, envelope, about, &session.event, take, |_, _| begun(view, context, envelope, session))
@@ -127,7 +127,7 @@ fn factored(
     take: impl FnOnce(&mut Credential) -> Result<(), LogOnFault>,
     change: impl FnOnce(&Profile, &mut Credential) -> Step<Done>,
 ) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
@@ -149,10 +149,10 @@ fn factored(
 }
 
 pub fn fail(view: &dyn View, context: Context, envelope: &Envelope, command: &FailLogOn) -> Read<Effects> {
-    if let Err(refusal) = at_home(view, context)? {
+    if let Err(refusal) = directory_cluster(view, context)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    let (id, digest) = (RecordId::of_request(envelope.request), content(&command.fault)?);
+    let (id, digest) = (RecordId::of_request(envelope.request), request_digest(&command.fault)?);
     once_here(view, context, envelope, (id, Some(digest)), &command.event, || {
         let known = held(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
         Ok(failed(&command.event, command.fault, known))
@@ -199,27 +199,27 @@ pub(super) fn count_failure(
 }
 
 pub fn lock(view: &dyn View, context: Context, envelope: &Envelope, command: &LockSession) -> Read<Effects> {
-    let about = (object(&command.handle), content(&command.handle)?);
-    directory(view, context, envelope, about, &command.event, || {
+    let about = (object(&command.handle), request_digest(&command.handle)?);
+    change_directory(view, context, envelope, about, &command.event, || {
         let session = own(view, context, envelope, &command.handle)?;
         Ok(put(Session { locked: true, ..session }))
     })
 }
 
 pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &ProveSession) -> Read<Effects> {
-    let about = (object(&command.handle), content(&(&command.handle, &command.certificate))?);
+    let about = (object(&command.handle), request_digest(&(&command.handle, &command.certificate))?);
     let proved = || {
         let session = own(view, context, envelope, &command.handle)?;
         let path = if command.proven.is_some() { LogOnPath::Password } else { LogOnPath::Certificate };
         // Re-authentication must use the method and the certificate that started the session.
         if session.path != path || session.certificate != command.certificate {
-            return Err(unfit(RefusalCode::WrongState, "the session was begun in another way: log on anew"));
+            return Err(rejected(RefusalCode::WrongState, "the session was begun in another way: log on anew"));
         }
         let now = context.time;
         Ok(put(Session { locked: false, factor: now, seen: now, ..session }))
     };
     match command.proven {
-        None => directory(view, context, envelope, about, &command.event, proved),
+        None => change_directory(view, context, envelope, about, &command.event, proved),
         Some(proven) => {
             let take = |credential: &mut Credential| credential.take(proven, context.time);
             factored(view, context, envelope, about, &command.event, take, |_, _| proved())
@@ -237,10 +237,10 @@ pub(super) fn put(session: Session) -> Done {
 pub(super) fn own(view: &dyn View, context: Context, envelope: &Envelope, handle: &Hash) -> Step<Session> {
     let user: Option<&UserId> = envelope.caller.as_ref().map(|caller| &caller.user);
     let found = view.session(handle)?.filter(|session| Some(&session.user) == user);
-    let session = found.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such session"))?;
+    let session = found.ok_or_else(|| rejected(RefusalCode::UnknownObject, "there is no such session"))?;
     let epoch = view.profile(&session.user)?.map(|profile| profile.epoch);
     if session.is_over(context.time) || Some(session.epoch) != epoch {
-        return Err(unfit(RefusalCode::UnknownObject, "there is no such session"));
+        return Err(rejected(RefusalCode::UnknownObject, "there is no such session"));
     }
     Ok(session)
 }

@@ -8,7 +8,7 @@ use crate::base::error::RefusalCode;
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{content, directory, unfit};
+use crate::command::people::common::{request_digest, change_directory, rejected};
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::people::sign_on::{own, put};
 use crate::crypto::merkle::Hash;
@@ -31,8 +31,8 @@ pub struct ProveSingleSignOn {
 
 pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginSingleSignOn) -> Read<Effects> {
     let BeginSingleSignOn { session, authenticated } = command;
-    let digest = content(&(&session.handle, &session.station, &session.banner, &session.certificate))?;
-    directory(view, context, envelope, (object(&session.handle), digest), &session.event, || {
+    let digest = request_digest(&(&session.handle, &session.station, &session.banner, &session.certificate))?;
+    change_directory(view, context, envelope, (object(&session.handle), digest), &session.event, || {
         let mut done = begun(view, context, envelope, session)?;
         for write in &mut done.writes {
             if let Write::PutSession(session) = write {
@@ -45,15 +45,15 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &B
 
 pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &ProveSingleSignOn) -> Read<Effects> {
     let ProveSingleSignOn { handle, certificate, authenticated, event } = command;
-    directory(view, context, envelope, (object(handle), content(&(certificate, authenticated))?), event, || {
+    change_directory(view, context, envelope, (object(handle), request_digest(&(certificate, authenticated))?), event, || {
         let before = own(view, context, envelope, handle)?;
         if before.path != LogOnPath::SingleSignOn || before.certificate != *certificate {
-            return Err(unfit(RefusalCode::WrongState, "the session was started in another way; sign in again"));
+            return Err(rejected(RefusalCode::WrongState, "the session was started in another way; sign in again"));
         }
         let after = Session { locked: false, factor: *authenticated, seen: context.time, ..before.clone() };
         // Otherwise the provider's own cookie would unlock an unattended screen.
         if after.factor <= before.factor || !after.is_fresh(context.time) {
-            return Err(unfit(
+            return Err(rejected(
                 RefusalCode::LogOnRefused,
                 "the identity provider did not ask for your credentials again",
             ));

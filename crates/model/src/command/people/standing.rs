@@ -8,17 +8,17 @@ use crate::access::standing::standing;
 use crate::base::error::{Invalid, RefusalCode};
 use crate::base::time::UnixMillis;
 use crate::command::governance::checks;
-use crate::command::people::ground::{Actor, Step, denied, facts, unfit};
+use crate::command::people::common::{Actor, Step, denied, agency_and_principal, rejected};
 use crate::command::people::user::{SealedPersonal, StandingFact};
 use crate::storage::view::View;
 
 /// The operator checks the investigation, course and need, and activates the account (F37). The approver must be
 /// neither the requester nor the holder.
 pub fn approve(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.is_another(&before.user)?;
-    actor.is_of_operator()?;
+    actor.require_other_user(&before.user)?;
+    actor.require_operating_agency()?;
     let AccountState::Requested(asked) = &before.state else {
-        return Err(unfit(RefusalCode::WrongState, "the account was approved before"));
+        return Err(rejected(RefusalCode::WrongState, "the account was approved before"));
     };
     if asked.by == actor.profile.user {
         let text = "who asks for an account does not approve it";
@@ -30,7 +30,7 @@ pub fn approve(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile
     after.standing.certified_at = Some(actor.now);
     after.last_activity = actor.now;
     checks::is_justified(view, actor, &before.user)?;
-    let (_, mut principal) = facts(view, &after, actor.now)?;
+    let (_, mut principal) = agency_and_principal(view, &after, actor.now)?;
     // The holder needs an account to take the course here, and can do nothing else until they pass.
     if view.state().registered(&Section::Courses.key(CourseKind::Awareness.code()))?.is_some() {
         principal.course_until = Some(UnixMillis(u64::MAX));
@@ -45,8 +45,8 @@ fn in_standing(principal: &Principal, now: UnixMillis) -> Step<()> {
 
 /// Facts are recorded by the responsible office, and nobody may record their own.
 pub fn record(actor: &Actor, before: &Profile, fact: &StandingFact) -> Step<Profile> {
-    actor.is_another(&before.user)?;
-    actor.is_of_operator()?;
+    actor.require_other_user(&before.user)?;
+    actor.require_operating_agency()?;
     let past = |field: &str, at: UnixMillis| {
         // A future date would extend the validity period.
         if at <= actor.now { Ok(()) } else { Err(Invalid::new(field, "is in the future".into())) }
@@ -78,8 +78,8 @@ pub fn record(actor: &Actor, before: &Profile, fact: &StandingFact) -> Step<Prof
 /// Personal data and relations come from the investigation, like the eligibility facts. Otherwise a user could omit the
 /// people that they intend to look up.
 pub fn personal(actor: &Actor, before: &Profile, personal: &SealedPersonal) -> Step<Profile> {
-    actor.is_another(&before.user)?;
-    actor.is_of_operator()?;
+    actor.require_other_user(&before.user)?;
+    actor.require_operating_agency()?;
     let mut after = before.clone();
     after.personal = personal.sealed.clone();
     Ok(after)
@@ -87,9 +87,9 @@ pub fn personal(actor: &Actor, before: &Profile, personal: &SealedPersonal) -> S
 
 /// The annual review by the account's control officer (R07).
 pub fn certify(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    actor.require_authority_over(view, before)?;
     if !before.is_active() {
-        return Err(unfit(RefusalCode::WrongState, "only an active account is certified"));
+        return Err(rejected(RefusalCode::WrongState, "only an active account is certified"));
     }
     let mut after = before.clone();
     after.standing.certified_at = Some(actor.now);

@@ -6,7 +6,7 @@ use crate::access::denial::Denial;
 use crate::access::people::profile::Profile;
 use crate::base::error::RefusalCode;
 use crate::base::ids::PortId;
-use crate::command::people::ground::{Actor, Step, agency, denied};
+use crate::command::people::common::{Actor, Step, agency, denied};
 use crate::command::people::request;
 use crate::command::people::user::Superiors;
 use crate::storage::view::View;
@@ -14,7 +14,7 @@ use crate::storage::view::View;
 /// Allowed for a national control officer. Changing the control officer freezes the account's grants until the new one
 /// affirms them (1.6).
 pub fn set(view: &dyn View, actor: &Actor, before: &Profile, superiors: &Superiors) -> Step<Profile> {
-    actor.is_another(&before.user)?;
+    actor.require_other_user(&before.user)?;
     let own = agency(view, &before.agency)?;
     if !actor.is_national_for(&own) {
         let text = "who stands above an account is set by a national control officer";
@@ -33,6 +33,6 @@ pub fn set(view: &dyn View, actor: &Actor, before: &Profile, superiors: &Superio
 
 /// Allowed for the account's control officer (R14).
 pub fn stations(actor: &Actor, before: &Profile, stations: &BTreeSet<PortId>) -> Step<Profile> {
-    actor.keeps(before)?;
+    actor.require_control_officer(before)?;
     Ok(Profile { stations: stations.clone(), ..before.clone() })
 }

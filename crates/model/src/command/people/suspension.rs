@@ -9,17 +9,17 @@ use crate::access::people::profile::{AccountState, Capacity, Cause, Profile, Sus
 use crate::access::principal::Category;
 use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
-use crate::command::people::ground::{Actor, Step, denied, known, unfit};
+use crate::command::people::common::{Actor, Step, denied, existing_account, rejected};
 use crate::command::team::recovery;
 use crate::storage::view::View;
 
 pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -> Step<Profile> {
     match cause {
-        Cause::Auto => return Err(unfit(RefusalCode::Invalid, "cause: only the denial score suspends automatically")),
-        Cause::ControlOfficer => actor.is_above(view, before)?,
+        Cause::Auto => return Err(rejected(RefusalCode::Invalid, "cause: only the denial score suspends automatically")),
+        Cause::ControlOfficer => actor.require_authority_over(view, before)?,
         Cause::Opr => {
-            actor.is_another(&before.user)?;
-            actor.is_of_operator()?;
+            actor.require_other_user(&before.user)?;
+            actor.require_operating_agency()?;
             // OPR is identified by the function that records investigations.
             if !actor.principal.holds(Function::StandingRecord, actor.now) {
                 return Err(denied(RefusalCode::NotEntitled, Denial::Function, "this cause is for OPR"));
@@ -27,7 +27,7 @@ pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -
         }
     }
     if matches!(before.state, AccountState::Requested(_)) {
-        return Err(unfit(RefusalCode::WrongState, "the account is not active yet"));
+        return Err(rejected(RefusalCode::WrongState, "the account is not active yet"));
     }
     // Suspending again cancels any agreement to reinstate.
     let by = Some(actor.profile.user.clone());
@@ -37,9 +37,9 @@ pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -
 
 /// The first person's agreement is stored, and the second lifts the suspension. Other lapses are unaffected.
 pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.is_another(&before.user)?;
+    actor.require_other_user(&before.user)?;
     let AccountState::Suspended(suspension) = &before.state else {
-        return Err(unfit(RefusalCode::WrongState, "the account is not suspended"));
+        return Err(rejected(RefusalCode::WrongState, "the account is not suspended"));
     };
     let own = &actor.profile.user;
     let is_either = view.state().is_small_team_administrator(own)?;
@@ -53,7 +53,7 @@ pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profi
         }
     };
     let first_is_either = match &suspension.agreed {
-        Some((first, _)) => view.state().is_small_team_administrator(first)? && known(view, first)?.is_active(),
+        Some((first, _)) => view.state().is_small_team_administrator(first)? && existing_account(view, first)?.is_active(),
         None => false,
     };
     // The agreement of someone who is no longer a superior does not count.
@@ -76,7 +76,7 @@ pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profi
 /// Closes an account permanently and removes its grants. The row stays, so that its id and certificates are never
 /// reused.
 pub fn close(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
-    actor.is_above(view, before)?;
+    actor.require_authority_over(view, before)?;
     recovery::may_close(view.state(), &before.user)?;
     Ok(Profile {
         state: AccountState::Closed(actor.stamp()),

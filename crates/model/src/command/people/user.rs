@@ -13,7 +13,7 @@ use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::personnel::history_of;
-use crate::command::people::ground::{Actor, Done, Step, actor, content, directory, put_profile, target};
+use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, put_profile, target_account};
 use crate::command::people::{credential, grants, resets, standing, superiors, suspension};
 use crate::crypto::merkle::Hash;
 use crate::crypto::sealed::Sealed;
@@ -144,12 +144,12 @@ impl UserChange {
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeUser) -> Read<Effects> {
     let id = Party::User(command.user.clone()).object();
     let digest = match &command.change {
-        UserChange::Personal(personal) => content(&(personal.content, command.expected_version))?,
-        change => content(&(change, command.expected_version))?,
+        UserChange::Personal(personal) => request_digest(&(personal.content, command.expected_version))?,
+        change => request_digest(&(change, command.expected_version))?,
     };
-    directory(view, context, envelope, (id, digest), &command.event, || {
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = actor(view, context, envelope, command.change.function())?;
-        let before = target(view, &command.user, command.expected_version)?;
+        let before = target_account(view, &command.user, command.expected_version)?;
         apply(view, &actor, &before, &command.change)
     })
 }

@@ -39,7 +39,7 @@ use crate::cluster::level::Level;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, Stop, account_of, at_home, content, denied, settle, unfit};
+use crate::command::people::common::{Done, Step, Stop, account_of, directory_cluster, request_digest, denied, settle, rejected};
 use crate::command::people::user::SealedPersonal;
 use crate::command::remember::{AUDIT, once_here, told};
 use crate::command::signed::Act;
@@ -104,14 +104,14 @@ type Decision = (Done, Vec<EventDraft>);
 pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: &Propose) -> Read<Effects> {
     let Propose { bundle, personal, signing, event } = command;
     let (id, now) = (id_of(envelope.request), context.time);
-    let digest = content(&(bundle, personal.iter().map(|it| it.content).collect::<Vec<_>>()))?;
+    let digest = request_digest(&(bundle, personal.iter().map(|it| it.content).collect::<Vec<_>>()))?;
     once(view, context, envelope, (id, digest), event, || {
         let proposer = account_of(view, envelope)?;
         bundle.validate()?;
         let mut signer = signer(view, &proposer, signing, now)?;
         if let Bundle::SigningKey((holder, _)) = bundle {
             if *holder != proposer.user || !proposer.is_active() {
-                return Err(unfit(
+                return Err(rejected(
                     RefusalCode::NotEntitled,
                     "only an active account's holder proposes its signing key",
                 ));
@@ -150,7 +150,7 @@ pub fn propose(view: &dyn View, context: Context, envelope: &Envelope, command: 
 pub fn approve(view: &dyn View, context: Context, envelope: &Envelope, command: &ApproveProposal) -> Read<Effects> {
     let ApproveProposal { id, text, signing, event } = command;
     let now = context.time;
-    once(view, context, envelope, (*id, content(text)?), event, || {
+    once(view, context, envelope, (*id, request_digest(text)?), event, || {
         let approver = account_of(view, envelope)?;
         let mut proposal = open(view, *id, &approver, &signing.functions, now)?;
         if *text != Act::proposal_text(&proposal, view.level()?) {
@@ -177,7 +177,7 @@ pub fn approve(view: &dyn View, context: Context, envelope: &Envelope, command: 
 pub fn close(view: &dyn View, context: Context, envelope: &Envelope, command: &CloseProposal) -> Read<Effects> {
     let CloseProposal { id, withdraws, reason, functions, event } = command;
     let now = context.time;
-    once(view, context, envelope, (*id, content(&(withdraws, reason))?), event, || {
+    once(view, context, envelope, (*id, request_digest(&(withdraws, reason))?), event, || {
         let caller = account_of(view, envelope)?;
         let mut proposal = open(view, *id, &caller, functions, now)?;
         reason.iter().try_for_each(|it| text("reason", it, AUTHORITY_CHARS_MAX, true))?;
@@ -189,7 +189,7 @@ pub fn close(view: &dyn View, context: Context, envelope: &Envelope, command: &C
             (false, false) => Some("you can no longer take a step of this proposal"),
         };
         if let Some(text) = refusal {
-            return Err(unfit(RefusalCode::NotEntitled, text));
+            return Err(rejected(RefusalCode::NotEntitled, text));
         }
         let ending = if *withdraws { Ending::Withdrawn } else { Ending::Rejected };
         proposal.closed = Some(Closed { ending, stamp: Stamp { by: caller.user, at: now }, reason: reason.clone() });
@@ -198,7 +198,7 @@ pub fn close(view: &dyn View, context: Context, envelope: &Envelope, command: &C
     })
 }
 
-/// As `ground::directory`, for a change that has events of other people.
+/// As `common::change_directory`, for a change that has events of other people.
 fn once(
     view: &dyn View,
     context: Context,
@@ -207,7 +207,7 @@ fn once(
     event: &EventDraft,
     change: impl FnOnce() -> Step<Decision>,
 ) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
@@ -257,16 +257,16 @@ fn open(
     functions: &BTreeSet<Function>,
     now: UnixMillis,
 ) -> Step<Proposal> {
-    let unknown = || -> Stop { unfit(RefusalCode::UnknownObject, UNKNOWN) };
+    let unknown = || -> Stop { rejected(RefusalCode::UnknownObject, UNKNOWN) };
     let proposal = PROPOSALS.read(view, &id)?.ok_or_else(unknown)?;
     if !status::concerns(view, &proposal, caller, functions, now)? {
         return Err(unknown());
     }
     if let Some(Closed { ending, stamp, .. }) = &proposal.closed {
-        return Err(unfit(RefusalCode::WrongState, format!("the proposal was {ending} by {}", stamp.by)));
+        return Err(rejected(RefusalCode::WrongState, format!("the proposal was {ending} by {}", stamp.by)));
     }
     if !proposal.is_open(now) {
-        return Err(unfit(RefusalCode::WrongState, "the proposal has expired; propose it again"));
+        return Err(rejected(RefusalCode::WrongState, "the proposal has expired; propose it again"));
     }
     Ok(proposal)
 }

@@ -24,7 +24,7 @@ use crate::command::decide::Context;
 use crate::command::governance::{personnel, register};
 use crate::command::interface::declare;
 use crate::command::people::agreement::AgreementStep;
-use crate::command::people::ground::{self, Actor, Done, Step, entitled, known, put_profile, target, unfit};
+use crate::command::people::common::{self, Actor, Done, Step, entitled, existing_account, put_profile, target_account, rejected};
 use crate::command::people::request::{AccountDraft, request};
 use crate::command::people::user::{self, Grant, Nationality, StandingFact, UserChange};
 use crate::command::people::{agency, agreement, api_key, passkey};
@@ -143,8 +143,8 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         }
         Bundle::Partner(partner) => of_partner(view, partner, proposer)?,
         Bundle::SigningKey((user, key)) => {
-            let holder = known(view, user)?;
-            let mut above = ground::agency(view, &holder.agency)?.national;
+            let holder = existing_account(view, user)?;
+            let mut above = common::agency(view, &holder.agency)?.national;
             above.extend(holder.control_officer.into_iter().chain(administrators.iter().cloned()));
             let mut steps = vec![(By::except(above, user), Action::SigningKey(user, key))];
             // The holder's session may be that of the administrator who made their invitation.
@@ -161,7 +161,7 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
                     administrators.into_iter().filter(|it| it != proposer && it != user).collect();
                 if others.is_empty() {
                     let text = "no other administrator can approve it; an administrator proposes their own invitation";
-                    return Err(unfit(RefusalCode::SecondPerson, text));
+                    return Err(rejected(RefusalCode::SecondPerson, text));
                 }
                 steps.push((By::OneOf(others), Action::Agree));
             } else if waiting::is_guarded(view, proposal.proposed.at, proposer, user)? {
@@ -171,7 +171,7 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
         }
         Bundle::Delegation(users) => {
             if !users.contains(proposer) {
-                return Err(unfit(
+                return Err(rejected(
                     RefusalCode::NotEntitled,
                     "one of the two people whom it names proposes a delegation",
                 ));
@@ -179,11 +179,11 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
             vec![(own(), Action::Agree), (By::except(users.iter().cloned().collect(), proposer), Action::Delegate)]
         }
         Bundle::Profile(on) => {
-            let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
+            let national = common::agency(view, &existing_account(view, proposer)?.agency)?.national;
             vec![(own(), Action::Agree), (By::except(national, proposer), Action::SetProfile(*on))]
         }
         Bundle::Passkeys(required) => {
-            let national = ground::agency(view, &known(view, proposer)?.agency)?.national;
+            let national = common::agency(view, &existing_account(view, proposer)?.agency)?.national;
             vec![(own(), Action::Agree), (By::except(national, proposer), Action::RequirePasskeys(*required))]
         }
         Bundle::TrustRoots(roots) => {
@@ -196,11 +196,11 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
 
 /// Any control officer but the proposer and the holder, who would be agreeing to somebody else's link for themselves.
 fn second_for_reset(view: &dyn View, proposer: &UserId, user: &UserId) -> Step<By> {
-    let (holder, own) = (known(view, user)?, ground::agency(view, &known(view, proposer)?.agency)?);
+    let (holder, own) = (existing_account(view, user)?, common::agency(view, &existing_account(view, proposer)?.agency)?);
     let except = vec![proposer.clone(), user.clone()];
     if own.operator && own.is_national(user) && own.national.iter().all(|it| except.contains(it)) && user != proposer {
         let text = "no other national control officer can approve it; ask the holder to propose their own invitation";
-        return Err(unfit(RefusalCode::SecondPerson, text));
+        return Err(rejected(RefusalCode::SecondPerson, text));
     }
     Ok(By::Colleague { agency: holder.agency, or_operator: true, except })
 }
@@ -343,7 +343,7 @@ impl Action<'_> {
         match *self {
             Self::Request(account) => request_account(view, actor, account),
             Self::Justify(user, need) => {
-                personnel::record(view, actor, user, &Fact::Justification(need.into()), known(view, user)?.version)
+                personnel::record(view, actor, user, &Fact::Justification(need.into()), existing_account(view, user)?.version)
             }
             Self::Investigation(Account { user, eligibility, .. }) => {
                 let (kind, completed) = (eligibility.investigation, eligibility.completed.or_signed(signed));
@@ -365,13 +365,13 @@ impl Action<'_> {
             Self::SigningKey(user, key) => change(user, UserChange::SigningKey(*key)),
             Self::ListAgency(partner) => register::put(view, context, actor, &Item::Agency(partner.agency.clone()), 0),
             Self::AcceptLevelOne(partner) => {
-                let accepting = Agency { accepts_level_one: true, ..ground::agency(view, &partner.agency.id)? };
+                let accepting = Agency { accepts_level_one: true, ..common::agency(view, &partner.agency.id)? };
                 agency::put(view, actor, &accepting, accepting.version)
             }
             Self::Draft(Partner { agency, agreement: id, terms, .. }) => {
                 if view.agreement(&agency.id, id)?.is_some() {
                     let text = format!("{} already has the agreement {id}; choose another name", agency.id);
-                    return Err(unfit(RefusalCode::WrongState, text));
+                    return Err(rejected(RefusalCode::WrongState, text));
                 }
                 agreement::draft_as(view, actor, &agency.id, id, terms, 0)
             }
@@ -384,7 +384,7 @@ impl Action<'_> {
             Self::Declare(declaration) => {
                 if INTERFACES.read(view, &declaration.name)?.is_some() {
                     let text = format!("there is already an interface {}; choose another name", declaration.name);
-                    return Err(unfit(RefusalCode::WrongState, text));
+                    return Err(rejected(RefusalCode::WrongState, text));
                 }
                 declare::put_as(view, actor, declaration, 0)
             }
@@ -393,14 +393,14 @@ impl Action<'_> {
                 // The rule makes a new proposal of it if the first person's part does not count.
                 match done.changed.change {
                     Some(ChangeKind::Approved) => Ok(done),
-                    _ => Err(unfit(RefusalCode::SecondPerson, "two people must agree to an interface")),
+                    _ => Err(rejected(RefusalCode::SecondPerson, "two people must agree to an interface")),
                 }
             }
             Self::Agree | Self::Second => Ok(unchanged()),
-            Self::VouchForRoots => actor.is_of_operator().map(|()| unchanged()),
+            Self::VouchForRoots => actor.require_operating_agency().map(|()| unchanged()),
             Self::TrustRoots(roots, proposed) => trust::approve(view, actor, proposer, proposed, roots),
             Self::Appoint(user) => {
-                let before = known(view, user)?;
+                let before = existing_account(view, user)?;
                 let mut after = before.clone();
                 let writes = team::appoint(view, pair, &mut after)?;
                 let mut done = put_profile(&before, after, actor.now)?;
@@ -428,12 +428,12 @@ fn unchanged() -> Done {
 
 /// Changes the present version of an account.
 fn change_account(view: &dyn View, actor: &Actor, user: &UserId, change: &UserChange) -> Step<Done> {
-    user::apply(view, actor, &target(view, user, known(view, user)?.version)?, change)
+    user::apply(view, actor, &target_account(view, user, existing_account(view, user)?.version)?, change)
 }
 
 fn request_account(view: &dyn View, actor: &Actor, account: &Account) -> Step<Done> {
     let personal = PROPOSED_USERS.read(view, &account.user)?.and_then(|it| it.personal);
-    let personal = personal.ok_or_else(|| unfit(RefusalCode::WrongState, "the holder's personal data is missing"))?;
+    let personal = personal.ok_or_else(|| rejected(RefusalCode::WrongState, "the holder's personal data is missing"))?;
     let Account { user, agency, category, control_officer, supervisors, stations, datasets, certificates, .. } =
         account.clone();
     // The digest only tells retries of `RequestUser` apart.

@@ -9,7 +9,7 @@ use crate::base::ids::{RecordId, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::Command;
 use crate::command::later::Later;
-use crate::command::people::ground::{Done, Step, unfit};
+use crate::command::people::common::{Done, Step, rejected};
 use crate::command::people::user::SealedPersonal;
 use crate::crypto::merkle::Hash;
 use crate::crypto::sealed::Sealed;
@@ -101,7 +101,7 @@ pub(super) fn prepare_insert(view: &dyn View, new: &Proposal) -> Step<Vec<Write>
         if let Some(row) = PROPOSED_USERS.read(view, user)?.filter(|row| now < row.expires) {
             let text =
                 format!("the open proposal {} is about this user; close it first (account {user})", row.proposal);
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         }
     }
     let all = view.state().proposals()?;
@@ -109,13 +109,13 @@ pub(super) fn prepare_insert(view: &dyn View, new: &Proposal) -> Step<Vec<Write>
         all.iter().filter(|it| it.proposer == *proposer && it.is_open(now)).map(|it| it.id).collect();
     if own.len() >= OPEN_PER_PERSON_MAX {
         let text = format!("you have {OPEN_PER_PERSON_MAX} open proposals; have some approved, or withdraw them");
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     let mut writes = Vec::new();
     if all.len() >= STORED_MAX {
         let Some(oldest) = all.iter().find(|it| !it.is_open(now)) else {
             let text = format!("the cluster has {STORED_MAX} open proposals; approve or reject some first");
-            return Err(unfit(RefusalCode::WrongState, text));
+            return Err(rejected(RefusalCode::WrongState, text));
         };
         writes.extend(delete(view, oldest.id)?);
     }

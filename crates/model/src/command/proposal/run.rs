@@ -14,7 +14,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
-use crate::command::people::ground::{Actor, Done, Step, Stop, entitled, facts, known, unfit};
+use crate::command::people::common::{Actor, Done, Step, Stop, entitled, agency_and_principal, existing_account, rejected};
 use crate::storage::Overlay;
 use crate::storage::proposals::{Proposal, Signer};
 use crate::storage::view::{Read, View, Write};
@@ -118,7 +118,7 @@ pub(super) fn with_signature(
 /// Gives each step to the first signer whom its rule accepts. An error says why nobody could take a step.
 pub(super) fn run(view: &dyn View, context: Context, proposal: &Proposal, signed: &[Signed<'_>]) -> Step<Run> {
     if matches!(proposal.bundle, Bundle::SigningKey(_)) && signed.iter().all(|it| *it.user != proposal.proposed.by) {
-        return Err(unfit(
+        return Err(rejected(
             RefusalCode::WrongState,
             "the holder's account has changed; they must propose the key again",
         ));
@@ -127,7 +127,7 @@ pub(super) fn run(view: &dyn View, context: Context, proposal: &Proposal, signed
     // Entitlement is judged before the first step, so a bundle cannot entitle its own signers.
     let mut signers = Vec::new();
     for one in signed {
-        let account = known(view, one.user)?;
+        let account = existing_account(view, one.user)?;
         for function in one.functions.iter().copied() {
             let actor = allowed(entitled(view, account.clone(), function, context.time))?;
             signers.extend(actor.map(|actor| Entitled { actor, function, signed: one.at }));
@@ -205,8 +205,8 @@ fn attempt(
 
 /// A member of the operating agency who has no account. The caller names them.
 fn stand_in(view: &dyn View, proposer: &UserId, now: UnixMillis) -> Step<Actor> {
-    let profile = known(view, proposer)?;
-    let (mut agency, principal) = facts(view, &profile, now)?;
+    let profile = existing_account(view, proposer)?;
+    let (mut agency, principal) = agency_and_principal(view, &profile, now)?;
     agency.operator = true;
     Ok(Actor { profile, agency, principal, now })
 }
@@ -221,7 +221,7 @@ fn rehearse(
 ) -> Step<Done> {
     let mut refusal = None;
     for user in users {
-        let actor = known(view, user).and_then(|account| entitled(view, account, function, now));
+        let actor = existing_account(view, user).and_then(|account| entitled(view, account, function, now));
         match actor.and_then(|actor| perform(&actor)) {
             Err(stop @ Stop::Refused(..)) => {
                 refusal = refusal.or_else(|| Some(noted(stop, &format!("[{function}, by {user}]"))));
@@ -230,7 +230,7 @@ fn rehearse(
         }
     }
     let nobody = "this needs a second administrator or national control officer, and there is none";
-    Err(refusal.unwrap_or_else(|| unfit(RefusalCode::SecondPerson, nobody)))
+    Err(refusal.unwrap_or_else(|| rejected(RefusalCode::SecondPerson, nobody)))
 }
 
 fn noted(mut stop: Stop, note: &str) -> Stop {

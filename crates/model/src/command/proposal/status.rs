@@ -9,7 +9,7 @@ use crate::access::people::Profile;
 use crate::base::ids::{GroupId, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
-use crate::command::people::ground::Stop;
+use crate::command::people::common::Stop;
 use crate::storage::proposals::Proposal;
 use crate::storage::view::{Read, View};
 

@@ -20,7 +20,7 @@ use crate::base::time::UnixMillis;
 use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{Done, Step, Stop, denied, entitled, known, unfit};
+use crate::command::people::common::{Done, Step, Stop, denied, entitled, existing_account, rejected};
 use crate::command::people::role;
 use crate::command::people::user::{self, Assignment, ChangeUser, Grant, UserChange};
 use crate::command::source::{self, ChangeSource, SourceChange};
@@ -52,11 +52,11 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     }
     let Some(change) = change_of(view, now, caller, &envelope.command)? else { return Ok(None) };
     if view.profile(&caller.user)?.is_none_or(|it| it.agency != caller.agency) {
-        return Err(unfit(RefusalCode::NotEntitled, "this change takes two people, and a system is not one of them"));
+        return Err(rejected(RefusalCode::NotEntitled, "this change takes two people, and a system is not one of them"));
     }
     if causers(view, &change)?.contains(&caller.user) {
         let text = "you caused the change that this limit holds, so others must raise it";
-        return Err(unfit(RefusalCode::SeparationOfDuties, text));
+        return Err(rejected(RefusalCode::SeparationOfDuties, text));
     }
     let (bundle, stamp) = (Bundle::Change(Box::new(change)), Stamp { by: caller.user.clone(), at: now });
     let mut own = None;
@@ -74,7 +74,7 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     }
     let id = id_of(envelope.request);
     if PROPOSALS.read(view, &id)?.is_some() {
-        return Err(unfit(RefusalCode::WrongState, format!("the proposal {id} of this request is closed")));
+        return Err(rejected(RefusalCode::WrongState, format!("the proposal {id} of this request is closed")));
     }
     let expires = now.after(VALID_MS);
     let proposal = Proposal { id, proposed: stamp, expires, bundle, signers: Vec::new(), closed: None, version: 1 };
@@ -172,8 +172,8 @@ pub(in crate::command) fn is_guarded(view: &dyn View, now: UnixMillis, who: &Use
 /// Who may approve a change.
 pub(super) fn approvers(view: &dyn View, proposer: &UserId, change: &Change) -> Step<By> {
     let (agency, or_operator) = match change {
-        Change::Grant((user, _)) => (known(view, user)?.agency, true),
-        _ => (known(view, proposer)?.agency, false),
+        Change::Grant((user, _)) => (existing_account(view, user)?.agency, true),
+        _ => (existing_account(view, proposer)?.agency, false),
     };
     let mut except = causers(view, change)?;
     except.insert(proposer.clone());
@@ -190,9 +190,9 @@ fn causers(view: &dyn View, change: &Change) -> Step<BTreeSet<UserId>> {
 
 /// Makes an approved change by the rule of its command, in the name of its proposer.
 pub(super) fn apply(view: &dyn View, context: Context, proposer: &UserId, change: &Change) -> Step<Done> {
-    let account = known(view, proposer)?;
+    let account = existing_account(view, proposer)?;
     if !account.is_active() {
-        return Err(unfit(RefusalCode::WrongState, format!("its proposer {proposer} is no longer active")));
+        return Err(rejected(RefusalCode::WrongState, format!("its proposer {proposer} is no longer active")));
     }
     let stamp = Stamp { by: proposer.clone(), at: context.time };
     let actor = || entitled(view, account.clone(), change.function(), context.time);
@@ -217,7 +217,7 @@ pub(super) fn apply(view: &dyn View, context: Context, proposer: &UserId, change
                     UserChange::OpenTransaction(Assignment { function, from, to })
                 }
             };
-            user::apply(view, &actor()?, &known(view, holder)?, &change)
+            user::apply(view, &actor()?, &existing_account(view, holder)?, &change)
         }
         Change::Role((id, functions, version)) => role::put(view, context, &actor()?, id, *version, functions),
     }

@@ -17,9 +17,9 @@ use serde::{Deserialize, Serialize};
 
 use super::deliver::{self, Deliver};
 use super::growth::{is_removed, place};
-use super::people::ground::at_home;
+use super::people::common::directory_cluster;
 use super::remember::{AUDIT, post_here, told};
-use super::scale::{done, unfit};
+use super::scale::{done, wrong_state};
 use crate::audit::event::{EventDraft, Verdict};
 use crate::base::error::{Refusal, RefusalCode};
 use crate::base::ids::{ClusterId, GroupId, RequestId, SlotId};
@@ -68,7 +68,7 @@ pub fn last_recovery(directory: &State<'_>) -> Result<u64> {
 
 /// A plan that is in force already changes nothing.
 pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }: &BeginRecovery) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
@@ -77,13 +77,13 @@ pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }:
         return done(Vec::new());
     }
     if let Some(reason) = hindrance(view, &cluster, context.time, plan)? {
-        return unfit(reason);
+        return wrong_state(reason);
     }
     if let Some(refusal) = unapproved(view, cluster.cluster, context.time, signed)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     let highest = recoveries(view.state()).map_err(unreadable)?.iter().map(|it| it.first).max();
-    let Some(first) = plan.first(highest.unwrap_or(0)) else { return unfit("the plan's log positions are too high") };
+    let Some(first) = plan.first(highest.unwrap_or(0)) else { return wrong_state("the plan's log positions are too high") };
     let recovery = Recovery { plan: plan.clone(), first, ordered: context.time, is_open: false, is_done: false };
     let mut writes = vec![RECOVERIES.put(&group, &recovery)?];
     writes.extend(place(view, group, plan.holders.clone())?);
@@ -192,7 +192,7 @@ fn unapproved(view: &dyn View, cluster: ClusterId, now: UnixMillis, signed: &Sig
 /// Ignored if a later recovery has replaced this one.
 pub fn advance(view: &dyn View, AdvanceRecovery { group, first, is_done }: &AdvanceRecovery) -> Read<Effects> {
     let Some(last) = RECOVERIES.read(view, group)?.filter(|last| last.first == *first) else {
-        return unfit("another recovery of the group was ordered");
+        return wrong_state("another recovery of the group was ordered");
     };
     done(vec![RECOVERIES.put(group, &Recovery { is_open: true, is_done: last.is_done || *is_done, ..last })?])
 }
@@ -220,7 +220,7 @@ pub(super) fn deliver(view: &dyn View, context: Context, envelope: &Envelope, co
     if let Some(sender) = u32::try_from(id >> 64).ok().and_then(GroupId::from_number)
         && SENDER_FLOORS.read(view, &sender)?.is_some_and(|floor| (id as u64) < floor)
     {
-        return unfit(format!("{sender} was recovered, and these messages are of its old log"));
+        return wrong_state(format!("{sender} was recovered, and these messages are of its old log"));
     }
     deliver::decide(view, context, command)
 }

@@ -81,7 +81,7 @@ fn a_plan_is_refused_once_anything_has_changed_and_cannot_be_used_again() {
     let mut apply = |plan: &Plan| order(&mut world, signed(plan, &["admin", "auditor"]));
     let mut marked = first.clone();
     marked.watch.mark = Some(54);
-    for unfit in [
+    for invalid in [
         Plan { group: GroupId::Directory, ..first.clone() },
         Plan { group: GroupId::Audit(0), ..first.clone() },
         Plan { group: GroupId::Records(2), ..first.clone() },
@@ -89,7 +89,7 @@ fn a_plan_is_refused_once_anything_has_changed_and_cannot_be_used_again() {
         plan(first.planned.0.before(PLAN_VALID_MS)),
         marked,
     ] {
-        assert_eq!(apply(&unfit), refused, "{unfit:?}");
+        assert_eq!(apply(&invalid), refused, "{invalid:?}");
     }
     assert_eq!([apply(&first), apply(&Plan { follows: FIRST, ..first.clone() }), apply(&first)], [None, None, refused]);
     assert_eq!(world.all(RECOVERIES)[&LOST].first, 2 * FIRST);

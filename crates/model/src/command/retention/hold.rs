@@ -12,7 +12,7 @@ use crate::base::time::UnixMillis;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::content;
+use crate::command::people::common::request_digest;
 use crate::command::remember::{AUDIT, Decided, misplaced, once_here, told};
 use crate::command::{Changed, Outcome};
 use crate::records::change::ChangeKind;
@@ -38,7 +38,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     if let Some(refusal) = misplaced(view, context, id.slot())? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    once_here(view, context, envelope, (*id, Some(content(&(matter, release))?)), event, || {
+    once_here(view, context, envelope, (*id, Some(request_digest(&(matter, release))?)), event, || {
         let version = view.record(*dataset, *id)?.map(|record| record.header.version);
         let holds = LEGAL_HOLDS.read(view, &Slotted(*id))?.unwrap_or_default();
         let target = Target { id: *id, version, holds, fact: &|holds| Fact::Holds((*id, holds)) };
@@ -63,7 +63,7 @@ pub fn of_account(
 ) -> Read<Effects> {
     let ChangeAccountHold { user, matter, release, event } = command;
     let id = Party::User(user.clone()).object();
-    once_here(view, context, envelope, (id, Some(content(&(matter, release))?)), event, || {
+    once_here(view, context, envelope, (id, Some(request_digest(&(matter, release))?)), event, || {
         let version = view.profile(user)?.map(|profile| profile.version);
         let holds = ACCOUNT_RETENTION.read(view, user)?.unwrap_or_default().holds;
         let fact = &|holds| Fact::Account((user.clone(), AccountRetention { holds, purged: None }));

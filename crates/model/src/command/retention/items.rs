@@ -12,7 +12,7 @@ use crate::base::ids::{MatterId, RecordId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::content;
+use crate::command::people::common::request_digest;
 use crate::command::remember::{misplaced, once_here, post, told};
 use crate::command::scale::done;
 use crate::command::{Outcome, entries};
@@ -88,7 +88,7 @@ pub fn change_hold(view: &dyn View, context: Context, envelope: &Envelope, comma
     if let Some(refusal) = misplaced(view, context, id.slot())? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    once_here(view, context, envelope, (id, Some(content(&(matter, release))?)), event, || {
+    once_here(view, context, envelope, (id, Some(request_digest(&(matter, release))?)), event, || {
         let version = ENTRIES.read(view, head)?.map(|_| 1);
         let holds = LEGAL_HOLDS.read(view, &Slotted(id))?.unwrap_or_default();
         let target = Target { id, version, holds, fact: &|holds| Fact::Holds((id, holds)) };

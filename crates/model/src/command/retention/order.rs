@@ -15,7 +15,7 @@ use crate::cluster::feature::Feature;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::ground::{self, Done, Step, Stop, content, denied, directory, unfit, version};
+use crate::command::people::common::{self, Done, Step, Stop, request_digest, denied, change_directory, rejected, check_version};
 use crate::command::remember::{AUDIT, post_here, stamp, told};
 use crate::command::{Changed, Outcome};
 use crate::keys::retired::RetiredKey;
@@ -88,7 +88,7 @@ fn object() -> RecordId {
 /// Decides an order.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &OrderRetention) -> Read<Effects> {
     let OrderRetention { order, event } = command;
-    directory(view, context, envelope, (object(), content(order)?), event, || {
+    change_directory(view, context, envelope, (object(), request_digest(order)?), event, || {
         let by = officer(view, context, envelope)?;
         let (subject, (writes, version, change)) = match order {
             Order::SetTerm((expected, rule)) => ("schedule", set_term(view, *expected, rule, by)?),
@@ -106,7 +106,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 fn officer(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp> {
     let stamp = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
     if view.any_profile()? {
-        let (agency, principal) = ground::facts(view, &ground::known(view, &stamp.by)?, stamp.at)?;
+        let (agency, principal) = common::agency_and_principal(view, &common::existing_account(view, &stamp.by)?, stamp.at)?;
         standing::standing(&principal, stamp.at)
             .and_then(|()| standing::function(&principal, Function::RetentionManage, stamp.at))
             .and(if agency.operator { Ok(()) } else { Err(Denial::Approval) })
@@ -119,13 +119,13 @@ fn officer(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp
 
 fn refuse_held(view: &dyn View, now: UnixMillis) -> Step<()> {
     match crate::command::time::hold(view, now)? {
-        Some(hold) => Err(unfit(RefusalCode::WrongState, format!("{hold}; see `portcullis time status`"))),
+        Some(hold) => Err(rejected(RefusalCode::WrongState, format!("{hold}; see `portcullis time status`"))),
         None => Ok(()),
     }
 }
 
 fn second(first: &Stamp, by: &Stamp) -> Step<()> {
-    if first.by == by.by { Err(unfit(RefusalCode::SecondPerson, "another person must confirm this")) } else { Ok(()) }
+    if first.by == by.by { Err(rejected(RefusalCode::SecondPerson, "another person must confirm this")) } else { Ok(()) }
 }
 
 /// The newest purge of a track. Below feature level 13 all purges share one.
@@ -141,7 +141,7 @@ fn newest_purge(view: &dyn View, track: Track) -> Read<Option<Purge>> {
 fn refuse_running(view: &dyn View, track: Track) -> Step<()> {
     match newest_purge(view, track)? {
         Some(Purge { number, finished: None, .. }) => {
-            Err(unfit(RefusalCode::WrongState, format!("purge {number} is running: wait for it, or stop it")))
+            Err(rejected(RefusalCode::WrongState, format!("purge {number} is running: wait for it, or stop it")))
         }
         _ => Ok(()),
     }
@@ -149,7 +149,7 @@ fn refuse_running(view: &dyn View, track: Track) -> Step<()> {
 
 fn set_term(view: &dyn View, expected: u64, rule: &Rule, by: Stamp) -> Ordered {
     let mut schedule = view.state().schedule().map_err(unreadable)?;
-    version(schedule.version, expected)?;
+    check_version(schedule.version, expected)?;
     Track::ALL.iter().try_for_each(|track| refuse_running(view, *track))?;
     rule.validate()?;
     if let Some(owner) = &rule.owner
@@ -232,7 +232,7 @@ pub fn start_manifest_purge(
 
 fn stop_purge(view: &dyn View, number: u64) -> Ordered {
     let purge = PURGES.read(view, &number)?.filter(|purge| purge.finished.is_none());
-    let purge = purge.ok_or_else(|| unfit(RefusalCode::WrongState, format!("purge {number} is not running")))?;
+    let purge = purge.ok_or_else(|| rejected(RefusalCode::WrongState, format!("purge {number} is not running")))?;
     Ok((ledger::record(view, vec![Fact::Purge(Purge { stopped: true, ..purge })])?, number, ChangeKind::Updated))
 }
 
@@ -240,7 +240,7 @@ fn stop_purge(view: &dyn View, number: u64) -> Ordered {
 fn request_for(view: &dyn View, id: u32) -> Step<Option<RetiredKey>> {
     match RETIRED_KEYS.read(view, &id)? {
         Some(RetiredKey { approved: Some(_), .. }) => {
-            Err(unfit(RefusalCode::WrongState, format!("the destruction of key {id} is already approved")))
+            Err(rejected(RefusalCode::WrongState, format!("the destruction of key {id} is already approved")))
         }
         request => Ok(request),
     }

@@ -13,7 +13,7 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::import::post_change_event;
-use crate::command::people::ground::content;
+use crate::command::people::common::request_digest;
 use crate::command::remember::misplaced_among;
 use crate::command::{Imported, Outcome};
 use crate::records::case::Day;
@@ -118,7 +118,7 @@ pub(super) fn tallies(
 ) -> Read<Vec<Fact>> {
     let mut facts = Vec::new();
     for ((class, audience), count) in counts {
-        let key = (purge, context.group, content(&(class, &audience))?);
+        let key = (purge, context.group, request_digest(&(class, &audience))?);
         let records = count + PURGE_TALLIES.read(view, &key)?.map_or(0, |tally| tally.records);
         facts.push(Fact::Tally((key, Tally { class, audience, records })));
     }

@@ -16,7 +16,7 @@ use crate::cluster::feature::Feature;
 use crate::command::Command;
 use crate::command::envelope::Envelope;
 use crate::command::people::api_key::IssueApiKey;
-use crate::command::people::ground::{Done, Step, Stop, content};
+use crate::command::people::common::{Done, Step, Stop, request_digest};
 use crate::command::people::memorandum::{MemorandumStep, is_party};
 use crate::command::people::user::{ChangeUser, Grant, UserChange};
 use crate::command::proposal::is_guarded;
@@ -35,7 +35,7 @@ struct Sensitive {
 }
 
 fn sensitive(kind: &str, name: impl ToString, asked: &impl Serialize) -> Step<Option<Sensitive>> {
-    Ok(Some(Sensitive { subject: RecordId::of_object(kind, &name.to_string()), content: content(asked)? }))
+    Ok(Some(Sensitive { subject: RecordId::of_object(kind, &name.to_string()), content: request_digest(asked)? }))
 }
 
 /// Passes on a change that its own rule allows, unless it lacks a second person. It is then refused, and the write that

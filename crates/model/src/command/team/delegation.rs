@@ -15,7 +15,7 @@ use crate::base::limits::ASSIGN_MAX;
 use crate::base::time::UnixMillis;
 use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
-use crate::command::people::ground::{Actor, Done, Step, Stop, denied, put_profile, unfit};
+use crate::command::people::common::{Actor, Done, Step, Stop, denied, put_profile, rejected};
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::storage::tables::TEAM;
@@ -43,7 +43,7 @@ pub(in crate::command) fn role_for(view: &dyn View, job: BuiltInRole, put: &Stam
         "the roles {name} and {other} both differ from the built-in role; give one of them the functions that \
          `portcullis role built-in` lists"
     );
-    Err(unfit(RefusalCode::WrongState, text))
+    Err(rejected(RefusalCode::WrongState, text))
 }
 
 /// The functions that a grant of a built-in role would give. The cluster may have adapted the role.
@@ -80,7 +80,7 @@ pub(in crate::command) fn founded(
 pub(in crate::command) fn delegate(view: &dyn View, context: Context, users: [&UserId; 2]) -> Step<Done> {
     match plan(view, users, context.time)? {
         (_, changes) if changes.is_empty() => {
-            Err(unfit(RefusalCode::WrongState, "both are administrators already, and no built-in role is missing"))
+            Err(rejected(RefusalCode::WrongState, "both are administrators already, and no built-in role is missing"))
         }
         (done, _) => Ok(done),
     }
@@ -135,7 +135,7 @@ fn plan(view: &dyn View, users: [&UserId; 2], now: UnixMillis) -> Step<(Done, Ve
 fn promoted(view: &dyn View, before: &Profile, role: &RoleId, other: &Actor) -> Step<Profile> {
     if let Some(position) = view.state().personnel(&before.user)?.position {
         let text = format!("the position {position} limits {}; remove it with `personnel position`", before.user);
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     let mut after = before.clone();
     after.roles.entry(role.clone()).or_insert(other.stamp());
@@ -181,7 +181,7 @@ pub(in crate::command) fn appoint(view: &dyn View, signers: [&UserId; 2], accoun
     }
     let mut operator = first.agency;
     if account.agency != operator.id || account.category != Category::ControlOfficer {
-        return Err(unfit(RefusalCode::Invalid, "role: an administrator is a control officer of the operating agency"));
+        return Err(rejected(RefusalCode::Invalid, "role: an administrator is a control officer of the operating agency"));
     }
     give_every_right(account);
     operator.national.insert(account.user.clone());

@@ -28,13 +28,13 @@ use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
 use crate::cluster::feature::Feature;
 use crate::command::decide::Context;
-use crate::command::people::ground::{Actor, Done, Step, Stop, denied, entitled, known, unfit};
+use crate::command::people::common::{Actor, Done, Step, Stop, denied, entitled, existing_account, rejected};
 use crate::storage::tables::TEAM;
 use crate::storage::view::View;
 
 /// A national control officer of the operating agency who may grant functions now.
 pub(in crate::command) fn national_officer(view: &dyn View, user: &UserId, now: UnixMillis) -> Step<Actor> {
-    let actor = entitled(view, known(view, user)?, Function::FunctionGrant, now)?;
+    let actor = entitled(view, existing_account(view, user)?, Function::FunctionGrant, now)?;
     if actor.agency.operator && actor.agency.is_national(user) {
         return Ok(actor);
     }
@@ -46,7 +46,7 @@ pub(in crate::command) fn national_officer(view: &dyn View, user: &UserId, now: 
 fn pair(view: &dyn View, users: [&UserId; 2], now: UnixMillis) -> Step<[Actor; 2]> {
     if !view.level()?.has(Feature::SmallTeams) {
         let text = "this needs feature level 13; see `portcullis upgrade status`";
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     if users[0] == users[1] {
         let text = "this takes two different national control officers";
@@ -80,11 +80,11 @@ pub(in crate::command) fn set_profile(
     let before = view.state().team()?;
     if before.small_team == on {
         let text = format!("the small-team profile is already {}", if on { "on" } else { "off" });
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     if on && view.state().administrators()?.len() < 2 {
         let text = "the small-team profile needs two administrators; run `portcullis team delegate` first";
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     let version = before.version + 1;
     let after = Team { small_team: on, switched: Some(second.stamp()), version, ..before };

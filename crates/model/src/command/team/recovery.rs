@@ -8,7 +8,7 @@ use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
 use crate::cluster::feature::Feature;
 use crate::command::Command;
-use crate::command::people::ground::{Step, unfit};
+use crate::command::people::common::{Step, rejected};
 use crate::command::people::user::{ChangeUser, StandingFact, UserChange};
 use crate::command::signed::{Signature, Statement};
 use crate::records::record::Stamp;
@@ -53,7 +53,7 @@ fn active(state: &State<'_>) -> storage::Result<Vec<UserId>> {
 pub fn may_close(state: &State<'_>, user: &UserId) -> Step<()> {
     if state.is_small_team_administrator(user)? && state.administrators()?.len() <= 2 {
         let text = "the small-team profile needs two administrators: add another first, or suspend this account";
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     Ok(())
 }

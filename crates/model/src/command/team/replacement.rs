@@ -11,7 +11,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
 use crate::base::limits::SUPERIORS_MAX;
 use crate::command::decide::Context;
-use crate::command::people::ground::{Done, Step, denied, known, put_profile, unfit};
+use crate::command::people::common::{Done, Step, denied, existing_account, put_profile, rejected};
 use crate::records::change::ChangeKind;
 use crate::storage::tables::{PROFILES, TEAM};
 use crate::storage::view::{View, Write};
@@ -34,11 +34,11 @@ pub(in crate::command) fn replace(
         return Err(denied(RefusalCode::NotEntitled, Denial::Approval, "only two administrators replace one"));
     }
     if !state.is_administrator(leaving)? {
-        return Err(unfit(RefusalCode::WrongState, format!("{leaving} is not an administrator")));
+        return Err(rejected(RefusalCode::WrongState, format!("{leaving} is not an administrator")));
     }
-    let (mut operator, new) = (first.agency, known(view, successor)?);
+    let (mut operator, new) = (first.agency, existing_account(view, successor)?);
     if new.agency != operator.id || new.category != Category::ControlOfficer {
-        return Err(unfit(RefusalCode::Invalid, "successor: must be a control officer of the operating agency"));
+        return Err(rejected(RefusalCode::Invalid, "successor: must be a control officer of the operating agency"));
     }
     // The agency's epoch stays: only the leaving account loses something, and closing it raises its own.
     operator.national.remove(leaving);
@@ -92,7 +92,7 @@ fn affected(view: &dyn View, leaving: &UserId, successor: &UserId) -> Step<Vec<P
     if found.len() > ACCOUNTS_MAX {
         let text =
             format!("a replacement changes at most {ACCOUNTS_MAX} accounts; move some with `user superiors` first");
-        return Err(unfit(RefusalCode::WrongState, text));
+        return Err(rejected(RefusalCode::WrongState, text));
     }
     Ok(found)
 }

@@ -16,7 +16,7 @@ use crate::base::ids::{ClusterId, GroupId, Token, UserId};
 use crate::command::decide::Context;
 use crate::command::governance::{Change, Govern};
 use crate::command::people::founding::{Found, Founding};
-use crate::command::people::ground::{Done, Step, Stop};
+use crate::command::people::common::{Done, Step, Stop};
 use crate::command::people::request::{AccountDraft, RequestUser};
 use crate::command::people::session::BeginSession;
 use crate::command::people::testing::{agency, an_account, an_agency, an_agreement, by, done, role_id, terms, user};

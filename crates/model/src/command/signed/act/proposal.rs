@@ -14,7 +14,7 @@ use crate::base::ids::{RecordId, to_hex};
 use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
 use crate::command::governance::Change;
-use crate::command::people::ground::content;
+use crate::command::people::common::request_digest;
 use crate::screening::policy::{Policy, Weighing};
 use crate::storage::proposals::Proposal;
 
@@ -131,7 +131,7 @@ impl Act {
                 .with("change", "replace the classes of admission")
                 .with("from version", version)
                 .with("classes", entries.len())
-                .each("digest", content(entries).ok().map(|digest| to_hex(&digest.0))),
+                .each("digest", request_digest(entries).ok().map(|digest| to_hex(&digest.0))),
             C::SourceLimit((agency, source, percent)) => self
                 .with("change", "raise the change limit of a source")
                 .with("agency", agency)

@@ -65,7 +65,7 @@ pub fn denied(code: RefusalCode, denial: Denial, text: &str) -> Stop {
 }
 
 /// A refusal because of the object's state, not the caller.
-pub fn unfit(code: RefusalCode, text: impl Into<String>) -> Stop {
+pub fn rejected(code: RefusalCode, text: impl Into<String>) -> Stop {
     Stop::Refused(Refusal::new(code, text), None)
 }
 
@@ -88,7 +88,7 @@ impl Done {
 }
 
 /// Decides a change to a directory object, once per request.
-pub fn directory(
+pub fn change_directory(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
@@ -96,7 +96,7 @@ pub fn directory(
     event: &EventDraft,
     change: impl FnOnce() -> Step<Done>,
 ) -> Read<Effects> {
-    let cluster = match at_home(view, context)? {
+    let cluster = match directory_cluster(view, context)? {
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
@@ -147,7 +147,7 @@ pub fn settle(cluster: &ClusterInfo, event: &EventDraft, change: Step<Done>) -> 
 }
 
 /// The cluster's constants, or a refusal if this group does not manage accounts.
-pub fn at_home(view: &dyn View, context: Context) -> Read<Result<ClusterInfo, Refusal>> {
+pub fn directory_cluster(view: &dyn View, context: Context) -> Read<Result<ClusterInfo, Refusal>> {
     if context.group != GroupId::Directory {
         let text = format!("{} keeps no accounts", context.group);
         return Ok(Err(Refusal::new(RefusalCode::WrongGroup, text)));
@@ -166,8 +166,8 @@ pub fn floor_posts(cluster: &ClusterInfo, floors: &[Floor]) -> Vec<(GroupId, Mes
 
 /// A digest of a request, to detect reuse of its id for something else. It never includes ciphertexts, which differ on
 /// each attempt.
-pub fn content(asked: &impl Serialize) -> Read<Token> {
-    let bytes = codec::bytes_of(asked).map_err(|error| ViewError(error.to_string()))?;
+pub fn request_digest(request: &impl Serialize) -> Read<Token> {
+    let bytes = codec::bytes_of(request).map_err(|error| ViewError(error.to_string()))?;
     let mut token = [0; 16];
     token.copy_from_slice(&Sha256::digest(&bytes)[..16]);
     Ok(Token(token))
@@ -184,7 +184,7 @@ pub struct Actor {
 /// The caller, if active, eligible and holding the function at log time (R01-R07, R09-R12, R23).
 pub fn actor(view: &dyn View, context: Context, envelope: &Envelope, function: Function) -> Step<Actor> {
     let profile = account_of(view, envelope)?;
-    let (agency, mut principal) = facts(view, &profile, context.time)?;
+    let (agency, mut principal) = agency_and_principal(view, &profile, context.time)?;
     if recovery::is_renewal(view.state(), &profile.user, &envelope.command)? {
         principal = without_lapses(&principal);
     }
@@ -194,7 +194,7 @@ pub fn actor(view: &dyn View, context: Context, envelope: &Envelope, function: F
 /// The caller's account, in any state.
 pub fn account_of(view: &dyn View, envelope: &Envelope) -> Step<Profile> {
     let caller = envelope.caller.as_ref();
-    let caller = caller.ok_or_else(|| unfit(RefusalCode::Invalid, "a change of people and powers needs a caller"))?;
+    let caller = caller.ok_or_else(|| rejected(RefusalCode::Invalid, "a change of people and powers needs a caller"))?;
     let profile = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency);
     let text = "the caller has no account at this agency";
     profile.ok_or_else(|| denied(RefusalCode::NotEntitled, Denial::Suspended, text))
@@ -202,7 +202,7 @@ pub fn account_of(view: &dyn View, envelope: &Envelope) -> Step<Profile> {
 
 /// As [`actor`], for the holder of any account.
 pub fn entitled(view: &dyn View, profile: Profile, function: Function, now: UnixMillis) -> Step<Actor> {
-    let (agency, principal) = facts(view, &profile, now)?;
+    let (agency, principal) = agency_and_principal(view, &profile, now)?;
     may_use(view, Actor { profile, agency, principal, now }, function)
 }
 
@@ -230,7 +230,7 @@ fn may_use(view: &dyn View, actor: Actor, function: Function) -> Step<Actor> {
 }
 
 /// An account's agency and principal.
-pub fn facts(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<(Agency, Principal)> {
+pub fn agency_and_principal(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<(Agency, Principal)> {
     let agency = agency(view, &profile.agency)?;
     let mut roles = Vec::new();
     for role in profile.roles.keys() {
@@ -244,31 +244,31 @@ pub fn facts(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<(Agenc
 
 /// Reads an agency that must exist.
 pub fn agency(view: &dyn View, id: &AgencyId) -> Step<Agency> {
-    view.agency(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no agency {id}")))
+    view.agency(id)?.ok_or_else(|| rejected(RefusalCode::UnknownObject, format!("there is no agency {id}")))
 }
 
 /// The account that a change targets. It must exist, not be closed, and have the expected version.
-pub fn target(view: &dyn View, user: &UserId, expected_version: u64) -> Step<Profile> {
-    let profile = known(view, user)?;
-    version(profile.version, expected_version)?;
+pub fn target_account(view: &dyn View, user: &UserId, expected_version: u64) -> Step<Profile> {
+    let profile = existing_account(view, user)?;
+    check_version(profile.version, expected_version)?;
     if profile.is_closed() {
-        return Err(unfit(RefusalCode::WrongState, "the account is closed for ever"));
+        return Err(rejected(RefusalCode::WrongState, "the account is closed for ever"));
     }
     Ok(profile)
 }
 
 /// Reads an account that must exist.
-pub fn known(view: &dyn View, user: &UserId) -> Step<Profile> {
-    view.profile(user)?.ok_or_else(|| unfit(RefusalCode::UnknownUser, format!("there is no account {user}")))
+pub fn existing_account(view: &dyn View, user: &UserId) -> Step<Profile> {
+    view.profile(user)?.ok_or_else(|| rejected(RefusalCode::UnknownUser, format!("there is no account {user}")))
 }
 
 /// Checks that an object has the expected version.
-pub fn version(found: u64, expected: u64) -> Step<()> {
+pub fn check_version(found: u64, expected: u64) -> Step<()> {
     if found == expected {
         return Ok(());
     }
     let text = format!("it has version {found}, expected was {expected}: read it again");
-    Err(unfit(RefusalCode::StaleVersion, text))
+    Err(rejected(RefusalCode::StaleVersion, text))
 }
 
 impl Actor {
@@ -278,7 +278,7 @@ impl Actor {
     }
 
     /// Checks that the actor is not this user: nobody may change their own account or act for their own benefit (R09).
-    pub fn is_another(&self, user: &UserId) -> Step<()> {
+    pub fn require_other_user(&self, user: &UserId) -> Step<()> {
         if self.profile.user != *user {
             return Ok(());
         }
@@ -286,7 +286,7 @@ impl Actor {
     }
 
     /// Checks that the actor belongs to the operating agency.
-    pub fn is_of_operator(&self) -> Step<()> {
+    pub fn require_operating_agency(&self) -> Step<()> {
         if self.agency.operator {
             return Ok(());
         }
@@ -300,8 +300,8 @@ impl Actor {
     }
 
     /// Checks that the actor is the account's control officer (R21).
-    pub fn keeps(&self, profile: &Profile) -> Step<()> {
-        self.is_another(&profile.user)?;
+    pub fn require_control_officer(&self, profile: &Profile) -> Step<()> {
+        self.require_other_user(&profile.user)?;
         if profile.control_officer.as_ref() == Some(&self.profile.user) {
             return Ok(());
         }
@@ -309,9 +309,9 @@ impl Actor {
     }
 
     /// Checks that the actor is the account's control officer, or a national control officer above it.
-    pub fn is_above(&self, view: &dyn View, profile: &Profile) -> Step<()> {
-        self.is_another(&profile.user)?;
-        if self.is_national_for(&agency(view, &profile.agency)?) { Ok(()) } else { self.keeps(profile) }
+    pub fn require_authority_over(&self, view: &dyn View, profile: &Profile) -> Step<()> {
+        self.require_other_user(&profile.user)?;
+        if self.is_national_for(&agency(view, &profile.agency)?) { Ok(()) } else { self.require_control_officer(profile) }
     }
 }
 
@@ -330,7 +330,7 @@ pub fn put_profile(before: &Profile, mut after: Profile, now: UnixMillis) -> Ste
 }
 
 /// Increments an agency's epoch, because all of its users lose some access.
-pub fn raise_agency(view: &dyn View, id: &AgencyId) -> Step<(Write, Floor)> {
+pub fn raise_agency_epoch(view: &dyn View, id: &AgencyId) -> Step<(Write, Floor)> {
     let mut agency = agency(view, id)?;
     agency.epoch += 1;
     let floor = Floor { party: Party::Agency(id.clone()), epoch: agency.epoch };

@@ -141,7 +141,7 @@ impl Recent {
     fn push(&mut self, entry: Entry, bytes: usize) {
         let index = entry.log_id.index;
         if self.entries.last_key_value().is_some_and(|(last, _)| *last >= index) {
-            self.cut_from(index);
+            self.truncate_from(index);
         }
         self.bytes += bytes;
         self.entries.insert(index, (bytes, entry));
@@ -151,7 +151,7 @@ impl Recent {
         }
     }
 
-    fn cut_from(&mut self, index: u64) {
+    fn truncate_from(&mut self, index: u64) {
         for (_, (bytes, _)) in self.entries.split_off(&index) {
             self.bytes -= bytes;
         }
@@ -399,7 +399,7 @@ impl RaftLogStorage<Config> for LogStore {
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
         let from = last.map_or(0, |last| last.index + 1);
-        self.recent().cut_from(from);
+        self.recent().truncate_from(from);
         self.write(vec![Op::DeleteRange(keys::entry(self.group, from), keys::entry(self.group, u64::MAX))])?;
         self.logs.sync().await
     }

@@ -135,7 +135,7 @@ impl PeerMetrics {
 }
 
 /// A leader counts as alive if it was heard from, or heard from its quorum, within this time.
-const HEARD_LATELY: Duration = Duration::from_secs(5);
+const RECENT_CONTACT: Duration = Duration::from_secs(5);
 /// The maximum number of outbox messages counted.
 const OUTBOX_COUNTED: u64 = 10_000;
 
@@ -257,7 +257,7 @@ impl GroupMetrics {
         let (name, leads) = (group.id().to_string(), status.role == Role::Leader);
         let labels = &[name.as_str()];
         let age = group.staleness();
-        let heard = status.leader.is_some() && age.is_some_and(|age| age < HEARD_LATELY);
+        let heard = status.leader.is_some() && age.is_some_and(|age| age < RECENT_CONTACT);
         self.has_replica.with_label_values(labels).set(i64::from(!group.is_mirror()));
         self.leader_known.with_label_values(labels).set(i64::from(heard));
         self.age.with_label_values(labels).set(age.map_or(-1.0, |age| age.as_secs_f64()));

@@ -124,11 +124,11 @@ impl Groups {
         if !is_known || (is_member && !injected("member-is-reset")) {
             return Some(Vec::new());
         }
-        let mut asked = Vec::new();
+        let mut requests = Vec::new();
         for group in self.iter() {
-            asked.push(group.floor_for(node));
+            requests.push(group.floor_for(node));
         }
-        let floors: Option<BTreeMap<u32, StoredLogId>> = join_all(asked).await.into_iter().collect();
+        let floors: Option<BTreeMap<u32, StoredLogId>> = join_all(requests).await.into_iter().collect();
         write_floors(&floors?)
     }
 }

@@ -49,20 +49,20 @@ impl Routing {
     pub(crate) fn of(groups: &Groups) -> Result<Self, GroupError> {
         let first = groups.get(GroupId::Directory)?.read(|state| state.slot_map())?;
         let none = || GroupError::Unavailable { group: GroupId::Directory, reason: "it has no slot map yet".into() };
-        let said: Vec<_> = groups.records().map(|group| (group, group.machine().moved())).collect();
-        let words = said.iter().map(|(group, (_, moved))| (group.id(), moved.clone())).collect();
-        let holdings = Holdings { first: first.ok_or_else(none)?, groups: words };
+        let moves_by_group: Vec<_> = groups.records().map(|group| (group, group.machine().moved())).collect();
+        let reports = moves_by_group.iter().map(|(group, (_, moved))| (group.id(), moved.clone())).collect();
+        let holdings = Holdings { first: first.ok_or_else(none)?, groups: reports };
         let holders: Vec<_> = SlotSet::all().iter().map(|slot| holdings.answers(slot)).collect();
-        let (mut asked, moves) = (holdings.asked(), said.iter().map(|(_, (moves, _))| *moves).collect());
-        asked.retain(|group| !groups.is_removed(*group));
+        let (mut queried, moves) = (holdings.asked(), moves_by_group.iter().map(|(_, (moves, _))| *moves).collect());
+        queried.retain(|group| !groups.is_removed(*group));
         let mut shares = BTreeMap::new();
-        for (group, (moves, moved)) in said.into_iter().filter(|(group, _)| asked.contains(&group.id())) {
+        for (group, (moves, moved)) in moves_by_group.into_iter().filter(|(group, _)| queried.contains(&group.id())) {
             let own = SlotSet::all().iter().zip(&holders).filter(|(_, holder)| **holder == Some(group.id()));
             let slots = own.map(|(slot, _)| slot).collect();
             shares.insert(group.id(), Share { group: group.clone(), slots, moves, moved });
         }
-        let unheld = || asked.last().filter(|_| holders.contains(&None));
-        let lacking = asked.iter().find(|group| !shares.contains_key(group)).or_else(unheld).copied();
+        let unheld = || queried.last().filter(|_| holders.contains(&None));
+        let lacking = queried.iter().find(|group| !shares.contains_key(group)).or_else(unheld).copied();
         Ok(Self { holdings, moves, holders, shares, lacking })
     }
 
@@ -190,14 +190,14 @@ impl Share {
     }
 
     /// Whether any slot now satisfies a predicate of its claim and of whether the group has adopted it since.
-    fn any_since(&self, state: State<'_>, such: impl Fn(SlotId, Claim, bool) -> bool) -> storage::Result<bool> {
+    fn any_since(&self, state: State<'_>, predicate: impl Fn(SlotId, Claim, bool) -> bool) -> storage::Result<bool> {
         if self.group.machine().moves() == self.moves {
             return Ok(false);
         }
         // A slot's first ownership is not an adoption.
         let then = |slot| self.moved.get(slot).map_or(1, |held| held.holding.epoch.max(1));
         let moved = state.moved()?;
-        Ok(moved.iter().any(|(slot, held)| such(*slot, held.holding.claim(), held.holding.epoch > then(slot))))
+        Ok(moved.iter().any(|(slot, held)| predicate(*slot, held.holding.claim(), held.holding.epoch > then(slot))))
     }
 }
 
@@ -206,9 +206,9 @@ impl Groups {
     /// suffices, so only the most recently heard one is included.
     pub fn in_use(&self) -> impl Iterator<Item = &Group> {
         let routing = self.routing().ok();
-        let is_asked = move |group| routing.as_ref().is_none_or(|routing| routing.share(group).is_some());
+        let is_queried = move |group| routing.as_ref().is_none_or(|routing| routing.share(group).is_some());
         let log = self.audit().min_by_key(|group| group.staleness().unwrap_or(Duration::MAX));
-        let others = self.get(GroupId::Directory).into_iter().chain(self.records().filter(move |it| is_asked(it.id())));
+        let others = self.get(GroupId::Directory).into_iter().chain(self.records().filter(move |it| is_queried(it.id())));
         others.chain(log)
     }
 

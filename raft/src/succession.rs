@@ -43,7 +43,7 @@ pub async fn keep(groups: Groups, timings: Timings) {
                 continue;
             }
             let status = group.status();
-            if !status.voters.contains(&router.me()) || !group.may_stand() {
+            if !status.voters.contains(&router.me()) || !group.may_campaign() {
                 continue;
             }
             let address = status.addresses.get(&leader).cloned().unwrap_or_default();
@@ -77,7 +77,7 @@ impl Suspect {
         let mut elections = Vec::new();
         for (group, vote) in &self.led {
             tracing::info!(event = "election", group = %group.id(), leader = %self.leader, "{reason}");
-            elections.push(self.stand(group, *vote, heartbeat / 8, grace / 2));
+            elections.push(self.campaign(group, *vote, heartbeat / 8, grace / 2));
         }
         join_all(elections).await;
         Some((self.leader, self.pulse.last))
@@ -88,7 +88,7 @@ impl Suspect {
     }
 
     /// Stands for election, unless a voter with a lower id does so within its `turn`.
-    async fn stand(&self, group: &Group, vote: Vote, turn: Duration, retry: Duration) {
+    async fn campaign(&self, group: &Group, vote: Vote, turn: Duration, retry: Duration) {
         let (raft, me) = (group.raft(), group.router().me());
         // A transfer that names another node only ends the lease. A group that has stopped reports that itself.
         drop(raft.handle_transfer_leader(TransferLeaderRequest::new(vote, self.leader.0, None)).await);

@@ -69,7 +69,7 @@ impl Bundle {
         let action = self.vocabulary.action(request.act).ok_or("the action is unknown")?;
         let record = request.object.as_ref().map(|object| self.vocabulary.record(object)).transpose()?;
         let context = circumstances(&caller.transactions, request)?;
-        let asked = cedar_policy::Request::new(
+        let cedar_request = cedar_policy::Request::new(
             caller.name.clone(),
             action.uid(),
             self.vocabulary.resource(request).clone(),
@@ -80,7 +80,7 @@ impl Bundle {
         // The action entity is supplied for its group memberships.
         let entities = [caller.entity.clone(), action.clone()].into_iter().chain(record);
         let entities = Entities::from_entities(entities, None).map_err(|_| "the entities".to_string())?;
-        let response = self.authorizer.is_authorized(&asked, policies, &entities);
+        let response = self.authorizer.is_authorized(&cedar_request, policies, &entities);
         Ok(self.verdict(&response))
     }
 

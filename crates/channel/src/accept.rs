@@ -36,7 +36,7 @@ pub(crate) struct Accepting {
 impl Accepting {
     /// Accepts from a listener until this is dropped.
     pub fn over(listener: Box<dyn Listener>, side: Arc<Side>) -> Self {
-        Self::with(listener, Box::new(move |stream, remote| Box::pin(shake(side.clone(), stream, remote))))
+        Self::with(listener, Box::new(move |stream, remote| Box::pin(handshake(side.clone(), stream, remote))))
     }
 
     /// The same with a handshake other than mutual TLS.
@@ -93,7 +93,7 @@ async fn accept(mut listener: Box<dyn Listener>, handshake: Handshake, accepted:
     }
 }
 
-async fn shake(side: Arc<Side>, stream: Box<dyn Stream>, remote: Remote) -> io::Result<(Box<dyn Stream>, Remote)> {
+async fn handshake(side: Arc<Side>, stream: Box<dyn Stream>, remote: Remote) -> io::Result<(Box<dyn Stream>, Remote)> {
     // Use the latest certificate files for each handshake.
     let acceptor = TlsAcceptor::from(side.material().server.clone());
     let stream = acceptor.accept(stream).await?;

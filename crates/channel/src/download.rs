@@ -89,14 +89,14 @@ pub fn download_with(
     let (agent, uri) = (agent(url, authorities)?, url.parse::<Uri>().map_err(|_| DownloadError::Url)?);
     let token = tokens.iter().find(|token| uri.host().is_some_and(|host| host.eq_ignore_ascii_case(&token.host)));
     for failures in 0..ATTEMPTS - 1 {
-        let asked = match attempt(&agent, url, token, known, to) {
+        let server_pause = match attempt(&agent, url, token, known, to) {
             Err(DownloadError::Transfer(_)) => None,
             Err(DownloadError::Status { status, retry_after }) if matches!(status.as_u16(), 408 | 429 | 500..) => {
                 retry_after
             }
             done => return done,
         };
-        std::thread::sleep(asked.unwrap_or(FIRST_PAUSE * 4_u32.pow(failures)).min(PAUSE_MAX));
+        std::thread::sleep(server_pause.unwrap_or(FIRST_PAUSE * 4_u32.pow(failures)).min(PAUSE_MAX));
     }
     attempt(&agent, url, token, known, to)
 }

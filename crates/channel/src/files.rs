@@ -161,7 +161,7 @@ impl Files {
     }
 
     /// Whether [`Files::read`] would give the same result again. Blocks on the disk.
-    pub(crate) fn still_make(&self, material: &Material, now: UnixMillis) -> bool {
+    pub(crate) fn is_up_to_date(&self, material: &Material, now: UnixMillis) -> bool {
         now < material.ends && self.contents().is_ok_and(|contents| contents.digest() == material.digest)
     }
 

@@ -86,7 +86,7 @@ pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootK
         annotations: kept.annotations.iter().map(annotation).collect::<Result<_, RootKeyError>>()?,
     };
     let opened =
-        asked(socket, DEADLINE, async |mut service| Ok(service.decrypt(request.clone()).await?.into_inner())).await?;
+        call_service(socket, DEADLINE, async |mut service| Ok(service.decrypt(request.clone()).await?.into_inner())).await?;
     let opened = Zeroizing::new(opened.plaintext);
     let other = || failed(socket, format!("decrypted {} bytes, the wrong length for a root key", opened.len()));
     let key = Secret::new(<[u8; KEY_BYTES]>::try_from(opened.as_slice()).map_err(|_| other())?);
@@ -134,7 +134,7 @@ pub fn in_the_open(keys: &RootKeys) -> Result<Zeroizing<String>, RootKeyError> {
 /// without the service.
 pub async fn kept_by(keys: &RootKeys, socket: &Path, within: Duration) -> Result<String, RootKeyError> {
     let (key, beside) = (keys.key(), keys.beside()?);
-    let kept = asked(socket, within, async |mut service| {
+    let kept = call_service(socket, within, async |mut service| {
         let request = EncryptRequest { plaintext: key.to_vec(), uid: UID.to_string() };
         Ok(service.encrypt(request).await?.into_inner())
     });
@@ -156,7 +156,7 @@ fn failed(socket: &Path, reason: String) -> RootKeyError {
 }
 
 /// Calls the service as soon as it is reachable and reports that it is healthy.
-async fn asked<T>(
+async fn call_service<T>(
     socket: &Path,
     within: Duration,
     ask: impl AsyncFn(KeyManagementServiceClient<Channel>) -> Result<T, tonic::Status>,
@@ -165,7 +165,7 @@ async fn asked<T>(
     let channel = channel(network, "key-service", None, within).map_err(|error| failed(socket, error.to_string()))?;
     let service = KeyManagementServiceClient::new(channel);
     let mut last = "does not answer".to_string();
-    let asking = async {
+    let attempt = async {
         loop {
             match service.clone().status(StatusRequest {}).await {
                 Ok(status) if !status.get_ref().version.starts_with("v2") => {
@@ -180,7 +180,7 @@ async fn asked<T>(
         }
         ask(service.clone()).await.map_err(|error| failed(socket, error.message().to_string()))
     };
-    match tokio::time::timeout(within, asking).await {
+    match tokio::time::timeout(within, attempt).await {
         Ok(answer) => answer,
         Err(_) => Err(failed(socket, format!("{last} (within {within:?})"))),
     }

@@ -37,7 +37,7 @@ impl Side {
     /// Reloads the files, keeping the last valid ones on error, and then rechecks the open connections.
     fn look(&self) {
         let now = self.settings.clock.now();
-        if !self.settings.files.still_make(&self.material(), now) {
+        if !self.settings.files.is_up_to_date(&self.material(), now) {
             match self.settings.files.read(now) {
                 Ok(material) => {
                     let material = material.on_clock(&self.settings.clock);
@@ -70,7 +70,7 @@ impl Secured {
     pub fn over(inner: Arc<dyn Network>, settings: Settings) -> Result<Self, FileError> {
         let material = RwLock::new(Arc::new(settings.files.read(settings.clock.now())?.on_clock(&settings.clock)));
         let side = Arc::new(Side { settings, material, connections: Connections::default() });
-        tokio::spawn(keep_up(Arc::downgrade(&side)));
+        tokio::spawn(keep_refreshing(Arc::downgrade(&side)));
         Ok(Self { inner, side })
     }
 
@@ -129,7 +129,7 @@ impl Network for Secured {
 
 /// Reloads the files until the network is dropped. A reload that panics, for example on a malformed revocation list,
 /// changes nothing (T33).
-async fn keep_up(side: Weak<Side>) {
+async fn keep_refreshing(side: Weak<Side>) {
     loop {
         let Some(pause) = side.upgrade().map(|side| side.settings.look_every) else { return };
         tokio::time::sleep(pause).await;

@@ -286,9 +286,9 @@ fn a_cached_verification_ends_on_expiry_or_when_the_files_change() {
     {
         assert_eq!(material.judge(&other.own, time).is_ok(), is_good, "at {time:?}");
     }
-    assert!(files.still_make(&material, now) && !files.still_make(&material, material.ends));
+    assert!(files.is_up_to_date(&material, now) && !files.is_up_to_date(&material, material.ends));
     authority.revoke(&[serial]);
-    assert!(!files.still_make(&material, now));
+    assert!(!files.is_up_to_date(&material, now));
     assert!(files.read(now).expect("files").judge(&other.own, now).is_err());
 }
 

@@ -60,10 +60,10 @@ impl Webhook {
     pub fn new(url: &str, authorities: &Path) -> Result<Self, WebhookError> {
         let uri: Uri = url.parse().map_err(|_| WebhookError::Address)?;
         let host = uri.host().ok_or(WebhookError::Address)?.trim_matches(['[', ']']).to_string();
-        let is_here = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
+        let is_loopback = host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback());
         let tls = match uri.scheme_str() {
             Some("https") => Some(connector(authorities)?),
-            Some("http") if is_here => None,
+            Some("http") if is_loopback => None,
             _ => return Err(WebhookError::Address),
         };
         Ok(Self { uri, host, tls })

@@ -32,11 +32,11 @@ impl Client {
     pub async fn batch(
         &self,
         questions: Vec<v1::ScreenRequest>,
-        told: impl FnMut(Result<v1::ScreenResponse, ClientError>),
+        on_answer: impl FnMut(Result<v1::ScreenResponse, ClientError>),
     ) -> Result<(), ClientError> {
         let person = |question| v1::ScreenPersonRequest { question: Some(question), particulars: None };
         let people = Vec::from_iter(questions.into_iter().map(person));
-        self.batch_people(people, told).await
+        self.batch_people(people, on_answer).await
     }
 
     /// As [`Self::batch`], with a sex and places of birth. During an upgrade, an older node screens without them.
@@ -44,14 +44,14 @@ impl Client {
     pub async fn batch_people(
         &self,
         people: Vec<v1::ScreenPersonRequest>,
-        mut told: impl FnMut(Result<v1::ScreenResponse, ClientError>),
+        mut on_answer: impl FnMut(Result<v1::ScreenResponse, ClientError>),
     ) -> Result<(), ClientError> {
         let mut waiting = VecDeque::new();
         for (row, v1::ScreenPersonRequest { question, particulars }) in (1..).zip(people) {
             waiting.push_back(v1::BatchPersonRequest { row, question, particulars });
         }
-        let patience = self.shared.config.deadline;
-        let mut until = Instant::now() + patience * IDLE_DEADLINES_MAX;
+        let row_deadline = self.shared.config.deadline;
+        let mut until = Instant::now() + row_deadline * IDLE_DEADLINES_MAX;
         let mut backoff = Backoff::new(self.shared.config.backoff);
         while !waiting.is_empty() {
             let rows = &waiting;
@@ -60,12 +60,12 @@ impl Client {
             let failure = loop {
                 let Some(row) = waiting.front().map(|waiting| waiting.row) else { return Ok(()) };
                 let left = until.saturating_duration_since(Instant::now());
-                match next(&mut answers, row, patience.min(left), &address).await {
-                    Ok(answer) => told(answer.inspect(|answer| self.keep_receipt(answer))),
+                match next(&mut answers, row, row_deadline.min(left), &address).await {
+                    Ok(answer) => on_answer(answer.inspect(|answer| self.keep_receipt(answer))),
                     Err(failure) => break failure,
                 }
                 waiting.pop_front();
-                until = Instant::now() + patience * IDLE_DEADLINES_MAX;
+                until = Instant::now() + row_deadline * IDLE_DEADLINES_MAX;
             };
             self.shared.endpoints.after_failure_of(at, &[]);
             let pause = backoff.pause(self.shared.entropy.sixteen()[0]);

@@ -196,7 +196,7 @@ impl Client {
         if self.is_background {
             fields.insert(metadata::BACKGROUND, MetadataValue::from_static("1"));
         }
-        if let Some(session) = self.shared.keeper.current() {
+        if let Some(session) = self.shared.session_state.current() {
             fields.insert(metadata::SESSION, session);
         }
         request

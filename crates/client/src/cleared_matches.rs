@@ -33,10 +33,10 @@ impl Client {
         }
         let mut has_failed = false;
         for start in (0..matches.len()).step_by(MATCHES_MAX) {
-            let asked = &matches[start..matches.len().min(start + MATCHES_MAX)];
+            let page = &matches[start..matches.len().min(start + MATCHES_MAX)];
             let mut answer = v1::ReviewMatchesResponse::default();
             if !has_failed {
-                match self.review_matches(v1::ReviewMatchesRequest { matches: asked.to_vec() }).await {
+                match self.review_matches(v1::ReviewMatchesRequest { matches: page.to_vec() }).await {
                     Ok(answered) => answer = answered,
                     Err(error) if error.is_unknown_call() => break,
                     Err(_) => has_failed = true,
@@ -44,7 +44,7 @@ impl Client {
             }
             let is_unread = has_failed || answer.partial;
             let mut answered = answer.matches.into_iter();
-            for (found, place) in asked.iter().zip(&places[start..]) {
+            for (found, place) in page.iter().zip(&places[start..]) {
                 let review = review_json(answered.next().unwrap_or_default(), is_unread);
                 if !review.is_empty() {
                     reviews[*place].insert(found.lookout.clone(), Value::Object(review));

@@ -81,7 +81,7 @@ struct Hold {
     until: Instant,
     /// The number of concurrent calls allowed, and the number in flight.
     window: usize,
-    asking: usize,
+    in_flight: usize,
     /// When the latest call started.
     since: Instant,
 }
@@ -89,7 +89,7 @@ struct Hold {
 impl Hold {
     /// When the next call may be sent.
     fn next(&self) -> Instant {
-        if self.asking < self.window { self.until } else { self.until.max(self.since + PROBE_CALL_TIMEOUT) }
+        if self.in_flight < self.window { self.until } else { self.until.max(self.since + PROBE_CALL_TIMEOUT) }
     }
 }
 
@@ -377,7 +377,7 @@ impl Endpoints {
             let Some(hold) = busy.get_mut(&(at, kind)) else { return Ok(turn(None)) };
             let next = hold.next();
             if next <= now {
-                hold.asking += 1;
+                hold.in_flight += 1;
                 hold.since = now;
                 return Ok(turn(Some(hold.number)));
             }
@@ -409,7 +409,7 @@ impl Turn<'_> {
         let mut busy = self.endpoints.busy();
         let number = self.endpoints.refusals.fetch_add(1, Ordering::Relaxed);
         let until = busy.get(&(self.at, self.kind)).map_or(until, |hold| hold.until.max(until));
-        busy.insert((self.at, self.kind), Hold { number, until, window: 1, asking: 0, since: until });
+        busy.insert((self.at, self.kind), Hold { number, until, window: 1, in_flight: 0, since: until });
     }
 
     /// The hold that admitted this call, if it is still current. A call admitted before a later rejection says nothing
@@ -425,14 +425,14 @@ impl Drop for Turn<'_> {
         let mut busy = self.endpoints.busy();
         let ended = &self.endpoints.ended[self.kind as usize];
         let Some(hold) = self.hold(&mut busy) else { return };
-        let all_taken = hold.asking >= hold.window;
-        hold.asking = hold.asking.saturating_sub(1);
+        let all_taken = hold.in_flight >= hold.window;
+        hold.in_flight = hold.in_flight.saturating_sub(1);
         if hold.window > HELD_MAX && !all_taken {
             busy.remove(&(self.at, self.kind));
             ended.notify_waiters();
         } else {
             // Growing the window by one frees two permits.
-            (hold.asking..hold.window).take(2).for_each(|_| ended.notify_one());
+            (hold.in_flight..hold.window).take(2).for_each(|_| ended.notify_one());
         }
     }
 }

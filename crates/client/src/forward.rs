@@ -58,9 +58,9 @@ impl Client {
                 MetadataValue::try_from(value).map_err(|_| Invalid::new(name, "is not a valid header value".into()))?;
             identity.push((name, value));
         }
-        let keeper = Arc::new(SessionState::new(Arc::new(InMemory::default())));
+        let session_state = Arc::new(SessionState::new(Arc::new(InMemory::default())));
         let (endpoints, clock, entropy) = (endpoints.clone(), clock.clone(), entropy.clone());
-        let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
+        let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, session_state });
         Ok(Self { shared, is_low_priority: false, follows_partners: false, is_background: false, receipts: None })
     }
 

@@ -27,7 +27,7 @@ struct State {
     nodes: Vec<Node>,
     /// The addresses that `nodes` was made from, malformed ones included.
     named: BTreeSet<String>,
-    asked: Option<Instant>,
+    requested_at: Option<Instant>,
     probed: Option<Instant>,
 }
 
@@ -49,11 +49,11 @@ impl Learned {
 
     /// Whether the next call should ask for the addresses.
     pub(crate) fn is_due(&self) -> bool {
-        self.state().asked.is_none_or(|at| at.elapsed() >= LEARN_EVERY)
+        self.state().requested_at.is_none_or(|at| at.elapsed() >= LEARN_EVERY)
     }
 
     pub(crate) fn note_requested(&self) {
-        self.state().asked = Some(Instant::now());
+        self.state().requested_at = Some(Instant::now());
     }
 
     /// Whether the caller may probe now: there are addresses to probe, and no probe has run within this time.

@@ -121,7 +121,7 @@ struct Shared {
     endpoints: Arc<Endpoints>,
     clock: Arc<cluster_clock::ClusterClock>,
     entropy: Arc<dyn Entropy>,
-    keeper: Arc<session::SessionState>,
+    session_state: Arc<session::SessionState>,
 }
 
 impl Client {
@@ -148,9 +148,9 @@ impl Client {
         // Clients start at random endpoints, which spreads the load without coordination.
         let start = usize::from(entropy.sixteen()[0]);
         let endpoints = Arc::new(Endpoints::new(&config, network, start)?);
-        let keeper = Arc::new(session::SessionState::new(sessions));
+        let session_state = Arc::new(session::SessionState::new(sessions));
         let clock = Arc::new(cluster_clock::ClusterClock::new(clock));
-        let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
+        let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, session_state });
         Ok(Self { shared, is_low_priority: false, follows_partners: false, is_background: false, receipts: None })
     }
 

@@ -48,10 +48,10 @@ impl Client {
         if !endpoints.discovers() {
             return Ok(self.per_endpoint(deadline));
         }
-        let asked = self.find_members(deadline.min(ASK_MAX)).await?;
-        let Some(view) = best_view(&asked) else { return Ok(self.per_endpoint(deadline)) };
+        let statuses = self.find_members(deadline.min(ASK_MAX)).await?;
+        let Some(view) = best_view(&statuses) else { return Ok(self.per_endpoint(deadline)) };
         let (mut chosen, mut covered) = (Vec::new(), BTreeSet::new());
-        for EndpointStatus { address, channel, status } in asked.iter().take(endpoints.seeds().len()) {
+        for EndpointStatus { address, channel, status } in statuses.iter().take(endpoints.seeds().len()) {
             // A seed may be another name for a member's address.
             let member = view.nodes.iter().find(|member| match status {
                 Ok(status) => member.node == status.node,
@@ -75,12 +75,12 @@ impl Client {
     /// Asks the seeds, and further nodes until a ready one has answered. The seeds come first in the result.
     async fn find_members(&self, within: Duration) -> Result<Vec<EndpointStatus>, ClientError> {
         let endpoints = &self.shared.endpoints;
-        let (mut asked, mut next) = (Vec::new(), endpoints.seeds().to_vec());
+        let (mut statuses, mut next) = (Vec::new(), endpoints.seeds().to_vec());
         for _ in 0..ROUNDS_MAX {
-            asked.extend(self.ask_each(next, within).await);
-            let view = best_view(&asked);
+            statuses.extend(self.ask_each(next, within).await);
+            let view = best_view(&statuses);
             let refusal =
-                asked.iter().find_map(|it| it.status.as_ref().err().filter(|it| it.kind == ErrorKind::Refused));
+                statuses.iter().find_map(|it| it.status.as_ref().err().filter(|it| it.kind == ErrorKind::Refused));
             match (view, refusal) {
                 (Some(view), _) if view.ready => break,
                 // Each further refusal would count against the account.
@@ -92,25 +92,25 @@ impl Client {
                 let holders = view.nodes.iter().filter(|it| Members::WithReplicas.includes(view, it.node));
                 addresses.extend(holders.map(|it| it.address.clone()));
             }
-            addresses.retain(|address| !asked.iter().any(|it| *it.address == **address));
+            addresses.retain(|address| !statuses.iter().any(|it| *it.address == **address));
             next = addresses.iter().filter_map(|it| Some((it.as_str().into(), endpoints.open(it).ok()?))).collect();
         }
-        Ok(asked)
+        Ok(statuses)
     }
 
     /// One attempt at each endpoint, all at once after the first has answered. The result has their order.
     async fn ask_each(&self, endpoints: Vec<(Arc<str>, Channel)>, within: Duration) -> Vec<EndpointStatus> {
-        let (mut asking, turns) = (JoinSet::new(), Arc::new(Turns::default()));
+        let (mut calls, turns) = (JoinSet::new(), Arc::new(Turns::default()));
         for (at, (address, channel)) in endpoints.into_iter().enumerate() {
             let (request, turns) = (self.request(Bytes::new(), within), turns.clone());
-            asking.spawn(async move {
+            calls.spawn(async move {
                 let status = turns.take(ask(channel.clone(), address.clone(), request, within)).await;
                 (at, EndpointStatus { address, channel, status })
             });
         }
-        let mut asked = asking.join_all().await;
-        asked.sort_by_key(|(at, _)| *at);
-        asked.into_iter().map(|(_, asked)| asked).collect()
+        let mut statuses = calls.join_all().await;
+        statuses.sort_by_key(|(at, _)| *at);
+        statuses.into_iter().map(|(_, status)| status).collect()
     }
 }
 
@@ -142,8 +142,8 @@ impl Members<'_> {
 }
 
 /// The answer with the newest directory, among those of the same cluster as the first one.
-fn best_view(asked: &[EndpointStatus]) -> Option<&v1::StatusResponse> {
-    let mut views = asked.iter().filter_map(|it| it.status.as_ref().ok()).filter(|it| !it.nodes.is_empty()).peekable();
+fn best_view(statuses: &[EndpointStatus]) -> Option<&v1::StatusResponse> {
+    let mut views = statuses.iter().filter_map(|it| it.status.as_ref().ok()).filter(|it| !it.nodes.is_empty()).peekable();
     let first = *views.peek()?;
     let applied =
         |view: &v1::StatusResponse| view.groups.iter().find(|it| it.group == "directory").map(|it| it.applied);

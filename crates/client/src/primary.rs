@@ -77,15 +77,15 @@ impl Client {
 }
 
 /// The disposition of an officer who follows the advice. For simulating border traffic.
-pub fn as_advised(question: v1::InspectRequest, answer: &v1::InspectResponse) -> v1::DisposeRequest {
-    let v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, .. } = question;
-    let let_go = if direction == "outbound" { "departed" } else { "admitted" };
+pub fn as_advised(request: v1::InspectRequest, answer: &v1::InspectResponse) -> v1::DisposeRequest {
+    let v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, .. } = request;
+    let released = if direction == "outbound" { "departed" } else { "admitted" };
     let decided = |(traveller, answer): (v1::Traveller, &v1::TravellerAnswer)| v1::Disposition {
         traveller: Some(match answer.chip.as_ref().filter(|_| traveller.mrz.trim().is_empty()) {
             Some(chip) => v1::Traveller { mrz: chip.mrz.clone(), ..traveller },
             None => traveller,
         }),
-        disposition: if answer.refer { "referred" } else { let_go }.to_string(),
+        disposition: if answer.refer { "referred" } else { released }.to_string(),
         referral: if answer.refer { answer.referral.clone() } else { String::new() },
         ..v1::Disposition::default()
     };

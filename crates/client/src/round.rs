@@ -36,11 +36,11 @@ impl Round {
     /// Waits out the pause that a busy node asked for, and returns the endpoint to try then. Little of the deadline is left after
     /// a long pause, so that time is used to find out which endpoints are silent.
     pub(crate) async fn after_pause(&self, client: &Client, pause: Duration, next: usize) -> usize {
-        let (endpoints, patience, end) =
+        let (endpoints, probe_after, end) =
             (&client.shared.endpoints, client.shared.config.connect, Instant::now() + pause);
-        let is_long = pause >= patience && endpoints.len() > 1 && !planted(KnownBug::SilentNodesRetried);
+        let is_long = pause >= probe_after && endpoints.len() > 1 && !planted(KnownBug::SilentNodesRetried);
         if is_long && endpoints.claim_probe() {
-            probe(endpoints, patience * 3 / 4).await;
+            probe(endpoints, probe_after * 3 / 4).await;
         }
         sleep_until(end).await;
         match is_long && endpoints.is_silent(next) {

@@ -86,11 +86,11 @@ impl SessionState {
     /// Loads the stored handle, unless it is the one that was refused.
     fn reload(&self, refused: Option<&MetadataValue<Ascii>>) -> Result<bool, ClientError> {
         let stored = header(self.store.load().map_err(|error| unusable(&error))?);
-        let news = stored.is_some() && stored.as_ref() != refused;
-        if news {
+        let is_new = stored.is_some() && stored.as_ref() != refused;
+        if is_new {
             self.set(stored);
         }
-        Ok(news)
+        Ok(is_new)
     }
 }
 
@@ -106,7 +106,7 @@ impl Client {
     /// Starts a session if there is none and the banner is acknowledged, so that the request is not refused for lack of
     /// one.
     pub(crate) async fn signed_on(&self, until: Instant) -> Result<(), ClientError> {
-        if self.shared.config.acknowledges.is_none() || self.shared.keeper.current().is_some() {
+        if self.shared.config.acknowledges.is_none() || self.shared.session_state.current().is_some() {
             return Ok(());
         }
         self.renew(None, ClientError::unavailable("there is no session"), until).await
@@ -121,15 +121,15 @@ impl Client {
         until: Instant,
     ) -> Pin<Box<dyn Future<Output = Result<(), ClientError>> + Send + 'a>> {
         Box::pin(async move {
-            let keeper = &self.shared.keeper;
+            let session_state = &self.shared.session_state;
             let late = || ClientError::unavailable("timed out starting a session");
-            let _one_at_a_time = tokio::time::timeout_at(until, keeper.logging_on.lock()).await.map_err(|_| late())?;
-            if keeper.current() != refused || keeper.reload(refused.as_ref())? {
+            let _one_at_a_time = tokio::time::timeout_at(until, session_state.logging_on.lock()).await.map_err(|_| late())?;
+            if session_state.current() != refused || session_state.reload(refused.as_ref())? {
                 return Ok(());
             }
             let Some(banner) = self.shared.config.acknowledges.clone() else { return Err(needed) };
             let _lock = loop {
-                if let Some(lock) = keeper.store.try_lock().map_err(|error| unusable(&error))? {
+                if let Some(lock) = session_state.store.try_lock().map_err(|error| unusable(&error))? {
                     break lock;
                 }
                 if Instant::now() >= until {
@@ -137,7 +137,7 @@ impl Client {
                 }
                 tokio::time::sleep(LOCK_LOOK).await;
             };
-            if keeper.reload(refused.as_ref())? {
+            if session_state.reload(refused.as_ref())? {
                 return Ok(());
             }
             self.log_on_within(&banner, None, until.saturating_duration_since(Instant::now())).await.map(drop)
@@ -246,8 +246,8 @@ impl Client {
                 quality,
             )
             .await?;
-        self.shared.keeper.set(header(Some(begun.session.clone())));
-        self.shared.keeper.store.save(Some(&begun.session)).map_err(|error| unusable(&error))?;
+        self.shared.session_state.set(header(Some(begun.session.clone())));
+        self.shared.session_state.store.save(Some(&begun.session)).map_err(|error| unusable(&error))?;
         Ok(begun)
     }
 
@@ -256,8 +256,8 @@ impl Client {
         let id = self.new_request_id();
         let message = v1::LogOffRequest { request_id: id.to_string(), all };
         let ended = self.unary(self.write(id), message, rpc::sessions::LOG_OFF).await?;
-        self.shared.keeper.set(None);
-        self.shared.keeper.store.save(None).map_err(|error| unusable(&error))?;
+        self.shared.session_state.set(None);
+        self.shared.session_state.store.save(None).map_err(|error| unusable(&error))?;
         Ok(ended)
     }
 

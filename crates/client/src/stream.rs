@@ -24,7 +24,7 @@ impl Client {
         let mut renewals = 0;
         self.signed_on(until).await?;
         loop {
-            let session = self.shared.keeper.current();
+            let session = self.shared.session_state.current();
             let begun = Instant::now();
             let failure = match open(at).await {
                 Ok(stream) => {

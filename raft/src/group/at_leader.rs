@@ -89,13 +89,13 @@ impl Group {
 
     /// Returns when an answer is overdue and the leader is neither the one that was asked nor the one known at that time.
     /// A leader that hands over in order answers before that.
-    async fn leader_replaced(&self, asked: Option<NodeId>, known: Option<NodeId>) -> GroupError {
+    async fn leader_replaced(&self, called: Option<NodeId>, known: Option<NodeId>) -> GroupError {
         let heartbeat = self.shared().heartbeat;
         tokio::time::sleep(heartbeat).await;
-        let peer = asked.and_then(|node| Some((node, self.address_of(node)?)));
+        let peer = called.and_then(|node| Some((node, self.address_of(node)?)));
         let round_trip = peer.map_or(Duration::ZERO, |peer| self.0.router.round_trip(&peer));
         tokio::time::sleep(round_trip).await;
-        while [None, asked, known].contains(&self.leader()) {
+        while [None, called, known].contains(&self.leader()) {
             let mut pause = RETRY_PAUSE;
             if self.is_mirror() {
                 self.0.upstream.request_pull();

@@ -19,13 +19,13 @@ use crate::types::{Config, Member};
 /// The name of the call that asks a leader to promote two learners in one change. From feature level 15.
 pub(crate) const PROMOTE_TOGETHER: &str = "promote-together";
 /// An up-to-date voter that does not take over leadership within this time is considered down.
-const HAND_OVER: Duration = Duration::from_millis(1_000);
+const TRANSFER_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// A new member must have caught up within this time.
 const CATCH_UP: Duration = Duration::from_secs(50);
 /// A new member counts as caught up within this many entries of the log's end. The rest is in flight.
 const CATCH_UP_ENTRIES: u64 = 256;
 /// A voter heard from within this time is considered available for a leadership transfer.
-const HEARD_LATELY: Duration = Duration::from_secs(1);
+const RECENT_CONTACT: Duration = Duration::from_secs(1);
 
 /// A single membership change.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -267,8 +267,8 @@ impl Group {
             (self.fitness(status, *voter), status.matched.get(voter).copied(), std::cmp::Reverse(*voter))
         };
         let others = status.voters.iter().filter(|voter| **voter != self.0.router.me());
-        let ((there, well), _, to) = others.map(rank).max()?;
-        Some((there && well, to.0))
+        let ((is_reachable, is_healthy), _, to) = others.map(rank).max()?;
+        Some((is_reachable && is_healthy, to.0))
     }
 
     /// The other voters that could take over now. Only a leader knows of any, and none while the voters change.
@@ -285,12 +285,12 @@ impl Group {
         // A transfer to a lagging voter fails, and the group accepts no writes until the next election.
         let has_caught_up =
             status.matched.get(&voter).is_some_and(|matched| matched + CATCH_UP_ENTRIES >= status.last_log);
-        (router.heard_within(voter, HEARD_LATELY), has_caught_up && router.ailments_of(voter).is_well())
+        (router.heard_within(voter, RECENT_CONTACT), has_caught_up && router.ailments_of(voter).is_well())
     }
 
     async fn transfer_leadership_to(&self, to: NodeId) -> Result<(), GroupError> {
         // The successor needs every entry.
-        self.0.machine.pace().suspend_batching(HAND_OVER);
+        self.0.machine.pace().suspend_batching(TRANSFER_TIMEOUT);
         self.raft().trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(cause_of(&error)))?;
         let mut metrics = self.raft().metrics();
         let changed = async {
@@ -303,7 +303,7 @@ impl Group {
                 }
             }
         };
-        match tokio::time::timeout(HAND_OVER, changed).await {
+        match tokio::time::timeout(TRANSFER_TIMEOUT, changed).await {
             Ok(true) => Ok(()),
             _ => Err(self.unavailable(format!("node {to} has not taken over"))),
         }

@@ -39,8 +39,8 @@ impl Group {
         let status = self.status();
         let me = self.0.router.me();
         let others = status.voters.iter().filter(|voter| **voter != me);
-        let asked = others.filter_map(|voter| Some((*voter, status.addresses.get(voter)?)));
-        let asked = join_all(asked.map(async |(voter, address)| {
+        let requests = others.filter_map(|voter| Some((*voter, status.addresses.get(voter)?)));
+        let requests = join_all(requests.map(async |(voter, address)| {
             let request = peer::RootRequest { route: Some(self.0.router.route(self.0.id, voter)), size };
             let call = self
                 .0
@@ -49,7 +49,7 @@ impl Group {
             let root = Hash::try_from(call.await.ok()?.root.as_ref()).ok()?;
             Some((voter, root))
         }));
-        let (own, others) = tokio::join!(self.root_here(size), asked);
+        let (own, others) = tokio::join!(self.root_here(size), requests);
         let own = own?.filter(|_| status.voters.contains(&me)).map(|root| (me, root));
         Ok((own.into_iter().chain(others.into_iter().flatten()).collect(), status.voters.len()))
     }

@@ -18,7 +18,7 @@ pub(super) struct Running {
     pub barrier: mpsc::Sender<barrier::Waiting>,
     /// Whether it was stopped on purpose while the node runs.
     pub is_dismissed: AtomicBool,
-    may_stand: AtomicBool,
+    may_campaign: AtomicBool,
 }
 
 impl Running {
@@ -27,14 +27,14 @@ impl Running {
         tokio::spawn(barrier::worker(machine.group(), raft.clone(), waiting));
         let (proposer, proposals) = mpsc::channel(PROPOSALS_MAX);
         tokio::spawn(proposer::worker(machine.clone(), raft.clone(), proposals));
-        let may_stand = AtomicBool::new(raft.config().enable_elect);
+        let may_campaign = AtomicBool::new(raft.config().enable_elect);
         Arc::new(Self {
             metrics: raft.metrics(),
             raft,
             proposer,
             barrier,
             is_dismissed: AtomicBool::new(false),
-            may_stand,
+            may_campaign,
         })
     }
 }
@@ -56,7 +56,7 @@ impl Group {
     }
 
     /// Whether this node's data directory is confirmed, no repair keeps it out, and its log is past its floor.
-    pub(crate) fn may_stand(&self) -> bool {
+    pub(crate) fn may_campaign(&self) -> bool {
         self.0.router.incarnations().is_confirmed()
             && !self.0.machine.must_abstain()
             && self.is_past_floor()
@@ -65,9 +65,9 @@ impl Group {
 
     /// Lets this node stand for election only while it may. Raft is woken only if that changes.
     pub(crate) fn gate_elections(&self) {
-        let (running, may_stand) = (self.running(), self.may_stand());
-        if running.may_stand.swap(may_stand, Ordering::Relaxed) != may_stand {
-            running.raft.runtime_config().elect(may_stand);
+        let (running, may_campaign) = (self.running(), self.may_campaign());
+        if running.may_campaign.swap(may_campaign, Ordering::Relaxed) != may_campaign {
+            running.raft.runtime_config().elect(may_campaign);
         }
     }
 

@@ -112,8 +112,8 @@ impl Groups {
         }
         let (until, mut silent) = (Instant::now() + wait, BTreeSet::from_iter(deposit.others.keys().copied()));
         loop {
-            let asked = deposit.others.iter().filter(|(node, _)| silent.contains(node));
-            let calls = asked.map(async |(node, (address, incarnation))| {
+            let to_call = deposit.others.iter().filter(|(node, _)| silent.contains(node));
+            let calls = to_call.map(async |(node, (address, incarnation))| {
                 let attestation = Attestation { yours: Some(*incarnation), ..Attestation::default() };
                 call(self.router(), address, Some(*node), attestation).await.is_err().then_some(*node)
             });

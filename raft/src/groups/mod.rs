@@ -124,14 +124,14 @@ pub struct Groups(Arc<Inner>);
 
 /// The holder of a group that may or may not exist, with its tasks.
 #[derive(Default)]
-struct Place {
+struct Hosted {
     group: OnceLock<Group>,
     is_removed: AtomicBool,
     stopping: CancellationToken,
     tasks: TaskTracker,
 }
 
-impl Place {
+impl Hosted {
     fn get(&self) -> Option<&Group> {
         self.group.get().filter(|_| !self.is_removed.load(Ordering::SeqCst))
     }
@@ -154,7 +154,7 @@ struct Inner {
     /// Held while the next incarnation is written.
     lineage_writer: tokio::sync::Mutex<()>,
     /// Preallocated for every possible group, so that one can be added while the others are in use.
-    groups: BTreeMap<GroupId, Place>,
+    groups: BTreeMap<GroupId, Hosted>,
     throttle: throttle::Throttle,
     repairs: repair::Repairs,
     offers: refill::Offers,
@@ -231,15 +231,15 @@ impl Groups {
         let router =
             router.with_connect_timeout(CONNECT_TIMEOUT.max(Duration::from_millis(timings.election_min_ms) * 5));
         let logs = Logs::start(engine.log()?, log_metrics);
-        let places = ids.iter().copied().chain((0..RECORDS_GROUPS_MAX).map(GroupId::Records));
-        let places = places.chain((1..AUDIT_GROUPS_MAX).map(GroupId::Audit));
+        let all_ids = ids.iter().copied().chain((0..RECORDS_GROUPS_MAX).map(GroupId::Records));
+        let all_ids = all_ids.chain((1..AUDIT_GROUPS_MAX).map(GroupId::Audit));
         let groups = Self(Arc::new(Inner {
             router,
             contacts: members.clone(),
             founders: OnceLock::new(),
             sole_voter: OnceLock::new(),
             lineage_writer: Default::default(),
-            groups: places.map(|id| (id, Place::default())).collect(),
+            groups: all_ids.map(|id| (id, Hosted::default())).collect(),
             throttle: Default::default(),
             repairs: repair::Repairs::new(known.level),
             offers: Default::default(),
@@ -391,16 +391,16 @@ impl Groups {
     pub(crate) async fn unlisted_contacts(&self, deadline: Duration) -> Vec<(NodeId, String)> {
         let (listed, mut found) = (BTreeSet::from_iter(self.members().unwrap_or_default().into_values()), Vec::new());
         for address in &(&self.0.contacts | &self.saved_peers()) - &listed {
-            let said = self.router().describe(&address, deadline).await;
-            let said = said.ok().filter(|said| self.router().is_of_this_cluster(said));
-            found.extend(said.map(|said| (NodeId(said.node), address)));
+            let description = self.router().describe(&address, deadline).await;
+            let description = description.ok().filter(|description| self.router().is_of_this_cluster(description));
+            found.extend(description.map(|description| (NodeId(description.node), address)));
         }
         found
     }
 
     fn spawn_group_tasks(&self, group: &Group) {
         let Inner { groups, metrics, timings, .. } = &*self.0;
-        let Some(Place { tasks, stopping, .. }) = groups.get(&group.id()) else { return };
+        let Some(Hosted { tasks, stopping, .. }) = groups.get(&group.id()) else { return };
         tasks.spawn(outbox::deliver(self.clone(), group.clone(), stopping.clone(), metrics.clone()));
         tasks.spawn(keep_snapshots(group.clone(), *timings, stopping.clone()));
         let scrub =
@@ -428,7 +428,7 @@ impl Groups {
 
     /// A group.
     pub fn get(&self, id: GroupId) -> Result<&Group, GroupError> {
-        self.0.groups.get(&id).and_then(Place::get).ok_or(GroupError::NoReplica { group: id })
+        self.0.groups.get(&id).and_then(Hosted::get).ok_or(GroupError::NoReplica { group: id })
     }
 
     /// A replica as a backup reads it.
@@ -447,7 +447,7 @@ impl Groups {
 
     /// All groups, whether this node has a replica or a mirror.
     pub fn iter(&self) -> impl Iterator<Item = &Group> {
-        self.0.groups.values().filter_map(Place::get)
+        self.0.groups.values().filter_map(Hosted::get)
     }
 
     /// Their ids.
@@ -516,8 +516,8 @@ impl Groups {
     pub async fn stop(&self) -> Result<(), GroupError> {
         self.0.stopping.cancel();
         self.0.tasks.close();
-        let places = Vec::from_iter(self.0.groups.values().map(Place::stop));
-        futures_util::future::join_all(places).await;
+        let stops = Vec::from_iter(self.0.groups.values().map(Hosted::stop));
+        futures_util::future::join_all(stops).await;
         self.0.tasks.wait().await;
         for place in self.0.groups.values() {
             // Its removal may have been interrupted.
@@ -564,9 +564,9 @@ async fn refuse_log_that_went_back(
     opened: &mut [(GroupId, Machine, LogStore)],
 ) -> Result<(), StartError> {
     let others = members.iter().filter(|address| *address != router.address());
-    let asked = others.map(|address| router.describe(address, WITNESS_DEADLINE));
+    let requests = others.map(|address| router.describe(address, WITNESS_DEADLINE));
     let mut acknowledged: BTreeMap<u32, u64> = BTreeMap::new();
-    for reply in futures_util::future::join_all(asked).await.into_iter().flatten() {
+    for reply in futures_util::future::join_all(requests).await.into_iter().flatten() {
         if !router.is_of_this_cluster(&reply) {
             continue;
         }

@@ -25,10 +25,10 @@ impl Groups {
 
     /// Saves newly reported levels, and returns the levels of all ports.
     #[doc(hidden)]
-    pub fn note_port_levels(&self, told: BTreeMap<NodeId, Level>) -> Result<BTreeMap<NodeId, Level>> {
+    pub fn note_port_levels(&self, reported: BTreeMap<NodeId, Level>) -> Result<BTreeMap<NodeId, Level>> {
         let mut levels = self.port_levels()?;
-        if told.iter().any(|(node, level)| levels.get(node) != Some(level)) {
-            levels.extend(told);
+        if reported.iter().any(|(node, level)| levels.get(node) != Some(level)) {
+            levels.extend(reported);
             let lines = Vec::from_iter(levels.iter().map(|(node, level)| format!("{node} {level}")));
             self.0.engine.write_file(FILE, lines.join("\n").as_bytes())?;
         }

@@ -109,7 +109,7 @@ impl Groups {
         let (id, made) = (group.id(), make_offer(&group).await);
         let offer = made.as_ref().map(|(offer, _)| offer.clone()).map_err(GroupError::clone);
         self.offers().insert(id, (Instant::now(), Some(offer)));
-        while self.offers().get(&id).is_some_and(|(asked, _)| asked.elapsed() < LEASE) {
+        while self.offers().get(&id).is_some_and(|(requested_at, _)| requested_at.elapsed() < LEASE) {
             sleep(RENEW_EVERY).await;
         }
         self.offers().remove(&id);

@@ -192,20 +192,20 @@ impl Reseed {
 
     /// Applies those entries of a segment that the state lacks.
     async fn apply(&self, segment: &[u8]) -> Result<(), GroupError> {
-        let unfit = |reason: String| self.group.unavailable(format!("its source is damaged: {reason}"));
+        let unusable = |reason: String| self.group.unavailable(format!("its source is damaged: {reason}"));
         let (mut last, mut batch) = (self.applied().map(|applied| applied.index), Vec::new());
-        for stored in crate::backup::entries(segment).ok_or_else(|| unfit("an object holds no entries".into()))? {
-            let entry = decode_entry(stored).map_err(|error| unfit(error.to_string()))?;
+        for stored in crate::backup::entries(segment).ok_or_else(|| unusable("an object holds no entries".into()))? {
+            let entry = decode_entry(stored).map_err(|error| unusable(error.to_string()))?;
             let index = entry.log_id.index;
             match last {
                 Some(last) if index <= last => continue,
-                Some(last) if index > last + 1 => return Err(unfit(format!("entries before {index} are missing"))),
+                Some(last) if index > last + 1 => return Err(unusable(format!("entries before {index} are missing"))),
                 _ => last = Some(index),
             }
             batch.push(Ok((entry, None)));
         }
         let mut machine = self.group.machine().clone();
-        machine.apply(futures_util::stream::iter(batch)).await.map_err(|error| unfit(error.to_string()))
+        machine.apply(futures_util::stream::iter(batch)).await.map_err(|error| unusable(error.to_string()))
     }
 
     fn batch(&self, decide: impl FnOnce(&dyn View) -> Read<Vec<Write>>) -> Result<Batch, GroupError> {

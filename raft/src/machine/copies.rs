@@ -279,7 +279,7 @@ impl Machine {
         if mirror.index() == 0 {
             return Err(self.damaged("its mirror is missing".into()));
         }
-        self.must_know(State(&*mirror.store).level()?)?;
+        self.require_supported(State(&*mirror.store).level()?)?;
         let marker = marker_of(&mirror)?;
         if marker.len() > file.len() {
             // The feature level was raised since it was written.
@@ -466,7 +466,7 @@ impl Machine {
     pub(crate) fn write_mirror(&self, mirror: &Mirror, position: Position, changes: Changes) -> Result<()> {
         let level = changes.get(keys::LEVEL).and_then(Option::as_ref);
         let level = level.map(|row| model::storage::Value::from_row(keys::LEVEL, row)).transpose()?;
-        level.into_iter().try_for_each(|level| self.must_know(level))?;
+        level.into_iter().try_for_each(|level| self.require_supported(level))?;
         if self.serving_mirror().is_none_or(|serving| serving.side != mirror.side) {
             return mirror.write(position, changes);
         }

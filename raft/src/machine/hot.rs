@@ -189,7 +189,7 @@ mod tests {
         };
         for _ in 0..2_000 {
             let tag = [POSTED.tag[0], REQUESTS_BY_TIME.tag[0], SHARDS.tag[0]][usize::from(below(3))];
-            let [key, asked] = [(); 2].map(|()| vec![tag, 0, below(2), below(6)]);
+            let [key, probe] = [(); 2].map(|()| vec![tag, 0, below(2), below(6)]);
             let op = match below(40) {
                 0 => Op::DeleteRange(key, vec![tag, 1]),
                 1 => {
@@ -201,8 +201,8 @@ mod tests {
             };
             hot.note(std::slice::from_ref(&op));
             store.write(vec![op]).expect("writes");
-            assert_eq!(hot.get(&asked).expect("reads"), store.get(&asked).expect("reads"));
-            assert_eq!(scanned(&hot, &asked), scanned(&*store, &asked));
+            assert_eq!(hot.get(&probe).expect("reads"), store.get(&probe).expect("reads"));
+            assert_eq!(scanned(&hot, &probe), scanned(&*store, &probe));
             assert_eq!(hot.slot_map().expect("reads").as_deref(), SLOT_MAP.get(&*store, &()).expect("reads").as_ref());
         }
     }

@@ -148,7 +148,7 @@ impl Machine {
     /// that level.
     pub fn knowing(self, known: Level) -> Result<Self> {
         self.0.known.get_or_init(|| known);
-        self.must_know(State(&*self.0.store).level()?)?;
+        self.require_supported(State(&*self.0.store).level()?)?;
         Ok(self)
     }
 
@@ -156,7 +156,7 @@ impl Machine {
         self.0.known.get().copied().unwrap_or(Level::NEWEST)
     }
 
-    fn must_know(&self, level: Level) -> Result<()> {
+    fn require_supported(&self, level: Level) -> Result<()> {
         if level <= self.known() {
             return Ok(());
         }
@@ -302,7 +302,7 @@ impl Machine {
         let announced = meta.last_log_id.map(StoredLogId::from);
         let machine = self.clone();
         Arc::new(move |reader| {
-            machine.must_know(State(reader).level()?)?;
+            machine.require_supported(State(reader).level()?)?;
             let found = State(reader).position()?.applied;
             if found != announced && !planted(KnownBug::SnapshotPositionBeforeData) {
                 return Err(StorageError::Snapshot(format!("it is at {found:?}, announced was {announced:?}")));
@@ -548,7 +548,7 @@ impl RaftStateMachine<Config> for Machine {
                     EntryPayload::Blank => {
                         // Every new leader begins with one.
                         self.0.posts.reset();
-                        self.0.journal.saw(next.applied);
+                        self.0.journal.observe(next.applied);
                         None
                     }
                     EntryPayload::Membership(membership) => {
@@ -571,7 +571,7 @@ impl RaftStateMachine<Config> for Machine {
                         {
                             append.events.reverse();
                         }
-                        self.must_know(Level::to_apply(&envelope.command)).map_err(io::Error::other)?;
+                        self.require_supported(Level::to_apply(&envelope.command)).map_err(io::Error::other)?;
                         let level = match planted(KnownBug::NewRowsBeforeTheirLevel) {
                             true => self.known(),
                             false => overlay.level().map_err(|error| self.state_failed(error))?,

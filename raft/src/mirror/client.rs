@@ -22,7 +22,7 @@ use super::beat::{Fit, Rows};
 use super::pull::{Checked, PULL, Pull, STATION_PULL};
 use super::push::Audience;
 use super::sources::{UNUSED, preference};
-use super::subscription::{News, Subscription};
+use super::subscription::{BeatUpdate, Subscription};
 use crate::network::Router;
 use crate::outbox::of_the_cluster;
 use crate::remote::{Peer, decode, encode};
@@ -68,7 +68,7 @@ impl Received {
     }
 
     /// Returns false if the group must be pulled.
-    fn take(&mut self, News { entry, confirmed, .. }: &News) -> bool {
+    fn take(&mut self, BeatUpdate { entry, confirmed, .. }: &BeatUpdate) -> bool {
         match entry.fit(self.positions.get(&entry.group).copied().unwrap_or(entry.from)) {
             Fit::Known | Fit::Continues => self.advance(entry.group, entry.last(), &entry.rows),
             Fit::Outdated => return true,
@@ -152,11 +152,11 @@ impl MirrorClient {
                 }
                 beat = subscription.next() => {
                     let mut received = self.received();
-                    for news in beat? {
-                        if !received.take(&news) {
-                            wanted.push(news.entry.group);
-                        } else if news.entry.group == GroupId::Directory {
-                            overdue = news.overdue.unwrap_or(overdue);
+                    for update in beat? {
+                        if !received.take(&update) {
+                            wanted.push(update.entry.group);
+                        } else if update.entry.group == GroupId::Directory {
+                            overdue = update.overdue.unwrap_or(overdue);
                         }
                     }
                     received.followed.messages += 1;

@@ -245,11 +245,11 @@ impl DiskJournal {
 
     /// Fills one reply. A row that changed often is sent once.
     fn merge_steps(&self, rows: &dyn Reader, summary: Summary, index: u64) -> Result<(Changes, Position)> {
-        let (mut changes, mut reached, mut is_cut) = (Changes::new(), None::<Position>, false);
+        let (mut changes, mut reached, mut is_truncated) = (Changes::new(), None::<Position>, false);
         let (mut read, mut merged) = (0, 0);
         visit_steps(rows, index, |_, row| {
-            is_cut = reached.is_some() && (read > WORK_BYTES || merged + row.len() > REPLY_BYTES);
-            if is_cut {
+            is_truncated = reached.is_some() && (read > WORK_BYTES || merged + row.len() > REPLY_BYTES);
+            if is_truncated {
                 return Ok(false);
             }
             let step: Step = self.decode(row)?;
@@ -266,7 +266,7 @@ impl DiskJournal {
             Ok(true)
         })?;
         match reached {
-            Some(position) if is_cut => Ok((changes, position)),
+            Some(position) if is_truncated => Ok((changes, position)),
             last if last.as_ref().map_or(index, Position::index) >= summary.head => Ok((changes, summary.position)),
             _ => Err(self.damaged(format!("the step at entry {} is missing", summary.head))),
         }

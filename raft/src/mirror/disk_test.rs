@@ -61,7 +61,7 @@ fn filled() -> (DiskJournal, Journal, Arc<MemoryStore>) {
 fn it_reaches_back_across_a_restart_and_a_change_of_leader() {
     let (disk, ..) = filled();
     let journal = opened(at(1, 45), 40);
-    journal.saw(Some(id(1, 47)));
+    journal.observe(Some(id(1, 47)));
     change(&disk, &journal, at(2, 50), REPLY_BYTES);
     let journal = opened(at(2, 55), 50);
     assert_eq!((journal.since(25).is_none(), journal.agrees_with(id(1, 47))), (true, None));

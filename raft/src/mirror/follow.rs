@@ -21,7 +21,7 @@ use super::Mirror;
 use super::beat::{Fit, PORT_BEATS, to_changes};
 use super::hold::{Hold, moved_after};
 use super::pull::{CHECKED_PULL, Checked, PULL, Pull, STATION_PULL, Update};
-use super::subscription::News;
+use super::subscription::BeatUpdate;
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
@@ -31,7 +31,7 @@ use crate::storage::{Op, Part};
 use crate::types::Position;
 
 /// Entries of beats that wait for a busy mirror. It misses older ones, and pulls.
-const NEWS_MAX: usize = 16;
+const UPDATES_MAX: usize = 16;
 /// The maximum number of overlapping pulls on a slow link.
 const OVERLAP_MAX: u128 = 5;
 /// The next source is asked after this time, plus what the last pull took.
@@ -54,7 +54,7 @@ pub(crate) struct Upstream {
     /// The number of the last confirmed pull, and its index.
     confirmed: watch::Sender<(u64, u64)>,
     wake: Notify,
-    news: Mutex<VecDeque<News>>,
+    updates: Mutex<VecDeque<BeatUpdate>>,
     /// Whether beats keep the mirror current, so that it does not pull by itself.
     pub(super) is_pushed: AtomicBool,
     /// 0: unknown.
@@ -84,17 +84,17 @@ impl Upstream {
         number
     }
 
-    pub(super) fn deliver(&self, news: News) {
-        let mut waiting = self.news.lock().unwrap_or_else(PoisonError::into_inner);
-        if waiting.len() >= NEWS_MAX {
+    pub(super) fn deliver(&self, update: BeatUpdate) {
+        let mut waiting = self.updates.lock().unwrap_or_else(PoisonError::into_inner);
+        if waiting.len() >= UPDATES_MAX {
             waiting.pop_front();
         }
-        waiting.push_back(news);
+        waiting.push_back(update);
         self.wake.notify_one();
     }
 
-    fn take_news(&self) -> VecDeque<News> {
-        std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner))
+    fn take_updates(&self) -> VecDeque<BeatUpdate> {
+        std::mem::take(&mut *self.updates.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     fn is_awaited(&self) -> bool {
@@ -244,7 +244,7 @@ impl Follower {
         let is_port = layout.ports.contains_key(&me);
         self.is_port = is_port;
         self.adopt_if_ready().await?;
-        self.take_news(&target).await?;
+        self.take_updates(&target).await?;
         if self.pulls.is_empty() && self.awaits_index(&target)? {
             self.alternate();
             sleep(WAIT_PAUSE).await;
@@ -297,14 +297,14 @@ impl Follower {
     }
 
     /// Applies the entries of beats that continue the mirror, and puts off the next pull while they are on time.
-    async fn take_news(&mut self, target: &Arc<Mirror>) -> Result<(), GroupError> {
+    async fn take_updates(&mut self, target: &Arc<Mirror>) -> Result<(), GroupError> {
         let (group, mut needs_sync) = (self.group.clone(), false);
-        let all = group.upstream().take_news();
+        let all = group.upstream().take_updates();
         let serves = group.machine().serving_mirror().is_some_and(|serving| Arc::ptr_eq(&serving, target));
         if !serves || self.building.is_some() || self.paused.is_some() || group.has_diverged() {
             return Ok(());
         }
-        for News { entry, confirmed, overdue, round_trip } in all {
+        for BeatUpdate { entry, confirmed, overdue, round_trip } in all {
             let (own, index, leader) = (target.journal.position(), entry.last().index, entry.leader);
             let is_usable = index >= group.log_start() && entry.has_all_documents == target.has_all_documents;
             let Some(last) = own.applied.filter(|_| is_usable) else { continue };
@@ -430,8 +430,8 @@ impl Follower {
             (building.confirmed, building.ready_at) = (None, None);
             return Ok(false);
         }
-        let is_asked = !groups.routing().is_ok_and(|routing| routing.share(group.id()).is_none());
-        if !self.is_port || group.is_mirror() || is_asked {
+        let is_queried = !groups.routing().is_ok_and(|routing| routing.share(group.id()).is_none());
+        if !self.is_port || group.is_mirror() || is_queried {
             return Ok(true);
         }
         // Queries may switch to this group at once, and need its staleness. If it has no leader, the directory's watch

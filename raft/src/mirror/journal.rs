@@ -93,7 +93,7 @@ impl Journal {
     }
 
     /// Notes a leader's last entry, which may be a mirror's position although no batch of this copy ends there.
-    pub fn saw(&self, id: Option<StoredLogId>) {
+    pub fn observe(&self, id: Option<StoredLogId>) {
         self.lock().history.extend(id);
     }
 

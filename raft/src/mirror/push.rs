@@ -291,14 +291,14 @@ impl Pusher {
         let Some(cursor) = self.cursors.get(&(audience, group.id())) else { return occasion == Occasion::Heartbeat };
         let (head, index) = group.machine().with_journal(|journal| (journal.head(), journal.position().index()));
         let is_eager = cursor.changed_at.is_some_and(|at| at.elapsed() < EAGER_FOR);
-        let has_news = head > Some(cursor.position.index()) || (is_eager && index > cursor.position.index());
+        let has_update = head > Some(cursor.position.index()) || (is_eager && index > cursor.position.index());
         match occasion {
             Occasion::Heartbeat if audience.is_port && group.id().is_records() => {
-                has_news || self.heartbeats.is_multiple_of(PORT_BEATS) || group.leader() != cursor.leader
+                has_update || self.heartbeats.is_multiple_of(PORT_BEATS) || group.leader() != cursor.leader
             }
             Occasion::Heartbeat => true,
             Occasion::Confirmed(id) if id == group.id() && audience.is_port => true,
-            Occasion::Confirmed(_) | Occasion::Change => has_news && !cursor.is_bulky,
+            Occasion::Confirmed(_) | Occasion::Change => has_update && !cursor.is_bulky,
         }
     }
 

@@ -191,9 +191,9 @@ async fn receive(
     let station = groups.router().presence().site.port.unwrap_or_default();
     let mut subscription = Subscription::open(groups.router(), &peer, audience, station, heartbeat).await?;
     loop {
-        for news in subscription.next().await? {
-            if let Some(group) = groups.get(news.entry.group).ok().filter(|group| group.is_mirror()) {
-                group.upstream().deliver(news);
+        for update in subscription.next().await? {
+            if let Some(group) = groups.get(update.entry.group).ok().filter(|group| group.is_mirror()) {
+                group.upstream().deliver(update);
             }
         }
         if let Some(claim) = subscription.claim.take() {

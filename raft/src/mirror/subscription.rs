@@ -29,7 +29,7 @@ const UNCONFIRMED: Duration = Duration::from_secs(2);
 const RECORDS_AGE_MAX: Duration = Duration::from_secs(2);
 
 /// An entry of a beat, dated by this node's clock.
-pub(super) struct News {
+pub(super) struct BeatUpdate {
     pub entry: Entry,
     /// A moment up to which nothing was committed beyond the entry.
     pub confirmed: Option<Instant>,
@@ -112,7 +112,7 @@ impl Subscription {
     }
 
     /// The entries of the next beat. It may be cancelled. After an error the stream is of no more use.
-    pub async fn next(&mut self) -> Result<Vec<News>, Status> {
+    pub async fn next(&mut self) -> Result<Vec<BeatUpdate>, Status> {
         let reply = tokio::select! {
             biased;
             sent = &mut self.connection.sending => sent.err().map(Err),
@@ -125,7 +125,7 @@ impl Subscription {
         self.read(reply.map_err(|error| Status::unavailable(error.to_string()))?)
     }
 
-    fn read(&mut self, reply: FollowReply) -> Result<Vec<News>, Status> {
+    fn read(&mut self, reply: FollowReply) -> Result<Vec<BeatUpdate>, Status> {
         self.router.refuse_beats()?;
         let (now, unreadable) = (Instant::now(), |error: GroupError| Status::internal(error.to_string()));
         let Beat { at_ms, clock_ms, mut entries, claim } =
@@ -145,13 +145,13 @@ impl Subscription {
         if let Some(sent) = self.dating.earliest(at_ms) {
             self.note_lag(now.checked_duration_since(sent))?;
         }
-        let news = Vec::from_iter(entries.into_iter().map(|entry| self.date(entry, at_ms, now)));
-        if news.iter().any(|news| news.entry.group == GroupId::Directory && news.overdue.is_some()) {
+        let updates = Vec::from_iter(entries.into_iter().map(|entry| self.date(entry, at_ms, now)));
+        if updates.iter().any(|update| update.entry.group == GroupId::Directory && update.overdue.is_some()) {
             self.confirmed_at = now;
         }
         match self.is_port && now - self.confirmed_at > UNCONFIRMED {
             true => Err(Status::unavailable("the source cannot confirm the directory")),
-            false => Ok(news),
+            false => Ok(updates),
         }
     }
 
@@ -166,14 +166,14 @@ impl Subscription {
         }
     }
 
-    fn date(&self, entry: Entry, at_ms: u64, now: Instant) -> News {
+    fn date(&self, entry: Entry, at_ms: u64, now: Instant) -> BeatUpdate {
         let confirmed = entry.fresh_ms.and_then(|fresh_ms| self.dating.earliest(fresh_ms)).filter(|at| *at <= now);
         let age = Duration::from_millis(at_ms.saturating_sub(entry.fresh_ms.unwrap_or(0)));
-        let (age_max, patience) = match entry.group {
+        let (age_max, overdue_after) = match entry.group {
             GroupId::Records(_) if self.is_port => (RECORDS_AGE_MAX, self.heartbeat * PORT_BEATS + LATE),
             _ => (self.heartbeat * 3 / 2, self.heartbeat + HEDGE_AFTER),
         };
-        let overdue = confirmed.filter(|_| age <= age_max).map(|_| now + patience);
-        News { entry, confirmed, overdue, round_trip: self.lags[0].min(self.lags[1]) }
+        let overdue = confirmed.filter(|_| age <= age_max).map(|_| now + overdue_after);
+        BeatUpdate { entry, confirmed, overdue, round_trip: self.lags[0].min(self.lags[1]) }
     }
 }

@@ -21,7 +21,7 @@ const QUICK: Duration = Duration::from_secs(2);
 /// Requests the bytes of a file, by its number, from an offset on.
 pub(super) type Ask<'a> = &'a (dyn Fn(usize, u64) -> BoxFuture<'static, Result<Bytes, Status>> + Sync);
 
-struct Asked {
+struct PendingChunk {
     file: usize,
     offset: u64,
     bytes: u64,
@@ -35,7 +35,7 @@ pub(super) struct Chunks<'a> {
     files: Vec<(u64, u64)>,
     /// All files before this one were asked for.
     file: usize,
-    asked: VecDeque<Asked>,
+    pending: VecDeque<PendingChunk>,
     /// Bytes that may be in flight; never less than a chunk.
     window: u64,
 }
@@ -43,13 +43,13 @@ pub(super) struct Chunks<'a> {
 impl<'a> Chunks<'a> {
     /// `files` has, for each file, how many bytes are here already and its length.
     pub fn new(files: Vec<(u64, u64)>, ask: Ask<'a>) -> Self {
-        Self { ask, files, file: 0, asked: VecDeque::new(), window: CHUNK }
+        Self { ask, files, file: 0, pending: VecDeque::new(), window: CHUNK }
     }
 
     /// The next file, offset and bytes. The bytes are empty if the sender's file is too short.
     pub async fn next_chunk(&mut self) -> Result<Option<(usize, u64, Bytes)>, Status> {
         self.fill();
-        let Some(Asked { file, offset, bytes, reply }) = self.asked.pop_front() else { return Ok(None) };
+        let Some(PendingChunk { file, offset, bytes, reply }) = self.pending.pop_front() else { return Ok(None) };
         let (data, took) = reply.await.map_err(|error| Status::internal(error.to_string()))?;
         let mut data = data?;
         let window = if took <= QUICK { self.window + data.len() as u64 } else { self.window / 2 };
@@ -61,7 +61,7 @@ impl<'a> Chunks<'a> {
         let arrived = data.len() as u64;
         if (1..bytes).contains(&arrived) {
             let rest = self.request(file, offset + arrived, bytes - arrived);
-            self.asked.push_front(rest);
+            self.pending.push_front(rest);
         }
         Ok(Some((file, offset, data)))
     }
@@ -73,20 +73,20 @@ impl<'a> Chunks<'a> {
                 self.file += 1;
                 continue;
             }
-            let in_flight: u64 = self.asked.iter().map(|asked| asked.bytes).sum();
-            if self.asked.len() >= IN_FLIGHT_MAX || in_flight + bytes > self.window {
+            let in_flight: u64 = self.pending.iter().map(|pending| pending.bytes).sum();
+            if self.pending.len() >= IN_FLIGHT_MAX || in_flight + bytes > self.window {
                 return;
             }
             self.files[self.file].0 += bytes;
-            let asked = self.request(self.file, offset, bytes);
-            self.asked.push_back(asked);
+            let pending = self.request(self.file, offset, bytes);
+            self.pending.push_back(pending);
         }
     }
 
-    fn request(&self, file: usize, offset: u64, bytes: u64) -> Asked {
+    fn request(&self, file: usize, offset: u64, bytes: u64) -> PendingChunk {
         let (reply, begun) = ((self.ask)(file, offset), Instant::now());
         let reply = tokio::spawn(async move { (reply.await, begun.elapsed()) });
-        Asked { file, offset, bytes, reply: AbortOnDropHandle::new(reply) }
+        PendingChunk { file, offset, bytes, reply: AbortOnDropHandle::new(reply) }
     }
 }
 

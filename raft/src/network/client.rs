@@ -86,7 +86,7 @@ fn unreachable(error: &(impl std::error::Error + 'static)) -> RPCError<Config> {
     RPCError::Unreachable(Unreachable::new(error))
 }
 
-fn nonsense(what: &str) -> RPCError<Config> {
+fn malformed_reply(what: &str) -> RPCError<Config> {
     unreachable(&io::Error::other(format!("the peer's answer has no {what}")))
 }
 
@@ -216,7 +216,7 @@ impl GroupNetwork {
         let round_trip = link.round_trip.unwrap_or_default();
         // One that overlaps is answered only after the entries before it.
         let is_heartbeat = rpc.entries.is_empty() && !overlaps;
-        let deadline = link.patience + if is_heartbeat { self.interval * 3 / 4 } else { ENTRIES_DEADLINE };
+        let deadline = link.connect_allowance + if is_heartbeat { self.interval * 3 / 4 } else { ENTRIES_DEADLINE };
         if is_heartbeat {
             self.repeat(&request, round_trip, deadline);
         }
@@ -244,11 +244,11 @@ impl GroupNetwork {
             peer::append_reply::Kind::Success => Ok(rpc.last_log_id()),
             peer::append_reply::Kind::Partial => Ok(reply.matched.map(log_id_from)),
             peer::append_reply::Kind::Conflict => Err(AppendError::Conflict {
-                log_id: rpc.prev_log_id.ok_or_else(|| nonsense("entry to conflict with"))?,
+                log_id: rpc.prev_log_id.ok_or_else(|| malformed_reply("entry to conflict with"))?,
                 hint: None,
             }),
             peer::append_reply::Kind::HigherVote => {
-                Err(AppendError::HigherVote(vote_from(reply.vote).ok_or_else(|| nonsense("vote"))?))
+                Err(AppendError::HigherVote(vote_from(reply.vote).ok_or_else(|| malformed_reply("vote"))?))
             }
         })
     }
@@ -276,7 +276,7 @@ impl GroupNetwork {
             peer.vote(request).await
         });
         let reply = call.await.map_err(|error| unreachable(&error))?;
-        let vote = vote_from(reply.vote).ok_or_else(|| nonsense("vote"))?;
+        let vote = vote_from(reply.vote).ok_or_else(|| malformed_reply("vote"))?;
         Ok(VoteResponse::new(vote, reply.last_log.map(log_id_from), reply.granted))
     }
 }
@@ -385,7 +385,7 @@ impl RaftNetworkV2<Config> for GroupNetwork {
             last_log: rpc.last_log_id().map(log_id_to),
         };
         // It is sent only once, and may have to connect first: heartbeats on a direct pipe open no gRPC connection.
-        let deadline = option.soft_ttl() + self.router.link(&self.address, Some(self.target)).patience;
+        let deadline = option.soft_ttl() + self.router.link(&self.address, Some(self.target)).connect_allowance;
         let to = (&*self.address, Some(self.target));
         let call =
             self.router.call("transfer_leader", to, deadline, async |mut peer| peer.transfer_leader(request).await);

@@ -12,7 +12,7 @@ pub(super) struct Link {
     /// When the last call began.
     pub used: Instant,
     /// How long calls may go unanswered: the connect timeout at first, then what connecting and one call took.
-    pub patience: Duration,
+    pub connect_allowance: Duration,
     /// The quickest call so far; None before the first reply.
     pub round_trip: Option<Duration>,
     unanswered_since: Option<Instant>,
@@ -20,7 +20,7 @@ pub(super) struct Link {
 
 impl Link {
     pub fn new(now: Instant, connect_timeout: Duration) -> Self {
-        Self { opened: now, used: now, patience: connect_timeout, round_trip: None, unanswered_since: None }
+        Self { opened: now, used: now, connect_allowance: connect_timeout, round_trip: None, unanswered_since: None }
     }
 
     pub fn sent(&mut self, now: Instant) {
@@ -29,14 +29,14 @@ impl Link {
     }
 
     pub fn answered(&mut self, sent: Instant, now: Instant) {
-        self.patience = self.patience.min(now - self.opened);
+        self.connect_allowance = self.connect_allowance.min(now - self.opened);
         self.round_trip = Some(self.round_trip.unwrap_or(Duration::MAX).min(now - sent));
         self.unanswered_since = None;
     }
 
     /// Whether a call that timed out means that the connection is lost.
     pub fn is_dead(&self, now: Instant) -> bool {
-        self.unanswered_since.is_some_and(|since| now - since >= self.patience)
+        self.unanswered_since.is_some_and(|since| now - since >= self.connect_allowance)
     }
 }
 

@@ -69,7 +69,7 @@ pub const PEER_MESSAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 /// The suffix of the refusal that tells a node that it is no longer a member.
 const REMOVED: &str = "was removed from the cluster";
 /// How long a peer's reported health conditions remain valid.
-const AILMENTS_FRESH: Duration = Duration::from_secs(10);
+const HEALTH_AGE_MAX: Duration = Duration::from_secs(10);
 /// The name of the call that identifies a peer.
 const DESCRIBE: &str = "describe";
 
@@ -301,14 +301,14 @@ impl Router {
     }
 
     /// Whether a peer's description matches this cluster and epoch.
-    pub fn is_of_this_cluster(&self, said: &peer::DescribeReply) -> bool {
-        said.cluster == self.0.cluster.0.as_slice() && said.epoch == self.0.epoch.told()
+    pub fn is_of_this_cluster(&self, description: &peer::DescribeReply) -> bool {
+        description.cluster == self.0.cluster.0.as_slice() && description.epoch == self.0.epoch.told()
     }
 
     /// The health conditions of this node, or of a peer that has responded recently.
     pub fn ailments_of(&self, node: NodeId) -> Ailments {
         let mut all = self.0.ailments.lock().unwrap_or_else(PoisonError::into_inner);
-        if !self.heard_within(node, AILMENTS_FRESH) {
+        if !self.heard_within(node, HEALTH_AGE_MAX) {
             all.remove(&node);
         }
         let own = || self.0.presence.lock().unwrap_or_else(PoisonError::into_inner).ailments;
@@ -382,7 +382,7 @@ impl Router {
     pub fn saw_clock(&self, peer: NodeId, clock_ms: u64) {
         if clock_ms > 0 {
             let now = tokio::time::Instant::now();
-            self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).saw(peer, clock_ms, now);
+            self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).observe(peer, clock_ms, now);
         }
     }
 
@@ -454,11 +454,11 @@ impl Router {
     /// Asks a peer who it is and what it knows of this node.
     pub async fn describe(&self, address: &str, deadline: Duration) -> Result<peer::DescribeReply, tonic::Status> {
         let request = self.describe_request(false);
-        let Link { patience, round_trip, .. } = self.link(address, None);
+        let Link { connect_allowance, round_trip, .. } = self.link(address, None);
         let (router, to) = (self.clone(), address.to_string());
         // In a task, so that a distant peer gets connected even if this probe gives up, and the next one reaches it.
         let probe = tokio::spawn(async move {
-            router.call(DESCRIBE, (&to, None), deadline + patience, async |mut peer| peer.describe(request).await).await
+            router.call(DESCRIBE, (&to, None), deadline + connect_allowance, async |mut peer| peer.describe(request).await).await
         });
         let deadline = deadline + round_trip.unwrap_or_default().min(PROBE_EXTRA_MAX);
         tokio::time::timeout(deadline, probe)
@@ -475,7 +475,7 @@ impl Router {
 
     /// What connecting to a peer may add to a call.
     pub(crate) fn connect_allowance(&self, (node, address): &(NodeId, String)) -> Duration {
-        self.link(address, Some(*node)).patience
+        self.link(address, Some(*node)).connect_allowance
     }
 
     /// The timing of the connection to a peer, or of one that would be opened now.

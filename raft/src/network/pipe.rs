@@ -196,18 +196,18 @@ async fn exchange_directly(
         Ok::<(), io::Error>(())
     };
     let watching = async {
-        let mut has_asked = false;
+        let mut has_pinged = false;
         loop {
             tokio::time::sleep(QUIET).await;
             let is_silent = !has_heard.swap(false, Ordering::Relaxed);
-            if is_silent && has_asked {
+            if is_silent && has_pinged {
                 return io::Error::new(io::ErrorKind::TimedOut, "the peer does not answer");
             }
             if is_silent {
                 // If the queue is full, the other calls serve as the ping.
                 drop(pings.try_send(peer::Call { id: PING, body: None }));
             }
-            has_asked = is_silent;
+            has_pinged = is_silent;
         }
     };
     tokio::select! {

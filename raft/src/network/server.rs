@@ -552,26 +552,26 @@ impl Peer for PeerService {
         // another cluster is told this cluster's id, so that it can recognise a wrong address.
         let from = NodeId(request.from);
         self.proven(remote.as_ref(), from, Of::AnyCluster)?;
-        let ours = self.proven(remote.as_ref(), from, Of::ThisCluster).is_ok();
+        let is_own_cluster = self.proven(remote.as_ref(), from, Of::ThisCluster).is_ok();
         if request.key_check.as_ref() != router.key_check().0.as_slice() {
             return Err(Status::failed_precondition(OTHER_KEY));
         }
-        let floors = if ours && request.wants_floors { self.groups.floors_for(from).await } else { Some(Vec::new()) };
+        let floors = if is_own_cluster && request.wants_floors { self.groups.floors_for(from).await } else { Some(Vec::new()) };
         let floors = floors.ok_or_else(|| Status::aborted("not every group has confirmed that this node has left"))?;
         let acknowledged = self
             .groups
             .iter()
-            .filter(|_| ours)
+            .filter(|_| is_own_cluster)
             .map(|group| peer::Acknowledged { group: group.id().number(), index: group.acknowledged_by(from) });
         let Presence { site, has_spools, spooled, ailments, .. } =
-            if ours { router.presence() } else { Presence::default() };
+            if is_own_cluster { router.presence() } else { Presence::default() };
         let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
-        let such = |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
+        let groups_where = |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
         // A node with a backup location lists the directory, with index 0 while it has no current backup.
-        let backed_up = self.groups.iter().filter(|it| ours && (it.backup_end() > 0 || it.keeps_backups()));
+        let backed_up = self.groups.iter().filter(|it| is_own_cluster && (it.backup_end() > 0 || it.keeps_backups()));
         let backup_end = |group: &Group| peer::Acknowledged { group: group.id().number(), index: group.backup_end() };
-        let held = self.groups.iter().filter(|it| ours && it.id() != GroupId::Directory && !it.is_mirror());
-        let mirrors = self.groups.iter().filter(|_| ours).filter_map(|it| it.machine().mirror());
+        let held = self.groups.iter().filter(|it| is_own_cluster && it.id() != GroupId::Directory && !it.is_mirror());
+        let mirrors = self.groups.iter().filter(|_| is_own_cluster).filter_map(|it| it.machine().mirror());
         Ok(Response::new(peer::DescribeReply {
             replica_bytes: held.map(|it| it.machine().store().live_bytes()).sum(),
             mirror_bytes: mirrors.map(|it| it.store.live_bytes()).sum(),
@@ -579,8 +579,8 @@ impl Peer for PeerService {
             floors: floors.into(),
             is_damaged: router.past().is_damaged || router.incarnations().clearance() == Clearance::Outdated,
             is_unconfirmed: !router.incarnations().is_confirmed(),
-            mirrors: such(|group| group.machine().mirror().is_some()),
-            replicas: such(|group| !group.is_mirror() && group.knows_members()),
+            mirrors: groups_where(|group| group.machine().mirror().is_some()),
+            replicas: groups_where(|group| !group.is_mirror() && group.knows_members()),
             region: site.region,
             zone: site.zone,
             port: site.port.unwrap_or_default(),

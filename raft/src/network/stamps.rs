@@ -18,13 +18,13 @@ const APART_MS: u64 = 5;
 pub struct Stamps {
     start: u64,
     began: Instant,
-    theirs: Mutex<BTreeMap<NodeId, VecDeque<(Instant, peer::Stamp)>>>,
+    received: Mutex<BTreeMap<NodeId, VecDeque<(Instant, peer::Stamp)>>>,
 }
 
 impl Stamps {
     /// `start` identifies this start of the node.
     pub fn new(start: u64, began: Instant) -> Self {
-        Self { start, began, theirs: Mutex::default() }
+        Self { start, began, received: Mutex::default() }
     }
 
     /// Issues a stamp for an instant.
@@ -41,8 +41,8 @@ impl Stamps {
 
     /// Keeps the stamp of a peer's answer.
     pub fn keep(&self, peer: NodeId, stamp: peer::Stamp, now: Instant) {
-        let mut theirs = self.theirs.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = theirs.entry(peer).or_default();
+        let mut received = self.received.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = received.entry(peer).or_default();
         match known.back() {
             // Only the peer knows which start is the later one. It ignores stamps from other starts.
             Some((_, last)) if last.start != stamp.start => known.clear(),
@@ -58,8 +58,8 @@ impl Stamps {
 
     /// The stamp to echo to a peer: the newest that arrived before the given instant.
     pub fn echo(&self, peer: NodeId, before: Instant) -> Option<peer::Stamp> {
-        let theirs = self.theirs.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = theirs.get(&peer)?;
+        let received = self.received.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = received.get(&peer)?;
         let earlier = known.partition_point(|(came, _)| *came < before);
         Some(known[earlier.checked_sub(1)?].1)
     }
@@ -104,7 +104,7 @@ mod tests {
         for ms in 1..=10_000 {
             mine.keep(peer, peer::Stamp { start: 7, at_ms: ms }, at(ms));
         }
-        assert_eq!(mine.theirs.lock().expect("whole")[&peer].len(), KEPT_MAX);
+        assert_eq!(mine.received.lock().expect("whole")[&peer].len(), KEPT_MAX);
         assert_eq!(mine.echo(peer, at(9_001)).map(|stamp| stamp.at_ms), Some(8_996), "each fifth is kept");
         assert_eq!(mine.echo(peer, at(8_996)).map(|stamp| stamp.at_ms), Some(8_991));
         assert_eq!(mine.echo(peer, at(1)), None, "older than all that is kept");

@@ -59,7 +59,7 @@ pub(super) fn replicate<'a>(
         has_ended: false,
         next: None,
         held: None,
-        told: None,
+        sent_commit: None,
         in_flight: FuturesOrdered::new(),
         bytes: 0,
     };
@@ -123,7 +123,7 @@ struct Window<'a> {
     /// Never together with `next`.
     held: Option<Held>,
     /// The commit index that was last sent, and when.
-    told: Option<(Option<LogId>, Instant)>,
+    sent_commit: Option<(Option<LogId>, Instant)>,
     in_flight: FuturesOrdered<BoxFuture<'a, Sent>>,
     bytes: usize,
 }
@@ -200,10 +200,10 @@ impl Window<'_> {
     fn delay_commit_index(&mut self, append: &mut Append) {
         let Some(pace) = self.follower.pace() else { return };
         let may_wait = !append.entries.is_empty() && append.leader_commit < append.last_log_id() && !pace.is_prompt();
-        match self.told {
-            Some((told, _)) if told == append.leader_commit => {}
-            Some((told, at)) if may_wait && at.elapsed() < self.follower.commit_delay() => append.leader_commit = told,
-            _ => self.told = Some((append.leader_commit, Instant::now())),
+        match self.sent_commit {
+            Some((sent_commit, _)) if sent_commit == append.leader_commit => {}
+            Some((sent_commit, at)) if may_wait && at.elapsed() < self.follower.commit_delay() => append.leader_commit = sent_commit,
+            _ => self.sent_commit = Some((append.leader_commit, Instant::now())),
         }
     }
 

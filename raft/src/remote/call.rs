@@ -67,9 +67,9 @@ impl Group {
             let ended = match peers.next() {
                 None => attempts.0.next().await,
                 Some(peer) => {
-                    let (node, patience) = (peer.0, call.hedge_after + self.router().round_trip(&peer) * 2);
+                    let (node, hedge_delay) = (peer.0, call.hedge_after + self.router().round_trip(&peer) * 2);
                     attempts.0.push(Box::pin(self.clone().attempt(peer, call.clone())));
-                    let Ok(ended) = timeout(patience, attempts.0.next()).await else {
+                    let Ok(ended) = timeout(hedge_delay, attempts.0.next()).await else {
                         self.suspect(node, true);
                         continue;
                     };

@@ -56,13 +56,13 @@ impl Groups {
     pub async fn poll_clocks(&self) -> Result<Poll, GroupError> {
         let (directory, me) = (self.get(GroupId::Directory)?, self.router().me());
         let status = directory.status();
-        let (before, mut asked) = (self.router().guard().reading(), Vec::new());
+        let (before, mut requests) = (self.router().guard().reading(), Vec::new());
         for (node, address) in status.addresses {
             if node != me && status.voters.contains(&node) {
-                asked.push(directory.clocks_of((node, address)));
+                requests.push(directory.clocks_of((node, address)));
             }
         }
-        let answers = join_all(asked).await.into_iter().flatten();
+        let answers = join_all(requests).await.into_iter().flatten();
         let mut others = Vec::from_iter(answers.map(|(reading, at)| reading.after(at.elapsed().as_millis() as u64)));
         let own = self.router().guard().reading();
         if Duration::from_millis(own.time.0.abs_diff(before.time.0)) > 2 * DEADLINE {

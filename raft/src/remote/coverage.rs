@@ -35,7 +35,7 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    fn is_news_to(&self, known: &Self) -> bool {
+    fn is_newer_than(&self, known: &Self) -> bool {
         let is_further = self.pointed.iter().any(|(group, index)| known.pointed.get(group) < Some(index));
         (is_further && self.generation == known.generation) || self.generation > known.generation
     }
@@ -66,7 +66,7 @@ pub(crate) struct Claims {
 
 impl Claims {
     fn add(&mut self, claim: Claim) {
-        if claim.is_news_to(&self.accepted) && self.waiting.back() != Some(&claim) {
+        if claim.is_newer_than(&self.accepted) && self.waiting.back() != Some(&claim) {
             self.waiting.push_back(claim);
             self.waiting.drain(..self.waiting.len().saturating_sub(WAITING_MAX));
         }

@@ -31,13 +31,13 @@ impl Group {
     pub async fn probe(&self, peers: Vec<(NodeId, String)>, probe: &Probe) -> Result<(), GroupError> {
         let body = encode(self.id(), probe)?.into();
         let call = Call { name: PROBE, body, is_bulk: true, hedge_after: DEADLINE, deadline: DEADLINE };
-        let mut asked = Vec::new();
+        let mut requests = Vec::new();
         for peer in peers {
             if peer.0 != self.router().me() {
-                asked.push(self.probe_peer(peer, call.clone()));
+                requests.push(self.probe_peer(peer, call.clone()));
             }
         }
-        join_all(asked).await.into_iter().collect()
+        join_all(requests).await.into_iter().collect()
     }
 
     async fn probe_peer(&self, peer: Peer, call: Call) -> Result<(), GroupError> {

@@ -64,9 +64,9 @@ async fn of_one_peer<Q: Query>(
         let request = share.group().request(encode(share.id(), *query)?, Some(share.slots()))?;
         requests.push((share.id(), ByteBuf::from(request)));
     }
-    let (node, patience) = (peer.0, group.query_limits(false).0 + group.router().round_trip(&peer) * 2);
+    let (node, hedge_delay) = (peer.0, group.query_limits(false).0 + group.router().round_trip(&peer) * 2);
     let mut together = group.ask_together(peer, Together { name: Q::NAME.into(), requests });
-    let answers = match timeout(patience, &mut together).await {
+    let answers = match timeout(hedge_delay, &mut together).await {
         Ok(answers) => answers.unwrap_or_default(),
         Err(_) => {
             group.suspect(node, true);

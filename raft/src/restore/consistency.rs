@@ -12,7 +12,7 @@ use model::cluster::outbox::{Destination, Lane, Posted};
 use model::cluster::scale::{Held, Holdings};
 use model::cluster::slots::SlotSet;
 
-use super::{RestoreError, Restoring, Result, encoded, unfit};
+use super::{RestoreError, Restoring, Result, encoded, unusable};
 use crate::storage::{Op, after_prefix, keys};
 
 /// The inconsistencies between the restored groups.
@@ -51,23 +51,23 @@ impl Restoring {
         for (lane, Known { cursor, posted, waiting }) in self.lanes(&owner)? {
             let mut known = forgotten.remove(&lane).unwrap_or_default();
             known.extend(waiting.iter().map(|(_, posted)| (posted.sequence, posted.clone())));
-            let mut mended = mend_lane(cursor, posted, known);
+            let mut repaired = mend_lane(cursor, posted, known);
             match lane.to {
                 Destination::Group(GroupId::Audit(_)) => {
-                    (losses.events, losses.undone) = (losses.events + mended.lost, losses.undone + mended.ahead);
+                    (losses.events, losses.undone) = (losses.events + repaired.lost, losses.undone + repaired.ahead);
                 }
-                Destination::Slot(_) if owners.contains_key(&lane.from) => losses.links += mended.lost + mended.ahead,
+                Destination::Slot(_) if owners.contains_key(&lane.from) => losses.links += repaired.lost + repaired.ahead,
                 // Lost revocation floors do not count: any decision that one would have refused expired long ago.
                 _ => {}
             }
             let first = Lane { to: Destination::Group(FIRST), ..lane };
             if lane == first {
-                to_first.insert(first, mended.clone());
+                to_first.insert(first, repaired.clone());
             } else if matches!(lane.to, Destination::Group(to @ GroupId::Audit(_)) if !self.groups.contains_key(&to)) {
                 // The log was added after the restored directory's time. Its events would wait forever.
-                let heir = to_first.entry(first).or_insert_with(|| mend_lane(0, 0, BTreeMap::new()));
-                heir.take_over(first, &mut mended);
-                self.write_lane(owner(lane.from), first, heir)?;
+                let merged = to_first.entry(first).or_insert_with(|| mend_lane(0, 0, BTreeMap::new()));
+                merged.take_over(first, &mut repaired);
+                self.write_lane(owner(lane.from), first, merged)?;
             }
             if (cursor == posted && waiting.is_empty()) || planted(KnownBug::LanesNotMended) {
                 continue;
@@ -76,14 +76,14 @@ impl Restoring {
                 let all = keys::outbox_lane(lane);
                 self.repair(group, vec![Op::DeleteRange(all.clone(), after_prefix(&all))])?;
             }
-            self.write_lane(owner(lane.from), lane, &mended)?;
+            self.write_lane(owner(lane.from), lane, &repaired)?;
         }
         Ok(losses)
     }
 
-    fn write_lane(&self, sender: GroupId, lane: Lane, mended: &Mended) -> Result<()> {
-        let mut batch = vec![Op::Put(keys::posted(lane), mended.posted.to_be_bytes().to_vec())];
-        for posted in &mended.outbox {
+    fn write_lane(&self, sender: GroupId, lane: Lane, repaired: &Mended) -> Result<()> {
+        let mut batch = vec![Op::Put(keys::posted(lane), repaired.posted.to_be_bytes().to_vec())];
+        for posted in &repaired.outbox {
             batch.push(Op::Put(keys::outbox(lane, posted.sequence), encoded(posted)?));
         }
         self.repair(sender, batch)
@@ -92,7 +92,7 @@ impl Restoring {
     /// Repairs the slots, and returns the resulting owner of each.
     pub(super) fn repair_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
         let first = self.read(GroupId::Directory, |state| state.slot_map())?;
-        let first = first.ok_or_else(|| unfit(GroupId::Directory, "it is of a cluster that was not set up yet"))?;
+        let first = first.ok_or_else(|| unusable(GroupId::Directory, "it is of a cluster that was not set up yet"))?;
         let mut holdings = Holdings { first, groups: BTreeMap::new() };
         for group in self.groups().filter(|group| group.is_records()) {
             holdings.groups.insert(group, Arc::new(self.read(group, |state| state.moved())?));

@@ -11,8 +11,8 @@ use model::storage::purges::Track;
 use model::storage::view::Write;
 use sha2::{Digest as _, Sha256};
 
-use super::repairs::Whole;
-use super::{Restoring, Result, encoded, unfit};
+use super::repairs::Topology;
+use super::{Restoring, Result, encoded, unusable};
 use crate::machine::Overlay;
 
 const FACTS_AT_A_TIME: usize = 256;
@@ -21,7 +21,7 @@ impl Restoring {
     /// Applies facts, at most one per row, to the restored groups. Returns the digest of those that the backups
     /// lacked, if there were any.
     pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
-        let Whole { first, groups, owners } = self.whole()?;
+        let Topology { first, groups, owners } = self.topology()?;
         let entry = (first.index, Feature::Retention.level());
         let mut shares = BTreeMap::<GroupId, Vec<&Fact>>::new();
         for fact in facts {
@@ -37,7 +37,7 @@ impl Restoring {
             let (store, mut own) = (machine.store(), None::<Sha256>);
             let write = |writes| -> Result<()> {
                 let mut overlay = Overlay::new(&**store);
-                overlay.write(entry, writes).map_err(|error| unfit(group, error))?;
+                overlay.write(entry, writes).map_err(|error| unusable(group, error))?;
                 Ok(store.write(overlay.into_batch())?)
             };
             // The ledger proves that the cluster had been upgraded.
@@ -45,19 +45,19 @@ impl Restoring {
                 write(vec![Write::PutLevel(Feature::Retention.level())])?;
             }
             for facts in shares.remove(&group).unwrap_or_default().chunks(FACTS_AT_A_TIME) {
-                let (writes, news) = replay(&Overlay::new(&**store), facts).map_err(|error| unfit(group, error))?;
-                if !news.is_empty() {
+                let (writes, new_facts) = replay(&Overlay::new(&**store), facts).map_err(|error| unusable(group, error))?;
+                if !new_facts.is_empty() {
                     write(writes)?;
-                    let news = encoded(&LedgerEntry(news))?;
-                    digest.get_or_insert_default().update(&news);
-                    own.get_or_insert_default().update(&news);
+                    let new_facts = encoded(&LedgerEntry(new_facts))?;
+                    digest.get_or_insert_default().update(&new_facts);
+                    own.get_or_insert_default().update(&new_facts);
                 }
             }
             // The last holds before the loss may be missing, so a person must order the purge again.
             for track in Track::ALL {
                 let Some(mut purge) = machine.read(|state| state.running_purge(*track))? else { continue };
                 purge.stopped = true;
-                write(replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unfit(group, error))?.0)?;
+                write(replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unusable(group, error))?.0)?;
             }
             if let Some(own) = own {
                 self.record().ledgers.insert(group, Digest(own.finalize().into()));

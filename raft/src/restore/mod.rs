@@ -78,7 +78,7 @@ pub struct Restoring {
     forgotten_bytes: usize,
     record: Mutex<repairs::Record>,
     /// Set if only some groups are here.
-    given: Option<repairs::Whole>,
+    given: Option<repairs::Topology>,
 }
 
 impl Restoring {
@@ -107,7 +107,7 @@ impl Restoring {
     }
 
     fn machine(&self, group: GroupId) -> Result<&Machine> {
-        self.groups.get(&group).ok_or_else(|| unfit(group, "there is none"))
+        self.groups.get(&group).ok_or_else(|| unusable(group, "there is none"))
     }
 
     /// Leaves out the groups that the directory has removed, and returns them. A node deletes them when it starts, so an
@@ -132,21 +132,21 @@ impl Restoring {
         (chain, open): (&Chain, &Open<'_>),
         until: Option<UnixMillis>,
     ) -> Result<u64> {
-        let state = chain.state(group).ok_or_else(|| unfit(group, "it has no state"))?;
+        let state = chain.state(group).ok_or_else(|| unusable(group, "it has no state"))?;
         self.install(group, state, open).await?;
         let mut machine = stopped(&self.engine, group)?;
-        let (mut at, mut is_cut) = (state.at, false);
+        let (mut at, mut is_truncated) = (state.at, false);
         for object in chain.parts(group).flat_map(|part| &part.log) {
             let (segment, mut batch) = (open(*object).map_err(RestoreError::Object)?, Vec::new());
-            for stored in entries(&segment).ok_or_else(|| unfit(group, "an object holds no entries"))? {
-                let entry = decode_entry(stored).map_err(|error| unfit(group, error))?;
-                let envelope = envelope_of(&entry).map_err(|error| unfit(group, error))?;
-                is_cut = until.zip(envelope.as_ref()).is_some_and(|(until, envelope)| envelope.time > until);
-                if is_cut {
+            for stored in entries(&segment).ok_or_else(|| unusable(group, "an object holds no entries"))? {
+                let entry = decode_entry(stored).map_err(|error| unusable(group, error))?;
+                let envelope = envelope_of(&entry).map_err(|error| unusable(group, error))?;
+                is_truncated = until.zip(envelope.as_ref()).is_some_and(|(until, envelope)| envelope.time > until);
+                if is_truncated {
                     break;
                 }
                 if at.is_some_and(|at| entry.log_id.index != at.index + 1) {
-                    return Err(unfit(group, format!("entries before {} are missing", entry.log_id.index)));
+                    return Err(unusable(group, format!("entries before {} are missing", entry.log_id.index)));
                 }
                 let acknowledged = envelope.and_then(|envelope| match envelope.command {
                     Command::Acknowledge(acknowledged) => Some(acknowledged),
@@ -161,14 +161,14 @@ impl Restoring {
                 batch.push(entry);
             }
             apply(&mut machine, batch).await?;
-            if is_cut {
+            if is_truncated {
                 break;
             }
         }
-        if let Some(last) = chain.parts(group).last().filter(|_| !is_cut) {
+        if let Some(last) = chain.parts(group).last().filter(|_| !is_truncated) {
             let root = |tree: Tree| machine.read(|state| Ok(state.root_at(tree.size)? == Some(tree.root.0)));
             if at != Some(last.end) || last.tree.map(root).transpose()? == Some(false) {
-                return Err(unfit(group, "it ends with another entry, or another audit log"));
+                return Err(unusable(group, "it ends with another entry, or another audit log"));
             }
         }
         self.groups.insert(group, machine);
@@ -278,7 +278,7 @@ impl Restoring {
     ) -> Result<()> {
         let first = self.first_entry()?;
         for (group, mut machine) in self.groups {
-            let members = members.remove(&group).ok_or_else(|| unfit(group, "the plan gives it no members"))?;
+            let members = members.remove(&group).ok_or_else(|| unusable(group, "the plan gives it no members"))?;
             let of_the_old = model::storage::tables::dropped_by_restore(group);
             machine
                 .store()
@@ -315,13 +315,13 @@ fn envelope_of(entry: &Entry) -> std::result::Result<Option<Envelope>, codec::Co
 
 async fn apply(machine: &mut Machine, entries: Vec<Entry>) -> Result<()> {
     let entries = futures_util::stream::iter(entries.into_iter().map(|entry| Ok((entry, None))));
-    machine.apply(entries).await.map_err(|error| unfit(machine.group(), error))
+    machine.apply(entries).await.map_err(|error| unusable(machine.group(), error))
 }
 
 fn encoded<T: Stored>(value: &T) -> Result<Vec<u8>> {
     Ok(codec::encode(value).map_err(|error| StorageError::of_codec("what is restored".into(), error))?)
 }
 
-fn unfit(group: GroupId, reason: impl ToString) -> RestoreError {
+fn unusable(group: GroupId, reason: impl ToString) -> RestoreError {
     RestoreError::Unfit { group, reason: reason.to_string() }
 }

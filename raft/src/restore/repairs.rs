@@ -28,7 +28,7 @@ pub(super) struct Record {
 
 /// Facts that can only be derived from all groups together.
 #[derive(Clone)]
-pub(super) struct Whole {
+pub(super) struct Topology {
     pub first: StoredLogId,
     pub groups: BTreeSet<GroupId>,
     pub owners: BTreeMap<SlotId, GroupId>,
@@ -68,11 +68,11 @@ impl Restoring {
     }
 
     /// From the trial's repairs if they were given, and otherwise from the groups that are here.
-    pub(super) fn whole(&self) -> Result<Whole> {
+    pub(super) fn topology(&self) -> Result<Topology> {
         match &self.given {
             Some(given) => Ok(given.clone()),
             None => {
-                Ok(Whole { owners: self.repair_slots()?, first: self.first_entry()?, groups: self.groups().collect() })
+                Ok(Topology { owners: self.repair_slots()?, first: self.first_entry()?, groups: self.groups().collect() })
             }
         }
     }
@@ -80,7 +80,7 @@ impl Restoring {
     /// The encoded repairs of a trial, after [`Self::mend`] and [`Self::replay_ledger`].
     #[doc(hidden)]
     pub fn repairs(&self) -> Result<Vec<u8>> {
-        let Whole { first, groups, owners } = self.whole()?;
+        let Topology { first, groups, owners } = self.topology()?;
         let (record, mut bytes) = (self.record(), Vec::new());
         let mut add = |piece: Piece| -> Result<()> {
             let piece = codec::bytes_of(&piece).map_err(invalid)?;
@@ -134,7 +134,7 @@ impl Restoring {
         let least = self.first_entry()?;
         let first = first.filter(|first| first.term >= least.term && first.index >= least.index);
         let first = first.ok_or_else(|| invalid("the new epoch would begin before a group ends"))?;
-        self.given = Some(Whole { first, groups, owners });
+        self.given = Some(Topology { first, groups, owners });
         self.replay_ledger(facts).await?;
         let is_as_planned = self.record().ledgers == ledgers;
         Ok(is_as_planned)

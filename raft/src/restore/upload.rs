@@ -84,11 +84,11 @@ impl Groups {
             probes.push(router.describe(address, PROBE));
         }
         let (replies, mut found) = (join_all(probes).await, Vec::new());
-        for ((address, index_min), said) in contacts.into_iter().zip(replies) {
-            let Ok(said) = said else { continue };
-            let is_restored = said.cluster == router.cluster().0.as_slice() && !said.epoch.is_empty();
-            if is_restored && !router.is_of_this_cluster(&said) {
-                found.push(Successor { node: NodeId(said.node), address, index_min, epoch: said.epoch.to_vec() });
+        for ((address, index_min), description) in contacts.into_iter().zip(replies) {
+            let Ok(description) = description else { continue };
+            let is_restored = description.cluster == router.cluster().0.as_slice() && !description.epoch.is_empty();
+            if is_restored && !router.is_of_this_cluster(&description) {
+                found.push(Successor { node: NodeId(description.node), address, index_min, epoch: description.epoch.to_vec() });
             }
         }
         Ok(found)

@@ -42,8 +42,8 @@ pub fn take_over(from: &Path, to: &Path, manifest: &Manifest, digests: &Digests)
 }
 
 /// Whether a directory has an entry whose name matches. False if the directory does not exist.
-pub fn holds(path: &Path, such: impl Fn(&str) -> bool) -> Result<bool> {
-    Ok(names(path, |_| true)?.iter().any(|name| such(name)))
+pub fn holds(path: &Path, predicate: impl Fn(&str) -> bool) -> Result<bool> {
+    Ok(names(path, |_| true)?.iter().any(|name| predicate(name)))
 }
 
 pub fn broken(what: &'static str, path: &Path, error: impl std::fmt::Display) -> StorageError {
@@ -113,7 +113,7 @@ pub fn dir_names(home: &Path) -> Result<Vec<String>> {
     Ok(names)
 }
 
-fn names(dir: &Path, such: impl Fn(&Path) -> bool) -> Result<Vec<String>> {
+fn names(dir: &Path, predicate: impl Fn(&Path) -> bool) -> Result<Vec<String>> {
     let failed = |error| broken("reading a directory", dir, error);
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Vec::new()),
@@ -122,7 +122,7 @@ fn names(dir: &Path, such: impl Fn(&Path) -> bool) -> Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in entries {
         let entry = entry.map_err(failed)?;
-        if such(&entry.path()) {
+        if predicate(&entry.path()) {
             names.push(entry.file_name().to_string_lossy().into_owned());
         }
     }

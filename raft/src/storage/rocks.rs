@@ -278,10 +278,10 @@ impl Engine for RocksEngine {
     fn log(&self) -> Result<Arc<dyn Store>> {
         let path = self.root.join("raft-log");
         // States are opened after the log, so if one exists there was a log, whose votes must not be forgotten.
-        let was_there = self.root.join("groups").exists();
-        refuse_lost(&path, was_there)?;
+        let existed = self.root.join("groups").exists();
+        refuse_lost(&path, existed)?;
         // RocksDB always leaves a WAL, but opens without one and forgets what it held. A single node has no peer to notice.
-        if was_there && !holds(&path, |name| name.ends_with(".log"))? {
+        if existed && !holds(&path, |name| name.ends_with(".log"))? {
             let reason = "its write-ahead log (*.log) is missing".into();
             return Err(StorageError::Damaged { place: path.display().to_string(), reason });
         }
@@ -887,12 +887,12 @@ fn open_state(options: &Options, path: &Path) -> Result<DB> {
 }
 
 /// Refuses an existing store whose `CURRENT` file is missing, because opening it would create an empty one.
-fn refuse_lost(path: &Path, was_there: bool) -> Result<()> {
+fn refuse_lost(path: &Path, existed: bool) -> Result<()> {
     if path.join("CURRENT").exists() {
         return Ok(());
     }
     // An interrupted first start leaves no data files.
-    if was_there || holds(path, |name| name.ends_with(".sst") || name.ends_with(".log"))? {
+    if existed || holds(path, |name| name.ends_with(".sst") || name.ends_with(".log"))? {
         let place = path.join("CURRENT").display().to_string();
         return Err(StorageError::Damaged { place, reason: "the file is missing".into() });
     }

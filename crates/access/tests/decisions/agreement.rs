@@ -229,9 +229,9 @@ fn request() -> impl Strategy<Value = Request> {
 }
 
 /// The denials from the Rust checks that precede the record stage, plus those that depend only on the request.
-fn denials_in_rust(principal: &Principal, asked: &Request) -> BTreeSet<Denial> {
-    let (function, now) = (asked.function, asked.now);
-    match (asked.act, asked.system) {
+fn denials_in_rust(principal: &Principal, input: &Request) -> BTreeSet<Denial> {
+    let (function, now) = (input.function, input.now);
+    match (input.act, input.system) {
         (Act::Remedy(Remedy::LogOff), _) => BTreeSet::new(),
         (Act::Remedy(_), true) => {
             [Denial::SystemLink].into_iter().chain((!principal.active).then_some(Denial::Suspended)).collect()
@@ -239,14 +239,14 @@ fn denials_in_rust(principal: &Principal, asked: &Request) -> BTreeSet<Denial> {
         (Act::Remedy(_), false) => {
             let renewable = [Denial::Course, Denial::Certification, Denial::Ncic];
             let denials = standing_denials(principal, now).into_iter().filter(|denial| !renewable.contains(denial));
-            denials.chain((!asked.consent).then_some(Denial::Consent)).collect()
+            denials.chain((!input.consent).then_some(Denial::Consent)).collect()
         }
         (_, true) => system_denials(principal, function, now).into_iter().collect(),
         (_, false) => {
             let denials = standing_denials(principal, now).into_iter();
             let denials = denials.chain(function_denials(principal, function, now));
-            let denials = denials.chain(station(principal, &asked.station).err());
-            denials.chain((!asked.consent).then_some(Denial::Consent)).collect()
+            let denials = denials.chain(station(principal, &input.station).err());
+            denials.chain((!input.consent).then_some(Denial::Consent)).collect()
         }
     }
 }
@@ -328,7 +328,7 @@ proptest! {
         };
         prop_assert_eq!(seen, met && eligible, "what an index gives");
 
-        let asked = Request {
+        let input = Request {
             act: Act::Read,
             function: Function::RecordView,
             station: port("SYS"),
@@ -339,7 +339,7 @@ proptest! {
             system: false,
             consent: true,
         };
-        let verdict = bundle.decide_record(&principal, &asked);
+        let verdict = bundle.decide_record(&principal, &input);
         prop_assert_eq!(verdict.errors.len(), 0);
         prop_assert_eq!(verdict.allowed, seen, "{:?}", verdict);
         if let Some(denial) = why_hidden(&grants, &labels) {
@@ -352,13 +352,13 @@ proptest! {
     }
 
     #[test]
-    fn gates_and_rust_refuse_by_the_same_codes(principal in principal(), asked in request()) {
+    fn gates_and_rust_refuse_by_the_same_codes(principal in principal(), input in request()) {
         let bundle = BUNDLE.with(|bundle| bundle.clone());
-        let verdict = bundle.decide(&principal, &asked);
-        prop_assert_eq!(&verdict, &bundle.decide_as_written(&principal, &asked));
+        let verdict = bundle.decide(&principal, &input);
+        prop_assert_eq!(&verdict, &bundle.decide_as_written(&principal, &input));
         prop_assert_eq!(verdict.errors.len(), 0);
-        let mut expected = denials_in_rust(&principal, &asked);
-        if let Some(object) = &asked.object {
+        let mut expected = denials_in_rust(&principal, &input);
+        if let Some(object) = &input.object {
             // The one code that an earlier stage shares with the record's.
             let agreed = principal.agreement.as_ref().is_none_or(|it| it.datasets.contains(&object.labels.dataset));
             expected.extend((!agreed).then_some(Denial::Agreement));
@@ -368,19 +368,19 @@ proptest! {
             prop_assert_eq!(says, said, "{} of {:?}", denial, verdict);
         }
         prop_assert_eq!(verdict.allowed, verdict.codes.is_empty(), "a refusal has a code");
-        if let Act::Remedy(asked_for) = asked.act && !asked.system {
-            let open = remedy(&principal, asked_for, asked.now);
-            prop_assert_eq!(verdict.allowed, open.is_ok() && (asked.consent || asked_for == Remedy::LogOff));
+        if let Act::Remedy(asked_for) = input.act && !input.system {
+            let open = remedy(&principal, asked_for, input.now);
+            prop_assert_eq!(verdict.allowed, open.is_ok() && (input.consent || asked_for == Remedy::LogOff));
         }
         // Reading a whole record requires passing both the earlier stages and its labels.
-        if let (Act::Read, Some(object)) = (asked.act, &asked.object) {
+        if let (Act::Read, Some(object)) = (input.act, &input.object) {
             let hidden = !visible(&Grants::of(&principal), &object.labels);
             prop_assert!(!verdict.allowed || (expected.is_empty() && !hidden));
         }
     }
 
     #[test]
-    fn functions_from_level_8_allow_only_their_own_acts(principal in able(), asked in request(), object in object()) {
+    fn functions_from_level_8_allow_only_their_own_acts(principal in able(), input in request(), object in object()) {
         let bearers: [(Function, &[Act]); 11] = [
             (Function::SecondaryInspect, &[Act::Read, Act::Update]),
             (Function::CaseWrite, &[Act::Create, Act::Update]),
@@ -394,32 +394,32 @@ proptest! {
             (Function::InterfaceManage, &[]),
             (Function::InterfaceExchange, &[Act::Read, Act::Create, Act::Update, Act::Remove]),
         ];
-        let act = if asked.act.is_to_record() { asked.act } else { Act::Read };
-        let (function, acts) = bearers[usize::from(asked.function.number()) % bearers.len()];
-        let asked = Request { act, function, object: Some(object), ..asked };
-        let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &asked));
+        let act = if input.act.is_to_record() { input.act } else { Act::Read };
+        let (function, acts) = bearers[usize::from(input.function.number()) % bearers.len()];
+        let input = Request { act, function, object: Some(object), ..input };
+        let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &input));
         prop_assert_eq!(verdict.codes.contains(&Denial::TransactionRecord), !acts.contains(&act));
         prop_assert_eq!(model::access::governance::adds_records(function), acts.contains(&Act::Create));
     }
 
     #[test]
-    fn privileged_callers_are_refused_with_the_same_codes(principal in able(), asked in apt()) {
-        let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &asked));
-        let expected = denials_in_rust(&principal, &asked);
+    fn privileged_callers_are_refused_with_the_same_codes(principal in able(), input in apt()) {
+        let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &input));
+        let expected = denials_in_rust(&principal, &input);
         let said: BTreeSet<Denial> = verdict.codes.iter().copied().filter(|it| BEFORE_THE_RECORD.contains(it)).collect();
         prop_assert_eq!(said, expected, "{:?}", verdict);
         prop_assert_eq!(verdict.errors.len(), 0);
     }
 
     #[test]
-    fn removing_a_privilege_never_grants_access(principal in able(), asked in apt()) {
+    fn removing_a_privilege_never_grants_access(principal in able(), input in apt()) {
         let bundle = BUNDLE.with(|bundle| bundle.clone());
-        let may = bundle.decide(&principal, &asked).allowed;
-        for fewer in with_less(&principal, asked.function) {
+        let may = bundle.decide(&principal, &input).allowed;
+        for fewer in with_less(&principal, input.function) {
             // R10 applies only to holders of an NCIC function, so losing the function also removes the need for
             // certification.
             if fewer.is_ncic_holder() == principal.is_ncic_holder() {
-                prop_assert!(may || !bundle.decide(&fewer, &asked).allowed, "{fewer:?}");
+                prop_assert!(may || !bundle.decide(&fewer, &input).allowed, "{fewer:?}");
             }
         }
     }
@@ -441,8 +441,8 @@ fn the_samples_cover_both_outcomes() {
                     visible(&Grants::of(&principal), &object.labels)
                 }
                 _ => {
-                    let (principal, asked) = (able(), apt()).new_tree(&mut runner).expect("draws").current();
-                    bundle.decide(&principal, &asked).allowed
+                    let (principal, input) = (able(), apt()).new_tree(&mut runner).expect("draws").current();
+                    bundle.decide(&principal, &input).allowed
                 }
             };
             met += usize::from(yes);

@@ -70,7 +70,7 @@ fn r22_every_pair_of_creator_and_approver() {
         for (creator, owner) in people.iter().flat_map(|creator| AGENCIES.map(|owner| (creator, agency(owner)))) {
             for (level, shown) in AccessLevel::ALL.iter().flat_map(|level| [(*level, true), (*level, false)]) {
                 let object = object(level, &owner, &creator.user, shown.then_some(&approver.user));
-                let asked = Request {
+                let request = Request {
                     act: Act::Approve,
                     function: Function::LookoutApprove,
                     station: station(),
@@ -81,7 +81,7 @@ fn r22_every_pair_of_creator_and_approver() {
                     system: false,
                     consent: true,
                 };
-                let verdict = bundle.decide_for(&caller, &asked);
+                let verdict = bundle.decide_for(&caller, &request);
                 let entitled = approver.category == Category::Supervisor
                     && approver.agency == owner
                     && approver.user != creator.user;

@@ -50,13 +50,13 @@ impl Priority {
     /// All priorities, highest first.
     pub const ALL: [Self; 6] = [Self::Control, Self::Write, Self::Primary, Self::Secondary, Self::Subject, Self::Batch];
 
-    /// The priority of a request. `function` is `None` if it needs only a certificate or a session. With `gives_way` a
+    /// The priority of a request. `function` is `None` if it needs only a certificate or a session. With `is_low_priority` a
     /// caller can lower a query's priority, but nothing can raise it.
-    pub fn of(function: Option<Function>, purpose: &Purpose, gives_way: bool) -> Self {
+    pub fn of(function: Option<Function>, purpose: &Purpose, is_low_priority: bool) -> Self {
         use Function as F;
         let Some(function) = function else { return Self::Control };
         match function {
-            F::PrimaryQuery | F::SubjectQuery | F::NcicQuery if gives_way => Self::Batch,
+            F::PrimaryQuery | F::SubjectQuery | F::NcicQuery if is_low_priority => Self::Batch,
             F::PrimaryQuery => Self::Primary,
             F::SubjectQuery | F::NcicQuery if purpose.as_str() == SECONDARY => Self::Secondary,
             F::SubjectQuery
@@ -157,12 +157,12 @@ impl Priority {
     }
 
     /// How many permits this and all lower priorities may hold together. Some are always left for higher priorities.
-    fn share(self, limit: usize, beside_lanes: bool) -> usize {
+    fn share(self, limit: usize, lanes_active: bool) -> usize {
         let share = match self {
             Self::Control | Self::Write | Self::Primary => limit,
             Self::Secondary => limit * 7 / 8,
             Self::Subject => limit * 3 / 4,
-            Self::Batch if beside_lanes => limit / 4,
+            Self::Batch if lanes_active => limit / 4,
             Self::Batch => limit / 2,
         };
         share.max(1)

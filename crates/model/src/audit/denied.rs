@@ -91,15 +91,15 @@ impl Denied {
 
     /// One lookup id per entry. Padding entries get dummy ids derived from the query's digest, so repeating a query
     /// gives the same ids whether or not it matched anyone.
-    pub fn ids(&self, asked: [u8; 32]) -> impl Iterator<Item = RecordId> {
+    pub fn ids(&self, query_digest: [u8; 32]) -> impl Iterator<Item = RecordId> {
         self.places.iter().zip(0_u8..).map(move |(place, number)| {
             if place.id != NOBODY {
                 return place.id();
             }
-            let mut stand_in = [0; 16];
-            stand_in.copy_from_slice(&asked[..16]);
-            stand_in[0] ^= number;
-            RecordId(stand_in)
+            let mut decoy = [0; 16];
+            decoy.copy_from_slice(&query_digest[..16]);
+            decoy[0] ^= number;
+            RecordId(decoy)
         })
     }
 }
@@ -130,12 +130,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn neither_length_nor_number_of_ids_tells_what_was_denied(met in proptest::collection::vec(record(), 0..12), asked: [u8; 32]) {
+        fn neither_length_nor_number_of_ids_tells_what_was_denied(met in proptest::collection::vec(record(), 0..12), query_digest: [u8; 32]) {
             let (denied, none) = (Denied::of(met), Denied::of(Vec::new()));
             let length = |denied: &Denied| minicbor::to_vec(denied).expect("encodes").len();
             prop_assert_eq!(length(&denied), length(&none));
             for denied in [&denied, &none] {
-                let ids: BTreeSet<RecordId> = denied.ids(asked).collect();
+                let ids: BTreeSet<RecordId> = denied.ids(query_digest).collect();
                 prop_assert_eq!(ids.len(), DENIED_MAX);
                 prop_assert!(denied.records().all(|record| ids.contains(&record.id())));
             }

@@ -48,8 +48,8 @@ impl AuditGroups {
     /// lost group.
     pub fn preferred_by(&self, node: NodeId, region: &str) -> Vec<GroupId> {
         let spread = |is_own: bool| {
-            let such = self.regions().filter(|(_, of)| (*of == region) == is_own);
-            let mut groups: Vec<GroupId> = such.map(|(group, _)| group).collect();
+            let matching = self.regions().filter(|(_, of)| (*of == region) == is_own);
+            let mut groups: Vec<GroupId> = matching.map(|(group, _)| group).collect();
             let by = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
             groups.rotate_left(by as usize);
             groups

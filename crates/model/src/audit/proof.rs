@@ -52,11 +52,11 @@ impl Proof {
 
     /// Checks that a leaf is at the proof's index in a trusted log.
     pub fn verify(&self, leaf: &[u8], trust: &Trust) -> Result<Believed, NotProven> {
-        let believed = trust.check(&self.checkpoint)?;
-        let (size, root) = (believed.checkpoint.size, believed.checkpoint.root);
+        let verified = trust.check(&self.checkpoint)?;
+        let (size, root) = (verified.checkpoint.size, verified.checkpoint.root);
         merkle::check_inclusion(merkle::leaf_hash(leaf), self.index, size, &self.path, root)
             .map_err(|reason| NotProven::Elsewhere { index: self.index, reason })?;
-        Ok(believed)
+        Ok(verified)
     }
 }
 

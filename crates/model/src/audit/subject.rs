@@ -53,8 +53,8 @@ impl Subject {
 pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
     let mut subjects: BTreeSet<Subject> = payload.records().map(|(id, _)| Subject::Record(id)).collect();
     subjects.extend(payload.beside.iter().flat_map(|beside| &beside.queries).copied().map(mentions::subject_of));
-    let is_of_a_lane = payload.terms.iter().any(|term| term.field == TRAVELLER);
-    let born = |date: Option<BirthDate>| date.filter(|_| is_of_a_lane).map(|date| Subject::Born(date.to_string()));
+    let is_inspection = payload.terms.iter().any(|term| term.field == TRAVELLER);
+    let born = |date: Option<BirthDate>| date.filter(|_| is_inspection).map(|date| Subject::Born(date.to_string()));
     for term in &payload.terms {
         let value = term.value.as_str();
         match term.field.as_str() {
@@ -84,8 +84,8 @@ pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
         }
     }
     if let Some(denied) = &payload.denied {
-        let asked = digest(&subjects);
-        subjects.extend(denied.ids(asked).map(Subject::Denied));
+        let query = digest(&subjects);
+        subjects.extend(denied.ids(query).map(Subject::Denied));
     }
     subjects
 }
@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn an_event_is_found_by_what_was_asked_and_by_what_was_found() {
         let id = RecordId([7; 16]);
-        let mut asked = payload(&[
+        let mut query = payload(&[
             ("name", "  PETROV, Ivan "),
             ("document", "ab-12 34"),
             ("plate", "X 1"),
@@ -129,7 +129,7 @@ mod tests {
             ("mrz", "P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<\nL898902C36UTO7408122F1204159ZE184226B<<<<<10"),
             ("record", &RecordId([8; 16]).to_string()),
         ]);
-        asked.results.push(ResultRef { id: id.0, version: 1, score: 1, overridden: false, minimal: false });
+        query.results.push(ResultRef { id: id.0, version: 1, score: 1, overridden: false, minimal: false });
         let number = |text: &str| Subject::number(text).expect("a number");
         let expected = [
             Subject::Record(id),
@@ -141,7 +141,7 @@ mod tests {
             number("C3"),
             number("L898902C3"),
         ];
-        assert_eq!(subjects(&asked, UnixMillis(1_800_000_000_000)), expected.into());
+        assert_eq!(subjects(&query, UnixMillis(1_800_000_000_000)), expected.into());
         let plates = subjects(&payload(&[("plate", "MX:ABC1234")]), UnixMillis(0));
         assert!(plates.contains(&number("ABC1234")) && plates.contains(&number("MEX ABC1234")), "{plates:?}");
         assert_eq!(Subject::name("Ivan Petrov"), Subject::name("petrov  IVAN"));
@@ -153,16 +153,16 @@ mod tests {
     fn denied_records_are_searchable_and_do_not_change_the_token_count() {
         let (id, at) = (RecordId([7; 16]), UnixMillis(0));
         let met = DeniedRecord::new(id, 1, Score::MAX, Denial::LevelFour);
-        let asked = |terms: &[(&str, &str)], met: &[DeniedRecord]| {
+        let query = |terms: &[(&str, &str)], met: &[DeniedRecord]| {
             let payload = EventPayload { denied: Some(Denied::of(met.to_vec())), ..payload(terms) };
             subjects(&payload, at)
         };
         let name: &[(&str, &str)] = &[("name", "Ivan Petrov")];
-        let (denied, none) = (asked(name, std::slice::from_ref(&met)), asked(name, &[]));
+        let (denied, none) = (query(name, std::slice::from_ref(&met)), query(name, &[]));
         assert!(denied.contains(&Subject::Denied(id)) && !denied.contains(&Subject::Record(id)));
         assert_eq!((denied.len(), none.len()), (1 + DENIED_MAX, 1 + DENIED_MAX));
-        assert_eq!(none, asked(&[("name", "petrov, IVAN"), ("limit", "3")], &[]), "they come again as records do");
-        assert!(none.intersection(&asked(&[("name", "Rosa Klein")], &[])).next().is_none());
+        assert_eq!(none, query(&[("name", "petrov, IVAN"), ("limit", "3")], &[]), "they come again as records do");
+        assert!(none.intersection(&query(&[("name", "Rosa Klein")], &[])).next().is_none());
         assert_eq!(subjects(&payload(name), at).len(), 1, "at the lane nobody is denied");
     }
 

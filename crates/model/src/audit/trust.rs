@@ -293,10 +293,10 @@ mod tests {
             let note = cosigners.iter().fold(note, |note, seed| note.with(witness(*seed).sign(&text, 7)));
             let note = note.with(stranger.sign(&text, 7));
             match trust.check(&note) {
-                Ok(believed) => {
+                Ok(verified) => {
                     let names = cosigners.iter().map(|seed| (format!("w{seed}"), 7)).collect();
                     assert_eq!(
-                        (enough, believed),
+                        (enough, verified),
                         (true, Believed { checkpoint: checkpoint(), cosigned: names }),
                         "{lines}"
                     );

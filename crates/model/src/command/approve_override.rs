@@ -36,8 +36,8 @@ pub(super) fn decide(
             Ok(lookout) => lookout,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let there = view.overrides(draft.dataset, draft.lookout)?;
-        let Some(mut found) = there.into_iter().find(|it| it.header.id == draft.id) else {
+        let existing = view.overrides(draft.dataset, draft.lookout)?;
+        let Some(mut found) = existing.into_iter().find(|it| it.header.id == draft.id) else {
             return Ok(Err(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
         };
         if !found.header.in_force(context.time) {

@@ -51,6 +51,6 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 /// Notifies a link's ends whether it is in force. All of a link's messages use the queues of its slot, so they arrive
 /// in order.
 pub fn tell(view: &dyn View, link: RecordId, ends: &[RecordId], holds: bool) -> Read<Vec<Write>> {
-    let told = |end: &RecordId| (end.slot(), Message::Link(Told { end: *end, link, holds }));
-    post_to_slots(view, link.slot(), ends.iter().map(told).collect())
+    let message_to = |end: &RecordId| (end.slot(), Message::Link(Told { end: *end, link, holds }));
+    post_to_slots(view, link.slot(), ends.iter().map(message_to).collect())
 }

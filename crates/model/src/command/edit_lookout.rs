@@ -232,9 +232,9 @@ struct EditResult<'a> {
 fn finish(view: &dyn View, context: Context, envelope: &Envelope, result: EditResult<'_>) -> Read<Decided> {
     let EditResult { before, after, kind, row, editors } = result;
     let changed = changed(&after, kind);
-    let mut told: BTreeSet<&UserId> = notices::owner(&before.header).into_iter().chain(editors).collect();
-    told.remove(&after.header.updated.by);
-    let mut writes = notices::of_change_to(view, context, envelope, before, &changed, told)?;
+    let mut recipients: BTreeSet<&UserId> = notices::owner(&before.header).into_iter().chain(editors).collect();
+    recipients.remove(&after.header.updated.by);
+    let mut writes = notices::of_change_to(view, context, envelope, before, &changed, recipients)?;
     writes.extend(put(Some(before), after));
     writes.push(row);
     Ok(Ok((writes, changed)))

@@ -26,8 +26,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     // Used as the content digest, to detect a request id that is reused for another override of the lookout.
     let about = Token(command.id.0);
     once(view, context, envelope, (command.lookout, Some(about)), &command.event, || {
-        let there = view.overrides(command.dataset, command.lookout)?;
-        let Some(mut found) = there.into_iter().find(|other| other.header.id == command.id) else {
+        let existing = view.overrides(command.dataset, command.lookout)?;
+        let Some(mut found) = existing.into_iter().find(|other| other.header.id == command.id) else {
             return Ok(Err(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
         };
         let id = RecordId(command.id.0);

@@ -59,8 +59,8 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         let takes_two = |header: &RecordHeader| !header.is_private();
         match (alone, RECORDS.read(view, &(dataset, Slotted(id)))?) {
             (Ok((writes, changed)), Some(before)) if changed.change.is_some() && takes_two(&before.header) => {
-                let asked = AllowedRequest { before: &before.header, change, may_approve: *may_approve };
-                asked.agree(view, context, envelope, writes, changed)
+                let allowed = AllowedRequest { before: &before.header, change, may_approve: *may_approve };
+                allowed.agree(view, context, envelope, writes, changed)
             }
             (alone, _) => Ok(alone),
         }
@@ -82,7 +82,7 @@ impl AllowedRequest<'_> {
                 let placed = self.before.life.holds.iter().find(|hold| hold.matter == it.matter).map(|it| &it.placed);
                 (Token(RecordId::of_object("hold", it.matter.as_str()).0), request_digest(&placed)?)
             }
-            Loosening::Lift((it, asked)) => (REPORT, request_digest(&(asked, it.expected_version))?),
+            Loosening::Lift((it, allowed)) => (REPORT, request_digest(&(allowed, it.expected_version))?),
         })
     }
 

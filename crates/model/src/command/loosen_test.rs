@@ -32,7 +32,7 @@ fn release(id: RecordId, may_approve: bool) -> Command {
     Later::Loosen(Box::new(Loosen { change: Loosening::Release(hold(id, false)), may_approve })).into()
 }
 
-fn told(world: &World, who: &str) -> Vec<Review> {
+fn reviews_for(world: &World, who: &str) -> Vec<Review> {
     let mailbox = world.mailbox(&UserId::new(who).expect("a code")).expect("reads");
     mailbox.notices.iter().filter_map(Review::of).collect()
 }
@@ -49,7 +49,7 @@ fn a_hold_is_released_by_one_person_and_another_who_is_a_supervisor() {
     ] {
         assert_eq!(send(&mut world, who, command), Ok(Some(Submitted)), "{who}");
     }
-    assert_eq!(["officer", "approvers@CBP"].map(|who| told(&world, who)), [[Review::ReleaseRequested; 3]; 2]);
+    assert_eq!(["officer", "approvers@CBP"].map(|who| reviews_for(&world, who)), [[Review::ReleaseRequested; 3]; 2]);
     world.time = world.time.after(VALID_MS);
     assert_eq!(send(&mut world, "chief", release(id, true)), Ok(Some(Submitted)), "the first request has expired");
     assert_eq!(send(&mut world, "other-chief", release(id, true)), Ok(Some(Released)));
@@ -103,8 +103,8 @@ fn an_override_is_approved_by_another_person_of_the_lookouts_agency_and_its_owne
 
     assert_eq!(send(&mut world, "chief", approve(1)), Ok(Some(Approved)));
     assert_eq!(stored(&world), draft.sealed);
-    assert_eq!(told(&world, "officer"), [Review::OverrideSubmitted, Review::OverrideApproved]);
-    assert_eq!(told(&world, "approvers@CBP"), [Review::OverrideSubmitted]);
+    assert_eq!(reviews_for(&world, "officer"), [Review::OverrideSubmitted, Review::OverrideApproved]);
+    assert_eq!(reviews_for(&world, "approvers@CBP"), [Review::OverrideSubmitted]);
 
     let end = world.end_override(id, draft.id);
     world.apply(&end);

@@ -26,9 +26,9 @@ pub struct MakeKey {
 pub fn decide(view: &dyn View, context: Context, command: &MakeKey) -> Read<Effects> {
     let MakeKey { id, bucket, replaces, wrapped } = command.clone();
     let keys = view.data_keys()?;
-    let there = newest(&keys, bucket).map(|key| key.id);
+    let existing = newest(&keys, bucket).map(|key| key.id);
     let taken = keys.iter().any(|key| key.id >= id) || RETIRED_KEYS.read(view, &id)?.is_some();
-    let first = (there == replaces && !taken) || planted(KnownBug::SecondKeyStands);
+    let first = (existing == replaces && !taken) || planted(KnownBug::SecondKeyStands);
     let well_formed = id >= DATA_KEY_FIRST && wrapped.ciphertext.len() == WRAPPED_KEY_BYTES;
     let mut writes = Vec::new();
     if first && well_formed && keys.len() < DATA_KEYS_MAX {

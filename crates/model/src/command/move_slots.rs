@@ -151,9 +151,9 @@ fn stage(view: &dyn View, slot: SlotId, Part { put, delete }: &Part, digest: &mu
     }
     let mut writes = Vec::new();
     for key in keys {
-        if let Some(there) = view.row(slot, key)? {
-            there.toggle(digest);
-            writes.push(Write::DeleteRow(there.key));
+        if let Some(existing) = view.row(slot, key)? {
+            existing.toggle(digest);
+            writes.push(Write::DeleteRow(existing.key));
         }
     }
     put.iter().for_each(|row| row.toggle(digest));

@@ -139,8 +139,8 @@ pub(super) fn of_review(
         cause: envelope.request,
         read: false,
     };
-    let told = [Some(header.created.by.clone()), Review::approvers(&header.owner).filter(|_| review.waits())];
-    post(view, told.into_iter().flatten().map(|user| (user, notice.clone())).collect())
+    let recipients = [Some(header.created.by.clone()), Review::approvers(&header.owner).filter(|_| review.waits())];
+    post(view, recipients.into_iter().flatten().map(|user| (user, notice.clone())).collect())
 }
 
 /// The same notice to each of these users.
@@ -192,7 +192,7 @@ mod tests {
         Met { dataset, id, version, at, port, kind, question: RequestId(request) }
     }
 
-    fn told(world: &mut World, met: Vec<Met>) {
+    fn deliver_met(world: &mut World, met: Vec<Met>) {
         let envelope = world.envelope(Command::TellOwners(TellOwners { met }));
         assert_eq!(world.apply(&envelope), Outcome::Done(()));
     }
@@ -203,7 +203,7 @@ mod tests {
         let id = world.created("one");
         let events = world.outbox().len();
         for _ in 0..2 {
-            told(&mut world, vec![met(id, 7, false), met(id, 8, true), met(RecordId([9; 16]), 9, false)]);
+            deliver_met(&mut world, vec![met(id, 7, false), met(id, 8, true), met(RecordId([9; 16]), 9, false)]);
         }
         let notices = mailbox(&world).notices;
         let kinds: Vec<(u64, NoticeKind)> = notices.iter().map(|notice| (notice.number, notice.kind)).collect();
@@ -220,11 +220,11 @@ mod tests {
     fn a_full_mailbox_drops_the_oldest_notice_and_counts_it_if_unread() {
         let mut world = World::default();
         let id = world.created("one");
-        told(&mut world, vec![met(id, 1, false)]);
+        deliver_met(&mut world, vec![met(id, 1, false)]);
         let read = world.envelope(Command::ReadNotices(ReadNotices { owner: officer(), numbers: vec![1] }));
         world.apply(&read);
         for question in 2..=NOTICES_MAX as u64 + 3 {
-            told(&mut world, vec![met(id, question, false)]);
+            deliver_met(&mut world, vec![met(id, question, false)]);
         }
         let Mailbox { notices, posted, dropped, .. } = mailbox(&world);
         assert_eq!((notices.len(), posted, dropped), (NOTICES_MAX, NOTICES_MAX as u64 + 3, 2));

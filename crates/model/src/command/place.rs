@@ -20,8 +20,8 @@ pub struct PutPlacement {
 pub fn put(view: &dyn View, command: &PutPlacement) -> Read<Effects> {
     let PutPlacement { id, follows, placement } = command.clone();
     let writes = match view.placement()?.map(|applied| applied.id) {
-        there if there == Some(id) => Vec::new(),
-        there if there == follows => vec![Write::PutPlacement(Applied { id, placement, reached: false })],
+        existing if existing == Some(id) => Vec::new(),
+        existing if existing == follows => vec![Write::PutPlacement(Applied { id, placement, reached: false })],
         _ => return Ok(Effects::refused(RefusalCode::StaleVersion, "another placement was applied meanwhile")),
     };
     Ok(Effects { writes, outcome: Outcome::Done(()) })

@@ -37,12 +37,12 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         if let Err(invalid) = check_expiry(draft.expires, context.time) {
             return Ok(Err(Refusal::new(RefusalCode::Invalid, invalid.to_string())));
         }
-        let there = view.overrides(draft.dataset, draft.lookout)?;
-        if there.iter().any(|other| other.header.id == draft.id) {
+        let existing = view.overrides(draft.dataset, draft.lookout)?;
+        if existing.iter().any(|other| other.header.id == draft.id) {
             let text = "an override of this id exists; make a new request id";
             return Ok(Err(Refusal::new(RefusalCode::RequestIdReused, text)));
         }
-        let mut writes = match evict_if_full(&there, context.time) {
+        let mut writes = match evict_if_full(&existing, context.time) {
             Ok(writes) => writes,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -65,11 +65,11 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 
 /// Makes room for one more override by deleting the one that has been out of force longest. Its events stay in the
 /// audit log.
-fn evict_if_full(there: &[StoredOverride], now: UnixMillis) -> Result<Vec<Write>, Refusal> {
-    if there.len() < OVERRIDES_MAX {
+fn evict_if_full(existing: &[StoredOverride], now: UnixMillis) -> Result<Vec<Write>, Refusal> {
+    if existing.len() < OVERRIDES_MAX {
         return Ok(Vec::new());
     }
-    let out = there.iter().map(|other| &other.header).filter(|header| !header.in_force(now));
+    let out = existing.iter().map(|other| &other.header).filter(|header| !header.in_force(now));
     let since = |header: &OverrideHeader| header.ended.as_ref().map_or(header.expires, |ended| ended.at);
     match out.min_by_key(|header| (since(header), header.id)) {
         Some(oldest) => Ok(vec![Write::DeleteOverride(oldest.dataset, oldest.lookout, oldest.id)]),
@@ -101,7 +101,7 @@ mod tests {
     use crate::command::testing::*;
     use crate::records::record::Dataset;
 
-    fn there(world: &World, lookout: RecordId) -> Vec<StoredOverride> {
+    fn existing(world: &World, lookout: RecordId) -> Vec<StoredOverride> {
         world.overrides(Dataset::Tecs, lookout).expect("reads")
     }
 
@@ -114,7 +114,7 @@ mod tests {
         let events = world.outbox();
         let Outcome::Changed(changed) = &first else { panic!("{first:?}") };
         assert_eq!((changed.version, changed.change), (1, Some(ChangeKind::Created)));
-        let [one] = there(&world, lookout).try_into().expect("one");
+        let [one] = existing(&world, lookout).try_into().expect("one");
         assert_eq!(RecordId(one.header.id.0), changed.id);
         assert_eq!(
             (one.header.made_for, one.header.recorded.by.as_str(), one.header.agency.as_str()),
@@ -122,7 +122,7 @@ mod tests {
         );
         assert_eq!(events.last().map(|event| event.header.changes[0].id), Some(one.header.id.0));
         assert_eq!(world.apply(&record), first);
-        assert_eq!((there(&world, lookout), world.outbox().len()), (vec![one], events.len()));
+        assert_eq!((existing(&world, lookout), world.outbox().len()), (vec![one], events.len()));
         assert_eq!(world.history(lookout), [1], "the lookout itself is as it was");
     }
 
@@ -152,7 +152,7 @@ mod tests {
         world.removed_by_two(lookout);
         let removed = world.record_override(lookout, 4, 1_000);
         assert_eq!(code(&world.apply(&removed)), Some(RefusalCode::NoRecordAvailable));
-        assert!(there(&world, lookout).is_empty());
+        assert!(existing(&world, lookout).is_empty());
     }
 
     #[test]
@@ -185,7 +185,7 @@ mod tests {
         for gone in [5, 3] {
             let record = world.record_override(lookout, 1, 1_000_000);
             assert!(matches!(world.apply(&record), Outcome::Changed(_)));
-            let left: Vec<OverrideId> = there(&world, lookout).iter().map(|one| one.header.id).collect();
+            let left: Vec<OverrideId> = existing(&world, lookout).iter().map(|one| one.header.id).collect();
             assert_eq!(left.len(), OVERRIDES_MAX);
             assert!(!left.contains(&ids[gone]), "the one that is out of force longest went");
         }

@@ -94,7 +94,7 @@ pub fn once_with_optional_event(
     change: impl FnOnce() -> Read<Decided>,
 ) -> Read<Effects> {
     let slot = id.slot();
-    let lanes = lanes_of(context.group, slot);
+    let lanes = queue_source(context.group, slot);
     let age = context.time.since(envelope.request.time());
     let ahead = envelope.request.time().since(context.time);
     if age > REQUEST_ID_MEMORY_MS || ahead > REQUEST_ID_MEMORY_MS {
@@ -143,7 +143,7 @@ fn remembered_as(command: &Command) -> u16 {
 /// The source id of a slot's queues. A receiver identifies queues by source, and a records group has the same slot
 /// number, so the directory's ids start above all slots. Otherwise one group's messages would be dropped as duplicates
 /// of the other's.
-fn lanes_of(group: GroupId, slot: SlotId) -> SlotId {
+fn queue_source(group: GroupId, slot: SlotId) -> SlotId {
     let apart = group == GroupId::Directory && !planted(KnownBug::LanesOfTwoGroups);
     if apart { SlotId(SLOTS + slot.0) } else { slot }
 }
@@ -223,21 +223,21 @@ pub fn post_here(
     slot: SlotId,
     messages: Vec<(GroupId, Message)>,
 ) -> Read<Vec<Write>> {
-    post_to(view, lanes_of(context.group, slot), messages)
+    post_to(view, queue_source(context.group, slot), messages)
 }
 
 /// Appends messages to their queues in a slot's outbox. An entry must post all of a slot's messages in one call, or two
 /// would get the same sequence number.
 pub fn post_to(view: &dyn View, slot: SlotId, messages: Vec<(GroupId, Message)>) -> Read<Vec<Write>> {
-    in_lanes(view, slot, messages.into_iter().map(|(to, message)| (Destination::Group(to), message)))
+    enqueue(view, slot, messages.into_iter().map(|(to, message)| (Destination::Group(to), message)))
 }
 
 /// The same for messages to slots, whichever groups own them. These use separate queues from messages to groups.
 pub fn post_to_slots(view: &dyn View, slot: SlotId, messages: Vec<(SlotId, Message)>) -> Read<Vec<Write>> {
-    in_lanes(view, slot, messages.into_iter().map(|(to, message)| (Destination::Slot(to), message)))
+    enqueue(view, slot, messages.into_iter().map(|(to, message)| (Destination::Slot(to), message)))
 }
 
-fn in_lanes(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Destination, Message)>) -> Read<Vec<Write>> {
+fn enqueue(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Destination, Message)>) -> Read<Vec<Write>> {
     let mut last: BTreeMap<Lane, u64> = BTreeMap::new();
     let mut writes = Vec::new();
     for (to, message) in messages {

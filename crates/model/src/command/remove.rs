@@ -44,9 +44,9 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 /// Whether the caller's request is enough to remove a record, because it needs only one person or another has already
 /// asked.
 pub fn is_second(envelope: &Envelope, record: &StoredRecord) -> bool {
-    let asked = record.header.life.removal.as_ref();
+    let removal = record.header.life.removal.as_ref();
     let by = envelope.caller.as_ref().map(|caller| &caller.user);
-    !record.header.takes_two_to_remove() || asked.is_some_and(|asked| Some(&asked.by) != by)
+    !record.header.takes_two_to_remove() || removal.is_some_and(|removal| Some(&removal.by) != by)
 }
 
 /// The same, except that an imported lookout on primary also takes two people.
@@ -57,7 +57,7 @@ pub(super) fn may_remove(view: &dyn View, envelope: &Envelope, record: &StoredRe
     }
     if header.source.is_some() && header.stage().is_some_and(Stage::is_on_primary) && is_protected(view, record)? {
         let by = envelope.caller.as_ref().map(|caller| &caller.user);
-        return Ok(header.life.removal.as_ref().is_some_and(|asked| Some(&asked.by) != by));
+        return Ok(header.life.removal.as_ref().is_some_and(|removal| Some(&removal.by) != by));
     }
     Ok(is_second(envelope, record))
 }

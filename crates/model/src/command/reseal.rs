@@ -32,10 +32,10 @@ pub struct Resealed {
 
 impl Resealed {
     /// Replaces the stored ciphertext if it is still the one that was decrypted, and returns whether it was.
-    fn replaces(&self, there: &mut Sealed) -> bool {
-        let is_that = (there.key, there.nonce) == self.from;
+    fn replaces(&self, existing: &mut Sealed) -> bool {
+        let is_that = (existing.key, existing.nonce) == self.from;
         if is_that {
-            there.clone_from(&self.sealed);
+            existing.clone_from(&self.sealed);
         }
         is_that
     }
@@ -66,8 +66,8 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
                 }
             }
             Body::Override((dataset, lookout, id)) => {
-                let there = view.overrides(*dataset, *lookout)?;
-                if let Some(mut found) = there.into_iter().find(|found| found.header.id == *id)
+                let existing = view.overrides(*dataset, *lookout)?;
+                if let Some(mut found) = existing.into_iter().find(|found| found.header.id == *id)
                     && reencrypted.replaces(&mut found.sealed)
                 {
                     writes.push(Write::PutOverride(found));
@@ -118,8 +118,8 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
             }
             Body::Password(user) | Body::Codes(user) => {
                 let changed = credentials.get(user).cloned();
-                let there = if changed.is_some() { changed } else { view.credential(user)? };
-                if let Some(mut credential) = there
+                let existing = if changed.is_some() { changed } else { view.credential(user)? };
+                if let Some(mut credential) = existing
                     && let Some(factors) = &mut credential.factors
                     && reencrypted.replaces(if matches!(reencrypted.body, Body::Codes(_)) {
                         &mut factors.codes
@@ -203,13 +203,13 @@ mod tests {
         let record = world.record_override(lookout, 1, 1_000_000);
         world.apply(&record);
         let id = OverrideId::of_request(record.request);
-        let there = |world: &World| world.overrides(Dataset::Tecs, lookout).expect("reads")[0].clone();
-        let before = there(&world);
+        let existing = |world: &World| world.overrides(Dataset::Tecs, lookout).expect("reads")[0].clone();
+        let before = existing(&world);
         let body = Body::Override((Dataset::Tecs, lookout, id));
         world.apply(&reseal(body.clone(), &reencrypted(9), 7));
-        assert_eq!(there(&world), before);
+        assert_eq!(existing(&world), before);
         world.apply(&reseal(body, &before.sealed, 7));
-        assert_eq!((there(&world).header, there(&world).sealed), (before.header, reencrypted(7)));
+        assert_eq!((existing(&world).header, existing(&world).sealed), (before.header, reencrypted(7)));
     }
 
     #[test]

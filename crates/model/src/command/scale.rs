@@ -87,8 +87,8 @@ pub fn add_audit_group(
     let mut groups = view.audit_groups()?;
     let next = groups.all().count() as u16;
     match groups.0.get(number) {
-        Some(there) if there.region == group.region => return done(Vec::new()),
-        Some(there) => return wrong_state(format!("audit-{number} is that of {}; the next is audit-{next}", there.region)),
+        Some(existing) if existing.region == group.region => return done(Vec::new()),
+        Some(existing) => return wrong_state(format!("audit-{number} is that of {}; the next is audit-{next}", existing.region)),
         None => {}
     }
     if *number != next || next >= AUDIT_GROUPS_MAX || group.founders.is_empty() {

@@ -33,7 +33,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         Ok(stamp) => stamp,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    let (mut writes, mut changes, mut told_of, mut met) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut writes, mut changes, mut user_notices, mut met) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
     for Due { at, dataset, id } in command.due.iter().take(SWEEP_MAX).copied() {
         if at > context.time || !view.deadline(at, dataset, id)? || is_on_its_way(view, id)? || !met.insert(id) {
             continue;
@@ -49,7 +49,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         let notice = notice(&before, ended.as_ref(), context.time, envelope.request);
         let editors = edit.iter().flat_map(|edit| &edit.editors);
         let users: BTreeSet<_> = notices::owner(&before.header).into_iter().chain(editors).collect();
-        told_of.extend(users.into_iter().map(|user| (user.clone(), notice.clone())));
+        user_notices.extend(users.into_iter().map(|user| (user.clone(), notice.clone())));
         match ended {
             None => writes.push(Write::DeleteDeadline(at, dataset, id)),
             Some(after) => {
@@ -58,7 +58,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             }
         }
     }
-    writes.extend(notices::post(view, told_of)?);
+    writes.extend(notices::post(view, user_notices)?);
     if let Some(first) = changes.first() {
         let slot = RecordId(first.id).slot();
         writes.extend(post(view, slot, told(&command.event, Verdict::Changed, None, Vec::new()).split(&changes))?);

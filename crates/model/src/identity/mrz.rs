@@ -578,7 +578,7 @@ impl Mrz {
 
     /// The warnings to show the officer first.
     pub fn warnings(&self) -> Vec<Warning> {
-        let said = |check: &DocumentCheck| match check.result {
+        let warning_of = |check: &DocumentCheck| match check.result {
             CheckResult::Ok if check.field == "expiry" && self.expired => {
                 Some(Warning::new("expiry", format!("the document {}", check.note)))
             }
@@ -591,7 +591,7 @@ impl Mrz {
             }
             _ => None,
         };
-        self.checks.iter().filter_map(said).collect()
+        self.checks.iter().filter_map(warning_of).collect()
     }
 }
 

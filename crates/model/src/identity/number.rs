@@ -175,8 +175,8 @@ impl Number {
             return None;
         }
         if let Some(listed) = held.verbatim.as_deref().filter(|text| wallet::is_address(text)) {
-            let asked = self.verbatim.as_deref().filter(|_| self.written == held.written)?;
-            return wallet::matches(asked, listed).then_some(Likeness::Same);
+            let queried = self.verbatim.as_deref().filter(|_| self.written == held.written)?;
+            return wallet::matches(queried, listed).then_some(Likeness::Same);
         }
         if self.written == held.written {
             return Some(Likeness::Same);
@@ -184,10 +184,10 @@ impl Number {
         if self.with_other_zeros().any(|text| text == held.written) {
             return Some(Likeness::LeadingZeros);
         }
-        let (asked, other) = (self.writings(), held.writings());
+        let (queried, other) = (self.writings(), held.writings());
         let states = self.state.as_ref().zip(held.state.as_ref());
         let contradict = states.is_some_and(|(one, two)| one.contradicts(two));
-        if asked.iter().any(|text| other.contains(text)) {
+        if queried.iter().any(|text| other.contains(text)) {
             return Some(match (self.kind, states) {
                 (NumberKind::Document | NumberKind::Registration, _) => Likeness::WithoutLabel,
                 (NumberKind::Plate, _) if contradict => Likeness::OtherState,
@@ -199,7 +199,7 @@ impl Number {
         if contradict && !(is_long(&self.written) && folded(&self.written) == folded(&held.written)) {
             return None;
         }
-        let pairs = asked.iter().flat_map(|one| other.iter().map(move |two| (one, two)));
+        let pairs = queried.iter().flat_map(|one| other.iter().map(move |two| (one, two)));
         let (one, two) = pairs.filter(|(one, _)| is_long(one)).find(|(one, two)| folded(one) == folded(two))?;
         let mut confused: Vec<(char, char)> = one.chars().zip(two.chars()).filter(|(one, two)| one != two).collect();
         confused.sort_unstable();

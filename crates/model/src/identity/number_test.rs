@@ -56,7 +56,7 @@ fn a_plate_with_a_colon_separated_state_matches_the_bare_plate() {
 
 #[test]
 fn a_look_alike_match_reports_the_differing_characters() {
-    let alike = |asked: &str, held: &str| document(asked).likeness(&document(held));
+    let alike = |queried: &str, held: &str| document(queried).likeness(&document(held));
     assert_eq!(alike("P-1234567", "p1234567"), Some(Likeness::Same));
     assert_eq!(alike("PO12OO7", "P012007"), Some(Likeness::Alike(vec![('O', '0')])));
     assert_eq!(alike("SI2345B", "S123458"), Some(Likeness::Alike(vec![('B', '8'), ('I', '1')])));
@@ -65,9 +65,9 @@ fn a_look_alike_match_reports_the_differing_characters() {
         queried_plate("A123BC77").likeness(&queried_plate("А123ВС77")),
         Some(Likeness::Alike(vec![('A', 'А'), ('B', 'В'), ('C', 'С')]))
     );
-    for (asked, held) in [("P1234567", "P1234568"), ("1234567", "7234567"), ("P1234567", "P123456")] {
-        assert_eq!(alike(asked, held), None, "{asked} {held}");
-        assert!(!meet(&document(asked), &document(held)));
+    for (queried, held) in [("P1234567", "P1234568"), ("1234567", "7234567"), ("P1234567", "P123456")] {
+        assert_eq!(alike(queried, held), None, "{queried} {held}");
+        assert!(!meet(&document(queried), &document(held)));
     }
 }
 
@@ -93,9 +93,9 @@ fn a_plate_matches_with_and_without_its_state() {
         ("CA ABC1234", Likeness::OtherState),
         ("TX A8C1234", Likeness::Alike(vec![('8', 'B')])),
     ] {
-        let asked = queried_plate(text);
-        assert!(meet(&asked, &held), "{text}");
-        assert_eq!(asked.likeness(&held), Some(likeness), "{text}");
+        let queried = queried_plate(text);
+        assert!(meet(&queried, &held), "{text}");
+        assert_eq!(queried.likeness(&held), Some(likeness), "{text}");
     }
     // The record writes the state into the number, or names none at all.
     for held in [Number::plate("TX ABC1234", None), Number::plate("TXABC1234", Some("Texas, USA"))] {
@@ -138,9 +138,9 @@ proptest! {
     ) {
         let other = confused(&text, &choices);
         for kind in NumberKind::ALL {
-            let (asked, held) = (Number::new(*kind, &other), Number::new(*kind, &text));
-            prop_assert!(meet(&asked, &held));
-            let likeness = asked.likeness(&held);
+            let (queried, held) = (Number::new(*kind, &other), Number::new(*kind, &text));
+            prop_assert!(meet(&queried, &held));
+            let likeness = queried.likeness(&held);
             prop_assert_eq!(likeness == Some(Likeness::Same), text == other);
             prop_assert!(likeness.is_some());
         }
@@ -183,21 +183,21 @@ proptest! {
 #[test]
 fn an_inferred_state_does_not_reject_a_match_of_the_whole_text() {
     let held = Number::plate("AB 12O45", Some("LVA"));
-    let asked = queried_plate("AB 12045");
-    assert!(meet(&asked, &held));
-    assert_eq!(asked.likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
+    let queried = queried_plate("AB 12045");
+    assert!(meet(&queried, &held));
+    assert_eq!(queried.likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
     assert_eq!(queried_plate("AB12045").likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
 }
 
 #[test]
 fn a_document_number_is_found_when_either_side_lost_its_leading_zeros() {
     let number = |text| Number::new(NumberKind::Document, text);
-    for (asked, held) in [("8812345", "008812345"), ("008812345", "8812345")] {
-        assert_eq!(number(asked).likeness(&number(held)), Some(Likeness::LeadingZeros));
-        assert!(number(asked).query_keys().iter().any(|key| number(held).keys().contains(key)));
+    for (queried, held) in [("8812345", "008812345"), ("008812345", "8812345")] {
+        assert_eq!(number(queried).likeness(&number(held)), Some(Likeness::LeadingZeros));
+        assert!(number(queried).query_keys().iter().any(|key| number(held).keys().contains(key)));
     }
-    for (asked, held) in [("123", "000123"), ("A812345", "0A812345"), ("08812345", "008812345")] {
-        assert_eq!(number(asked).likeness(&number(held)), None, "{asked}");
+    for (queried, held) in [("123", "000123"), ("A812345", "0A812345"), ("08812345", "008812345")] {
+        assert_eq!(number(queried).likeness(&number(held)), None, "{queried}");
     }
 }
 

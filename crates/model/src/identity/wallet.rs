@@ -48,9 +48,9 @@ pub fn hex_digits(address: &str) -> Option<&str> {
 
 /// Whether a queried text is a listed address. Case counts, except in hexadecimal and Bech32 addresses; spaces and
 /// punctuation do not.
-pub fn matches(asked: &str, listed: &str) -> bool {
-    let [asked, plain] = [asked, listed].map(|text| text.replace(|c: char| !c.is_ascii_alphanumeric(), ""));
-    if is_case_sensitive(listed) { asked == plain } else { asked.eq_ignore_ascii_case(&plain) }
+pub fn matches(queried: &str, listed: &str) -> bool {
+    let [queried, plain] = [queried, listed].map(|text| text.replace(|c: char| !c.is_ascii_alphanumeric(), ""));
+    if is_case_sensitive(listed) { queried == plain } else { queried.eq_ignore_ascii_case(&plain) }
 }
 
 /// An address in one case is Bech32 or a relative of it, or its list has lost the case.
@@ -81,14 +81,14 @@ mod tests {
     const HEX: &str = "0x00aB34cD56eF7890aB12cD34eF567890aB12cD34";
     const BECH32: &str = "bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4";
 
-    fn likeness(asked: &str, listed: &str) -> Option<Likeness> {
-        let [asked, listed] = [asked, listed].map(|text| Document::from(written::document(text).expect(text)));
-        asked.readings().find_map(|asked| listed.readings().find_map(|listed| asked.likeness(&listed)))
+    fn likeness(queried: &str, listed: &str) -> Option<Likeness> {
+        let [queried, listed] = [queried, listed].map(|text| Document::from(written::document(text).expect(text)));
+        queried.readings().find_map(|queried| listed.readings().find_map(|listed| queried.likeness(&listed)))
     }
 
     #[test]
     fn case_counts_only_in_base58() {
-        for (asked, listed) in [
+        for (queried, listed) in [
             (BASE58.to_string(), BASE58),
             (format!("bitcoin:{BASE58}"), BASE58),
             (format!("{BASE58}\u{200b}"), BASE58),
@@ -98,10 +98,10 @@ mod tests {
             (BECH32.to_uppercase(), BECH32),
             (BECH32.to_string(), "Bc1qw508d6qejxtdg4y5r3zarvary0c5xw7kv8f3t4"),
         ] {
-            assert_eq!(likeness(&asked, listed), Some(Likeness::Same), "{asked}");
+            assert_eq!(likeness(&queried, listed), Some(Likeness::Same), "{queried}");
         }
-        for asked in [BASE58.to_lowercase(), BASE58.to_uppercase(), BASE58.replace('K', "k")] {
-            assert_eq!(likeness(&asked, BASE58), None, "{asked}");
+        for queried in [BASE58.to_lowercase(), BASE58.to_uppercase(), BASE58.replace('K', "k")] {
+            assert_eq!(likeness(&queried, BASE58), None, "{queried}");
         }
     }
 

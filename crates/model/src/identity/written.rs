@@ -114,8 +114,8 @@ impl Plate {
 
 /// The keys under which a plate may be stored backwards. Such a record is keyed by its jurisdiction alone, so these are the
 /// North American codes and every spelling of the jurisdiction that the query names.
-pub fn reversed_plate_keys(asked: &str) -> Vec<NumberKey> {
-    let named = asked.split(' ').next().unwrap_or_default();
+pub fn reversed_plate_keys(queried: &str) -> Vec<NumberKey> {
+    let named = queried.split(' ').next().unwrap_or_default();
     let mut places: Vec<String> = ["US", "USA", "CAN", "MX", "MEX"].map(String::from).into();
     for (code, country, name) in plate_state::rows() {
         places.push(code.to_string());
@@ -161,11 +161,11 @@ mod tests {
 
     #[test]
     fn a_query_looks_under_the_key_of_a_plate_stored_backwards() {
-        for (asked, stored) in
+        for (queried, stored) in
             [("ABC1234", "TX"), ("TX ABC1234", "Texas"), ("TX ABC1234", "US-TX"), ("FRA AB123CD", "FR")]
         {
             let keys = Plate { number: stored.into(), jurisdiction: Some("ABC1234".into()) }.comparable().keys();
-            assert!(reversed_plate_keys(asked).iter().any(|key| keys.contains(key)), "{asked} {stored}");
+            assert!(reversed_plate_keys(queried).iter().any(|key| keys.contains(key)), "{queried} {stored}");
         }
     }
 }

@@ -60,11 +60,11 @@ impl Right {
         now: UnixMillis,
     ) -> Self {
         // An outcome of secondary inspection took two people, so one cannot change it alone.
-        let is_slip =
+        let is_typo =
             crossing.lane != LANE && header.updated.by == *user && now.since(header.created.at) <= OWN_CORRECTION_MS;
         match (header.created.by == *user, is_supervisor) {
             (false, true) => Self::Void,
-            (true, _) if is_slip => Self::Correct,
+            (true, _) if is_typo => Self::Correct,
             _ => Self::Nothing,
         }
     }

@@ -140,9 +140,9 @@ fn plate(number: &str) -> Number {
 }
 
 /// Whether two plates belong to the same vehicle. The same number in another state is a different vehicle.
-pub fn is_same_plate(asked: &str, held: &str) -> bool {
+pub fn is_same_plate(queried: &str, held: &str) -> bool {
     // A vehicle and its trailer are recorded together.
-    let mut each = held.split(';').filter_map(|held| plate(asked).likeness(&plate(held)));
+    let mut each = held.split(';').filter_map(|held| plate(queried).likeness(&plate(held)));
     each.any(|likeness| matches!(likeness, Likeness::Same | Likeness::SameState | Likeness::StateLeftOut))
 }
 
@@ -233,10 +233,10 @@ impl Wanted {
     /// Whether a crossing, as shown to the caller, matches the filter.
     pub fn is(&self, crossing: &Crossing) -> bool {
         let Self { document, plate, person, port, encounter } = self;
-        let of_document = |asked: &str| {
+        let of_document = |queried: &str| {
             let held = crossing.document.as_ref();
-            let parsed = written::document(asked).ok();
-            let (number, issuer) = parsed.as_ref().map_or((asked, None), |it| (it.number, it.country));
+            let parsed = written::document(queried).ok();
+            let (number, issuer) = parsed.as_ref().map_or((queried, None), |it| (it.number, it.country));
             let as_licence = parsed.as_ref().and_then(LicenceKind::of_written);
             let kind = as_licence.map(|it| it.to_string()).or_else(|| Some(parsed.as_ref()?.kind?.to_string()));
             let issuer = as_licence.and_then(LicenceKind::country).or(issuer);
@@ -248,7 +248,7 @@ impl Wanted {
                         .is_none_or(|(one, other)| country::may_be_one_issuer(one, other))
             })
         };
-        let of_plate = |asked: &str| crossing.plate.as_deref().is_some_and(|held| is_same_plate(asked, held));
+        let of_plate = |queried: &str| crossing.plate.as_deref().is_some_and(|held| is_same_plate(queried, held));
         let of_person = |(name, birth_date): &(String, BirthDate)| {
             let way = Way::person(name, *birth_date);
             let held = crossing.name.as_deref().zip(crossing.birth_date);

@@ -119,10 +119,10 @@ impl Policies {
 
     /// The searches that a query needs so that each record is judged by one of them. A threshold given in the query
     /// applies to all records.
-    pub fn passes(&self, purpose: &Purpose, asked: Option<Score>) -> Vec<Pass> {
+    pub fn passes(&self, purpose: &Purpose, requested: Option<Score>) -> Vec<Pass> {
         let mut passes: Vec<Pass> = Vec::new();
         let mut add = |weighing, threshold: Score| {
-            let threshold = asked.unwrap_or(threshold);
+            let threshold = requested.unwrap_or(threshold);
             match passes.iter_mut().find(|pass| pass.weighing == weighing) {
                 Some(pass) => pass.threshold = pass.threshold.min(threshold),
                 None => passes.push(Pass { weighing, threshold }),
@@ -253,18 +253,18 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_record_is_searched_under_its_own_policy(policies in proptest::collection::vec(some_policy(), 0..5), asked in proptest::option::of(0u32..1_000_000)) {
+        fn each_record_is_searched_under_its_own_policy(policies in proptest::collection::vec(some_policy(), 0..5), requested in proptest::option::of(0u32..1_000_000)) {
             let policies = Policies { version: 1, policies };
-            let asked = asked.map(Score::from_parts);
+            let requested = requested.map(Score::from_parts);
             for why in PURPOSES {
-                let passes = policies.passes(&purpose(why), asked);
+                let passes = policies.passes(&purpose(why), requested);
                 for (at, pass) in passes.iter().enumerate() {
                     prop_assert!(passes[..at].iter().all(|other| other.weighing != pass.weighing), "searched twice");
                 }
                 for of in LISTS.into_iter().map(Some).chain([None]) {
                     let (weighing, threshold) = policies.hold(of.map(list).as_ref(), &purpose(why));
                     let pass = passes.iter().find(|pass| pass.weighing == weighing);
-                    prop_assert!(pass.is_some_and(|pass| pass.threshold <= asked.unwrap_or(threshold)));
+                    prop_assert!(pass.is_some_and(|pass| pass.threshold <= requested.unwrap_or(threshold)));
                 }
             }
         }

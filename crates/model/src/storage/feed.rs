@@ -13,38 +13,38 @@ use crate::storage::view::{Read, ViewError};
 #[derive(Default)]
 pub(super) struct EntryChanges {
     /// For the search index.
-    fed: Vec<Change>,
+    feed: Vec<Change>,
     /// Those of them that are new versions.
     made: Vec<Change>,
 }
 
 impl EntryChanges {
     pub(super) fn note_version(&mut self, change: Change) {
-        self.fed.push(change);
+        self.feed.push(change);
         self.made.push(change);
     }
 
     /// A lookout that arrives or leaves concerns only the search index.
     pub(super) fn note_move(&mut self, change: Option<Change>) {
-        self.fed.extend(change);
+        self.feed.extend(change);
     }
 }
 
 impl Overlay<'_> {
     pub(super) fn put_changes(&mut self, index: u64, level: Level, changes: EntryChanges) -> Read<()> {
-        let EntryChanges { fed, made } = changes;
+        let EntryChanges { feed, made } = changes;
         let is_one_row = |changes: &[Change]| changes.len() > 1 && level.has(Feature::ChangeLists);
         if is_one_row(&made) {
             self.put(LOOKOUT_CHANGE_LISTS, &index, &ChangeList(made))?;
         } else if level.has(Feature::LookoutChanges) {
             made.iter().try_for_each(|change| self.put(LOOKOUT_CHANGES, &(index, change.id), &change.version))?;
         }
-        if is_one_row(&fed) {
-            let row = ChangeList(fed).to_row().map_err(|error| ViewError(error.to_string()))?;
+        if is_one_row(&feed) {
+            let row = ChangeList(feed).to_row().map_err(|error| ViewError(error.to_string()))?;
             self.changes.insert(FEED.key(&(index, 0)), Some(row));
             return Ok(());
         }
-        (0_u32..).zip(&fed).try_for_each(|(number, change)| self.put(FEED, &(index, number), change))
+        (0_u32..).zip(&feed).try_for_each(|(number, change)| self.put(FEED, &(index, number), change))
     }
 }
 

@@ -103,22 +103,22 @@ impl State<'_> {
 
 impl Overlay<'_> {
     /// Stores a row that arrives with its slot.
-    pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, fed: &mut EntryChanges) -> Read<()> {
+    pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, changes: &mut EntryChanges) -> Read<()> {
         let Elsewhere { tokens, change, header, .. } = Elsewhere::of(&key, &value).map_err(unreadable)?;
         header.iter().for_each(|header| self.touched.note(header));
         let tokens = tokens.into_iter().filter(|_| !planted(KnownBug::TokensStayBehind)).map(|key| (key, Vec::new()));
         self.changes.extend(tokens.chain(beside).chain([(key, value)]).map(|(key, value)| (key, Some(value))));
-        fed.note_move(change);
+        changes.note_move(change);
         Ok(())
     }
 
     /// Deletes a row that leaves with its slot.
-    pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: &mut EntryChanges) -> Read<()> {
+    pub(super) fn delete_row(&mut self, key: Vec<u8>, changes: &mut EntryChanges) -> Read<()> {
         let Some(value) = self.get(&key).map_err(unreadable)? else { return Ok(()) };
         let Elsewhere { tokens, beside, change, header } = Elsewhere::of(&key, &value).map_err(unreadable)?;
         header.iter().for_each(|header| self.touched.note_gone(header));
         self.changes.extend(tokens.into_iter().chain(beside).chain([key]).map(|key| (key, None)));
-        fed.note_move(change.map(|change| Change { version: Change::GONE, ..change }));
+        changes.note_move(change.map(|change| Change { version: Change::GONE, ..change }));
         Ok(())
     }
 }

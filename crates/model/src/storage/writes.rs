@@ -16,9 +16,9 @@ use crate::storage::view::{Read, Write, unreadable};
 impl Overlay<'_> {
     /// Applies the writes of the entry at a log index, in a group at a feature level.
     pub fn write(&mut self, (index, level): (u64, Level), writes: Vec<Write>) -> Read<()> {
-        let mut fed = EntryChanges::default();
-        writes.into_iter().try_for_each(|write| self.write_one(index, level, &mut fed, write))?;
-        self.put_changes(index, level, fed)?;
+        let mut changes = EntryChanges::default();
+        writes.into_iter().try_for_each(|write| self.write_one(index, level, &mut changes, write))?;
+        self.put_changes(index, level, changes)?;
         self.refresh_history(level)
     }
 
@@ -60,8 +60,8 @@ impl Overlay<'_> {
         if newest { self.put_newest(record, level) } else { Ok(()) }
     }
 
-    /// `fed` collects the entry's changes to lookouts.
-    fn write_one(&mut self, index: u64, level: Level, fed: &mut EntryChanges, write: Write) -> Read<()> {
+    /// `changes` collects the entry's changes to lookouts.
+    fn write_one(&mut self, index: u64, level: Level, changes: &mut EntryChanges, write: Write) -> Read<()> {
         match write {
             Write::Table(RowChange { key, value }) => {
                 self.changes.insert(key, value);
@@ -84,7 +84,7 @@ impl Overlay<'_> {
             Write::PutLinked(id, other) => self.put(LINKED, &(Slotted(id), other), &()),
             Write::DeleteLinked(id, other) => self.delete(LINKED, &(Slotted(id), other)),
             Write::Feed(change) => {
-                fed.note_version(change);
+                changes.note_version(change);
                 Ok(())
             }
             Write::PutRequest(slot, id, it) => {
@@ -156,10 +156,10 @@ impl Overlay<'_> {
                 self.held_anew.insert(slot, it);
                 self.put(HELD, &slot, &it)
             }
-            Write::PutRow(row) => self.put_row(row, fed),
+            Write::PutRow(row) => self.put_row(row, changes),
             Write::DeleteRow(key) => {
                 self.mark_deletion(&key, index, level)?;
-                self.delete_row(key, fed)
+                self.delete_row(key, changes)
             }
             Write::PutAgency(it) => self.put(AGENCIES, &it.id, &it),
             Write::PutAgreement(it) => self.put(AGREEMENTS, &(it.agency.clone(), it.id.clone()), &it),

@@ -53,14 +53,14 @@ pub fn holders_from(request: &v1::ProposeRequest) -> Result<Vec<Personal>, Inval
 /// The bundle that replaces an administrator, and the personal data of the successor.
 #[doc(hidden)]
 pub fn replacement_from(request: &v1::ProposeReplacementRequest) -> Result<(Bundle, Personal), Invalid> {
-    let asked = present("successor", request.successor.as_ref())?;
+    let successor_request = present("successor", request.successor.as_ref())?;
     let bundle = Bundle::Replacement(Box::new(Replacement {
         leaving: user("leaving", &request.leaving)?,
         key: bytes("signing_key", &request.signing_key, "an Ed25519 key")?,
-        successor: account_from(asked).map_err(|error| error.within("successor"))?,
+        successor: account_from(successor_request).map_err(|error| error.within("successor"))?,
     }));
     bundle.validate()?;
-    Ok((bundle, personal::personal_from(asked.personal.clone()).map_err(|error| error.within("successor"))?))
+    Ok((bundle, personal::personal_from(successor_request.personal.clone()).map_err(|error| error.within("successor"))?))
 }
 
 /// An account's holder as an approver sees them.

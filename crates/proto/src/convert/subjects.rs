@@ -87,7 +87,7 @@ pub fn subject_from(message: v1::Subject, writer: &Writer) -> Result<SubjectReco
         remarks,
     } = message;
     let subject = coded!(SubjectKind, "subject", subject)?;
-    for (class, there) in [
+    for (class, is_present) in [
         (SubjectKind::Person, person.is_some()),
         (SubjectKind::Business, business.is_some()),
         (SubjectKind::Vehicle, vehicle.is_some()),
@@ -95,7 +95,7 @@ pub fn subject_from(message: v1::Subject, writer: &Writer) -> Result<SubjectReco
         (SubjectKind::Aircraft, aircraft.is_some()),
         (SubjectKind::Cargo, cargo.is_some()),
     ] {
-        if there && class != subject {
+        if is_present && class != subject {
             return Err(Invalid::new(class.code(), format!("is not allowed for a subject of class {subject}")));
         }
     }

@@ -95,7 +95,7 @@ impl ClusterService {
     async fn check_clocks(&self, stated: UnixMillis) -> Result<(), ApiError> {
         let (poll, me) = (self.groups.poll_clocks().await?, self.groups.router().me());
         let wall = poll.own.wall.rfc3339_seconds();
-        if !poll.walls_agree() {
+        if !poll.wall_clocks_agree() {
             let text = format!(
                 "the clock of node {me} shows {wall}, and no majority of the directory's voters agrees; correct the \
                  clocks, or use another node"

@@ -156,7 +156,7 @@ impl Machine {
             let mirror = Mirror::open(self.side(side)?, side, has_all_documents)?;
             // It is empty if it was set aside.
             if mirror.index() > 0 {
-                self.must_know(State(&*mirror.store).level()?)?;
+                self.require_supported(State(&*mirror.store).level()?)?;
                 self.stage(Some(&Arc::new(mirror)));
             }
         }

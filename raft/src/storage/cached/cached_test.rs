@@ -57,26 +57,26 @@ fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
     };
     let rows: [fn(u16) -> Vec<u8>; 3] = [token_row, record_row, feed_row];
     for round in 0..2_000_u16 {
-        let (key, asked) = (rows[usize::from(below(3))](below(6)), below(6));
+        let (key, probe) = (rows[usize::from(below(3))](below(6)), below(6));
         let op = match below(30) {
             0 => Op::DeleteRange(key.clone(), after_prefix(&key[..1])),
             1..12 => Op::Put(key, round.to_be_bytes().to_vec()),
             _ => Op::Delete(key),
         };
-        let before = read_now(&*store.store, asked);
+        let before = read_now(&*store.store, probe);
         let mut overtaken = |rows: &dyn Reader| {
             store.write(vec![op.clone()])?;
             if round.is_multiple_of(2) {
-                assert_eq!(read_now(&store, asked), read_now(&*store.store, asked), "a newer view, round {round}");
+                assert_eq!(read_now(&store, probe), read_now(&*store.store, probe), "a newer view, round {round}");
             }
-            assert_eq!(read(rows, asked)?, before, "the older view, round {round}");
+            assert_eq!(read(rows, probe)?, before, "the older view, round {round}");
             Ok(())
         };
         store.view(&mut overtaken).expect("reads");
-        let now = read_now(&*store.store, asked);
-        assert!(store.remembered(&record_row(asked)).is_none_or(|row| now.0 == Some(row)), "round {round}");
-        assert!(now.1 == 0 || !store.lacks(&TOKENS.prefix(&(token(asked),))), "round {round}");
-        assert_eq!(read_now(&store, asked), now, "round {round}");
+        let now = read_now(&*store.store, probe);
+        assert!(store.remembered(&record_row(probe)).is_none_or(|row| now.0 == Some(row)), "round {round}");
+        assert!(now.1 == 0 || !store.lacks(&TOKENS.prefix(&(token(probe),))), "round {round}");
+        assert_eq!(read_now(&store, probe), now, "round {round}");
     }
 }
 

@@ -90,7 +90,7 @@ impl<W> Line<W> {
 
     /// The current pause between two low-priority requests.
     pub fn pause(&self, now: Nanos) -> Nanos {
-        if self.gives_way(Priority::Subject, now) { self.pace.pause(now) } else { 0 }
+        if self.must_yield(Priority::Subject, now) { self.pace.pause(now) } else { 0 }
     }
 
     /// How many requests of a priority hold a permit, and how many wait for one.
@@ -111,7 +111,7 @@ impl<W> Line<W> {
             Priority::Subject | Priority::Batch if self.is_crowded() => self.pace.crowded(now),
             _ => {}
         }
-        if self.waiting[..=at].iter().all(VecDeque::is_empty) && self.has_place(priority, now) {
+        if self.waiting[..=at].iter().all(VecDeque::is_empty) && self.has_permit(priority, now) {
             self.serve(priority, now);
             return Entry::In;
         }
@@ -119,7 +119,7 @@ impl<W> Line<W> {
             self.empty_at[at] = now;
         }
         let before = self.waiting[at].len() as u64;
-        let backlog = self.gives_way(priority, now) && before >= BACKLOG.0 && before * self.pace.pause(now) > BACKLOG.1;
+        let backlog = self.must_yield(priority, now) && before >= BACKLOG.0 && before * self.pace.pause(now) > BACKLOG.1;
         if (turns_back && backlog) || self.waiting[at].len() >= ADMISSION_QUEUE_MAX {
             return Entry::Refused;
         }
@@ -172,7 +172,7 @@ impl<W> Line<W> {
             false => [Control, Write, Primary, Secondary, low, lowest],
         };
         let priority =
-            order.into_iter().find(|it| !self.waiting[*it as usize].is_empty() && self.has_place(*it, now))?;
+            order.into_iter().find(|it| !self.waiting[*it as usize].is_empty() && self.has_permit(*it, now))?;
         let next = self.waiting[priority as usize].pop_front()?;
         self.serve(priority, now);
         Some(Called { waiter: next.waiter, priority, admitted: true })
@@ -211,7 +211,7 @@ impl<W> Line<W> {
     }
 
     /// Whether a priority is low and lanes are in use.
-    fn gives_way(&self, priority: Priority, now: Nanos) -> bool {
+    fn must_yield(&self, priority: Priority, now: Nanos) -> bool {
         priority >= Priority::Subject && now.saturating_sub(self.lane_at) <= SECOND
     }
 
@@ -222,22 +222,22 @@ impl<W> Line<W> {
     }
 
     /// A request must fit the share of its own priority and that of each higher one.
-    fn has_place(&mut self, priority: Priority, now: Nanos) -> bool {
-        let (limit, gives_way) = (self.limit.places(), self.gives_way(priority, now));
+    fn has_permit(&mut self, priority: Priority, now: Nanos) -> bool {
+        let (limit, must_yield) = (self.limit.places(), self.must_yield(priority, now));
         let (mut held, mut fits) = (0, true);
         for other in Priority::ALL.into_iter().rev() {
-            let share = other.share(limit, gives_way && other == priority);
+            let share = other.share(limit, must_yield && other == priority);
             // Resumed requests beyond their share do not count against higher priorities.
             held = share.min(held + self.in_service[other as usize]);
             fits &= other > priority || held < share;
         }
         self.limit.reached |= held >= limit;
-        fits && (!gives_way || self.pace.wait(now) == 0)
+        fits && (!must_yield || self.pace.wait(now) == 0)
     }
 
     fn serve(&mut self, priority: Priority, now: Nanos) {
         if priority >= Priority::Subject {
-            self.pace.served(self.gives_way(priority, now), now);
+            self.pace.served(self.must_yield(priority, now), now);
             self.granted_low += 1;
         }
         self.in_service[priority as usize] += 1;

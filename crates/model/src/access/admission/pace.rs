@@ -65,7 +65,7 @@ impl Pace {
         if !self.is_flood(now) {
             return 0;
         }
-        self.left_of_slowing(now).max(self.growing.min(self.opening())).max(self.backlog()).min(PAUSE_MAX)
+        self.remaining_slowdown(now).max(self.growing.min(self.opening())).max(self.backlog()).min(PAUSE_MAX)
     }
 
     /// The time until the next low-priority request may be served.
@@ -92,11 +92,11 @@ impl Pace {
         self.evaluate(now);
     }
 
-    /// Records a served low-priority request. With `beside_the_lane`, the next one must wait for the pause.
-    pub(super) fn served(&mut self, beside_the_lane: bool, now: Nanos) {
+    /// Records a served low-priority request. With `is_paced`, the next one must wait for the pause.
+    pub(super) fn served(&mut self, is_paced: bool, now: Nanos) {
         self.evaluate(now);
         self.window.served += 1;
-        if beside_the_lane {
+        if is_paced {
             self.rested_at = self.rested_at.max(now).saturating_add(self.pause(now));
         }
     }
@@ -111,7 +111,7 @@ impl Pace {
         self.usual.saturating_mul(OPENING)
     }
 
-    fn left_of_slowing(&self, now: Nanos) -> Nanos {
+    fn remaining_slowdown(&self, now: Nanos) -> Nanos {
         let (pause, at) = self.slowed;
         pause * RECOVERY.saturating_sub(now.saturating_sub(at)) / RECOVERY
     }
@@ -127,9 +127,9 @@ impl Pace {
         // Use the majority, not the mean: one slow query for a common name does not indicate overload.
         if answers >= ANSWERS_MIN && late * 2 > answers {
             let pause = match served {
-                0 => self.left_of_slowing(now),
+                0 => self.remaining_slowdown(now),
                 // If few requests arrived, the pause was not the cause.
-                _ => self.left_of_slowing(now).max(apart.min(took / answers)).min(PAUSE_MAX) / 2 * 3,
+                _ => self.remaining_slowdown(now).max(apart.min(took / answers)).min(PAUSE_MAX) / 2 * 3,
             };
             self.slowed = (pause.min(PAUSE_MAX), now);
         }

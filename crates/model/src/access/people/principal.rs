@@ -103,13 +103,13 @@ fn opened<'a>(
     memoranda: impl Iterator<Item = &'a Memorandum>,
     now: UnixMillis,
 ) -> BTreeSet<ClassId> {
-    let is_his = |one: &&Memorandum| match background {
+    let covers_user = |one: &&Memorandum| match background {
         Some(BackgroundKind::Full) => one.is_for(user, agency),
         Some(BackgroundKind::Anaci) => one.names(user),
         None => false,
     };
     let is_agreed = |one: &&Memorandum| agreed.is_none_or(|levels| one.levels().iter().all(|it| levels.contains(it)));
-    let in_force = memoranda.filter(is_his).filter(|one| one.in_force(now));
+    let in_force = memoranda.filter(covers_user).filter(|one| one.in_force(now));
     in_force.filter(is_agreed).map(Memorandum::class).collect()
 }
 

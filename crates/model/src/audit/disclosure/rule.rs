@@ -68,10 +68,10 @@ mod tests {
 
     #[test]
     fn r25_a_view_from_outside_the_department_is_accounted_for_and_one_from_inside_if_all_are() {
-        let asked = |external, everybody| accounted(external, || Ok::<_, ()>(everybody));
-        assert_eq!(asked(true, false), Ok(Some(Condition::RoutineUse)));
-        assert_eq!(asked(false, false), Ok(None));
-        assert_eq!(asked(false, true), Ok(Some(Condition::NeedToKnow)));
+        let condition = |external, everybody| accounted(external, || Ok::<_, ()>(everybody));
+        assert_eq!(condition(true, false), Ok(Some(Condition::RoutineUse)));
+        assert_eq!(condition(false, false), Ok(None));
+        assert_eq!(condition(false, true), Ok(Some(Condition::NeedToKnow)));
         assert_eq!(accounted(false, || Err("unknown")), Err("unknown"), "nobody is left out for want of an answer");
     }
 }

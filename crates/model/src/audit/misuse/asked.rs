@@ -49,32 +49,32 @@ impl Asked {
     }
 
     fn of_terms(terms: &[Term], at: UnixMillis) -> Self {
-        let mut asked = Self::default();
+        let mut query = Self::default();
         let number =
             |text: &str| Some(normalise_number(text)).filter(|number| !number.is_empty() && !text.contains('*'));
         for term in terms {
             let value = term.value.as_str();
             match term.field.as_str() {
-                "name" | "of_name" => asked.name = Some(value.to_string()),
-                "birth_date" => asked.birth_date = value.parse().ok().or(asked.birth_date),
-                "document" | "number" | "of_number" if ssn::is_masked(value) => asked.masked = Some(value.to_string()),
+                "name" | "of_name" => query.name = Some(value.to_string()),
+                "birth_date" => query.birth_date = value.parse().ok().or(query.birth_date),
+                "document" | "number" | "of_number" if ssn::is_masked(value) => query.masked = Some(value.to_string()),
                 "document" | "plate" | "registration" | "rfid" | "number" | "of_number" => {
-                    asked.numbers.extend(number(value))
+                    query.numbers.extend(number(value))
                 }
-                "id" | "lookout" | "record" => asked.record = value.parse().ok(),
-                "documents" => asked.numbers.extend(value.split(',').filter_map(number)),
+                "id" | "lookout" | "record" => query.record = value.parse().ok(),
+                "documents" => query.numbers.extend(value.split(',').filter_map(number)),
                 "mrz" => {
                     // An unreadable zone contributed nothing to the query.
                     if let Ok(zone) = mrz::read(value, at) {
-                        asked.numbers.extend(zone.number.as_deref().and_then(number));
-                        asked.name = asked.name.or(zone.name);
-                        asked.birth_date = asked.birth_date.or(zone.birth_date.map(BirthDate::exact));
+                        query.numbers.extend(zone.number.as_deref().and_then(number));
+                        query.name = query.name.or(zone.name);
+                        query.birth_date = query.birth_date.or(zone.birth_date.map(BirthDate::exact));
                     }
                 }
                 _ => {}
             }
         }
-        asked
+        query
     }
 
     /// Whether it has no identifier other than a record id.
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn the_queried_person_is_read_from_terms_and_from_a_zone() {
-        let asked = |terms: &[(&str, &str)]| {
+        let query = |terms: &[(&str, &str)]| {
             let terms = terms.iter().map(|(field, value)| Term { field: field.to_string(), value: value.to_string() });
             Asked::of(
                 &EventPayload { terms: terms.collect(), ..EventPayload::default() },
@@ -149,17 +149,17 @@ mod tests {
             )
         };
         let zone = "P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<\nL898902C36UTO7408122F1204159ZE184226B<<<<<10";
-        let read = asked(&[("mrz", zone)]);
+        let read = query(&[("mrz", zone)]);
         assert_eq!(
             (read.name.as_deref(), read.numbers),
             (Some("ANNA MARIA ERIKSSON"), ["L898902C3".to_string()].into())
         );
         assert_eq!(read.birth_date, "1974-08-12".parse().ok());
-        let typed = asked(&[("name", "Ivan"), ("birth_date", "1970"), ("plate", "ab-1"), ("document", "***-**-6789")]);
+        let typed = query(&[("name", "Ivan"), ("birth_date", "1970"), ("plate", "ab-1"), ("document", "***-**-6789")]);
         assert_eq!((typed.birth_date, typed.numbers.len()), ("1970".parse().ok(), 1));
-        assert_eq!(asked(&[("name", "PETROV, Ivan")]).subject(), asked(&[("of_name", "ivan petrov")]).subject());
-        assert_eq!(asked(&[("plate", "ab-1")]).subject().as_deref(), Some("AB1"));
-        assert!(asked(&[("mrz", "nonsense"), ("limit", "3"), ("birth_date", "soon")]).is_empty());
+        assert_eq!(query(&[("name", "PETROV, Ivan")]).subject(), query(&[("of_name", "ivan petrov")]).subject());
+        assert_eq!(query(&[("plate", "ab-1")]).subject().as_deref(), Some("AB1"));
+        assert!(query(&[("mrz", "nonsense"), ("limit", "3"), ("birth_date", "soon")]).is_empty());
     }
 
     #[test]

@@ -47,7 +47,7 @@ const DESIGNATORS: [&str; 24] = [
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Described {
     /// One query for each of the subject's names.
-    pub(super) as_asked: Vec<Asked>,
+    pub(super) as_queries: Vec<Asked>,
     addresses: Vec<Address>,
 }
 
@@ -70,29 +70,29 @@ impl Described {
         let numbers = documents.chain(others).map(|number| normalise_number(number)).collect();
         let nameless = Asked { birth_date: likeness.birth_dates.first().copied(), numbers, ..Asked::default() };
         let names = likeness.names.iter().take(most);
-        let mut as_asked: Vec<_> =
+        let mut as_queries: Vec<_> =
             names.map(|name| Asked { name: Some(name.full.clone()), ..nameless.clone() }).collect();
-        if as_asked.is_empty() {
-            as_asked.push(nameless);
+        if as_queries.is_empty() {
+            as_queries.push(nameless);
         }
-        Self { as_asked, addresses }
+        Self { as_queries, addresses }
     }
 
     /// Of the people in a case.
     pub fn of_people(people: &[Person]) -> Self {
-        let asked = |person: &Person| Asked {
+        let query_for = |person: &Person| Asked {
             name: Some(person.name.clone()),
             birth_date: person.birth_date,
             numbers: person.document.iter().map(|it| normalise_number(&it.number)).collect(),
             ..Asked::default()
         };
-        Self { as_asked: people.iter().map(asked).collect(), addresses: Vec::new() }
+        Self { as_queries: people.iter().map(query_for).collect(), addresses: Vec::new() }
     }
 
     /// Adds the subject of another record.
     #[doc(hidden)]
     pub fn add(&mut self, other: Self) {
-        self.as_asked.extend(other.as_asked);
+        self.as_queries.extend(other.as_queries);
         self.addresses.extend(other.addresses);
     }
 

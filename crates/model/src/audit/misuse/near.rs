@@ -104,12 +104,12 @@ pub struct Near {
 impl Near {
     /// A number of this person that was queried, in displayable form. An event keeps four digits of an SSN. They match
     /// the user's own by chance once in ten thousand, but those of some colleague far more often.
-    pub fn number_in(&self, asked: &Asked) -> Option<String> {
+    pub fn number_in(&self, query: &Asked) -> Option<String> {
         let ssn = self.person.social_security.as_ref().filter(|ssn| {
-            let by_its_end = self.tie == Tie::Himself && asked.masked == Some(ssn.masked());
-            by_its_end || asked.numbers.iter().any(|number| Ssn::read(number).as_ref() == Some(ssn))
+            let by_its_end = self.tie == Tie::Himself && query.masked == Some(ssn.masked());
+            by_its_end || query.numbers.iter().any(|number| Ssn::read(number).as_ref() == Some(ssn))
         });
-        ssn.map(Ssn::masked).or_else(|| self.person.numbers.intersection(&asked.numbers).next().cloned())
+        ssn.map(Ssn::masked).or_else(|| self.person.numbers.intersection(&query.numbers).next().cloned())
     }
 }
 

@@ -28,7 +28,7 @@ pub(super) enum Approach {
 }
 
 impl Approach {
-    pub fn of(event: &Event<'_>, asked: &Asked, record: RecordId) -> Self {
+    pub fn of(event: &Event<'_>, query: &Asked, record: RecordId) -> Self {
         use EventKind as K;
         let header = &event.leaf.header;
         let function = header.circumstances.as_ref().and_then(|it| Function::from_code(it.function.as_deref()?));
@@ -36,21 +36,21 @@ impl Approach {
         let is_opened = event.payload.terms.iter().any(|term| term.field == "id");
         let opened = event.payload.results.first().filter(|_| is_opened).map(|it| RecordId(it.id));
         match header.kind() {
-            _ if is_list(header, event.payload, asked) => Self::Listed,
+            _ if is_list(header, event.payload, query) => Self::Listed,
             _ if function.is_some_and(|it| DUTIES.contains(&it)) => Self::Duty,
             Some(K::CaseWrite) => Self::Duty,
             Some(K::CaseView) if opened.is_some_and(|case| case != record) => Self::Duty,
-            _ if asked.is_empty() && (is_opened || asked.record.is_some()) => Self::Read,
+            _ if query.is_empty() && (is_opened || query.record.is_some()) => Self::Read,
             _ => Self::Search,
         }
     }
 }
 
-fn is_list(header: &EventHeader, payload: &EventPayload, asked: &Asked) -> bool {
+fn is_list(header: &EventHeader, payload: &EventPayload, query: &Asked) -> bool {
     use EventKind as K;
     matches!(header.kind(), Some(K::List | K::CaseView | K::QueryHistory | K::ManifestView))
         && payload.terms.iter().all(|term| term.field != "id")
-        && asked.subject().is_none()
+        && query.subject().is_none()
 }
 
 /// Whether the rule needs to know who made the records of an event.

@@ -24,14 +24,14 @@ pub(super) struct Runs {
 
 impl Runs {
     /// Adds the numbers of a query. Returns whether a run has just reached a length.
-    pub fn add(&mut self, asked: &Asked, at_the_lane: bool, length: u32) -> bool {
-        if asked.numbers.is_empty() || self.held() >= MISUSE_COUNT_MAX {
+    pub fn add(&mut self, query: &Asked, at_the_lane: bool, length: u32) -> bool {
+        if query.numbers.is_empty() || self.held() >= MISUSE_COUNT_MAX {
             return false;
         }
-        let traveller = asked.subject().filter(|_| at_the_lane && asked.name.is_some());
+        let traveller = query.subject().filter(|_| at_the_lane && query.name.is_some());
         let weight = if traveller.is_some_and(|name| self.travellers.insert(name)) { 1 } else { WEIGHT };
         let mut is_reached = false;
-        for number in &asked.numbers {
+        for number in &query.numbers {
             is_reached |= self.insert(number, weight, length.saturating_mul(WEIGHT));
         }
         is_reached

@@ -112,7 +112,7 @@ pub struct Watch<'a> {
 }
 
 /// A triggered rule and its explanation.
-type Said = (Rule, String);
+type Violation = (Rule, String);
 
 /// A person close to the user whom a query may be about.
 struct NearMatch {
@@ -151,8 +151,8 @@ impl<'a> Watch<'a> {
             return;
         }
         self.elsewhere(event);
-        for asked in Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms)) {
-            self.counted(event, &asked);
+        for query in Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms)) {
+            self.counted(event, &query);
         }
     }
 
@@ -163,57 +163,57 @@ impl<'a> Watch<'a> {
             return Vec::new();
         }
         let all = Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms));
-        let mut said: Vec<Said> = all.iter().flat_map(|asked| self.of_people(event, asked, &alike)).collect();
+        let mut violations: Vec<Violation> = all.iter().flat_map(|query| self.of_people(event, query, &alike)).collect();
         let aliases = Asked::aliases(event.payload);
-        let of_aliases = aliases.iter().flat_map(|asked| self.of_people(event, asked, &alike));
+        let of_aliases = aliases.iter().flat_map(|query| self.of_people(event, query, &alike));
         for (rule, why) in Vec::from_iter(of_aliases.chain(self.of_record(event, &alike))) {
             // What the user typed is also in the record, under each of its names.
-            if said.iter().all(|(before, _)| *before != rule) {
-                said.push((rule, why));
+            if violations.iter().all(|(before, _)| *before != rule) {
+                violations.push((rule, why));
             }
         }
-        said.extend(self.elsewhere(event));
-        said.extend(all.iter().flat_map(|asked| self.counted(event, asked)));
-        said.into_iter().map(|(rule, why)| Finding::new(rule, event.leaf, event.receipt, why)).collect()
+        violations.extend(self.elsewhere(event));
+        violations.extend(all.iter().flat_map(|query| self.counted(event, query)));
+        violations.into_iter().map(|(rule, why)| Finding::new(rule, event.leaf, event.receipt, why)).collect()
     }
 
     /// The findings for opening or writing the record of a person close to the user.
-    fn of_record(&self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Said> {
+    fn of_record(&self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Violation> {
         let (Some(about), Some(deed)) = (event.about, deed(event.leaf.header.kind())) else { return Vec::new() };
-        let mut said: Vec<Said> =
-            about.as_asked.iter().flat_map(|asked| self.of_people(event, asked, &alike)).collect();
+        let mut violations: Vec<Violation> =
+            about.as_queries.iter().flat_map(|query| self.of_people(event, query, &alike)).collect();
         let himself = self.near.iter().find(|near| near.tie == Tie::Himself).filter(|_| self.rules.address.is_some());
-        if said.is_empty()
+        if violations.is_empty()
             && himself.and_then(|near| near.person.home.as_deref()).is_some_and(|home| about.lives_at(home))
         {
-            said.push((Rule::Address, format!("{deed} a person who lives at the user's address")));
+            violations.push((Rule::Address, format!("{deed} a person who lives at the user's address")));
         }
-        said
+        violations
     }
 
     /// The findings for querying a person close to the user, using the best match.
     fn of_people(
         &self,
         event: &Event<'_>,
-        asked: &Asked,
+        query: &Asked,
         alike: impl FnOnce(&Asked) -> Vec<(usize, Score)>,
-    ) -> Vec<Said> {
+    ) -> Vec<Violation> {
         let header = &event.leaf.header;
-        let Some(deed) = deed(header.kind()).filter(|_| !asked.is_empty()) else { return Vec::new() };
+        let Some(deed) = deed(header.kind()).filter(|_| !query.is_empty()) else { return Vec::new() };
         let lane = at_the_lane(header);
         let means = |rule: Rule| rule != Rule::Colleague || self.rules.is_about_colleagues(lane);
         // At the lane the date of birth comes from a document, so another birth year means a namesake. A wrong date
         // never excuses a query for the user's own identity.
         let is_namesake =
-            |near: &Near| lane && near.tie != Tie::Himself && near.person.is_born_in_another_year(asked.birth_date);
+            |near: &Near| lane && near.tie != Tie::Himself && near.person.is_born_in_another_year(query.birth_date);
         let by_number = self.near.iter().enumerate().filter_map(|(at, near)| {
-            let number = near.number_in(asked)?;
+            let number = near.number_in(query)?;
             Some(NearMatch { at, score: Score::MAX, is_namesake: false, how: format!("matched by number `{number}`") })
         });
         // Record content is revealed only by reading the record, where the access is accounted for.
         let is_on_record = event.about.is_some() || header.kind().is_some_and(EventKind::writes);
-        let by_name = alike(asked).into_iter().filter_map(|(at, score)| {
-            let how = match asked.name.as_deref().filter(|_| !is_on_record) {
+        let by_name = alike(query).into_iter().filter_map(|(at, score)| {
+            let how = match query.name.as_deref().filter(|_| !is_on_record) {
                 Some(name) => format!("`{name}` is {} % similar to the name", score.parts() / 10_000),
                 None => "matched by name".to_string(),
             };
@@ -237,38 +237,38 @@ impl<'a> Watch<'a> {
     }
 
     /// The findings about volume and timing.
-    fn counted(&mut self, event: &Event<'_>, asked: &Asked) -> Vec<Said> {
+    fn counted(&mut self, event: &Event<'_>, query: &Asked) -> Vec<Violation> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
         let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
-        let mut said: Vec<Said> = Vec::new();
+        let mut violations: Vec<Violation> = Vec::new();
         if deed(header.kind()).is_none() {
-            return said;
+            return violations;
         }
         let lane = at_the_lane(header);
         // Batches are meant to query many people.
         let by_hand = !matches!(header.kind(), Some(EventKind::BatchRow | EventKind::SubscriptionRows));
-        if let (Some(rule), Some(subject), true) = (&self.rules.fishing, asked.subject(), by_hand) {
+        if let (Some(rule), Some(subject), true) = (&self.rules.fishing, query.subject(), by_hand) {
             let most = if lane { rule.at_the_lane } else { rule.at_the_desk };
             let held = &mut counts.subjects.at(now, rule.length_ms())[usize::from(lane)];
             if held.len() < most as usize && held.insert(subject) && held.len() == most as usize {
                 let place = if lane { "lane" } else { "desk" };
-                said.push((
+                violations.push((
                     Rule::Fishing,
                     format!("queried {most} subjects at the {place} within {} minutes", rule.minutes),
                 ));
             }
         }
         if let (Some(rule), true) = (&self.rules.sequence, by_hand)
-            && counts.runs.at(now, rule.length_ms()).add(asked, lane, rule.numbers)
+            && counts.runs.at(now, rule.length_ms()).add(query, lane, rule.numbers)
         {
-            said.push((Rule::Sequence, format!("queried {} consecutive numbers", rule.numbers)));
+            violations.push((Rule::Sequence, format!("queried {} consecutive numbers", rule.numbers)));
         }
         if let Some(opening) = self.rules.hours.as_ref().and_then(|rule| rule.stations.get(&header.port))
             && let Some(local) = opening.closed_at(UnixMillis(header.at_ms))
             && !std::mem::replace(counts.closed_told.at(now, DAY_MS), true)
         {
             let (port, from, to) = (&header.port, opening.from, opening.to);
-            said.push((Rule::Hours, format!("worked at {port} at {local}, which is open from {from} to {to}")));
+            violations.push((Rule::Hours, format!("worked at {port} at {local}, which is open from {from} to {to}")));
         }
         if let (Some(rule), false) = (&self.rules.returning, lane) {
             let records = counts.records.at(now, rule.length_ms());
@@ -276,17 +276,17 @@ impl<'a> Watch<'a> {
                 if records.len() >= MISUSE_COUNT_MAX && !records.contains_key(record) {
                     continue;
                 }
-                let (returns, approach) = (records.entry(*record).or_default(), Approach::of(event, asked, *record));
+                let (returns, approach) = (records.entry(*record).or_default(), Approach::of(event, query, *record));
                 if let Some(times) = returns.count(approach, now).filter(|times| *times == rule.times) {
-                    said.push((Rule::Returning, describe(times, rule.days, *record)));
+                    violations.push((Rule::Returning, describe(times, rule.days, *record)));
                 }
             }
         }
-        said
+        violations
     }
 
     /// The finding about the station.
-    fn elsewhere(&mut self, event: &Event<'_>) -> Option<Said> {
+    fn elsewhere(&mut self, event: &Event<'_>) -> Option<Violation> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
         let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
         let rule = self.rules.station.as_ref()?;

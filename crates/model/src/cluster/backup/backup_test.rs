@@ -128,8 +128,8 @@ proptest! {
             let (id, _) = after[&owner].holding.begin(*other).expect("begins").leaving().expect("leaves");
             prop_assert!(held.holding.stage(*other, id).is_ok());
         }
-        let mended = after.clone();
-        prop_assert_eq!((mend_slot(&mut after, 8), after), (Some(owner), mended));
+        let repaired = after.clone();
+        prop_assert_eq!((mend_slot(&mut after, 8), after), (Some(owner), repaired));
     }
 
     #[test]
@@ -139,12 +139,12 @@ proptest! {
         known in prop::collection::btree_set(1..12_u64, 0..12),
     ) {
         let known = || known.iter().copied().filter(|sequence| *sequence <= posted);
-        let mended = mend_lane(cursor, posted, known().map(message).collect());
+        let repaired = mend_lane(cursor, posted, known().map(message).collect());
         let lacking: Vec<Message> = known().filter(|sequence| *sequence > cursor).map(|it| message(it).1.message).collect();
-        prop_assert_eq!(&mended.outbox.iter().map(|it| it.message.clone()).collect::<Vec<_>>(), &lacking);
-        prop_assert!(mended.outbox.iter().map(|it| it.sequence).eq(cursor + 1..=mended.posted));
-        prop_assert_eq!(mended.lost as usize, (cursor + 1..=posted).count() - lacking.len());
-        prop_assert_eq!(mended.ahead, cursor.saturating_sub(posted));
+        prop_assert_eq!(&repaired.outbox.iter().map(|it| it.message.clone()).collect::<Vec<_>>(), &lacking);
+        prop_assert!(repaired.outbox.iter().map(|it| it.sequence).eq(cursor + 1..=repaired.posted));
+        prop_assert_eq!(repaired.lost as usize, (cursor + 1..=posted).count() - lacking.len());
+        prop_assert_eq!(repaired.ahead, cursor.saturating_sub(posted));
     }
 }
 

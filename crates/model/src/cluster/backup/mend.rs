@@ -106,9 +106,9 @@ mod tests {
         let (first, to) = (posted(3), Destination::Group(GroupId::Audit(1)));
         let event = Posted { lane: Lane { to, ..first.lane }, sequence: 7, ..first.clone() };
         let mut stranded = mend_lane(0, 7, [(7, event)].into());
-        let mut mended = mend_lane(2, 3, [(3, first.clone())].into());
-        mended.take_over(first.lane, &mut stranded);
-        assert_eq!((mended.posted, mended.outbox), (4, vec![first.clone(), Posted { sequence: 4, ..first }]));
+        let mut repaired = mend_lane(2, 3, [(3, first.clone())].into());
+        repaired.take_over(first.lane, &mut stranded);
+        assert_eq!((repaired.posted, repaired.outbox), (4, vec![first.clone(), Posted { sequence: 4, ..first }]));
         assert_eq!(stranded, Mended { outbox: Vec::new(), posted: 0, lost: 6, ahead: 0 });
     }
 }

@@ -194,7 +194,7 @@ fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4]
 fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
     let votes = |id: &NodeId| observed.groups.values().any(|group| group.voters.contains(id));
     let is_core = |id: &NodeId, node: &ObservedNode| node.site.port.is_none() || votes(id);
-    let such = |state: NodeState, core: Option<bool>| {
+    let nodes_in = |state: NodeState, core: Option<bool>| {
         let nodes = observed.nodes.iter().filter(|(_, node)| node.state == state);
         Vec::from_iter(nodes.filter(|(id, node)| core.is_none_or(|core| core == is_core(id, node))).map(|(id, _)| *id))
     };
@@ -208,28 +208,28 @@ fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
         Problem::of_nodes(
             State::Degraded,
             "node-down",
-            such(NodeState::Down, Some(true)),
+            nodes_in(NodeState::Down, Some(true)),
             "Core nodes down",
             &format!("Start each node and read its log. {then}"),
         ),
         Problem::of_nodes(
             State::Degraded,
             "node-damaged",
-            such(NodeState::Damaged, None),
+            nodes_in(NodeState::Damaged, None),
             "Nodes with a damaged or outdated data directory",
             "Check the disk, then run `portcullis cluster readmit NODE`",
         ),
         Problem::of_nodes(
             State::Degraded,
             "node-unconfirmed",
-            such(NodeState::Unconfirmed, Some(true)),
+            nodes_in(NodeState::Unconfirmed, Some(true)),
             "Nodes that do not vote until their data directory is confirmed",
             "Wait if they have just started. Otherwise start the directory's other voters",
         ),
         Problem::of_nodes(
             State::Warning,
             "port-down",
-            such(NodeState::Down, Some(false)),
+            nodes_in(NodeState::Down, Some(false)),
             "Port nodes out of reach",
             "Check their links. At the port, `portcullis island status` shows whether it serves offline",
         ),

@@ -65,10 +65,10 @@ pub(super) fn check(wish: &Wish) -> Result<(), Invalid> {
     Ok(())
 }
 
-pub(super) fn too_few(wish: &Wish, region: Option<&String>, there: usize) -> Invalid {
+pub(super) fn too_few(wish: &Wish, region: Option<&String>, available: usize) -> Invalid {
     let (field, place) = region.map_or(("voters", String::new()), |region| ("audit_region", format!(" in {region}")));
     Invalid::new(
         field,
-        format!("{} voters are required, but only {there} nodes are reachable{place}: add or start nodes", wish.voters),
+        format!("{} voters are required, but only {available} nodes are reachable{place}: add or start nodes", wish.voters),
     )
 }

@@ -91,12 +91,12 @@ impl<'a> Course<'a> {
         }
     }
 
-    fn says(&self, node: NodeId, holds: impl FnOnce(&Report) -> bool) -> bool {
+    fn reports_that(&self, node: NodeId, holds: impl FnOnce(&Report) -> bool) -> bool {
         self.reports.get(&node).is_some_and(holds)
     }
 
     fn lacked_by(&self, node: NodeId) -> Option<GroupId> {
-        self.voters.keys().copied().find(|group| !self.says(node, |it| it.has_copy(*group)))
+        self.voters.keys().copied().find(|group| !self.reports_that(node, |it| it.has_copy(*group)))
     }
 
     fn of_group(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
@@ -115,7 +115,7 @@ impl<'a> Course<'a> {
     fn join(&self, group: GroupId, node: NodeId, address: &str) -> Next {
         let is_alive = self.cluster.is_alive(node);
         let is_member = self.cluster.groups.get(&GroupId::Directory).is_some_and(|members| members.has(node));
-        if self.layout.ports.contains_key(&node) && (!is_alive || self.says(node, |it| it.mirrors.contains(&group))) {
+        if self.layout.ports.contains_key(&node) && (!is_alive || self.reports_that(node, |it| it.mirrors.contains(&group))) {
             Next::Reached
         } else if !is_alive {
             silent(group, node)
@@ -129,7 +129,7 @@ impl<'a> Course<'a> {
     fn promote(&self, group: GroupId, node: NodeId) -> Next {
         if !self.cluster.is_alive(node) {
             silent(group, node)
-        } else if !self.says(node, |it| it.replicas.contains(&group)) {
+        } else if !self.reports_that(node, |it| it.replicas.contains(&group)) {
             Next::Wait(group, format!("node {node} is receiving its replica"))
         } else if let Some(other) = self.lacked_by(node).filter(|_| group == GroupId::Directory) {
             // The directory's leader takes the steps, and reaches no group of which it has no copy.
@@ -142,17 +142,17 @@ impl<'a> Course<'a> {
     /// For a group that has all its new voters.
     fn shrink(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
         // A degraded node would transfer leadership back at once.
-        let is_fit = |node: &NodeId| self.says(*node, |it| !it.is_ailing);
+        let is_fit = |node: &NodeId| self.reports_that(*node, |it| !it.is_ailing);
         let leads = |node: &NodeId| members.leader == Some(*node);
-        let heir = self.leaders.get(&group).copied().filter(is_fit);
+        let successor = self.leaders.get(&group).copied().filter(is_fit);
         // The dead go first, because each counts against the quorum, and the leader goes last.
         let surplus = members.voters.difference(voters).min_by_key(|node| (self.cluster.is_alive(**node), leads(node)));
-        let next = match (surplus, heir.or_else(|| voters.iter().copied().find(is_fit))) {
-            (Some(node), Some(heir)) if leads(node) => Next::Take(group, Step::Transfer(heir)),
+        let next = match (surplus, successor.or_else(|| voters.iter().copied().find(is_fit))) {
+            (Some(node), Some(successor)) if leads(node) => Next::Take(group, Step::Transfer(successor)),
             (Some(node), _) => Next::Take(group, Step::Demote(*node)),
             (None, _) => most_urgent(members.learners.iter().map(|node| self.leave(group, *node))),
         };
-        let heir = heir.filter(|heir| group != GroupId::Directory && !leads(heir));
+        let successor = successor.filter(|successor| group != GroupId::Directory && !leads(successor));
         // These cost no quorum, even while a wanted voter is silent.
         let is_harmless = |step: &Step| match step {
             Step::Demote(node) => !self.cluster.is_alive(*node),
@@ -162,7 +162,7 @@ impl<'a> Course<'a> {
         match (next, voters.iter().find(|node| !self.cluster.is_alive(**node))) {
             (Next::Take(_, step), _) if is_harmless(&step) => Next::Take(group, step),
             (Next::Take(..), Some(dead)) => silent(group, *dead),
-            (Next::Reached, None) => heir.map_or(Next::Reached, |heir| Next::Take(group, Step::Transfer(heir))),
+            (Next::Reached, None) => successor.map_or(Next::Reached, |successor| Next::Take(group, Step::Transfer(successor))),
             (next, _) => next,
         }
     }
@@ -170,7 +170,7 @@ impl<'a> Course<'a> {
     fn leave(&self, group: GroupId, node: NodeId) -> Next {
         let (is_alive, is_drained) = (self.cluster.is_alive(node), self.placement.removed.contains(&node));
         let (has_mirror, remove) =
-            (self.says(node, |it| it.mirrors.contains(&group)), Next::Take(group, Step::Remove(node)));
+            (self.reports_that(node, |it| it.mirrors.contains(&group)), Next::Take(group, Step::Remove(node)));
         match group {
             GroupId::Directory if is_drained => {
                 match self.cluster.groups.iter().find(|(other, members)| **other != group && members.has(node)) {
@@ -181,14 +181,14 @@ impl<'a> Course<'a> {
             // A port that is cut off stays a learner: without a mirror it would never hear of the layout.
             GroupId::Directory if !is_alive || !self.layout.ports.contains_key(&node) => Next::Reached,
             // A node may be drained because it has no room for a mirror.
-            _ if has_mirror || !is_alive || (is_drained && self.says(node, |it| it.is_ailing)) => remove,
+            _ if has_mirror || !is_alive || (is_drained && self.reports_that(node, |it| it.is_ailing)) => remove,
             _ => copying(group, node),
         }
     }
 
     fn spooling(&self, node: NodeId) -> Option<Next> {
         let wait = || Next::Wait(GroupId::Directory, format!("node {node} has not uploaded its spooled events"));
-        self.says(node, |it| it.is_spooling).then(wait)
+        self.reports_that(node, |it| it.is_spooling).then(wait)
     }
 
     /// What is left when all groups have their members. Drained ports leave when the placement is reached.

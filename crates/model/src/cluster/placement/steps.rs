@@ -119,9 +119,9 @@ fn of_group(
         let leads = |node: &NodeId| members.leader == Some(*node);
         let surplus = members.voters.difference(voters).min_by_key(|node| (alive(node), leads(node)));
         // Groups begin at different voters, so that leaders are spread.
-        let heir = voters.iter().nth(group.number() as usize % voters.len().max(1));
-        match (surplus, heir) {
-            (Some(node), Some(heir)) if leads(node) => return take(Step::Transfer(*heir)),
+        let successor = voters.iter().nth(group.number() as usize % voters.len().max(1));
+        match (surplus, successor) {
+            (Some(node), Some(successor)) if leads(node) => return take(Step::Transfer(*successor)),
             (Some(node), _) => return take(Step::Demote(*node)),
             (None, _) => {}
         }

@@ -56,19 +56,19 @@ impl Poll {
     }
 
     /// Whether a majority's wall clocks show what this node's shows.
-    pub fn walls_agree(&self) -> bool {
+    pub fn wall_clocks_agree(&self) -> bool {
         self.is_majority(true, |other| is_near(other.wall, self.own.wall, CLOCK_OFF_MS))
     }
 
     /// Whether a majority's wall clocks show this node's time.
-    pub fn is_time_on_walls(&self) -> bool {
+    pub fn matches_wall_clocks(&self) -> bool {
         self.is_majority(false, |other| is_near(other.wall, self.own.time, CLOCK_OFF_MS))
     }
 
     pub fn correction(&self) -> Option<Correction> {
         let (own, wall_ahead_ms) = (self.own, self.own.wall_ahead_ms());
         if self.times_agree() {
-            let slews = (1..=SLEW_MAX_MS).contains(&wall_ahead_ms.unsigned_abs()) && self.walls_agree();
+            let slews = (1..=SLEW_MAX_MS).contains(&wall_ahead_ms.unsigned_abs()) && self.wall_clocks_agree();
             return slews.then(|| Correction::Slew(wall_ahead_ms.clamp(-SLEW_STEP_MS, SLEW_STEP_MS)));
         }
         let is_shared = |time| self.is_majority(false, |other| is_near(other.time, time, STEP_MIN_MS));
@@ -79,7 +79,7 @@ impl Poll {
         // started later may have the same wrong time server.
         let has_counted = |other: &Reading| other.since <= own.time && is_near(other.time, own.wall, AGREEMENT_MS);
         // Nodes that started with different small errors share only their wall clocks, once those are set.
-        let is_set = wall_ahead_ms.unsigned_abs() <= SLEW_MAX_MS && self.walls_agree();
+        let is_set = wall_ahead_ms.unsigned_abs() <= SLEW_MAX_MS && self.wall_clocks_agree();
         let takes_wall = wall_ahead_ms != 0 && (is_set || self.is_majority(true, has_counted));
         takes_wall.then_some(Correction::Jump(wall_ahead_ms))
     }

@@ -31,7 +31,7 @@ fn everybody() -> Vec<&'static str> {
 struct Start {
     uses: Vec<usize>,
     assigns: Vec<(usize, usize)>,
-    whiles: Vec<(usize, u64, u64)>,
+    periods: Vec<(usize, u64, u64)>,
     agency: usize,
     above: usize,
 }
@@ -62,7 +62,7 @@ fn start() -> impl Strategy<Value = Start> {
         0..2usize,
         0..OFFICERS.len(),
     )
-        .prop_map(|(uses, assigns, whiles, agency, above)| Start { uses, assigns, whiles, agency, above })
+        .prop_map(|(uses, assigns, periods, agency, above)| Start { uses, assigns, periods, agency, above })
 }
 
 fn act() -> impl Strategy<Value = Act> {
@@ -102,7 +102,7 @@ fn world(starts: &[Start], users: &[(usize, usize)]) -> World {
             to: at(from + length),
             granted: by("root", now),
         };
-        officer.transactions = start.whiles.iter().map(window).collect();
+        officer.transactions = start.periods.iter().map(window).collect();
         officer.standing.ncic_passed = Some(now);
         officer.control_officer = Some(user(OFFICERS[start.above])).filter(|above| above.as_str() != *id);
         world.set(PROFILES, officer.user.clone(), officer);
@@ -205,7 +205,7 @@ proptest! {
 fn t17_two_scos_in_a_ring_share_what_each_may_give_and_no_more() {
     let start = |uses: &[usize], assigns: &[(usize, usize)], above| {
         let (uses, assigns) = (uses.to_vec(), assigns.to_vec());
-        Start { uses, assigns, whiles: Vec::new(), agency: 0, above }
+        Start { uses, assigns, periods: Vec::new(), agency: 0, above }
     };
     let idle = || start(&[], &[], 0);
     let starts = [start(&[0, 2], &[(0, 0)], 1), start(&[1], &[(1, 0), (2, 0)], 0), idle(), idle()];

@@ -120,8 +120,8 @@ fn accept(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
     }
     // Under the small-team profile, two administrators replace a third agency (`team::consent`).
     let user = &actor.profile.user;
-    let stands_in = *user != before.drafted.by && view.state().is_small_team_administrator(user)?;
-    if is_party(view, &before, &actor.agency.id)? && !stands_in {
+    let acts_for_party = *user != before.drafted.by && view.state().is_small_team_administrator(user)?;
+    if is_party(view, &before, &actor.agency.id)? && !acts_for_party {
         let text = "the custodian is neither of the owner nor of those who gain";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Approval, text));
     }

@@ -21,7 +21,7 @@ use crate::command::people::common::{
 };
 use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
-use crate::command::people::sign_on::{count_failure, held, own, put};
+use crate::command::people::sign_on::{count_failure, password_account, own, put};
 use crate::command::remember::{Decided, once_here};
 use crate::command::team::national_officer;
 use crate::command::{Changed, Outcome};
@@ -87,7 +87,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         UsePasskey::Begin(BeginPasskeySession { session, assertion }) => {
             let digest = request_digest(&(&session.station, &session.banner, &session.certificate, assertion))?;
             let begin = || begun(view, context, envelope, session);
-            asserted(view, context, envelope, (&session.handle, digest), (assertion, &session.event), begin)
+            with_assertion(view, context, envelope, (&session.handle, digest), (assertion, &session.event), begin)
         }
         UsePasskey::Prove(ProvePasskey { handle, certificate, assertion, event }) => {
             let prove = || -> Step<Done> {
@@ -100,7 +100,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
                 }
                 Ok(put(Session { locked: false, factor: context.time, seen: context.time, ..session }))
             };
-            asserted(view, context, envelope, (handle, request_digest(&(certificate, assertion))?), (assertion, event), prove)
+            with_assertion(view, context, envelope, (handle, request_digest(&(certificate, assertion))?), (assertion, event), prove)
         }
         UsePasskey::Fail(FailPasskey { fault, event }) => {
             if let Err(refusal) = directory_cluster(view, context)? {
@@ -108,7 +108,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             }
             let about = (RecordId::of_request(envelope.request), Some(request_digest(fault)?));
             once_here(view, context, envelope, about, event, || {
-                let known = held(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
+                let known = password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
                 Ok(failed(event, *fault, known))
             })
         }
@@ -128,7 +128,7 @@ fn passkeys_of(view: &dyn View, user: &UserId) -> Read<Passkeys> {
 }
 
 /// Takes an assertion, once, and only then decides the change of the session that it is for.
-fn asserted(
+fn with_assertion(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
@@ -141,7 +141,7 @@ fn asserted(
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     once_here(view, context, envelope, (object(handle), Some(digest)), event, || {
-        let Some((profile, mut credential)) = held(view, envelope)? else {
+        let Some((profile, mut credential)) = password_account(view, envelope)? else {
             return Ok(failed(event, PasskeyFault::Unknown, None));
         };
         let (mut passkeys, now) = (passkeys_of(view, &profile.user)?, context.time);

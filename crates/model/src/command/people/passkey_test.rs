@@ -121,7 +121,7 @@ fn held(office: &Office, who: &str) -> Passkeys {
     office.world.state().passkeys(&user(who)).expect("reads")
 }
 
-fn told(office: &Office, fault: PasskeyFault) -> usize {
+fn event_count(office: &Office, fault: PasskeyFault) -> usize {
     office.world.outbox().iter().filter(|it| it.header.code.as_deref() == Some(fault.code())).count()
 }
 
@@ -184,7 +184,7 @@ fn a_passkey_answers_a_challenge_once_in_time_and_only_for_its_holder() {
         assert_eq!(begin(&mut office, "lee", 5, refused), Some(LogOnRefused));
     }
     let faults = [PasskeyFault::Unknown, PasskeyFault::Used, PasskeyFault::Stale];
-    assert_eq!(faults.map(|fault| told(&office, fault)), [1, 1, 3]);
+    assert_eq!(faults.map(|fault| event_count(&office, fault)), [1, 1, 3]);
     assert_eq!(held(&office, "lee").spent.len(), 1, "expired challenges are forgotten");
 }
 
@@ -194,7 +194,7 @@ fn a_sign_counter_that_is_in_use_must_grow() {
     for (number, counter, is_taken) in [(2, 0, true), (3, 5, true), (4, 5, false), (5, 0, false), (6, 6, true)] {
         assert_eq!(begin_by(&mut office, "lee", number, 1, counter).is_none(), is_taken, "{number}");
     }
-    assert_eq!(told(&office, PasskeyFault::Cloned), 2);
+    assert_eq!(event_count(&office, PasskeyFault::Cloned), 2);
 }
 
 #[test]

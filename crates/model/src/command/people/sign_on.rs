@@ -82,9 +82,9 @@ pub struct ProveSession {
 pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginPasswordSession) -> Read<Effects> {
     let BeginPasswordSession { session, proven } = command;
     let digest = request_digest(&(&session.handle, &session.station, &session.banner, &session.certificate))?;
-    let about = (object(&session.handle), digest);
+    let request = (object(&session.handle), digest);
     let take = |credential: &mut Credential| credential.take(*proven, context.time);
-    factored(view, context, envelope, about, &session.event, take, |_, _| begun(view, context, envelope, session))
+    with_factor(view, context, envelope, request, &session.event, take, |_, _| begun(view, context, envelope, session))
 }
 
 pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, command: &SetPassword) -> Read<Effects> {
@@ -96,7 +96,7 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
         SetBy::Enrolment(proof) => credential.enrol(proof, context.time),
         SetBy::Factors(proven) => credential.take(*proven, context.time),
     };
-    factored(view, context, envelope, (id, command.content), &command.event, take, |profile, credential| {
+    with_factor(view, context, envelope, (id, command.content), &command.event, take, |profile, credential| {
         if !profile.is_active() {
             return Err(denied(RefusalCode::NotEntitled, Denial::Suspended, "no log-on for this account"));
         }
@@ -118,11 +118,11 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
 }
 
 /// Consumes the factor that a caller presents, exactly once, and only then decides the change.
-fn factored(
+fn with_factor(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
-    about: (RecordId, Token),
+    request: (RecordId, Token),
     event: &EventDraft,
     take: impl FnOnce(&mut Credential) -> Result<(), LogOnFault>,
     change: impl FnOnce(&Profile, &mut Credential) -> Step<Done>,
@@ -131,8 +131,8 @@ fn factored(
         Ok(cluster) => cluster,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    once_here(view, context, envelope, (about.0, Some(about.1)), event, || {
-        let Some((profile, mut credential)) = held(view, envelope)? else {
+    once_here(view, context, envelope, (request.0, Some(request.1)), event, || {
+        let Some((profile, mut credential)) = password_account(view, envelope)? else {
             return Ok(failed(event, LogOnFault::Unknown, None));
         };
         match take(&mut credential) {
@@ -154,13 +154,13 @@ pub fn fail(view: &dyn View, context: Context, envelope: &Envelope, command: &Fa
     }
     let (id, digest) = (RecordId::of_request(envelope.request), request_digest(&command.fault)?);
     once_here(view, context, envelope, (id, Some(digest)), &command.event, || {
-        let known = held(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
+        let known = password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
         Ok(failed(&command.event, command.fault, known))
     })
 }
 
 /// The caller's account and password credentials. `None` if it cannot log on by password.
-pub(super) fn held(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile, Credential)>> {
+pub(super) fn password_account(view: &dyn View, envelope: &Envelope) -> Read<Option<(Profile, Credential)>> {
     let Some(caller) = &envelope.caller else { return Ok(None) };
     let Some(profile) = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency) else {
         return Ok(None);
@@ -199,15 +199,15 @@ pub(super) fn count_failure(
 }
 
 pub fn lock(view: &dyn View, context: Context, envelope: &Envelope, command: &LockSession) -> Read<Effects> {
-    let about = (object(&command.handle), request_digest(&command.handle)?);
-    change_directory(view, context, envelope, about, &command.event, || {
+    let request = (object(&command.handle), request_digest(&command.handle)?);
+    change_directory(view, context, envelope, request, &command.event, || {
         let session = own(view, context, envelope, &command.handle)?;
         Ok(put(Session { locked: true, ..session }))
     })
 }
 
 pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &ProveSession) -> Read<Effects> {
-    let about = (object(&command.handle), request_digest(&(&command.handle, &command.certificate))?);
+    let request = (object(&command.handle), request_digest(&(&command.handle, &command.certificate))?);
     let proved = || {
         let session = own(view, context, envelope, &command.handle)?;
         let path = if command.proven.is_some() { LogOnPath::Password } else { LogOnPath::Certificate };
@@ -219,10 +219,10 @@ pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &P
         Ok(put(Session { locked: false, factor: now, seen: now, ..session }))
     };
     match command.proven {
-        None => change_directory(view, context, envelope, about, &command.event, proved),
+        None => change_directory(view, context, envelope, request, &command.event, proved),
         Some(proven) => {
             let take = |credential: &mut Credential| credential.take(proven, context.time);
-            factored(view, context, envelope, about, &command.event, take, |_, _| proved())
+            with_factor(view, context, envelope, request, &command.event, take, |_, _| proved())
         }
     }
 }

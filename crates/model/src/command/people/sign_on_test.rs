@@ -91,7 +91,7 @@ fn code(outcome: Outcome) -> &'static str {
     }
 }
 
-fn told(world: &World, kind: EventKind) -> usize {
+fn event_count(world: &World, kind: EventKind) -> usize {
     world.outbox().iter().filter(|event| event.header.kind() == Some(kind)).count()
 }
 
@@ -110,7 +110,7 @@ fn an_enrolment_secret_sets_factors_once_and_is_issued_by_the_control_officer() 
     done(world.change("sco", "officer", UserChange::Enrol(digest)));
     done(world.ask("officer", set(by(), true)));
     assert_eq!(code(world.ask("officer", set(by(), true))), "log-on-refused", "once");
-    assert!(told(&world, EventKind::PasswordLock) == 0, "what is not guessed is not counted");
+    assert!(event_count(&world, EventKind::PasswordLock) == 0, "what is not guessed is not counted");
 }
 
 #[test]
@@ -118,8 +118,8 @@ fn a_reset_and_its_use_name_the_issuer_and_outlast_whatever_its_user_does() {
     let mut world = enrolled();
     let of_officer = |world: &World| world.all(RESETS).remove(&user("officer")).expect("recorded");
     let resets = of_officer(&world);
-    let told = Vec::from_iter(resets.notices(world.time, true).into_iter().map(|it| (it.kind, it.by.clone())));
-    assert_eq!(told, [ResetKind::PasswordSet, ResetKind::PasswordReset].map(|kind| (kind, Some(user("sco")))));
+    let event_count = Vec::from_iter(resets.notices(world.time, true).into_iter().map(|it| (it.kind, it.by.clone())));
+    assert_eq!(event_count, [ResetKind::PasswordSet, ResetKind::PasswordReset].map(|kind| (kind, Some(user("sco")))));
     assert_eq!(resets.last_enrolment, Some(by("sco", world.time.before(1))));
 
     let (first, second) = (now(&world, 0), now(&world, 1));
@@ -180,7 +180,7 @@ fn t12_failures_lock_only_password_log_on_and_the_control_officer_unlocks_it() {
         assert_eq!(code(world.ask("officer", failure(LogOnFault::Password))), "log-on-refused");
         assert_eq!(credential(&world).locked.is_some(), tried == 5, "{tried}");
     }
-    assert_eq!((told(&world, EventKind::PasswordLock), credential(&world).failures.len()), (1, 5));
+    assert_eq!((event_count(&world, EventKind::PasswordLock), credential(&world).failures.len()), (1, 5));
     for _ in 0..100 {
         world.ask("officer", failure(LogOnFault::Code));
     }

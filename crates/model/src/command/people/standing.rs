@@ -17,10 +17,10 @@ use crate::storage::view::View;
 pub fn approve(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {
     actor.require_other_user(&before.user)?;
     actor.require_operating_agency()?;
-    let AccountState::Requested(asked) = &before.state else {
+    let AccountState::Requested(requested) = &before.state else {
         return Err(rejected(RefusalCode::WrongState, "the account was approved before"));
     };
-    if asked.by == actor.profile.user {
+    if requested.by == actor.profile.user {
         let text = "who asks for an account does not approve it";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Approval, text));
     }
@@ -35,11 +35,11 @@ pub fn approve(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile
     if view.state().registered(&Section::Courses.key(CourseKind::Awareness.code()))?.is_some() {
         principal.course_until = Some(UnixMillis(u64::MAX));
     }
-    in_standing(&principal, actor.now)?;
+    require_eligible(&principal, actor.now)?;
     Ok(after)
 }
 
-fn in_standing(principal: &Principal, now: UnixMillis) -> Step<()> {
+fn require_eligible(principal: &Principal, now: UnixMillis) -> Step<()> {
     standing(principal, now).map_err(|denial| denied(RefusalCode::WrongState, denial, "the account is not in standing"))
 }
 

@@ -115,12 +115,12 @@ fn lapses_to_the_millisecond(expected: &str, set: impl Fn(&mut Profile, UnixMill
     world.edit("root", |root| until = set(root, begun));
     world.edit("root", |root| {
         // Everything else was renewed lately.
-        let lately = until.before(DAY_MS);
-        let background = Background { kind: BackgroundKind::Full, completed: lately, adjudicated: true };
+        let recently = until.before(DAY_MS);
+        let background = Background { kind: BackgroundKind::Full, completed: recently, adjudicated: true };
         root.standing.background = Some(background);
-        root.standing.course_passed = Some(lately);
-        root.standing.certified_at = Some(lately);
-        root.standing.ncic_passed = Some(lately);
+        root.standing.course_passed = Some(recently);
+        root.standing.certified_at = Some(recently);
+        root.standing.ncic_passed = Some(recently);
         set(root, begun);
     });
     world.time = until.before(2);
@@ -207,10 +207,10 @@ fn r06_t19_outside_the_department_nobody_acts_without_an_agreement_in_force_that
         world.edit_row(AGREEMENTS, key.clone(), change);
         if let Some(time) = time {
             world.time = time.before(1);
-            let lately = time.before(DAY_MS);
+            let recently = time.before(DAY_MS);
             world.edit("agent", |agent| {
-                agent.standing.course_passed = Some(lately);
-                agent.standing.certified_at = Some(lately);
+                agent.standing.course_passed = Some(recently);
+                agent.standing.certified_at = Some(recently);
             });
         }
         memorandum(&mut world, "m")
@@ -254,11 +254,11 @@ pub fn request(world: &mut World, who: &str, draft: AccountDraft) -> Outcome {
 /// A requested account of CBP that lacks only the approval.
 fn waiting(world: &mut World, asked_by: &str) {
     done(request(world, asked_by, draft("new", "CBP")));
-    let lately = world.time.before(DAY_MS);
-    let background = Background { kind: BackgroundKind::Anaci, completed: lately, adjudicated: true };
+    let recently = world.time.before(DAY_MS);
+    let background = Background { kind: BackgroundKind::Anaci, completed: recently, adjudicated: true };
     for fact in [
         StandingFact::Background(background),
-        StandingFact::Course(lately),
+        StandingFact::Course(recently),
         StandingFact::Nationality(Nationality { national: true, foreign_service_national: false }),
     ] {
         done(world.change("opr", "new", UserChange::Standing(fact)));

@@ -152,7 +152,7 @@ fn attempt(
 ) -> Step<Run> {
     let (proposer, entry) = (&proposal.proposed.by, (context.index, view.level()?));
     let (mut state, mut run) = (Overlay::new(view.state()), Run::default());
-    let mut stand_in = stand_in(view, proposer, context.time)?;
+    let mut dummy_approver = dummy_approver(view, proposer, context.time)?;
     // The signer who took the step before. None if it was rehearsed.
     let mut previous: Option<&UserId> = None;
     for (number, task) in tasks.iter().enumerate() {
@@ -184,10 +184,10 @@ fn attempt(
             }
             None => {
                 run.need(task, barred);
-                stand_in.profile.user = UserId::new(&format!("(approver-{number})"))?;
+                dummy_approver.profile.user = UserId::new(&format!("(approver-{number})"))?;
                 let perform = |actor: &Actor| action.perform(&state, context, proposer, actor, context.time);
                 let rehearsed = match &task.by {
-                    By::Operator | By::Colleague { .. } => perform(&stand_in),
+                    By::Operator | By::Colleague { .. } => perform(&dummy_approver),
                     By::OneOf(users) => rehearse(view, users, action.function(), context.time, perform),
                 };
                 rehearsed.map_err(|stop| match task.account {
@@ -204,7 +204,7 @@ fn attempt(
 }
 
 /// A member of the operating agency who has no account. The caller names them.
-fn stand_in(view: &dyn View, proposer: &UserId, now: UnixMillis) -> Step<Actor> {
+fn dummy_approver(view: &dyn View, proposer: &UserId, now: UnixMillis) -> Step<Actor> {
     let profile = existing_account(view, proposer)?;
     let (mut agency, principal) = agency_and_principal(view, &profile, now)?;
     agency.operator = true;

@@ -76,7 +76,7 @@ pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }:
     if RECOVERIES.read(view, &group)?.is_some_and(|last| last.plan == *plan) {
         return done(Vec::new());
     }
-    if let Some(reason) = hindrance(view, &cluster, context.time, plan)? {
+    if let Some(reason) = obstacle(view, &cluster, context.time, plan)? {
         return wrong_state(reason);
     }
     if let Some(refusal) = unapproved(view, cluster.cluster, context.time, signed)? {
@@ -136,7 +136,7 @@ pub fn watch_mark(directory: &State<'_>, group: GroupId) -> Result<Option<u64>> 
     Ok(WATCH_MARKS.get(directory, &())?.and_then(|marks| marks.0.get(&group).copied()))
 }
 
-fn hindrance(view: &dyn View, cluster: &ClusterInfo, now: UnixMillis, plan: &Plan) -> Read<Option<String>> {
+fn obstacle(view: &dyn View, cluster: &ClusterInfo, now: UnixMillis, plan: &Plan) -> Read<Option<String>> {
     if let Some(reason) = refuse_group(view, plan.group)? {
         return Ok(Some(reason));
     }

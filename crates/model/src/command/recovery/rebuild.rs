@@ -234,9 +234,9 @@ fn repair_outgoing(view: &dyn View, slots: &SlotSet, around: &Surroundings) -> R
         }
         let waiting = state.posted_between(lane, 0..=posted, usize::MAX).map_err(unreadable)?;
         writes.extend(waiting.iter().map(|message| OUTBOX.delete(&(lane.from, lane.to, message.sequence))));
-        let mended = mend_lane(cursor, posted, waiting.into_iter().map(|it| (it.sequence, it)).collect());
-        writes.extend(mended.outbox.into_iter().map(Write::Post));
-        writes.push(POSTED.put(&lane, &mended.posted)?);
+        let repaired = mend_lane(cursor, posted, waiting.into_iter().map(|it| (it.sequence, it)).collect());
+        writes.extend(repaired.outbox.into_iter().map(Write::Post));
+        writes.push(POSTED.put(&lane, &repaired.posted)?);
     }
     Ok(writes)
 }

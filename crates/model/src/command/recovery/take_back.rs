@@ -72,8 +72,8 @@ pub fn fate(state: &State<'_>, offered: &RecordHeader, terms: Terms) -> storage:
     }
     let is_imported = is_imported_since(state, offered, terms)?;
     let is_consistent = offered.version <= VERSION_MAX && current.as_ref().is_none_or(|it| is_same_record(it, offered));
-    let says_the_same = current.is_some_and(|it| (it.content, it.state) == (offered.content, offered.state));
-    Ok(if is_imported && says_the_same {
+    let is_unchanged = current.is_some_and(|it| (it.content, it.state) == (offered.content, offered.state));
+    Ok(if is_imported && is_unchanged {
         Fate::Known
     } else if TOMBSTONES.get(state, &Slotted(id))?.is_some_and(|tombstone| tombstone.at >= written) {
         Fate::Purged

@@ -51,7 +51,7 @@ pub(super) fn erase(view: &dyn View, records: &[RecordHeader]) -> Read<Vec<Write
 
 /// Brings a restored group up to date with facts, at most one per row. Returns the writes and the facts that it lacked.
 pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)> {
-    let (mut news, mut purged, mut writes) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut new_facts, mut purged, mut writes) = (Vec::new(), Vec::new(), Vec::new());
     for &fact in facts {
         match fact {
             _ if !fact.is_news(view)? => continue,
@@ -66,11 +66,11 @@ pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)>
             Fact::Key(key) if view.data_key(key.id)?.is_none_or(|stored| stored.made != key.made) => continue,
             Fact::Schedule(_) | Fact::Holds(_) | Fact::Tally(_) | Fact::Purge(_) | Fact::Key(_) | Fact::Account(_) => {}
         }
-        news.push(fact.clone());
+        new_facts.push(fact.clone());
     }
     writes.extend(erase(view, &purged)?);
     // Their attachments may have left the expiry index. Checking it again puts them back, for the next purge.
     writes.extend((!purged.is_empty()).then(|| EXPIRY_BUILD.delete(&())));
-    writes.extend(ledger::record(view, news.clone())?);
-    Ok((writes, news))
+    writes.extend(ledger::record(view, new_facts.clone())?);
+    Ok((writes, new_facts))
 }

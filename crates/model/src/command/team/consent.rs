@@ -34,8 +34,8 @@ struct Sensitive {
     content: Token,
 }
 
-fn sensitive(kind: &str, name: impl ToString, asked: &impl Serialize) -> Step<Option<Sensitive>> {
-    Ok(Some(Sensitive { subject: RecordId::of_object(kind, &name.to_string()), content: request_digest(asked)? }))
+fn sensitive(kind: &str, name: impl ToString, request: &impl Serialize) -> Step<Option<Sensitive>> {
+    Ok(Some(Sensitive { subject: RecordId::of_object(kind, &name.to_string()), content: request_digest(request)? }))
 }
 
 /// Passes on a change that its own rule allows, unless it lacks a second person. It is then refused, and the write that

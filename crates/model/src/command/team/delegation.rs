@@ -47,8 +47,8 @@ pub(in crate::command) fn role_for(view: &dyn View, job: BuiltInRole, put: &Stam
 }
 
 /// The functions that a grant of a built-in role would give. The cluster may have adapted the role.
-pub fn functions_of_job(state: &State<'_>, job: BuiltInRole, asked: &Stamp) -> Read<BTreeSet<Function>> {
-    match role_for(&Overlay::new(state), job, asked) {
+pub fn functions_of_job(state: &State<'_>, job: BuiltInRole, stamp: &Stamp) -> Read<BTreeSet<Function>> {
+    match role_for(&Overlay::new(state), job, stamp) {
         Ok((role, _)) => Ok(role.functions),
         Err(Stop::Refused(..)) => Ok(job.functions()),
         Err(Stop::View(error)) => Err(error),

@@ -88,8 +88,8 @@ pub fn read(text: &str, at: UnixMillis) -> Option<Licence> {
 }
 
 fn flaw_of(card: &Card) -> Option<String> {
-    let is_told = |flaw: &&Flaw| **flaw == Flaw::TooLong || !card.flaws.contains(&Flaw::TooLong);
-    let all = Vec::from_iter(card.flaws.iter().filter(is_told).map(Flaw::to_string));
+    let is_reported = |flaw: &&Flaw| **flaw == Flaw::TooLong || !card.flaws.contains(&Flaw::TooLong);
+    let all = Vec::from_iter(card.flaws.iter().filter(is_reported).map(Flaw::to_string));
     (!all.is_empty()).then(|| all.join(" and "))
 }
 

@@ -138,9 +138,9 @@ impl Mailbox {
     pub fn put(&mut self, notice: Notice) {
         // Each version repeats the look-back over the same days, and an island's answer may be rechecked against two
         // versions.
-        let same = |there: &Notice| {
-            (there.cause, there.record, there.kind) == (notice.cause, notice.record, notice.kind)
-                && (there.version == notice.version
+        let same = |existing: &Notice| {
+            (existing.cause, existing.record, existing.kind) == (notice.cause, notice.record, notice.kind)
+                && (existing.version == notice.version
                     || matches!(notice.kind, NoticeKind::MetBefore | NoticeKind::LateHit))
         };
         if self.notices.iter().any(same) && !planted(KnownBug::NoticePutInAgain) {

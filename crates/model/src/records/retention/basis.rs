@@ -128,7 +128,7 @@ impl TravelDocument {
 pub fn is_lookout_in_force(header: &RecordHeader, today: Day) -> bool {
     header.life.primary.as_ref().is_some_and(|place| {
         let is_listed = header.source.is_some() && header.state == RecordState::Active;
-        let left_lately = place.stage != Stage::Draft && today < Day::of(place.since).plus(OFF_PRIMARY_DAYS);
-        is_listed || place.stage.is_on_primary() || left_lately
+        let left_recently = place.stage != Stage::Draft && today < Day::of(place.since).plus(OFF_PRIMARY_DAYS);
+        is_listed || place.stage.is_on_primary() || left_recently
     })
 }

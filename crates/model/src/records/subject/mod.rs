@@ -174,8 +174,8 @@ impl SubjectRecord {
         each("violations", &self.violations, |violation| violation.validate(today))?;
         bounded("narratives", self.narratives.len(), NARRATIVES_MAX)?;
         each("narratives", &self.narratives, |narrative| narrative.validate(today))?;
-        let told = self.narratives.iter().map(|narrative| narrative.text.chars().count());
-        let chars: usize = self.violations.iter().map(Violation::chars).chain(told).sum();
+        let narrative_chars = self.narratives.iter().map(|narrative| narrative.text.chars().count());
+        let chars: usize = self.violations.iter().map(Violation::chars).chain(narrative_chars).sum();
         if chars > NARRATED_CHARS_MAX {
             let most = NARRATED_CHARS_MAX;
             let reason = format!(

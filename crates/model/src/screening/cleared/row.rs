@@ -43,7 +43,7 @@ impl Row {
         bounded("queries", queries.len(), QUERIES_MAX)?;
         bounded("reference", reference.len(), REFERENCE_BYTES_MAX)?;
         let (mut facts, mut birth_days, mut numbers) = (Facts::default(), Vec::<PartialDate>::new(), Vec::new());
-        let mut is_told_apart = false;
+        let mut is_distinguished = false;
         for (place, query) in queries.iter().enumerate() {
             let RowQuery { name, birth_date, nationality, document, plate, registration, mrz: zone } = query;
             let fields = [name, birth_date, nationality, document, plate, registration, zone];
@@ -65,7 +65,7 @@ impl Row {
             let scanned = mrz::read(zone, at).ok();
             birth_days.extend(birth_date.trim().parse::<BirthDate>().ok().and_then(whole_day));
             birth_days.extend(scanned.as_ref().and_then(|it| it.birth_date).filter(|date| date.day().is_some()));
-            is_told_apart |= place == 0 && birth_days.iter().any(is_birthday);
+            is_distinguished |= place == 0 && birth_days.iter().any(is_birthday);
             let all = [
                 (NumberKind::Document, written::number_in(document).to_owned()),
                 (NumberKind::Document, scanned.and_then(|it| it.number).unwrap_or_default()),
@@ -73,14 +73,14 @@ impl Row {
                 (NumberKind::Registration, written::number_in(registration).to_owned()),
             ];
             for (kind, text) in all.into_iter().filter(|(_, text)| !text.is_empty()) {
-                is_told_apart |= place == 0 && is_distinctive(&text);
+                is_distinguished |= place == 0 && is_distinctive(&text);
                 numbers.push(Number::new(kind, &text));
             }
         }
         if facts.0.is_empty() {
             return Err(Invalid::new("queries", "must have a name or a number".into()));
         }
-        if !is_told_apart {
+        if !is_distinguished {
             if reference.trim().is_empty() {
                 let reason = "is needed, because the row has neither a full date of birth nor a number";
                 return Err(Invalid::new("reference", reason.into()));

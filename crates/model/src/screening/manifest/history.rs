@@ -79,7 +79,7 @@ impl<T: Overlay> History<T> {
     /// Adds a statement. A repeated revision keeps its first time; any other repeat counts as new.
     pub fn add(&mut self, sent: &Sent, statement: &T) {
         let is_same = |known: &Sent| known.revision == sent.revision && known.reference == sent.reference;
-        match self.0.iter_mut().find(|(known, said)| is_same(known) && said == statement) {
+        match self.0.iter_mut().find(|(known, recorded)| is_same(known) && recorded == statement) {
             Some((known, _)) if sent.revision > 0 => *known = sent.clone().min(known.clone()),
             Some((known, _)) => *known = sent.clone().max(known.clone()),
             None => self.0.push((sent.clone(), statement.clone())),
@@ -117,8 +117,8 @@ impl<T: Overlay> History<T> {
     /// What holds now, then whatever else held at some time. What was merely left out is completed from later statements.
     pub(super) fn versions(&self) -> Vec<T> {
         let mut states: Vec<T> = Vec::new();
-        for (_, said) in &self.0 {
-            states.push(states.last().map_or_else(|| said.clone(), |older| said.clone().over(older.clone())));
+        for (_, recorded) in &self.0 {
+            states.push(states.last().map_or_else(|| recorded.clone(), |older| recorded.clone().over(older.clone())));
         }
         let (mut versions, mut later) = (Vec::<T>::new(), None::<T>);
         for state in states.into_iter().rev() {
@@ -136,6 +136,6 @@ impl<T: Overlay> History<T> {
 
     /// What holds now.
     pub fn current(&self) -> T {
-        self.0.iter().map(|(_, said)| said.clone()).reduce(|older, newer| newer.over(older)).unwrap_or_default()
+        self.0.iter().map(|(_, recorded)| recorded.clone()).reduce(|older, newer| newer.over(older)).unwrap_or_default()
     }
 }

@@ -57,7 +57,7 @@ impl Passenger {
         let (sent, before) = (&message.sent, self.history.clone());
         self.history.add(sent, stated);
         let text = conflict_text(sent);
-        let is_repeat = before.0.iter().any(|(known, said)| (known, said) == (sent, stated));
+        let is_repeat = before.0.iter().any(|(known, recorded)| (known, recorded) == (sent, stated));
         let is_revised = before.0.iter().any(|(known, _)| known.revises(sent));
         if is_repeat || is_revised || self.conflict() == Some(&text) || message.action == Action::Reservations {
             return;
@@ -99,7 +99,7 @@ impl Passenger {
 impl History<Traveller> {
     fn has_seen(&self, stated: &Traveller) -> bool {
         let covers = |known: &Traveller| stated.clone().over(known.clone()).is_within(known);
-        self.0.iter().any(|(_, said)| said == stated)
+        self.0.iter().any(|(_, recorded)| recorded == stated)
             || (stated.problems.is_empty() && self.versions().iter().any(covers))
     }
 }

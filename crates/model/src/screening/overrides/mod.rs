@@ -111,7 +111,7 @@ pub fn check_expiry(expires: UnixMillis, now: UnixMillis) -> Result<(), Invalid>
 pub(crate) mod tests {
     use super::*;
 
-    pub fn told_apart() -> Override {
+    pub fn distinct_override() -> Override {
         Override {
             name: "Ivan Petrov".into(),
             nationality: Some("BGR".into()),
@@ -124,16 +124,16 @@ pub(crate) mod tests {
 
     #[test]
     fn an_override_without_an_identifier_is_refused_by_field() {
-        assert_eq!(told_apart().validate(), Ok(()));
+        assert_eq!(distinct_override().validate(), Ok(()));
         let wrong = |change: fn(&mut Override)| {
-            let mut content = told_apart();
+            let mut content = distinct_override();
             change(&mut content);
             content.validate().map_err(|error| error.to_string())
         };
         let no_document = |date: &str| Override {
             birth_date: Some(date.parse().expect("date")),
             documents: Vec::new(),
-            ..told_apart()
+            ..distinct_override()
         };
         assert_eq!(no_document("1985-06-07").validate(), Ok(()));
         for date in ["1985", "1985-06", "1985-01-01"] {

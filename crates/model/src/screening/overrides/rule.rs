@@ -63,21 +63,21 @@ impl Override {
     }
 
     fn by_document(&self, query: &Query) -> bool {
-        let asked = query.document.as_deref().map(normalise_number).filter(|number| !number.is_empty());
-        asked.is_some_and(|asked| self.documents.iter().any(|number| normalise_number(number) == asked))
+        let queried = query.document.as_deref().map(normalise_number).filter(|number| !number.is_empty());
+        queried.is_some_and(|queried| self.documents.iter().any(|number| normalise_number(number) == queried))
     }
 
     fn by_name_and_date(&self, query: &Query) -> bool {
-        let asked = query.birth_date.and_then(whole_day);
+        let queried = query.birth_date.and_then(whole_day);
         let same_name = || query.name.as_deref().is_some_and(|name| words(name) == words(&self.name));
-        self.birth_date.is_some() && asked == self.birth_date && same_name()
+        self.birth_date.is_some() && queried == self.birth_date && same_name()
     }
 
     /// Whether the query and the override give different values for the same field.
     fn contradicts(&self, query: &Query) -> bool {
         let date = query.birth_date.and_then(whole_day).zip(self.birth_date);
         let nationality = query.nationality.as_ref().zip(self.nationality.as_ref());
-        date.is_some_and(|(asked, own)| asked != own) || nationality.is_some_and(|(asked, own)| asked != own)
+        date.is_some_and(|(queried, own)| queried != own) || nationality.is_some_and(|(queried, own)| queried != own)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Tests that an override applies only to the cleared person, and never to the listed one.
 
-use super::super::tests::told_apart;
+use super::super::tests::distinct_override;
 use super::*;
 use crate::identity::fields::{Document, DocumentKind, Name, NameKind, Plate};
 use crate::records::lookout::{Action, SubjectKind};
@@ -55,14 +55,14 @@ fn the_cleared_person_is_identified_by_document_or_by_name_and_date() {
         ("Ivan Petrov", "1985-06-07", "8S-OO123", false),
     ] {
         let query = query_for(name, date, document);
-        assert_eq!(told_apart().applies(&lookout, &query, BEFORE), applies, "{name} {date} {document}");
+        assert_eq!(distinct_override().applies(&lookout, &query, BEFORE), applies, "{name} {date} {document}");
         assert!(!applies || may_be_told_apart(&query), "{name} {date} {document}");
-        assert!(!told_apart().applies(&lookout, &query, UnixMillis(1_000_000)), "expired");
+        assert!(!distinct_override().applies(&lookout, &query, UnixMillis(1_000_000)), "expired");
     }
     let of =
         |nationality: &str| Query { nationality: Some(nationality.into()), ..query_for("Ivan Petrov", "", "BG123456") };
-    assert!(told_apart().applies(&lookout, &of("BGR"), BEFORE));
-    assert!(!told_apart().applies(&lookout, &of("RUS"), BEFORE), "a number that another country gave");
+    assert!(distinct_override().applies(&lookout, &of("BGR"), BEFORE));
+    assert!(!distinct_override().applies(&lookout, &of("RUS"), BEFORE), "a number that another country gave");
 }
 
 #[test]
@@ -93,13 +93,13 @@ fn an_identifier_that_may_be_the_lookouts_does_not_distinguish() {
         ("1980/1985-06", true),
     ] {
         let lookout = wanted(&["1950-03-04", own], &["RU 1"]);
-        let found = told_apart().check_distinct(&lookout);
+        let found = distinct_override().check_distinct(&lookout);
         assert_eq!(found.as_ref().err().map(|error| error.field.as_str()), may.then_some("birth_date"), "{own}");
         let query = query_for("", "", "BG123456");
-        assert_eq!(told_apart().applies(&lookout, &query, BEFORE), !may, "{own}: void as a whole");
+        assert_eq!(distinct_override().applies(&lookout, &query, BEFORE), !may, "{own}: void as a whole");
     }
     let shared = wanted(&["1970-01-02"], &["RU 1", "bg.123.456"]);
-    assert_eq!(told_apart().check_distinct(&shared).expect_err("shared").field, "documents[0]");
+    assert_eq!(distinct_override().check_distinct(&shared).expect_err("shared").field, "documents[0]");
 }
 
 #[test]
@@ -107,8 +107,8 @@ fn a_traveller_with_the_lookouts_plate_is_not_cleared() {
     let mut lookout = wanted(&["1970-01-02"], &[]);
     lookout.plates.push(Plate { number: "AB 12".into(), jurisdiction: None });
     let with = |plate: &str| Query { plate: Some(plate.into()), ..query_for("Ivan Petrov", "1985-06-07", "BG123456") };
-    assert!(!told_apart().applies(&lookout, &with("ab12"), BEFORE));
-    assert!(told_apart().applies(&lookout, &with("XY 99"), BEFORE));
+    assert!(!distinct_override().applies(&lookout, &with("ab12"), BEFORE));
+    assert!(distinct_override().applies(&lookout, &with("XY 99"), BEFORE));
 }
 
 fn number() -> impl Strategy<Value = String> {
@@ -173,9 +173,9 @@ proptest! {
         prop_assert!(at < content.expires);
         prop_assert!(may_be_told_apart(&query));
         let own: Vec<String> = lookout.documents.iter().map(|document| normalise_number(&document.number)).collect();
-        let asked = query.document.as_deref().map(normalise_number);
-        prop_assert!(asked.as_ref().is_none_or(|asked| !own.contains(asked)), "a document of the lookout");
-        let by_document = asked.is_some_and(|asked| content.documents.iter().any(|n| normalise_number(n) == asked));
+        let queried = query.document.as_deref().map(normalise_number);
+        prop_assert!(queried.as_ref().is_none_or(|queried| !own.contains(queried)), "a document of the lookout");
+        let by_document = queried.is_some_and(|queried| content.documents.iter().any(|n| normalise_number(n) == queried));
         let whole = query.birth_date.filter(|date| date.to_string().len() == 10).map(|date| date.from);
         prop_assert!(by_document || (whole.is_some() && whole == content.birth_date && query.name.is_some()));
         prop_assert!(by_document || lookout.birth_dates.iter().all(|date| Some(date.from) != whole || date.to.is_some()));

@@ -98,14 +98,14 @@ impl State<'_> {
 
     /// The search feed above a log index, oldest first. An entry's changes are split only if `limit` requires it.
     pub fn feed(&self, above: u64, limit: usize) -> Result<Vec<Fed>> {
-        let (from, mut fed) = (FEED.key(&(above.saturating_add(1), 0)), Vec::new());
+        let (from, mut changes) = (FEED.key(&(above.saturating_add(1), 0)), Vec::new());
         Range { state: self, from, to: after_prefix(FEED.tag), reversed: false }.visit(&mut |key, row| {
             let (index, _) = FEED.parse(key).ok_or_else(|| damaged(key, "the key does not match its table"))?;
-            let room = limit - fed.len();
-            fed.extend(changes_in(key, row)?.into_iter().take(room).map(|change| Fed { index, change }));
-            Ok(fed.len() < limit)
+            let room = limit - changes.len();
+            changes.extend(changes_in(key, row)?.into_iter().take(room).map(|change| Fed { index, change }));
+            Ok(changes.len() < limit)
         })?;
-        Ok(fed)
+        Ok(changes)
     }
 
     /// The log index up to which this replica's feed was trimmed.

@@ -35,8 +35,8 @@ pub fn step_name(step: &v1::CaseStep) -> String {
 
 /// Errors name the step and its field, such as `exam.kind`. The node checks table codes and other records.
 pub fn step_from(step: &v1::CaseStep, stamp: &Stamp) -> Result<Step, Invalid> {
-    let asked = step.step.as_ref().ok_or_else(|| Invalid::new("step", "is missing".into()))?;
-    read(asked, stamp).map_err(|error| match error.field.as_str() {
+    let requested = step.step.as_ref().ok_or_else(|| Invalid::new("step", "is missing".into()))?;
+    read(requested, stamp).map_err(|error| match error.field.as_str() {
         "" => Invalid::new(step_name(step), error.reason),
         _ => error.within(&step_name(step)),
     })
@@ -46,10 +46,10 @@ fn id(field: &str, text: &str) -> Result<RecordId, Invalid> {
     text.trim().parse().map_err(|error: Invalid| Invalid::new(field, error.reason))
 }
 
-fn read(asked: &Asked, stamp: &Stamp) -> Result<Step, Invalid> {
+fn read(requested: &Asked, stamp: &Stamp) -> Result<Step, Invalid> {
     let narrative = |field: &str, text: &str| prose(field, text, NARRATIVE_CHARS_MAX);
     let class = |text: &str| maybe(text, |text| line("class_of_admission", text));
-    Ok(match asked {
+    Ok(match requested {
         Asked::Note(text) => Step::Note(narrative("", text)?),
         Asked::Correct(it) => Step::Correct(people_from(&it.people)?, reason("reason", &it.reason)?),
         Asked::Void(text) => Step::Void(reason("", text)?),

@@ -91,7 +91,7 @@ impl TimeKeeper {
         }
         let poll = self.groups.poll_clocks().await?;
         *next_poll = Instant::now() + if poll.times_agree() { POLL } else { STEP };
-        if poll.is_time_on_walls() {
+        if poll.matches_wall_clocks() {
             self.guard().vouch();
         }
         if let Some(correction) = poll.correction() {
@@ -140,7 +140,7 @@ impl TimeKeeper {
             marked
                 .map_err(|_| GroupError::Unavailable { group: directory.id(), reason: "it has no quorum".into() })??;
         } else if record.is_some_and(|it| it.settings == own.settings && it.is_undone_by(own.time, own.wall))
-            && self.agreed().await?.is_some_and(|poll| poll.walls_agree())
+            && self.agreed().await?.is_some_and(|poll| poll.wall_clocks_agree())
         {
             let terms = [("operation", "set_time_back".to_string()), ("to", own.wall.rfc3339_seconds())];
             let (header, payload) = self.event(&terms);

@@ -299,11 +299,11 @@ impl<'a> Planner<'a> {
         let Some(decision) = self.resize().or_else(|| self.swap()).or_else(|| self.split()) else {
             return Decision::Idle;
         };
-        self.hindrance().map_or(decision, Decision::Wait)
+        self.obstacle().map_or(decision, Decision::Wait)
     }
 
     /// Why the cluster is not at rest.
-    fn hindrance(&self) -> Option<String> {
+    fn obstacle(&self) -> Option<String> {
         let is_silent = |node: &&NodeId| !self.cluster.is_alive(**node) && !self.dead.contains(*node);
         if let Some(node) = self.cluster.nodes.keys().find(is_silent) {
             return Some(format!("node {node} does not answer"));

@@ -138,7 +138,7 @@ fn a_change_that_the_ring_has_overwritten_starts_the_slots_backfill_again() {
 fn a_purge_keeps_the_tokens_of_all_versions_until_their_pointers_are_gone() {
     let mut world = World::default();
     let is_pending = |world: &World, datasets: &[Dataset]| {
-        world.state().has_pointers_to_remove(datasets, (slots(), 0)).expect("reads")
+        world.state().has_pointers_to_remove(datasets, slots(), 0).expect("reads")
     };
     (1..=3).for_each(|number| cross(&mut world, number, "ann"));
     purge(&mut world, 3, 1);
@@ -218,9 +218,9 @@ fn a_recovery_starts_a_generation_and_a_restore_drops_all() {
     assert_eq!((stored, first.len()), (Progress::new(), 3));
     let old = [pointer(0, "ann", 2), pointer(0, "ann", 1), pointer(0, "ben", 1)];
     add(&mut world, old.into_iter().chain([pointer(2, "ann", 1)]).map(|it| (it, Traits(0))).collect());
-    let outdated = |after, limit| world.state().outdated_pointers((slots(), 2), after, limit).expect("reads");
+    let outdated = |after, limit| world.state().outdated_pointers(slots(), 2, after, limit).expect("reads");
     assert_eq!((outdated(None, 2), outdated(Some(old[1]), 2)), (old[..2].to_vec(), vec![old[2]]));
-    assert!(world.state().has_pointers_to_remove(&[], (slots(), 2)).expect("reads"));
+    assert!(world.state().has_pointers_to_remove(&[], slots(), 2).expect("reads"));
 
     let dropped = Vec::from_iter(dropped_by_restore(GroupId::Records(0)));
     let own = [POINTERS.tag, POINTER_PROGRESS.tag, PURGED_POINTERS.tag];

@@ -305,7 +305,8 @@ impl State<'_> {
     /// The next pointers in some slots that are of an earlier generation, in key order.
     pub fn outdated_pointers(
         &self,
-        (slots, generation): (SlotSet, u32),
+        slots: SlotSet,
+        generation: u32,
         after: Option<Pointer>,
         limit: usize,
     ) -> Result<Vec<Pointer>> {
@@ -327,12 +328,12 @@ impl State<'_> {
     }
 
     /// Whether a pointer may remain of a record that was purged from these datasets.
-    pub fn has_pointers_to_remove(&self, datasets: &[Dataset], of: (SlotSet, u32)) -> Result<bool> {
+    pub fn has_pointers_to_remove(&self, datasets: &[Dataset], slots: SlotSet, generation: u32) -> Result<bool> {
         for dataset in datasets {
             if PURGED_POINTERS.under(self, &(*dataset,)).count(1)? > 0 {
                 return Ok(true);
             }
         }
-        Ok(!self.outdated_pointers(of, None, 1)?.is_empty())
+        Ok(!self.outdated_pointers(slots, generation, None, 1)?.is_empty())
     }
 }

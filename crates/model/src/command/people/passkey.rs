@@ -87,7 +87,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         UsePasskey::Begin(BeginPasskeySession { session, assertion }) => {
             let digest = request_digest(&(&session.station, &session.banner, &session.certificate, assertion))?;
             let begin = || begun(view, context, envelope, session);
-            with_assertion(view, context, envelope, (&session.handle, digest), (assertion, &session.event), begin)
+            let request = SessionRequest { handle: &session.handle, digest, assertion, event: &session.event };
+            with_assertion(view, context, envelope, request, begin)
         }
         UsePasskey::Prove(ProvePasskey { handle, certificate, assertion, event }) => {
             let prove = || -> Step<Done> {
@@ -100,7 +101,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
                 }
                 Ok(put(Session { locked: false, factor: context.time, seen: context.time, ..session }))
             };
-            with_assertion(view, context, envelope, (handle, request_digest(&(certificate, assertion))?), (assertion, event), prove)
+            let digest = request_digest(&(certificate, assertion))?;
+            with_assertion(view, context, envelope, SessionRequest { handle, digest, assertion, event }, prove)
         }
         UsePasskey::Fail(FailPasskey { fault, event }) => {
             if let Err(refusal) = directory_cluster(view, context)? {
@@ -127,13 +129,20 @@ fn passkeys_of(view: &dyn View, user: &UserId) -> Read<Passkeys> {
     view.state().passkeys(user).map_err(unreadable)
 }
 
-/// Takes an assertion, once, and only then decides the change of the session that it is for.
+/// A request to start or unlock a session with a passkey.
+struct SessionRequest<'a> {
+    handle: &'a Hash,
+    digest: Token,
+    assertion: &'a Assertion,
+    event: &'a EventDraft,
+}
+
+/// Consumes an assertion, exactly once, and only then decides the change to its session.
 fn with_assertion(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
-    (handle, digest): (&Hash, Token),
-    (assertion, event): (&Assertion, &EventDraft),
+    SessionRequest { handle, digest, assertion, event }: SessionRequest<'_>,
     change: impl FnOnce() -> Step<Done>,
 ) -> Read<Effects> {
     let cluster = match directory_cluster(view, context)? {

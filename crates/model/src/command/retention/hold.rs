@@ -41,8 +41,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     once_here(view, context, envelope, (*id, Some(request_digest(&(matter, release))?)), event, || {
         let version = view.record(*dataset, *id)?.map(|record| record.header.version);
         let holds = LEGAL_HOLDS.read(view, &Slotted(*id))?.unwrap_or_default();
-        let target = Target { id: *id, version, holds, fact: &|holds| Fact::Holds((*id, holds)) };
-        target.change(view, context, envelope, (matter, *release), event)
+        let target = Target { id: *id, version, matter, holds, fact: &|holds| Fact::Holds((*id, holds)) };
+        target.change(view, context, envelope, *release, event)
     })
 }
 
@@ -67,15 +67,16 @@ pub fn of_account(
         let version = view.profile(user)?.map(|profile| profile.version);
         let holds = ACCOUNT_RETENTION.read(view, user)?.unwrap_or_default().holds;
         let fact = &|holds| Fact::Account((user.clone(), AccountRetention { holds, purged: None }));
-        Target { id, version, holds, fact }.change(view, context, envelope, (matter, *release), event)
+        Target { id, version, matter, holds, fact }.change(view, context, envelope, *release, event)
     })
 }
 
-/// A record, an account or an item.
+/// A record, an account or an item, and the matter for which it is held or released.
 pub(super) struct Target<'a> {
     pub id: RecordId,
     /// None if it does not exist.
     pub version: Option<u64>,
+    pub matter: &'a MatterId,
     pub holds: Holds,
     pub fact: &'a dyn Fn(Holds) -> Fact,
 }
@@ -86,15 +87,15 @@ impl Target<'_> {
         view: &dyn View,
         context: Context,
         envelope: &Envelope,
-        asked: (&MatterId, bool),
+        release: bool,
         event: &EventDraft,
     ) -> Read<Decided> {
-        let Self { id, version, mut holds, fact } = self;
+        let Self { id, version, matter, mut holds, fact } = self;
         let refused = |it: Refusal| Decided::refused(told(event, Verdict::Refused, Some(it.code), Vec::new()), it);
         let Some((version, caller)) = version.zip(envelope.caller.as_ref()) else {
             return Ok(refused(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
         };
-        let change = match change(&mut holds, asked, caller, context.time) {
+        let change = match change(&mut holds, matter, release, caller, context.time) {
             Ok(change) => change,
             Err(refusal) => return Ok(refused(refusal)),
         };
@@ -109,7 +110,8 @@ impl Target<'_> {
 
 fn change(
     Holds { holds, .. }: &mut Holds,
-    (matter, release): (&MatterId, bool),
+    matter: &MatterId,
+    release: bool,
     caller: &Caller,
     at: UnixMillis,
 ) -> Result<Option<ChangeKind>, Refusal> {

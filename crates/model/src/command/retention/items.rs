@@ -91,8 +91,8 @@ pub fn change_hold(view: &dyn View, context: Context, envelope: &Envelope, comma
     once_here(view, context, envelope, (id, Some(request_digest(&(matter, release))?)), event, || {
         let version = ENTRIES.read(view, head)?.map(|_| 1);
         let holds = LEGAL_HOLDS.read(view, &Slotted(id))?.unwrap_or_default();
-        let target = Target { id, version, holds, fact: &|holds| Fact::Holds((id, holds)) };
-        let mut decided = target.change(view, context, envelope, (matter, *release), event)?;
+        let target = Target { id, version, matter, holds, fact: &|holds| Fact::Holds((id, holds)) };
+        let mut decided = target.change(view, context, envelope, *release, event)?;
         if matches!(decided.outcome, Outcome::Changed(_)) {
             decided.writes.extend(entries::keep(view, id.slot(), entries)?);
         }

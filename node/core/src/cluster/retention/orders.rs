@@ -27,7 +27,7 @@ queries! {
     light GroupPurgeProgress { track: Track } -> Option<PurgeProgress> = |state, _|
         PURGE_PROGRESS.get(state.0, &track.number());
     heavy HasPointersToRemove { datasets: Vec<Dataset>, generation: u32 } -> bool = |state, slots|
-        state.has_pointers_to_remove(datasets, (*slots, *generation));
+        state.has_pointers_to_remove(datasets, *slots, *generation);
 }
 
 impl RetentionWorker {

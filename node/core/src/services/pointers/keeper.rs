@@ -228,12 +228,12 @@ impl PointerKeeper {
             if cleaning.of != (share.slots(), generation) {
                 *cleaning = Cleaning { of: (share.slots(), generation), ..Cleaning::default() };
             }
-            let (reader, of, after) = (share.clone(), cleaning.of, cleaning.after);
+            let (reader, slots, after) = (share.clone(), cleaning.of.0, cleaning.after);
             let (skips, before) =
                 (cleaning.has_no_outdated, self.pointers.records.keys().now().before(REMOVE_AFTER_MS));
             let page = self.work.run(move || {
                 reader.read(|state| {
-                    let outdated = if skips { Vec::new() } else { state.outdated_pointers(of, after, OUTDATED_MAX)? };
+                    let outdated = if skips { Vec::new() } else { state.outdated_pointers(slots, generation, after, OUTDATED_MAX)? };
                     Ok((outdated, state.purged_with_pointers(before, PURGED_MAX)?))
                 })
             });

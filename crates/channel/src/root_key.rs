@@ -99,7 +99,7 @@ pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootK
 pub fn of_text(path: &Path, text: &str) -> Result<RootKeys, RootKeyError> {
     let none = || RootKeyError::File {
         path: path.to_path_buf(),
-        reason: "expected 64 hexadecimal digits, or what `portcullis root-key replace` writes".into(),
+        reason: "expected 64 hexadecimal digits, or what `portcullis key root-key replace` writes".into(),
     };
     let words: Vec<&str> = text.split_whitespace().collect();
     let (key, later) = match words[..] {

@@ -311,7 +311,7 @@ impl Group {
         self.linearize(deadline).await?;
         let level = self.0.machine.level();
         let text =
-            format!("this needs feature level {needed}, and the cluster is at {level} (`portcullis upgrade status`)");
+            format!("this needs feature level {needed}, and the cluster is at {level} (`portcullis cluster upgrade status`)");
         Ok((level < needed).then(|| Refusal::new(RefusalCode::WrongState, text)))
     }
 

@@ -130,7 +130,7 @@ impl Groups {
         }
         if directory.machine().level() < level {
             return Err(Status::failed_precondition(format!(
-                "the restored cluster takes this from feature level {level} (`portcullis upgrade raise`)"
+                "the restored cluster takes this from feature level {level} (`portcullis cluster upgrade raise`)"
             )));
         }
         Ok(directory)

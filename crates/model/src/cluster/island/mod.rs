@@ -158,7 +158,7 @@ impl Closed {
     /// The message for a refused caller.
     pub fn text(self) -> &'static str {
         match self {
-            Self::NotAuthorised => "no supervisor has authorised it (`portcullis island authorise`)",
+            Self::NotAuthorised => "no supervisor has authorised it (`portcullis cluster island authorise`)",
             Self::CopyTooOld => "its copy of the lookouts is too old, or of unknown age",
             Self::OneSpool => "one of its two spools cannot be used",
             Self::NoSpool => "it has no spools (--spool-dir), or new ones that have not met the cluster yet",

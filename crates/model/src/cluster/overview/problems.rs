@@ -93,9 +93,9 @@ fn restored(node: NodeId) -> Problem {
 
 /// What to do if these groups never regain their quorum.
 fn recovery(observed: &Observed, lost: &[GroupId]) -> String {
-    // `recover-group` needs the same feature level as repair.
+    // `backup recover-group` needs the same feature level as repair.
     let is_recoverable = observed.repair != RepairState::Off && lost.iter().all(|group| group.is_records());
-    let plan = |group: &dyn Display| format!("`portcullis recover-group plan {group} --reason TEXT --out FILE`");
+    let plan = |group: &dyn Display| format!("`portcullis backup recover-group plan {group} --reason TEXT --out FILE`");
     match lost {
         [group] if is_recoverable => format!("run {}", plan(group)),
         _ if is_recoverable => format!("run {} for each group", plan(&"GROUP")),
@@ -110,7 +110,7 @@ fn paused_repair(observed: &Observed) -> Option<Problem> {
         groups: Vec::new(),
         nodes: Vec::new(),
         text: "Automatic repair is paused".to_string(),
-        next_step: "Run `portcullis placement repair resume` when the maintenance is over".to_string(),
+        next_step: "Run `portcullis cluster placement repair resume` when the maintenance is over".to_string(),
     })
 }
 
@@ -122,7 +122,7 @@ fn trust(observed: &Observed) -> Option<Problem> {
         return None;
     } else {
         let text = format!("Stale revocation lists, so chips are undetermined: {}", named(&observed.stale_revocations));
-        ("revocation-list-stale", text, "Import the current lists with `portcullis trust import FILE`")
+        ("revocation-list-stale", text, "Import the current lists with `portcullis document trust import FILE`")
     };
     let (groups, nodes) = (Vec::new(), Vec::new());
     Some(Problem { severity: State::Warning, code: code.into(), groups, nodes, text, next_step: next_step.to_string() })
@@ -151,7 +151,7 @@ fn sources(observed: &Observed, trouble: Trouble) -> Option<Problem> {
 fn replication(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
     let replacement = match observed.repair {
         RepairState::Off => "replace them",
-        RepairState::On => "wait for automatic repair (`portcullis placement repair status`)",
+        RepairState::On => "wait for automatic repair (`portcullis cluster placement repair status`)",
         RepairState::Paused => "resume automatic repair",
     };
     let has_quorum = |group: &GroupOverview| group.tolerates().is_some();
@@ -198,7 +198,7 @@ fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
         let nodes = observed.nodes.iter().filter(|(_, node)| node.state == state);
         Vec::from_iter(nodes.filter(|(id, node)| core.is_none_or(|core| core == is_core(id, node))).map(|(id, _)| *id))
     };
-    let remove = "If one is lost for good, run `portcullis placement apply --remove NODE`";
+    let remove = "If one is lost for good, run `portcullis cluster placement apply --remove NODE`";
     let then = match overview.tolerates() {
         None => "Remove none until every group has a quorum".to_string(),
         Some(_) if observed.is_sharded => remove.to_string(),
@@ -231,7 +231,7 @@ fn nodes(observed: &Observed, overview: &Overview) -> [Option<Problem>; 4] {
             "port-down",
             nodes_in(NodeState::Down, Some(false)),
             "Port nodes out of reach",
-            "Check their links. At the port, `portcullis island status` shows whether it serves offline",
+            "Check their links. At the port, `portcullis cluster island status` shows whether it serves offline",
         ),
     ]
 }

@@ -387,7 +387,7 @@ impl<'a> Planner<'a> {
             return wait("the root key is being replaced");
         }
         if order.as_ref().is_some_and(|order| order.stopped && Some(order.id) != repair.abandoned) {
-            return wait("an operator stopped the last move; run `portcullis slots split`");
+            return wait("an operator stopped the last move; run `portcullis cluster slots split`");
         }
         let founder = choose_founder(self.cluster, parent)?;
         match holders_for(self.cluster, &self.wish, GroupId::Records(*records_groups), [founder].into()) {

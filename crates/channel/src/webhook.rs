@@ -36,7 +36,7 @@ pub enum WebhookError {
     Refused(StatusCode),
 }
 
-fn away(error: impl std::fmt::Display) -> WebhookError {
+fn transport_error(error: impl std::fmt::Display) -> WebhookError {
     WebhookError::Away(error.to_string())
 }
 
@@ -81,15 +81,15 @@ impl Webhook {
             .header(HOST, self.uri.authority().map_or("", |authority| authority.as_str()))
             .header(CONTENT_TYPE, "application/json");
         let request = headers.iter().fold(request, |request, (name, value)| request.header(*name, value));
-        let request = request.body(Full::new(Bytes::from(json))).map_err(away)?;
+        let request = request.body(Full::new(Bytes::from(json))).map_err(transport_error)?;
         let posted = async {
             let port = self.uri.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });
-            let stream = TcpStream::connect((self.host.as_str(), port)).await.map_err(away)?;
+            let stream = TcpStream::connect((self.host.as_str(), port)).await.map_err(transport_error)?;
             let Some(tls) = &self.tls else { return exchange(stream, request).await };
-            let name = ServerName::try_from(self.host.clone()).map_err(away)?;
-            exchange(tls.connect(name, stream).await.map_err(away)?, request).await
+            let name = ServerName::try_from(self.host.clone()).map_err(transport_error)?;
+            exchange(tls.connect(name, stream).await.map_err(transport_error)?, request).await
         };
-        tokio::time::timeout(POST_MAX, posted).await.map_err(away)?
+        tokio::time::timeout(POST_MAX, posted).await.map_err(transport_error)?
     }
 }
 
@@ -116,7 +116,7 @@ async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     request: Request<Full<Bytes>>,
 ) -> Result<Reply, WebhookError> {
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(away)?;
+    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(transport_error)?;
     // The connection ends once the response and the sender are dropped. An earlier failure is reported through the
     // response.
     let status = async move {
@@ -125,7 +125,7 @@ async fn exchange(
             retry_after: answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()).map(str::to_string),
         })
     };
-    tokio::join!(status, connection).0.map_err(away)
+    tokio::join!(status, connection).0.map_err(transport_error)
 }
 
 #[cfg(test)]

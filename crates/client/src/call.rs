@@ -340,7 +340,7 @@ impl Client {
                     let is_final =
                         quality == Quality::Complete || (quality == Quality::Island && endpoints.stays_with_island());
                     match (is_final, incomplete) {
-                        (true, None) => endpoints.worked(at),
+                        (true, None) => endpoints.note_success(at),
                         (true, Some(_)) => endpoints.move_to(at),
                         (false, _) => endpoints.prepare_fallbacks(),
                     }

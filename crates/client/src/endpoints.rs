@@ -322,7 +322,7 @@ impl Endpoints {
     }
 
     /// An endpoint worked: later calls begin there.
-    pub(crate) fn worked(self: &Arc<Self>, at: usize) {
+    pub(crate) fn note_success(self: &Arc<Self>, at: usize) {
         self.set_silent(at, false);
         let is_seed = at < self.seeds.len();
         // A late answer from before the client returned to its seeds does not move it off them again.
@@ -337,12 +337,12 @@ impl Endpoints {
     /// Later calls begin here, even if it is a learned endpoint and a seed has not failed.
     pub(crate) fn move_to(self: &Arc<Self>, at: usize) {
         self.current.store(at, Ordering::Relaxed);
-        self.worked(at);
+        self.note_success(at);
     }
 
     /// Keeps using an island, since no connected node was found.
     pub(crate) fn stay_with_island(self: &Arc<Self>, at: usize) {
-        self.worked(at);
+        self.note_success(at);
         *self.stays.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 

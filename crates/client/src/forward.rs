@@ -85,7 +85,7 @@ impl Client {
                 self.long_query_plan()
             }
             None if inspects || screens => self.query_plan(),
-            None if path == rpc::reports::GENERATE.path || path == rpc::trends::COUNT.path => self.reporting(),
+            None if path == rpc::reports::GENERATE.path || path == rpc::trends::COUNT.path => self.report_plan(),
             None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),
             None if path == rpc::faces::PHOTOGRAPHS.path => self.read().after_waiting(PHOTOGRAPHS_WAIT_MS),
             None => self.read(),

@@ -8,7 +8,7 @@ use crate::call::Plan;
 use crate::endpoints::Kind;
 use crate::{Client, ClientError};
 
-/// A node counts until its attempt is nearly over, and then returns an incomplete report.
+/// The time that a node gets for a report. Just before it ends, the node returns an incomplete report.
 const ATTEMPT: Duration = Duration::from_secs(25);
 
 impl Client {
@@ -17,15 +17,15 @@ impl Client {
         &self,
         request: v1::ManagementReportRequest,
     ) -> Result<v1::ManagementReport, ClientError> {
-        self.unary(self.reporting(), request, rpc::reports::GENERATE).await
+        self.unary(self.report_plan(), request, rpc::reports::GENERATE).await
     }
 
     /// The same by hour or lane, in one port's local time.
     pub async fn local_report(&self, request: v1::ManagementReportRequest) -> Result<v1::LocalReport, ClientError> {
-        self.unary(self.reporting(), request, rpc::trends::COUNT).await
+        self.unary(self.report_plan(), request, rpc::trends::COUNT).await
     }
 
-    pub(crate) fn reporting(&self) -> Plan {
+    pub(crate) fn report_plan(&self) -> Plan {
         let plan = self.read();
         let attempt = plan.deadline.max(ATTEMPT);
         Plan { attempt, deadline: attempt.saturating_add(plan.deadline), kind: Kind::Batch, ..plan }

@@ -28,7 +28,7 @@ impl Client {
             let begun = Instant::now();
             let failure = match open(at).await {
                 Ok(stream) => {
-                    endpoints.worked(at);
+                    endpoints.note_success(at);
                     return Ok(stream);
                 }
                 Err(failure) => failure,

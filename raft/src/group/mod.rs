@@ -310,8 +310,8 @@ impl Group {
         // It may have been raised a moment ago.
         self.linearize(deadline).await?;
         let level = self.0.machine.level();
-        let text =
-            format!("this needs feature level {needed}, and the cluster is at {level} (`portcullis cluster upgrade status`)");
+        let command = "portcullis cluster upgrade status";
+        let text = format!("this needs feature level {needed}, and the cluster is at {level} (`{command}`)");
         Ok((level < needed).then(|| Refusal::new(RefusalCode::WrongState, text)))
     }
 

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep_until};
 use tonic::{Code, Status};
 
 use super::Groups;
-use super::witness::{Attestation, Electorate, Testimony};
+use super::witness::{Attestation, Electorate, WitnessReply};
 use crate::group::Group;
 use crate::incarnation::{Clearance, Incarnation};
 use crate::network::Router;
@@ -71,7 +71,7 @@ struct Reply {
     shown: Option<Option<Incarnation>>,
     /// Whether its copies were found to have no entry that this node, as the only voter, has lost.
     is_compared: bool,
-    testimony: std::result::Result<Testimony, Status>,
+    witness_reply: std::result::Result<WitnessReply, Status>,
 }
 
 struct Attester {
@@ -257,22 +257,22 @@ impl Attester {
             let attestation = Attestation { current, replaces: witness.recorded, yours, wants_all };
             let (groups, address) = (self.groups.clone(), address.clone());
             self.calls.push(Box::pin(async move {
-                let testimony = call(groups.router(), &address, node, attestation).await;
-                let is_compared = match unheard.filter(|_| testimony.is_ok()) {
+                let witness_reply = call(groups.router(), &address, node, attestation).await;
+                let is_compared = match unheard.filter(|_| witness_reply.is_ok()) {
                     Some(node) => groups.compare_with((node, address.clone())).await,
                     None => false,
                 };
-                Reply { address, node, wanted_all: wants_all, shown: watches.then_some(yours), is_compared, testimony }
+                Reply { address, node, wanted_all: wants_all, shown: watches.then_some(yours), is_compared, witness_reply }
             }));
         }
     }
 
-    async fn take(&mut self, Reply { address, node, wanted_all, shown, is_compared, testimony }: Reply) {
+    async fn take(&mut self, Reply { address, node, wanted_all, shown, is_compared, witness_reply }: Reply) {
         let is_blank = self.is_blank && self.clearance() == Clearance::Pending;
         let witness = self.witnesses.entry(address).or_default();
         (witness.is_busy, witness.is_tried) = (false, true);
-        let mut testimony = match testimony {
-            Ok(testimony) => testimony,
+        let mut witness_reply = match witness_reply {
+            Ok(witness_reply) => witness_reply,
             Err(status) if status.code() == Code::Unimplemented => {
                 (witness.has_answered, witness.is_older, witness.watched_at) = (true, true, Some(Instant::now()));
                 self.agreed.extend(node.map(|node| node.0));
@@ -284,23 +284,23 @@ impl Attester {
                 return;
             }
         };
-        self.groups.check_incarnation(testimony.witness, testimony.recorded);
-        if is_blank && testimony.is_registered {
-            self.groups.mark_outdated(&format!("it is empty, and node {} knows this node's id", testimony.witness));
+        self.groups.check_incarnation(witness_reply.witness, witness_reply.recorded);
+        if is_blank && witness_reply.is_registered {
+            self.groups.mark_outdated(&format!("it is empty, and node {} knows this node's id", witness_reply.witness));
         }
-        self.agreed.insert(testimony.witness.0);
-        (witness.has_answered, witness.recorded, witness.electorate) = (true, testimony.recorded, testimony.electorate);
+        self.agreed.insert(witness_reply.witness.0);
+        (witness.has_answered, witness.recorded, witness.electorate) = (true, witness_reply.recorded, witness_reply.electorate);
         witness.watched_at = Some(Instant::now());
-        if let Some((own, shown)) = testimony.all.remove(&testimony.witness).zip(shown) {
+        if let Some((own, shown)) = witness_reply.all.remove(&witness_reply.witness).zip(shown) {
             // The witness has found the record that it was sent in its own history, so a copy cannot overwrite the
             // evidence against it.
-            if let Err(error) = self.groups.write_records([(testimony.witness, own)], |old, _| old == shown) {
+            if let Err(error) = self.groups.write_records([(witness_reply.witness, own)], |old, _| old == shown) {
                 tracing::warn!(%error, "the incarnation of a voter was not saved");
             }
         }
         let is_news =
             |old: Option<Incarnation>, new: Incarnation| old.is_none_or(|old| old.generation < new.generation);
-        match self.groups.record(testimony.all, is_news).await {
+        match self.groups.record(witness_reply.all, is_news).await {
             Ok(()) => witness.has_shared_all |= wanted_all,
             Err(error) => tracing::warn!(%error, "the incarnations of other nodes were not saved"),
         }
@@ -366,7 +366,7 @@ pub(super) async fn call(
     address: &str,
     node: Option<NodeId>,
     attestation: Attestation,
-) -> std::result::Result<Testimony, Status> {
+) -> std::result::Result<WitnessReply, Status> {
     let (group, to) = (GroupId::Directory, node.unwrap_or(NodeId(0)));
     let body = encode(group, &attestation).map_err(|error| Status::internal(error.to_string()))?;
     let request = peer::AttestRequest { route: Some(router.route(group, to)), body: body.into() };

@@ -64,7 +64,7 @@ impl Groups {
         }
         let is_core = !self.is_port_by_layout()?;
         let is_wanted = !matches!(id, GroupId::Audit(_)) && !self.is_removed(id);
-        // An older program would not scrub it.
+        // An earlier release would not scrub it.
         let is_allowed = self.0.journals.limits.get().is_some() && group.machine().level().has(Feature::MirrorJournals);
         if !(is_core && is_wanted && is_allowed) {
             return None;

@@ -32,7 +32,7 @@ pub(crate) struct Attestation {
 
 /// A witness's reply.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Testimony {
+pub(crate) struct WitnessReply {
     pub(super) witness: NodeId,
     pub(super) recorded: Option<Incarnation>,
     /// Whether the sender is a member that has had data. This needs no feature level.
@@ -108,11 +108,11 @@ impl Groups {
         self.check_incarnation(sender, attestation.yours.filter(|recorded| !is_of_other_restore(recorded)));
     }
 
-    pub(crate) async fn testify(
+    pub(crate) async fn answer_attestation(
         &self,
         node: NodeId,
         attestation: Attestation,
-    ) -> std::result::Result<Testimony, GroupError> {
+    ) -> std::result::Result<WitnessReply, GroupError> {
         let (directory, incarnations) = (self.get(GroupId::Directory)?, self.router().incarnations());
         let Attestation { current, replaces, wants_all, .. } = attestation;
         self.record(current.map(|current| (node, current)), |old, _| old == replaces).await?;
@@ -124,7 +124,7 @@ impl Groups {
         let records = incarnations.recorded();
         let mut all = if wants_all { records.clone() } else { BTreeMap::new() };
         all.extend(own.map(|own| (self.router().me(), own)));
-        Ok(Testimony {
+        Ok(WitnessReply {
             witness: self.router().me(),
             recorded: records.get(&node).copied(),
             is_registered,

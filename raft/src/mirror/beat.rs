@@ -107,13 +107,13 @@ impl Entry {
 /// This node periodically sends a stamp, and the source reports when it arrived. A later source time is after the stamp
 /// by at least what the source's clock has counted since. So a delayed beat, or one from a paused source, looks older
 /// and never younger.
-pub(super) struct Dating {
+pub(super) struct ClockMapping {
     began: Instant,
     /// The milliseconds from `began` until a stamp was sent, and the source's clock when it came.
     stamps: VecDeque<(u64, u64)>,
 }
 
-impl Dating {
+impl ClockMapping {
     pub fn new(began: Instant) -> Self {
         Self { began, stamps: VecDeque::new() }
     }
@@ -189,15 +189,15 @@ mod tests {
     #[test]
     fn a_moment_is_dated_by_the_quickest_recent_stamp_that_came_before_it() {
         let began = Instant::now();
-        let (mut dating, at) = (Dating::new(began), |ms| Some(began + Duration::from_millis(ms)));
-        assert_eq!(dating.earliest(70_000), None);
-        dating.note(100, 70_000);
-        assert_eq!([69_999, 70_000, 71_000].map(|ms| dating.earliest(ms)), [None, at(100), at(1_098)]);
+        let (mut clock_mapping, at) = (ClockMapping::new(began), |ms| Some(began + Duration::from_millis(ms)));
+        assert_eq!(clock_mapping.earliest(70_000), None);
+        clock_mapping.note(100, 70_000);
+        assert_eq!([69_999, 70_000, 71_000].map(|ms| clock_mapping.earliest(ms)), [None, at(100), at(1_098)]);
         // This stamp was delayed by half a second in transit.
-        dating.note(3_100, 73_500);
-        assert_eq!([74_000, 75_500, 78_501].map(|ms| dating.earliest(ms)), [at(4_092), at(5_096), None]);
+        clock_mapping.note(3_100, 73_500);
+        assert_eq!([74_000, 75_500, 78_501].map(|ms| clock_mapping.earliest(ms)), [at(4_092), at(5_096), None]);
         // The source was last confirmed before it paused for a minute.
-        dating.note(66_100, 76_000);
-        assert_eq!([75_500, 76_000].map(|ms| dating.earliest(ms)), [at(5_096), at(66_100)]);
+        clock_mapping.note(66_100, 76_000);
+        assert_eq!([75_500, 76_000].map(|ms| clock_mapping.earliest(ms)), [at(5_096), at(66_100)]);
     }
 }

@@ -101,7 +101,7 @@ impl Journal {
         self.lock().history.leaders()
     }
 
-    /// Notifies once. The rows of single stations do not count: they change all the time.
+    /// Wakes the listener once, at the next change. Rows local to one station are ignored: they change all the time.
     pub(super) fn wake_at_next_change(&self, listener: &Arc<Notify>) {
         self.lock().listener.get_or_insert_with(|| listener.clone());
     }

@@ -93,7 +93,7 @@ struct Cursor {
 
 /// Why a beat is made.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Occasion {
+enum Trigger {
     Heartbeat,
     Change,
     /// A leader has confirmed this group too late for the heartbeat.
@@ -140,16 +140,16 @@ pub(crate) async fn keep_pushing(groups: Groups, directory: Group) {
             hub.wake.notified().await;
             sleep_until(quiet_until).await;
         };
-        let occasion = tokio::select! {
+        let trigger = tokio::select! {
             biased;
-            () = sleep_until(heartbeat) => Occasion::Heartbeat,
+            () = sleep_until(heartbeat) => Trigger::Heartbeat,
             Some(barrier) = pusher.barriers.next() => match pusher.note(barrier) {
-                Some(group) => Occasion::Confirmed(group),
-                None => Occasion::Change,
+                Some(group) => Trigger::Confirmed(group),
+                None => Trigger::Change,
             },
-            () = change => Occasion::Change,
+            () = change => Trigger::Change,
         };
-        if occasion == Occasion::Heartbeat {
+        if trigger == Trigger::Heartbeat {
             (heartbeat, pusher.heartbeats) = (next_heartbeat(), pusher.heartbeats.wrapping_add(1));
             if hub.followed().any(|(audience, _)| audience.is_port) {
                 pusher.confirm().await;
@@ -159,7 +159,7 @@ pub(crate) async fn keep_pushing(groups: Groups, directory: Group) {
         }
         pusher.cursors.retain(|(audience, _), _| hub.followed().any(|(followed, _)| followed == audience));
         for (audience, feed) in hub.followed() {
-            match pusher.round(*audience, occasion) {
+            match pusher.round(*audience, trigger) {
                 // The last stream may have ended.
                 Ok(Some(round)) => drop(feed.send(Arc::new(round))),
                 Ok(None) => {}
@@ -258,11 +258,11 @@ impl Pusher {
     }
 
     /// None if there is nothing to tell before the next heartbeat.
-    fn round(&mut self, audience: Audience, occasion: Occasion) -> Result<Option<Round>, GroupError> {
+    fn round(&mut self, audience: Audience, trigger: Trigger) -> Result<Option<Round>, GroupError> {
         let (groups, mut draft) = (self.groups.clone(), Draft::default());
         // First, so that the positions of this beat meet its needs.
         let has_claim =
-            audience.is_port && occasion == Occasion::Heartbeat && self.heartbeats.is_multiple_of(PORT_BEATS);
+            audience.is_port && trigger == Trigger::Heartbeat && self.heartbeats.is_multiple_of(PORT_BEATS);
         let claim = has_claim.then(|| groups.accepted_claim()).flatten();
         for group in groups.iter() {
             if !feeds(group, audience) {
@@ -271,11 +271,11 @@ impl Pusher {
             }
             // Before anything is read, so that no change is missed.
             group.machine().with_journal(|journal| journal.wake_at_next_change(&group.shared().hub.wake));
-            if self.is_due(group, audience, occasion) {
+            if self.is_due(group, audience, trigger) {
                 self.list(group, audience, &mut draft);
             }
         }
-        if draft.entries.is_empty() && occasion != Occasion::Heartbeat {
+        if draft.entries.is_empty() && trigger != Trigger::Heartbeat {
             return Ok(None);
         }
         let (router, mut by_station) = (groups.router(), BTreeMap::new());
@@ -287,18 +287,18 @@ impl Pusher {
         Ok(Some(Round { beat, by_station }))
     }
 
-    fn is_due(&self, group: &Group, audience: Audience, occasion: Occasion) -> bool {
-        let Some(cursor) = self.cursors.get(&(audience, group.id())) else { return occasion == Occasion::Heartbeat };
+    fn is_due(&self, group: &Group, audience: Audience, trigger: Trigger) -> bool {
+        let Some(cursor) = self.cursors.get(&(audience, group.id())) else { return trigger == Trigger::Heartbeat };
         let (head, index) = group.machine().with_journal(|journal| (journal.head(), journal.position().index()));
         let is_eager = cursor.changed_at.is_some_and(|at| at.elapsed() < EAGER_FOR);
         let has_update = head > Some(cursor.position.index()) || (is_eager && index > cursor.position.index());
-        match occasion {
-            Occasion::Heartbeat if audience.is_port && group.id().is_records() => {
+        match trigger {
+            Trigger::Heartbeat if audience.is_port && group.id().is_records() => {
                 has_update || self.heartbeats.is_multiple_of(PORT_BEATS) || group.leader() != cursor.leader
             }
-            Occasion::Heartbeat => true,
-            Occasion::Confirmed(id) if id == group.id() && audience.is_port => true,
-            Occasion::Confirmed(_) | Occasion::Change => has_update && !cursor.is_bulky,
+            Trigger::Heartbeat => true,
+            Trigger::Confirmed(id) if id == group.id() && audience.is_port => true,
+            Trigger::Confirmed(_) | Trigger::Change => has_update && !cursor.is_bulky,
         }
     }
 

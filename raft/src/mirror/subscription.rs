@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 use tonic::Status;
 
-use super::beat::{Beat, Dating, Entry, PORT_BEATS, Rows};
+use super::beat::{Beat, ClockMapping, Entry, PORT_BEATS, Rows};
 use super::follow::HEDGE_AFTER;
 use super::push::Audience;
 use crate::error::GroupError;
@@ -66,7 +66,7 @@ pub(super) struct Subscription {
     heartbeat: Duration,
     connection: Following,
     stamps: mpsc::Sender<()>,
-    dating: Dating,
+    clock_mapping: ClockMapping,
     stamped_at: Instant,
     heard_at: Instant,
     confirmed_at: Instant,
@@ -100,7 +100,7 @@ impl Subscription {
             heartbeat,
             connection,
             stamps,
-            dating: Dating::new(began),
+            clock_mapping: ClockMapping::new(began),
             stamped_at: now,
             heard_at: now,
             confirmed_at: now,
@@ -138,11 +138,11 @@ impl Subscription {
         (self.heard_at, self.bytes) = (now, self.bytes + (reply.beat.len() + reply.station_rows.len()) as u64);
         self.claim = claim;
         self.router.saw_clock(self.source, clock_ms);
-        self.dating.note(reply.echo_ms, reply.echo_came_ms);
+        self.clock_mapping.note(reply.echo_ms, reply.echo_came_ms);
         if now - self.stamped_at >= STAMP_EVERY && self.stamps.try_send(()).is_ok() {
             self.stamped_at = now;
         }
-        if let Some(sent) = self.dating.earliest(at_ms) {
+        if let Some(sent) = self.clock_mapping.earliest(at_ms) {
             self.note_lag(now.checked_duration_since(sent))?;
         }
         let updates = Vec::from_iter(entries.into_iter().map(|entry| self.date(entry, at_ms, now)));
@@ -167,7 +167,7 @@ impl Subscription {
     }
 
     fn date(&self, entry: Entry, at_ms: u64, now: Instant) -> BeatUpdate {
-        let confirmed = entry.fresh_ms.and_then(|fresh_ms| self.dating.earliest(fresh_ms)).filter(|at| *at <= now);
+        let confirmed = entry.fresh_ms.and_then(|fresh_ms| self.clock_mapping.earliest(fresh_ms)).filter(|at| *at <= now);
         let age = Duration::from_millis(at_ms.saturating_sub(entry.fresh_ms.unwrap_or(0)));
         let (age_max, overdue_after) = match entry.group {
             GroupId::Records(_) if self.is_port => (RECORDS_AGE_MAX, self.heartbeat * PORT_BEATS + LATE),

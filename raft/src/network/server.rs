@@ -541,8 +541,8 @@ impl Peer for PeerService {
         if self.groups.router().incarnations().clearance() == Clearance::Outdated {
             return Err(Status::unavailable("this node's data directory is outdated"));
         }
-        let testimony = self.groups.testify(from, attestation).await.map_err(stopped)?;
-        Ok(Response::new(peer::AttestReply { body: encode(group.id(), &testimony).map_err(stopped)?.into() }))
+        let witness_reply = self.groups.answer_attestation(from, attestation).await.map_err(stopped)?;
+        Ok(Response::new(peer::AttestReply { body: encode(group.id(), &witness_reply).map_err(stopped)?.into() }))
     }
 
     async fn describe(&self, request: Request<peer::DescribeRequest>) -> Result<Response<peer::DescribeReply>, Status> {

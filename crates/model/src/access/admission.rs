@@ -50,8 +50,8 @@ impl Priority {
     /// All priorities, highest first.
     pub const ALL: [Self; 6] = [Self::Control, Self::Write, Self::Primary, Self::Secondary, Self::Subject, Self::Batch];
 
-    /// The priority of a request. `function` is `None` if it needs only a certificate or a session. With `is_low_priority` a
-    /// caller can lower a query's priority, but nothing can raise it.
+    /// The priority of a request. `function` is `None` if it needs only a certificate or a session. A caller can
+    /// lower a query's priority with `is_low_priority`, but nothing can raise it.
     pub fn of(function: Option<Function>, purpose: &Purpose, is_low_priority: bool) -> Self {
         use Function as F;
         let Some(function) = function else { return Self::Control };
@@ -130,7 +130,7 @@ impl Priority {
 
     /// The queueing timeouts: a long one that absorbs a burst, and a short one that applies once the queue has been
     /// non-empty for that long, so that a standing queue adds little latency. `None` means no timeout.
-    fn patience(self) -> Option<(Nanos, Nanos)> {
+    fn queue_timeouts(self) -> Option<(Nanos, Nanos)> {
         match self {
             Self::Primary | Self::Secondary => Some((SECOND, 400 * MILLISECOND)),
             Self::Subject => Some((LOW_WAIT_MAX, LOW_WAIT_MAX / 2)),
@@ -142,7 +142,7 @@ impl Priority {
     pub fn wait_max(self) -> Option<Nanos> {
         match self {
             Self::Batch => Some(LOW_WAIT_MAX),
-            _ => self.patience().map(|(first, _)| first),
+            _ => self.queue_timeouts().map(|(first, _)| first),
         }
     }
 

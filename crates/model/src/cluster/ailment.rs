@@ -97,12 +97,12 @@ pub struct Signs {
 
 /// A verdict that changes only after enough consecutive checks contradict it.
 #[derive(Debug, Clone, Copy, Default)]
-struct Steady {
+struct Debounced {
     is_ill: bool,
     against: u32,
 }
 
-impl Steady {
+impl Debounced {
     fn look(&mut self, is_ill: Option<bool>) -> bool {
         self.against = if is_ill == Some(!self.is_ill) { self.against + 1 } else { 0 };
         if self.against >= if self.is_ill { LOOKS.1 } else { LOOKS.0 } {
@@ -118,8 +118,8 @@ impl Steady {
 pub struct Examination {
     reserve: u64,
     found: Ailments,
-    slow: Steady,
-    clock: Steady,
+    slow: Debounced,
+    clock: Debounced,
 }
 
 impl Examination {

@@ -36,7 +36,7 @@ crate::coded! {
 }
 
 impl Way {
-    /// Otherwise it is one person's power, or nobody's.
+    /// Whether two people must agree. Otherwise one person may do it alone, or nobody may.
     pub fn takes_two(self) -> bool {
         !matches!(
             self,

@@ -113,8 +113,8 @@ pub(in crate::command) fn effective_limit(view: &dyn View, agency: &AgencyId, so
 }
 
 /// Who caused the held change: its importer, and whoever set the source's URLs. Empty if none is held.
-pub(in crate::command) fn causers(view: &dyn View, agency: &AgencyId, source: &SourceList) -> Read<BTreeSet<UserId>> {
-    Ok(limited(view, agency, source)?.causers())
+pub(in crate::command) fn responsible_users(view: &dyn View, agency: &AgencyId, source: &SourceList) -> Read<BTreeSet<UserId>> {
+    Ok(limited(view, agency, source)?.responsible_users())
 }
 
 pub(super) fn object(state: &SourceState) -> RecordId {
@@ -211,7 +211,7 @@ fn set_urls(Rows { source, review, .. }: &mut Rows, urls: Vec<String>, by: UserI
 }
 
 fn check_approver(view: &dyn View, state: &SourceState, plan: &Plan, approver: &UserId) -> Step<()> {
-    if !causers(view, &state.agency, &state.source)?.contains(approver) {
+    if !responsible_users(view, &state.agency, &state.source)?.contains(approver) {
         return Ok(());
     }
     let text = match plan.requested.by == *approver {

@@ -9,7 +9,7 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::ImportId;
 use crate::cluster::level::Level;
 use crate::command::later::Later;
-use crate::command::source::{ChangeSource, ImportStep, SourceChange, TrackImport, causers, effective_limit, limited};
+use crate::command::source::{ChangeSource, ImportStep, SourceChange, TrackImport, responsible_users, effective_limit, limited};
 use crate::command::testing::{World, asked_by, caller, code, event, list, source_id};
 use crate::command::{Command, Outcome};
 use crate::records::source::ImportChange;
@@ -213,7 +213,7 @@ fn neither_the_importer_nor_whoever_set_the_url_approves() {
     let world = &mut World::directory();
     set_url(world, "setter", &["https://example.org/list"]);
     set_url(world, "other", &["https://example.org/list"]);
-    assert!(causers(&*world, &caller().agency, &list()).expect("reads").is_empty());
+    assert!(responsible_users(&*world, &caller().agency, &list()).expect("reads").is_empty());
     preview(world, 1, 100, 0..50);
     for user in ["officer", "setter"] {
         assert_eq!(approve(world, user), Some(RefusalCode::SeparationOfDuties), "{user}");

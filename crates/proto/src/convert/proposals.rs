@@ -22,23 +22,23 @@ use super::people::{
 };
 use super::{api_keys, optional, personal, trust};
 use crate::v1;
-use crate::v1::propose_request::Bundle as Asked;
+use crate::v1::propose_request::Bundle as WireBundle;
 
 /// The bundle that a request proposes, with every field checked.
 pub fn bundle_from(request: &v1::ProposeRequest) -> Result<Bundle, Invalid> {
     let bundle = match present("bundle", request.bundle.as_ref())? {
-        Asked::Accounts(it) => Bundle::Accounts(each("accounts", &it.accounts, ACCOUNTS_MAX, account_from)?),
-        Asked::Partner(it) => Bundle::Partner(Box::new(partner_from(it)?)),
-        Asked::SigningKey(it) => {
+        WireBundle::Accounts(it) => Bundle::Accounts(each("accounts", &it.accounts, ACCOUNTS_MAX, account_from)?),
+        WireBundle::Partner(it) => Bundle::Partner(Box::new(partner_from(it)?)),
+        WireBundle::SigningKey(it) => {
             Bundle::SigningKey((user("user", &it.user)?, bytes("key", &it.key, "an Ed25519 key")?))
         }
-        Asked::Invitation(it) => Bundle::Invitation((user("user", &it.user)?, invitation_from(&it.invitation)?)),
-        Asked::Delegation(it) => match it.users.as_slice() {
+        WireBundle::Invitation(it) => Bundle::Invitation((user("user", &it.user)?, invitation_from(&it.invitation)?)),
+        WireBundle::Delegation(it) => match it.users.as_slice() {
             [first, second] => Bundle::Delegation([user("users", first)?, user("users", second)?]),
             _ => return Err(Invalid::new("users", "must name two national control officers".into())),
         },
-        Asked::Profile(it) => Bundle::Profile(it.small_team),
-        Asked::TrustRoots(it) => Bundle::TrustRoots(each("roots", &it.roots, ROOTS_MAX, trust::root_from)?),
+        WireBundle::Profile(it) => Bundle::Profile(it.small_team),
+        WireBundle::TrustRoots(it) => Bundle::TrustRoots(each("roots", &it.roots, ROOTS_MAX, trust::root_from)?),
     };
     bundle.validate()?;
     Ok(bundle)
@@ -46,7 +46,7 @@ pub fn bundle_from(request: &v1::ProposeRequest) -> Result<Bundle, Invalid> {
 
 /// The personal data of each account that a request proposes.
 pub fn holders_from(request: &v1::ProposeRequest) -> Result<Vec<Personal>, Invalid> {
-    let Some(Asked::Accounts(it)) = &request.bundle else { return Ok(Vec::new()) };
+    let Some(WireBundle::Accounts(it)) = &request.bundle else { return Ok(Vec::new()) };
     each("accounts", &it.accounts, ACCOUNTS_MAX, |account| personal::personal_from(account.personal.clone()))
 }
 
@@ -184,7 +184,7 @@ mod tests {
     }
 
     fn read(accounts: Vec<v1::ProposedAccount>) -> Result<Bundle, Invalid> {
-        let bundle = Some(Asked::Accounts(v1::ProposedAccounts { accounts }));
+        let bundle = Some(WireBundle::Accounts(v1::ProposedAccounts { accounts }));
         bundle_from(&v1::ProposeRequest { request_id: String::new(), bundle })
     }
 

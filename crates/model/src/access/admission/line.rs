@@ -111,7 +111,7 @@ impl<W> Line<W> {
             Priority::Subject | Priority::Batch if self.is_crowded() => self.pace.crowded(now),
             _ => {}
         }
-        if self.waiting[..=at].iter().all(VecDeque::is_empty) && self.has_permit(priority, now) {
+        if self.waiting[..=at].iter().all(VecDeque::is_empty) && self.has_free_permit(priority, now) {
             self.serve(priority, now);
             return Entry::In;
         }
@@ -172,7 +172,7 @@ impl<W> Line<W> {
             false => [Control, Write, Primary, Secondary, low, lowest],
         };
         let priority =
-            order.into_iter().find(|it| !self.waiting[*it as usize].is_empty() && self.has_permit(*it, now))?;
+            order.into_iter().find(|it| !self.waiting[*it as usize].is_empty() && self.has_free_permit(*it, now))?;
         let next = self.waiting[priority as usize].pop_front()?;
         self.serve(priority, now);
         Some(Called { waiter: next.waiter, priority, admitted: true })
@@ -198,11 +198,11 @@ impl<W> Line<W> {
     /// A request that has waited too long.
     fn late(&mut self, now: Nanos) -> Option<Called<W>> {
         for priority in Priority::ALL {
-            let Some((first, standing)) = priority.patience() else { continue };
+            let Some((first, standing)) = priority.queue_timeouts() else { continue };
             let at = priority as usize;
             let stands = now.saturating_sub(self.empty_at[at]) > first;
-            let patience = if stands { standing } else { first };
-            if self.waiting[at].front().is_some_and(|head| now.saturating_sub(head.since) > patience) {
+            let timeout = if stands { standing } else { first };
+            if self.waiting[at].front().is_some_and(|head| now.saturating_sub(head.since) > timeout) {
                 let late = self.waiting[at].pop_front()?;
                 return Some(Called { waiter: late.waiter, priority, admitted: false });
             }
@@ -222,7 +222,7 @@ impl<W> Line<W> {
     }
 
     /// A request must fit the share of its own priority and that of each higher one.
-    fn has_permit(&mut self, priority: Priority, now: Nanos) -> bool {
+    fn has_free_permit(&mut self, priority: Priority, now: Nanos) -> bool {
         let (limit, must_yield) = (self.limit.places(), self.must_yield(priority, now));
         let (mut held, mut fits) = (0, true);
         for other in Priority::ALL.into_iter().rev() {

@@ -254,7 +254,7 @@ proptest! {
             for priority in Priority::ALL {
                 let (served, waits) = line.count(priority);
                 prop_assert_eq!(served, held.iter().filter(|it| **it == priority).count());
-                prop_assert!(waits == 0 || !line.has_permit(priority, now));
+                prop_assert!(waits == 0 || !line.has_free_permit(priority, now));
             }
         }
     }

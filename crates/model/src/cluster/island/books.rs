@@ -44,7 +44,7 @@ pub struct Chain {
     pub tip: Place,
     /// The newest `ISLAND_GAPS_MAX` positions that were declared lost.
     pub lacks: Vec<Place>,
-    /// The number of its newest episode; 0: there is none.
+    /// The number of its newest episode, or 0 if it has had none.
     pub episode: u64,
 }
 

@@ -95,7 +95,7 @@ impl<'a> Course<'a> {
         self.reports.get(&node).is_some_and(holds)
     }
 
-    fn lacked_by(&self, node: NodeId) -> Option<GroupId> {
+    fn missing_group(&self, node: NodeId) -> Option<GroupId> {
         self.voters.keys().copied().find(|group| !self.reports_that(node, |it| it.has_copy(*group)))
     }
 
@@ -131,7 +131,7 @@ impl<'a> Course<'a> {
             silent(group, node)
         } else if !self.reports_that(node, |it| it.replicas.contains(&group)) {
             Next::Wait(group, format!("node {node} is receiving its replica"))
-        } else if let Some(other) = self.lacked_by(node).filter(|_| group == GroupId::Directory) {
+        } else if let Some(other) = self.missing_group(node).filter(|_| group == GroupId::Directory) {
             // The directory's leader takes the steps, and reaches no group of which it has no copy.
             Next::Wait(group, format!("node {node} votes here once it has a copy of {other}"))
         } else {
@@ -194,7 +194,7 @@ impl<'a> Course<'a> {
     /// What is left when all groups have their members. Drained ports leave when the placement is reached.
     fn unfinished(&self) -> Option<Next> {
         let mut running = self.placement.members.keys().copied().filter(|node| self.cluster.is_alive(*node));
-        let lacking = running.find_map(|node| Some(copying(self.lacked_by(node)?, node)));
+        let lacking = running.find_map(|node| Some(copying(self.missing_group(node)?, node)));
         lacking.or_else(|| self.placement.removed.iter().find_map(|node| self.spooling(*node)))
     }
 }

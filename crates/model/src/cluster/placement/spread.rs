@@ -39,7 +39,7 @@ pub fn spread(cluster: &Cluster, wish: &Wish, removed: &Nodes, repair: Option<&R
         }
         even_out(&mut holders, class, &chooser.sites.keys().copied().collect(), &|group, before, after| {
             let fits = after.iter().all(|node| chooser.admits(group, *node))
-                && misfit(cluster, group, after) <= misfit(cluster, group, before);
+                && violations(cluster, group, after) <= violations(cluster, group, before);
             let copies = |nodes: &Nodes| nodes.iter().filter(|node| !chooser.votes(group, **node)).count();
             fits.then(|| (copies(after) > copies(before), copies(after)))
         });
@@ -86,7 +86,7 @@ pub(super) fn leaders(voters: &Holders) -> BTreeMap<GroupId, NodeId> {
 
 /// Nodes outside the group's home region, pairs in one region, and pairs in one zone. A silent node's zone may be
 /// unknown, and then counts as its own.
-pub(super) fn misfit(cluster: &Cluster, group: GroupId, nodes: &Nodes) -> (usize, usize, usize) {
+pub(super) fn violations(cluster: &Cluster, group: GroupId, nodes: &Nodes) -> (usize, usize, usize) {
     let all: Vec<&Found> = nodes.iter().filter_map(|node| cluster.nodes.get(node)).collect();
     let has_zone = |found: &Found| found.alive || !found.site.zone.is_empty();
     let (mut abroad, mut regions, mut zones) = (0, 0, 0);
@@ -142,7 +142,7 @@ impl<'a> Chooser<'a> {
             let open = self.sites.keys().copied().filter(|node| self.admits(group, *node) && !chosen.contains(node));
             let best = open.min_by_key(|node| {
                 let with = chosen.iter().copied().chain([*node]).collect();
-                (misfit(self.cluster, group, &with), !self.votes(group, *node), load(holders, group, *node))
+                (violations(self.cluster, group, &with), !self.votes(group, *node), load(holders, group, *node))
             });
             let best = best.ok_or_else(|| too_few(self.wish, self.required_region(group), chosen.len()))?;
             chosen.insert(best);
@@ -156,13 +156,13 @@ type Cost<'a> = &'a dyn Fn(GroupId, &Nodes, &Nodes) -> Option<(bool, usize)>;
 
 /// Each round lowers the sum of the squared loads, so this ends.
 fn even_out(holders: &mut Holders, class: &[GroupId], nodes: &Nodes, cost: Cost<'_>) {
-    while let Some(changes) = relief(holders, class, nodes, cost) {
+    while let Some(changes) = handover_chain(holders, class, nodes, cost) {
         holders.extend(changes);
     }
 }
 
 /// A short chain of handovers from a node to one that has at least two groups fewer. Zones may forbid a direct one.
-fn relief(holders: &Holders, class: &[GroupId], nodes: &Nodes, cost: Cost<'_>) -> Option<Holders> {
+fn handover_chain(holders: &Holders, class: &[GroupId], nodes: &Nodes, cost: Cost<'_>) -> Option<Holders> {
     let like = *class.first()?;
     let loads: BTreeMap<NodeId, _> = nodes.iter().map(|node| (*node, load(holders, like, *node))).collect();
     let (mut sources, mut seen) = (Vec::from_iter(nodes.iter().copied()), Nodes::new());

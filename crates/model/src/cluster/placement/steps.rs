@@ -97,7 +97,7 @@ fn of_group(
         return take(Step::AddLearner(*node, address.clone()));
     }
     let comes_last = group == GroupId::Directory && !planted(KnownBug::DirectoryPlacedFirst);
-    let lacked = |node: NodeId| lacked_by(cluster, placement, node).filter(|_| comes_last);
+    let lacked = |node: NodeId| missing_group(cluster, placement, node).filter(|_| comes_last);
     let mut new = Vec::from_iter(voters.difference(&members.voters).filter(alive));
     new.sort_by_key(|node| lacked(**node));
     if let Some(new) = new.get(..members.promoted_at_once(voters)) {
@@ -135,7 +135,7 @@ fn of_group(
 }
 
 /// A group of the placement that a node has not joined.
-fn lacked_by(cluster: &Cluster, placement: &Placement, node: NodeId) -> Option<GroupId> {
+fn missing_group(cluster: &Cluster, placement: &Placement, node: NodeId) -> Option<GroupId> {
     let placed = cluster.groups.iter().filter(|(group, _)| placement.voters.contains_key(&group.number()));
     placed.filter(|(_, members)| !members.has(node)).map(|(group, _)| *group).next()
 }

@@ -14,7 +14,7 @@ const SLEW_STEP_MS: i64 = 100;
 pub struct Reading {
     pub time: UnixMillis,
     pub wall: UnixMillis,
-    /// The time from which it has counted without a jump.
+    /// The node's time at its start or its last jump.
     pub since: UnixMillis,
     /// The last [`TimeRecord::settings`](super::TimeRecord::settings) that it has acted on.
     pub settings: u64,
@@ -75,8 +75,8 @@ impl Poll {
         if let Some(shared) = self.others.iter().find(|other| is_shared(other.time)) {
             return Some(Correction::Jump(ahead(shared.time, own.time)));
         }
-        // The wall clock may complete a majority, but only of nodes that have counted through the step. One that
-        // started later may have the same wrong time server.
+        // This node's wall clock may complete a majority, but only with nodes that were already running when it
+        // stepped. One that started later may have taken its time from the same wrong time server.
         let has_counted = |other: &Reading| other.since <= own.time && is_near(other.time, own.wall, AGREEMENT_MS);
         // Nodes that started with different small errors share only their wall clocks, once those are set.
         let is_set = wall_ahead_ms.unsigned_abs() <= SLEW_MAX_MS && self.wall_clocks_agree();
@@ -84,7 +84,7 @@ impl Poll {
         takes_wall.then_some(Correction::Jump(wall_ahead_ms))
     }
 
-    /// A node that has yet to act on a setting does not count: it would undo it.
+    /// Ignores nodes that have not yet applied an operator's last time change, because they would vote to undo it.
     fn is_majority(&self, with_own: bool, agrees: impl Fn(&Reading) -> bool) -> bool {
         let others = self.others.iter().filter(|other| other.settings >= self.own.settings && agrees(other));
         (others.count() + usize::from(with_own && self.is_voter)) * 2 > self.voters

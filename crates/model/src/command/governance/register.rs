@@ -49,7 +49,7 @@ pub fn put(view: &dyn View, context: Context, actor: &Actor, item: &Item, expect
             done.floors.push(everyone);
         }
         Item::Course(_) => {}
-        Item::Agency(listed) => done.writes.extend(enlist(view, listed)?),
+        Item::Agency(listed) => done.writes.extend(ensure_agency(view, listed)?),
         Item::Charter(charter) => done.writes.push(attach(view, actor, charter, expected == 0)?),
         Item::Matter(matter) => check_matter(view, actor, matter, expected == 0)?,
         Item::Transfer(transfer) => {
@@ -94,7 +94,7 @@ pub fn load(view: &dyn View, context: Context, actor: &Actor, id: RecordId, list
 }
 
 /// Creates the agency if it is new. An existing one is left unchanged, and must fit its kind.
-fn enlist(view: &dyn View, ListedAgency { id, name, kind }: &ListedAgency) -> Step<Option<Write>> {
+fn ensure_agency(view: &dyn View, ListedAgency { id, name, kind }: &ListedAgency) -> Step<Option<Write>> {
     let Some(existing) = view.agency(id)? else {
         return Ok(Some(Write::PutAgency(Agency {
             id: id.clone(),

@@ -84,7 +84,7 @@ pub(in crate::command) fn put_as(view: &dyn View, actor: &Actor, new: &Declarati
 pub fn disable(view: &dyn View, context: Context, envelope: &Envelope, command: &DisableInterface) -> Read<Effects> {
     let DisableInterface { name, event } = command;
     change_directory(view, context, envelope, (Interface::object(name), request_digest(name)?), event, || {
-        let updated = manager(view, context, envelope)?;
+        let updated = manager_stamp(view, context, envelope)?;
         let unknown = || rejected(RefusalCode::UnknownObject, format!("there is no interface {name}"));
         let before = INTERFACES.read(view, name)?.ok_or_else(unknown)?;
         let declaration = Declaration { enabled: false, ..before.declaration };
@@ -92,7 +92,7 @@ pub fn disable(view: &dyn View, context: Context, envelope: &Envelope, command: 
     })
 }
 
-fn manager(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp> {
+fn manager_stamp(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp> {
     let actor = actor(view, context, envelope, Function::InterfaceManage)?;
     actor.require_operating_agency()?;
     Ok(actor.stamp())

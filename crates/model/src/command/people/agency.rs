@@ -19,7 +19,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 pub struct PutAgency {
     /// The new state. Its epoch and version are set here, and its `operator` flag is kept.
     pub agency: Agency,
-    /// 0: there is none yet.
+    /// 0 if it does not exist yet.
     pub expected_version: u64,
     pub event: EventDraft,
 }

@@ -28,7 +28,7 @@ pub struct DraftAgreement {
     pub agreement: AgreementId,
     pub agency: AgencyId,
     pub terms: AgreementTerms,
-    /// 0: there is none yet.
+    /// 0 if it does not exist yet.
     pub expected_version: u64,
     pub event: EventDraft,
 }

@@ -20,7 +20,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 pub struct PutRole {
     pub role: RoleId,
     pub functions: BTreeSet<Function>,
-    /// 0: there is none yet.
+    /// 0 if it does not exist yet.
     pub expected_version: u64,
     pub event: EventDraft,
 }

@@ -54,7 +54,7 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     if view.profile(&caller.user)?.is_none_or(|it| it.agency != caller.agency) {
         return Err(rejected(RefusalCode::NotEntitled, "this change takes two people, and a system is not one of them"));
     }
-    if causers(view, &change)?.contains(&caller.user) {
+    if responsible_users(view, &change)?.contains(&caller.user) {
         let text = "you caused the change that this limit holds, so others must raise it";
         return Err(rejected(RefusalCode::SeparationOfDuties, text));
     }
@@ -175,15 +175,15 @@ pub(super) fn approvers(view: &dyn View, proposer: &UserId, change: &Change) -> 
         Change::Grant((user, _)) => (existing_account(view, user)?.agency, true),
         _ => (existing_account(view, proposer)?.agency, false),
     };
-    let mut except = causers(view, change)?;
+    let mut except = responsible_users(view, change)?;
     except.insert(proposer.clone());
     Ok(By::Colleague { agency, or_operator, except: except.into_iter().collect() })
 }
 
 /// Who caused the import that a higher limit would release.
-fn causers(view: &dyn View, change: &Change) -> Step<BTreeSet<UserId>> {
+fn responsible_users(view: &dyn View, change: &Change) -> Step<BTreeSet<UserId>> {
     match change {
-        Change::SourceLimit((agency, source, _)) => Ok(source::causers(view, agency, source)?),
+        Change::SourceLimit((agency, source, _)) => Ok(source::responsible_users(view, agency, source)?),
         _ => Ok(BTreeSet::new()),
     }
 }

@@ -147,7 +147,7 @@ impl Sent {
     }
 }
 
-/// What the rest of the cluster says, after it has stopped listening to the group's old log.
+/// The state of the rest of the cluster, once it no longer accepts messages from the group's old log.
 #[derive(Debug, Clone)]
 pub struct Surroundings {
     pub level: Level,

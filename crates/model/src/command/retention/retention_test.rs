@@ -1,4 +1,4 @@
-//! What replicas check again, whatever the node that scanned believed.
+//! What replicas check again, whatever the scanning node reported.
 
 use super::erase::replay;
 use super::hold::ChangeLegalHold;

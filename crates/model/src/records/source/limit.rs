@@ -139,7 +139,7 @@ impl LimitedSource {
     }
 
     /// Who may not approve the held change.
-    pub fn causers(&self) -> BTreeSet<UserId> {
+    pub fn responsible_users(&self) -> BTreeSet<UserId> {
         let Some(plan) = self.held() else { return BTreeSet::new() };
         self.guard.url_set_by.iter().chain([&plan.requested.by]).cloned().collect()
     }

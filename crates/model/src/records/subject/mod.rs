@@ -205,7 +205,7 @@ impl SubjectRecord {
                 return misfit(field.to_string());
             }
         }
-        if let Some(at) = self.registrations.iter().position(|registration| !bears(subject, registration.kind)) {
+        if let Some(at) = self.registrations.iter().position(|registration| !may_have_registration(subject, registration.kind)) {
             return misfit(format!("registrations[{at}].kind"));
         }
         if let Some(at) = self.countries.iter().position(|country| !is_tied(subject, country.role)) {
@@ -235,7 +235,7 @@ impl SubjectRecord {
 }
 
 /// Whether this class of subject can have this kind of registration. People can have those of their conveyances.
-fn bears(subject: SubjectKind, kind: RegistrationKind) -> bool {
+fn may_have_registration(subject: SubjectKind, kind: RegistrationKind) -> bool {
     use RegistrationKind as R;
     match subject {
         SubjectKind::Person | SubjectKind::Business => true,

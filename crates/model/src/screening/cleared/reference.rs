@@ -38,7 +38,7 @@ impl References {
     }
 }
 
-fn squeezed(text: &str) -> String {
+fn compacted(text: &str) -> String {
     text.chars().filter(|it| it.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
@@ -47,7 +47,7 @@ fn is_among(list: &str, word: &str) -> bool {
 }
 
 fn is_key_header(header: &str) -> bool {
-    let header = squeezed(&header.replace('#', "no"));
+    let header = compacted(&header.replace('#', "no"));
     let mut rests =
         OWNERS.split('|').filter_map(|owner| header.strip_prefix(owner).or_else(|| header.strip_suffix(owner)));
     is_among(KEYS, &header) || rests.any(|rest| is_among(KEYS, rest) || is_among(NUMBERS, rest))
@@ -55,7 +55,7 @@ fn is_key_header(header: &str) -> bool {
 
 /// A spreadsheet's errors (`#REF!`) and rounded numbers (`1.2E+11`) are shared by many rows.
 fn is_key(value: &str) -> bool {
-    let plain = squeezed(value);
+    let plain = compacted(value);
     let is_damaged = value.contains(['!', '?', '+', '…']) || value.contains(char::is_control);
     value.chars().count() <= KEY_CHARS_MAX
         && !is_damaged

@@ -52,7 +52,7 @@ impl Passenger {
     ///
     /// New details that lose to earlier arrivals by their time stamp alone are a conflict: the message was either delayed
     /// or stamped by another clock. It lasts until a change, or a message with the latest stamp, has the whole identity.
-    /// An excerpt of a list is merged like a change, but is none.
+    /// An excerpt of a list is merged like a change, but does not count as one.
     pub fn state(&mut self, message: &Message, stated: &Traveller, is_change: bool) {
         let (sent, before) = (&message.sent, self.history.clone());
         self.history.add(sent, stated);

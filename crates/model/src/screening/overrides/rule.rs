@@ -38,7 +38,7 @@ impl Override {
     /// the override is recorded and against every later version of the lookout, where a failure voids the override.
     pub fn check_distinct(&self, lookout: &Lookout) -> Result<(), Invalid> {
         let own = lookout.number_keys();
-        let shared = self.documents.iter().position(|number| meets(&own, NumberKind::Document, number));
+        let shared = self.documents.iter().position(|number| shares_key(&own, NumberKind::Document, number));
         if let Some(at) = shared {
             let reason = "is a document of the lookout itself, or reads like one: it would hide the one looked for";
             let reason = reason.to_string();
@@ -85,11 +85,11 @@ impl Override {
 /// than a shared name.
 fn query_has_own_number(lookout: &Lookout, query: &Query) -> bool {
     let own = lookout.number_keys();
-    query.numbers().into_iter().any(|(kind, number)| meets(&own, kind, number))
+    query.numbers().into_iter().any(|(kind, number)| shares_key(&own, kind, number))
 }
 
 /// Whether a number has a key among these.
-fn meets(own: &[NumberKey], kind: NumberKind, number: &str) -> bool {
+fn shares_key(own: &[NumberKey], kind: NumberKind, number: &str) -> bool {
     Number::new(kind, number).keys().iter().any(|key| own.binary_search(key).is_ok())
 }
 

@@ -15,14 +15,14 @@ use model::records::record::Stamp;
 use super::details::{dates, details_from, item};
 use super::{line, maybe, people_from, prose, reason, remark};
 use crate::v1;
-use crate::v1::case_step::Step as Asked;
+use crate::v1::case_step::Step as WireStep;
 
 /// The name of the field that a step sets; empty if it sets none.
 pub fn step_name(step: &v1::CaseStep) -> String {
     macro_rules! by_variant {
         ($($name:ident)+) => {
             match step.step {
-                $(Some(Asked::$name(_)) => StepKind::$name.field(),)+
+                $(Some(WireStep::$name(_)) => StepKind::$name.field(),)+
                 None => String::new(),
             }
         };
@@ -46,41 +46,41 @@ fn id(field: &str, text: &str) -> Result<RecordId, Invalid> {
     text.trim().parse().map_err(|error: Invalid| Invalid::new(field, error.reason))
 }
 
-fn read(requested: &Asked, stamp: &Stamp) -> Result<Step, Invalid> {
+fn read(requested: &WireStep, stamp: &Stamp) -> Result<Step, Invalid> {
     let narrative = |field: &str, text: &str| prose(field, text, NARRATIVE_CHARS_MAX);
     let class = |text: &str| maybe(text, |text| line("class_of_admission", text));
     Ok(match requested {
-        Asked::Note(text) => Step::Note(narrative("", text)?),
-        Asked::Correct(it) => Step::Correct(people_from(&it.people)?, reason("reason", &it.reason)?),
-        Asked::Void(text) => Step::Void(reason("", text)?),
-        Asked::Take(text) => Step::Take(remark("", text)?),
-        Asked::Release(text) => Step::Release(remark("", text)?),
-        Asked::Exam(it) => Step::Exam(Exam {
+        WireStep::Note(text) => Step::Note(narrative("", text)?),
+        WireStep::Correct(it) => Step::Correct(people_from(&it.people)?, reason("reason", &it.reason)?),
+        WireStep::Void(text) => Step::Void(reason("", text)?),
+        WireStep::Take(text) => Step::Take(remark("", text)?),
+        WireStep::Release(text) => Step::Release(remark("", text)?),
+        WireStep::Exam(it) => Step::Exam(Exam {
             kind: coded!(ExamKind, "kind", it.kind)?,
             positive: it.positive,
             text: maybe(&it.text, |text| narrative("text", text))?.unwrap_or_default(),
         }),
-        Asked::Finding(it) => {
+        WireStep::Finding(it) => {
             Step::Finding(Finding { kind: coded!(FindingKind, "kind", it.kind)?, text: narrative("text", &it.text)? })
         }
-        Asked::Notice(it) => Step::Notice(SubjectNotice {
+        WireStep::Notice(it) => Step::Notice(SubjectNotice {
             written: it.written,
             oral: it.oral,
             language: remark("language", &it.language)?,
             withheld_because: remark("withheld_because", &it.withheld_because)?,
         }),
-        Asked::Confirm(it) => Step::Confirm(id("lookout", &it.lookout)?, reason("reason", &it.reason)?),
-        Asked::Reject(it) => Step::Reject(id("lookout", &it.lookout)?, reason("reason", &it.reason)?),
-        Asked::Link(it) => Step::Link(Match::linked(id("lookout", &it.lookout)?, 0), remark("reason", &it.reason)?),
-        Asked::Conclude(it) => Step::Conclude(Outcome {
+        WireStep::Confirm(it) => Step::Confirm(id("lookout", &it.lookout)?, reason("reason", &it.reason)?),
+        WireStep::Reject(it) => Step::Reject(id("lookout", &it.lookout)?, reason("reason", &it.reason)?),
+        WireStep::Link(it) => Step::Link(Match::linked(id("lookout", &it.lookout)?, 0), remark("reason", &it.reason)?),
+        WireStep::Conclude(it) => Step::Conclude(Outcome {
             disposition: line("disposition", &it.disposition)?,
             class_of_admission: class(&it.class_of_admission)?,
             admit_until: AdmitUntil::read(&it.admit_until)?,
             comment: remark("comment", &it.comment)?,
         }),
-        Asked::SignOff(text) => Step::SignOff(remark("", text)?),
-        Asked::SendBack(text) => Step::SendBack(reason("", text)?),
-        Asked::Nominate(it) => Step::Nominate(Nomination {
+        WireStep::SignOff(text) => Step::SignOff(remark("", text)?),
+        WireStep::SendBack(text) => Step::SendBack(reason("", text)?),
+        WireStep::Nominate(it) => Step::Nominate(Nomination {
             behaviours: it
                 .behaviours
                 .iter()
@@ -88,11 +88,11 @@ fn read(requested: &Asked, stamp: &Stamp) -> Result<Step, Invalid> {
                 .collect::<Result<_, _>>()?,
             nexus: reason("nexus", &it.nexus)?,
         }),
-        Asked::SarSent(receipt) => Step::SarSent(line("", receipt)?),
-        Asked::Revise(details) => Step::Revise(Box::new(details_from(details, stamp)?)),
-        Asked::Submit(text) => Step::Submit(remark("", text)?),
-        Asked::AddItem(it) => Step::AddItem(item(it, stamp)?),
-        Asked::Custody(it) => Step::Custody(
+        WireStep::SarSent(receipt) => Step::SarSent(line("", receipt)?),
+        WireStep::Revise(details) => Step::Revise(Box::new(details_from(details, stamp)?)),
+        WireStep::Submit(text) => Step::Submit(remark("", text)?),
+        WireStep::AddItem(it) => Step::AddItem(item(it, stamp)?),
+        WireStep::Custody(it) => Step::Custody(
             it.item,
             Custody {
                 stamp: stamp.clone(),
@@ -101,19 +101,19 @@ fn read(requested: &Asked, stamp: &Stamp) -> Result<Step, Invalid> {
                 text: remark("text", &it.text)?,
             },
         ),
-        Asked::Dates(it) => Step::Dates(dates(it, stamp.at)?),
-        Asked::Reopen(text) => Step::Reopen(reason("", text)?),
-        Asked::Extend(it) => Step::Extend(
+        WireStep::Dates(it) => Step::Dates(dates(it, stamp.at)?),
+        WireStep::Reopen(text) => Step::Reopen(reason("", text)?),
+        WireStep::Extend(it) => Step::Extend(
             AdmitUntil::read(&it.admit_until)?.ok_or_else(|| Invalid::new("admit_until", "is missing".into()))?,
             class(&it.class_of_admission)?,
             reason("reason", &it.reason)?,
         ),
-        Asked::Depart(it) => {
+        WireStep::Depart(it) => {
             Step::Depart(Day::read_past("departed", &it.departed, stamp.at)?, reason("evidence", &it.evidence)?)
         }
-        Asked::ExtendDeadline(text) => Step::ExtendDeadline(reason("", text)?),
-        Asked::Correction(it) => Step::Correction(id("record", &it.record)?, it.version, reason("text", &it.text)?),
-        Asked::Decide(it) => Step::Decide(Decision {
+        WireStep::ExtendDeadline(text) => Step::ExtendDeadline(reason("", text)?),
+        WireStep::Correction(it) => Step::Correction(id("record", &it.record)?, it.version, reason("text", &it.text)?),
+        WireStep::Decide(it) => Step::Decide(Decision {
             outcome: coded!(RedressOutcome, "outcome", it.outcome)?,
             exemptions: it
                 .exemptions
@@ -123,11 +123,11 @@ fn read(requested: &Asked, stamp: &Stamp) -> Result<Step, Invalid> {
             explanation: narrative("explanation", &it.explanation)?,
             stamp: stamp.clone(),
         }),
-        Asked::Appeal(it) => Step::Appeal(Appeal {
+        WireStep::Appeal(it) => Step::Appeal(Appeal {
             received: Day::read_past("received", &it.received, stamp.at)?,
             grounds: narrative("grounds", &it.grounds)?,
         }),
-        Asked::Determine(it) => {
+        WireStep::Determine(it) => {
             Step::Determine(coded!(CheckOutcome, "outcome", it.outcome)?, reason("text", &it.text)?)
         }
     })

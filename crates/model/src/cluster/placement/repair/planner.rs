@@ -9,7 +9,7 @@ use crate::audit::groups::FIRST;
 use crate::base::ids::{GroupId, NodeId, RequestId};
 use crate::base::limits::RECORDS_GROUPS_MAX;
 use crate::cluster::layout::Layout;
-use crate::cluster::placement::spread::{is_same_class, misfit};
+use crate::cluster::placement::spread::{is_same_class, violations};
 use crate::cluster::placement::{Applied, Cluster, Placement, Report, Wish, holders_for};
 use crate::cluster::scale::{Order, Split, choose_founder};
 
@@ -266,7 +266,7 @@ impl<'a> Planner<'a> {
         let mut chosen = before - self.dead;
         while chosen.len() > size {
             let spare = chosen.iter().copied().min_by_key(|node| {
-                let fit = misfit(self.cluster, group, &swapped(&chosen, Some(*node), None));
+                let fit = violations(self.cluster, group, &swapped(&chosen, Some(*node), None));
                 let leads = self.leader(group) == Some(*node);
                 (self.cluster.is_alive(*node), !self.is_port(*node), fit, leads, Reverse(*node))
             })?;
@@ -277,7 +277,7 @@ impl<'a> Planner<'a> {
                 let after = swapped(&chosen, None, Some(*node));
                 let lacks_backup = after.is_disjoint(&self.situation.keepers);
                 (
-                    misfit(self.cluster, group, &after),
+                    violations(self.cluster, group, &after),
                     !self.is_fit(*node),
                     lacks_backup,
                     !self.is_in(group, *node),
@@ -335,7 +335,7 @@ impl<'a> Planner<'a> {
         let (mut spreads, mut balances) = (Vec::new(), Vec::new());
         let fit = Nodes::from_iter(self.cores().filter(|node| self.is_fit(*node)));
         for (&group, before) in &self.wanted {
-            let (present, weight) = (misfit(self.cluster, group, before), weight(self.situation, group));
+            let (present, weight) = (violations(self.cluster, group, before), weight(self.situation, group));
             // A node that has returned first drops its stale replica.
             let is_stale = |node: NodeId| {
                 let report = self.situation.reports.get(&node);
@@ -347,7 +347,7 @@ impl<'a> Planner<'a> {
                     if keepers.contains(&from) && voters.is_disjoint(keepers) {
                         continue;
                     }
-                    let after = misfit(self.cluster, group, &voters);
+                    let after = violations(self.cluster, group, &voters);
                     let gap = self.load(from).saturating_sub(self.load(to));
                     let margin = (weight / 2).max(self.load(from) / MARGIN_DIVISOR);
                     if after < present {

@@ -382,7 +382,7 @@ impl Router {
     pub fn saw_clock(&self, peer: NodeId, clock_ms: u64) {
         if clock_ms > 0 {
             let now = tokio::time::Instant::now();
-            self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).observe(peer, clock_ms, now);
+            self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).saw(peer, clock_ms, now);
         }
     }
 

@@ -27,7 +27,7 @@ pub struct Skew {
 impl Skew {
     /// Records a peer's clock at the time that it sent a message. The message may have been delayed, so this is a lower
     /// bound, and a higher earlier observation is kept for a while.
-    pub fn observe(&mut self, peer: NodeId, clock_ms: u64, now: Instant) {
+    pub fn saw(&mut self, peer: NodeId, clock_ms: u64, now: Instant) {
         let known = self.seen.get(&peer).map(|(clock, at)| (clock, now.saturating_duration_since(*at)));
         let later = known.is_some_and(|(clock, since)| {
             since <= DELAY_MAX && clock.saturating_add(since.as_millis() as u64) > clock_ms
@@ -112,21 +112,21 @@ mod tests {
     #[test]
     fn a_clock_ahead_of_the_median_is_noticed_and_one_behind_is_not() {
         let (mut skew, mut now) = (Skew::default(), Instant::now());
-        skew.observe(NodeId(2), NOON - 2_000, now);
-        skew.observe(NodeId(3), NOON - 1_900, now);
+        skew.saw(NodeId(2), NOON - 2_000, now);
+        skew.saw(NodeId(3), NOON - 1_900, now);
         assert_eq!(skew.ahead_ms(NodeId(1), voters(), NOON, now), Some(1_900));
         now += DELAY_MAX * 2;
-        skew.observe(NodeId(2), NOON - 2_000, now);
-        skew.observe(NodeId(3), NOON, now);
+        skew.saw(NodeId(2), NOON - 2_000, now);
+        skew.saw(NodeId(3), NOON, now);
         assert_eq!(skew.ahead_ms(NodeId(1), voters(), NOON, now), Some(0), "the median is ours");
-        skew.observe(NodeId(2), NOON + 10_000, now);
+        skew.saw(NodeId(2), NOON + 10_000, now);
         assert_eq!(skew.ahead_ms(NodeId(1), voters(), NOON, now), Some(0));
     }
 
     #[test]
     fn t26_a_step_of_our_own_clock_is_noticed_whatever_its_size_and_with_one_voter_away() {
         let (mut skew, now) = (Skew::default(), Instant::now());
-        skew.observe(NodeId(2), NOON, now);
+        skew.saw(NodeId(2), NOON, now);
         let later = now + Duration::from_millis(200);
         for step in [5_000, 600_000, 3_600_000, 400 * 24 * 3_600_000] {
             assert_eq!(skew.ahead_ms(NodeId(1), voters(), NOON + 200 + step, later), Some(step));
@@ -137,12 +137,12 @@ mod tests {
     #[test]
     fn a_delayed_message_does_not_make_a_clock_look_slow() {
         let (mut skew, now) = (Skew::default(), Instant::now());
-        skew.observe(NodeId(2), NOON, now);
+        skew.saw(NodeId(2), NOON, now);
         let later = now + Duration::from_millis(1_500);
-        skew.observe(NodeId(2), NOON + 100, later);
+        skew.saw(NodeId(2), NOON + 100, later);
         assert_eq!(skew.ahead_ms(NodeId(1), voters(), NOON + 1_500, later), Some(0));
         let set_back = now + DELAY_MAX + Duration::from_secs(1);
-        skew.observe(NodeId(2), NOON - 60_000, set_back);
+        skew.saw(NodeId(2), NOON - 60_000, set_back);
         assert_eq!(
             skew.ahead_ms(NodeId(1), voters(), NOON + 3_000, set_back),
             Some(63_000),
@@ -154,9 +154,9 @@ mod tests {
     fn a_clock_counts_as_off_only_if_two_others_disagree_with_it() {
         let (mut skew, now) = (Skew::default(), Instant::now());
         assert_eq!(skew.off_ms(NOON, now), None);
-        skew.observe(NodeId(2), NOON, now);
+        skew.saw(NodeId(2), NOON, now);
         assert_eq!([NOON + 5, NOON - 9_000].map(|own| skew.off_ms(own, now)), [Some(5), None]);
-        skew.observe(NodeId(3), NOON + 60_000, now);
+        skew.saw(NodeId(3), NOON + 60_000, now);
         assert_eq!([NOON + 5, NOON - 9_000].map(|own| skew.off_ms(own, now)), [Some(5), Some(9_000)]);
     }
 
@@ -169,7 +169,7 @@ mod tests {
             Some(0),
             "alone it is the majority"
         );
-        skew.observe(NodeId(2), NOON, now);
+        skew.saw(NodeId(2), NOON, now);
         assert_eq!(
             skew.ahead_ms(NodeId(1), voters(), NOON, now + FRESH * 2),
             None,

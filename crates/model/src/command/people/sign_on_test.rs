@@ -118,8 +118,8 @@ fn a_reset_and_its_use_name_the_issuer_and_outlast_whatever_its_user_does() {
     let mut world = enrolled();
     let of_officer = |world: &World| world.all(RESETS).remove(&user("officer")).expect("recorded");
     let resets = of_officer(&world);
-    let event_count = Vec::from_iter(resets.notices(world.time, true).into_iter().map(|it| (it.kind, it.by.clone())));
-    assert_eq!(event_count, [ResetKind::PasswordSet, ResetKind::PasswordReset].map(|kind| (kind, Some(user("sco")))));
+    let notices = Vec::from_iter(resets.notices(world.time, true).into_iter().map(|it| (it.kind, it.by.clone())));
+    assert_eq!(notices, [ResetKind::PasswordSet, ResetKind::PasswordReset].map(|kind| (kind, Some(user("sco")))));
     assert_eq!(resets.last_enrolment, Some(by("sco", world.time.before(1))));
 
     let (first, second) = (now(&world, 0), now(&world, 1));

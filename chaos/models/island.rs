@@ -364,8 +364,8 @@ impl Model for HandOver {
                 }),
                 Property::sometimes("a fork is seen", |_, state: &State| incident(state, Taken::Forked)),
                 Property::sometimes("only a receipt tells of an answer", |_, state: &State| {
-                    let untold = |place: &Place| !state.log.has(*place) && !state.log.lacks(*place);
-                    state.log.incidents.is_empty() && state.events == 3 && state.released.iter().any(untold)
+                    let unreported = |place: &Place| !state.log.has(*place) && !state.log.lacks(*place);
+                    state.log.incidents.is_empty() && state.events == 3 && state.released.iter().any(unreported)
                 }),
             ]);
         }

@@ -98,7 +98,7 @@ struct State {
     /// An authorised answer in connected mode whose event is in flight to the audit group, and whether an answer was
     /// released to a revoked officer.
     under_way: Option<u64>,
-    asked: bool,
+    has_decided: bool,
     refused: bool,
     wrongly_released: bool,
 }
@@ -169,9 +169,9 @@ impl Return {
             Some(Mistake::JudgedByTheCopy) => judge(&answered, &state.history, state.copied, floor),
             Some(Mistake::JudgedByTheStateAtReturn) => {
                 let now = state.in_force(state.position);
-                let standing = |version: &&InForce| now.contains(&(version.record, version.version));
-                let standing: Vec<InForce> = state.history.iter().filter(standing).copied().collect();
-                judge(&answered, &standing, state.position, floor)
+                let current = |version: &&InForce| now.contains(&(version.record, version.version));
+                let current: Vec<InForce> = state.history.iter().filter(current).copied().collect();
+                judge(&answered, &current, state.position, floor)
             }
             _ => judge(&answered, &state.history, state.position, floor),
         }
@@ -194,7 +194,7 @@ impl Model for Return {
             copied: 1,
             answers: Vec::new(),
             under_way: None,
-            asked: false,
+            has_decided: false,
             refused: false,
             wrongly_released: false,
         }]
@@ -218,7 +218,7 @@ impl Model for Return {
             actions.extend((state.alone < ALONE_MAX).then_some(Action::Cut));
             actions.extend((state.copied < state.position).then_some(Action::CopyRecords));
             actions.extend((state.port_floor < state.floor).then_some(Action::CopyFloor));
-            actions.extend((self.officer && !state.asked).then_some(Action::Decide));
+            actions.extend((self.officer && !state.has_decided).then_some(Action::Decide));
             // In chain order: `island.rs` shows that the log accepts no other.
             let next = state.answers.iter().position(|answer| answer.stage == Stage::Spooled);
             actions.extend(next.map(Action::HandOver));
@@ -263,7 +263,7 @@ impl Model for Return {
                 });
             }
             Action::Decide => {
-                state.asked = true;
+                state.has_decided = true;
                 // Authorisation uses the port's copy of the directory.
                 match holds_against(EPOCH, state.port_floor) {
                     true => state.under_way = Some(EPOCH),

@@ -25,7 +25,7 @@ use model::command::{Command, Outcome};
 use stateright::{Model, Property};
 
 use crate::support::{
-    AUDIT, BEGIN, Group, Recorded, acknowledge, asked, code, create, deliver, fails, holds, request, token, update,
+    AUDIT, BEGIN, Group, Recorded, acknowledge, envelope_for, code, create, deliver, fails, holds, request, token, update,
 };
 
 /// The successive timestamps that the leader assigns.
@@ -153,7 +153,7 @@ impl Writes {
 
     fn apply(&self, state: &mut State, attempt: Attempt) -> Outcome {
         let (request, command) = self.command(attempt);
-        let mut envelope = asked(request, command, attempt.made_at);
+        let mut envelope = envelope_for(request, command, attempt.made_at);
         envelope.time = TIMES[state.time];
         state.records.apply(&envelope)
     }

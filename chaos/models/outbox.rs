@@ -19,7 +19,7 @@ use model::command::Outcome;
 use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
-use crate::support::{AUDIT, BEGIN, Group, Held, Recorded, acknowledge, asked, create, deliver, fails, holds, request};
+use crate::support::{AUDIT, BEGIN, Group, Held, Recorded, acknowledge, envelope_for, create, deliver, fails, holds, request};
 
 /// Messages that one round delivers.
 const ROUND_MAX: usize = 2;
@@ -47,7 +47,7 @@ impl Delivery {
     fn new(slots: [u16; 3], mistake: Option<Mistake>) -> Self {
         let write = |(number, slot): (usize, &u16)| {
             let request = request(SlotId(*slot), number as u8, BEGIN);
-            asked(request, create(request, number as u8), BEGIN)
+            envelope_for(request, create(request, number as u8), BEGIN)
         };
         Self { slots, writes: slots.iter().enumerate().map(write).collect(), mistake }
     }
@@ -73,7 +73,7 @@ struct State {
     posted: BTreeMap<(Lane, u64), Held<Posted>>,
     /// Sent deliveries, and the cursors that the receiver returned.
     sent: BTreeSet<Cursors>,
-    told: BTreeSet<Cursors>,
+    receipts: BTreeSet<Cursors>,
     /// Whether a delivery was a pure duplicate, and whether the lagging replica sent messages that were already
     /// discarded.
     again: bool,
@@ -179,7 +179,7 @@ impl Model for Delivery {
 
     fn init_states(&self) -> Vec<State> {
         let source = Group::new(GroupId::Records(0), Some(SlotMap::even(1)));
-        let (sent, told) = (BTreeSet::new(), BTreeSet::new());
+        let (sent, receipts) = (BTreeSet::new(), BTreeSet::new());
         vec![State {
             behind: source.clone(),
             source,
@@ -187,7 +187,7 @@ impl Model for Delivery {
             audit: Group::new(AUDIT, None),
             posted: BTreeMap::new(),
             sent,
-            told,
+            receipts,
             again: false,
             late: false,
         }]
@@ -207,7 +207,7 @@ impl Model for Delivery {
         actions.push(Action::Round { behind: false });
         actions.push(Action::Round { behind: true });
         actions.extend(state.sent.iter().cloned().map(Action::Arrive));
-        actions.extend(state.told.iter().cloned().map(Action::Acknowledge));
+        actions.extend(state.receipts.iter().cloned().map(Action::Acknowledge));
         actions.push(Action::Restore);
     }
 
@@ -227,7 +227,7 @@ impl Model for Delivery {
                 }
                 state.late |= delivery.iter().any(|key| !state.source.outbox.contains_key(key));
                 if self.mistake == Some(Mistake::ForgetsOnceSent) {
-                    state.told.insert(delivery.clone());
+                    state.receipts.insert(delivery.clone());
                 }
                 state.sent.insert(delivery);
             }
@@ -236,7 +236,7 @@ impl Model for Delivery {
                 let outcome = state.audit.apply(&deliver(state.messages(&delivery)));
                 let Outcome::Delivered(cursors) = outcome else { unreachable!("{outcome:?}") };
                 state.again |= state.audit.leaves.len() == leaves;
-                state.told.insert(cursors);
+                state.receipts.insert(cursors);
             }
             Action::Acknowledge(cursors) => {
                 state.propose(Entry::Acknowledge(cursors), &self.writes).then_some(())?;

@@ -31,7 +31,7 @@ use stateright::{Model, Property};
 
 use crate::slot_side::{Part, Side, Which, digest};
 use crate::support::{
-    AUDIT, BEGIN, Group, acknowledge, asked, code, create, deliver, event, fails, holds, request, update,
+    AUDIT, BEGIN, Group, acknowledge, envelope_for, code, create, deliver, event, fails, holds, request, update,
 };
 
 /// The slot that moves, and one that sends messages to it.
@@ -73,15 +73,15 @@ struct Bounds {
     /// Parts that are read before the slot is frozen.
     early: u8,
     messages: u64,
-    question: bool,
+    query: bool,
     /// Whether a day passes, after the first write.
     day: bool,
 }
 
-const THERE_AND_BACK: Bounds = Bounds { moves: 2, early: 0, messages: 1, question: false, day: false };
-const MESSAGES: Bounds = Bounds { moves: 1, early: 1, messages: 2, question: false, day: false };
-const QUESTION: Bounds = Bounds { moves: 2, early: 0, messages: 0, question: true, day: false };
-const DAY: Bounds = Bounds { moves: 1, early: 1, messages: 0, question: false, day: true };
+const THERE_AND_BACK: Bounds = Bounds { moves: 2, early: 0, messages: 1, query: false, day: false };
+const MESSAGES: Bounds = Bounds { moves: 1, early: 1, messages: 2, query: false, day: false };
+const QUERY: Bounds = Bounds { moves: 2, early: 0, messages: 0, query: true, day: false };
+const DAY: Bounds = Bounds { moves: 1, early: 1, messages: 0, query: false, day: true };
 
 struct SlotMove {
     bounds: Bounds,
@@ -105,7 +105,7 @@ struct Seen {
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
-struct Question {
+struct Query {
     /// The newest acknowledged version when the query began.
     due: u64,
     seen: [Option<Seen>; 2],
@@ -131,7 +131,7 @@ struct State {
     answers: [BTreeSet<WriteOutcome>; 2],
     /// The newest version that each group has ever committed.
     committed: [u64; 2],
-    question: Option<Question>,
+    query: Option<Query>,
 }
 
 /// A final answer to a write.
@@ -189,7 +189,7 @@ impl SlotMove {
             return None;
         }
         let (request, command) = &self.writes[write];
-        let envelope: Envelope = asked(*request, command.clone(), TIMES[state.day][side]);
+        let envelope: Envelope = envelope_for(*request, command.clone(), TIMES[state.day][side]);
         let outcome = state.sides[side].group.apply(&envelope);
         state.committed[side] = state.committed[side].max(state.sides[side].group.version(self.record));
         match (&outcome, code(&outcome)) {
@@ -212,7 +212,7 @@ impl SlotMove {
 
     /// The newest version that was acknowledged to a client.
     fn acknowledged(&self, state: &State) -> u64 {
-        let done = |said: &WriteOutcome| match said {
+        let done = |outcome: &WriteOutcome| match outcome {
             WriteOutcome::Done(version) => *version,
             WriteOutcome::Refused(_) => 0,
         };
@@ -255,14 +255,14 @@ impl SlotMove {
             }
             Action::Stage(side, read) => {
                 let part = state.read.get(&read)?.clone();
-                let taker = &mut state.sides[side];
-                let sealed = matches!(taker.holding.role, Role::Taker { id, sealed: Some(_) } if id == read.0);
+                let destination = &mut state.sides[side];
+                let sealed = matches!(destination.holding.role, Role::Taker { id, sealed: Some(_) } if id == read.0);
                 if sealed && self.mistake == Some(Mistake::TakesLateParts) {
-                    taker.stage(Begins::GoesOn, read.1, part);
+                    destination.stage(Begins::GoesOn, read.1, part);
                 } else {
-                    let (holding, begins) = taker.holding.stage(GROUPS[side], read.0).ok()?;
-                    taker.holding = holding;
-                    taker.stage(begins, read.1, part);
+                    let (holding, begins) = destination.holding.stage(GROUPS[side], read.0).ok()?;
+                    destination.holding = holding;
+                    destination.stage(begins, read.1, part);
                 }
             }
             Action::Freeze(side, id) => {
@@ -288,9 +288,9 @@ impl SlotMove {
                     Some(Mistake::LogTimeStays) => state.handed.get(&id).map(|_| BEGIN)?,
                     _ => *state.handed.get(&id)?,
                 };
-                let taker = &mut state.sides[side];
-                taker.holding = taker.holding.adopt(id).ok()?;
-                taker.adopt(log_time);
+                let destination = &mut state.sides[side];
+                destination.holding = destination.holding.adopt(id).ok()?;
+                destination.adopt(log_time);
                 state.adopted.insert(id);
                 state.committed[side] = state.committed[side].max(state.sides[side].group.version(self.record));
             }
@@ -327,7 +327,7 @@ impl SlotMove {
         state.sides[side].group.apply(&acknowledge(cursors));
     }
 
-    fn deliver_messages(&self, state: &mut State, (from, to): (u64, u64), side: usize) -> Option<()> {
+    fn deliver_messages(&self, state: &mut State, from: u64, to: u64, side: usize) -> Option<()> {
         if state.sides[side].holding.answer() != Answer::Take {
             return None;
         }
@@ -342,26 +342,26 @@ impl SlotMove {
         let mut state = state.clone();
         for side in 0..2 {
             let Some((id, _)) = state.sides[side].holding.leaving() else { continue };
-            let taker = 1 - side;
+            let destination = 1 - side;
             if !forward {
                 let _ = self.step(&mut state, Action::CallOff(side, id));
-                let _ = self.step(&mut state, Action::Clear(taker, id));
+                let _ = self.step(&mut state, Action::Clear(destination, id));
                 continue;
             }
             // First deliver the events that the destination still has from an earlier ownership.
-            self.deliver_events(&mut state, taker);
-            self.acknowledge(&mut state, taker);
+            self.deliver_events(&mut state, destination);
+            self.acknowledge(&mut state, destination);
             for id in state.moves.clone() {
-                let _ = self.step(&mut state, Action::Drop(taker, id));
+                let _ = self.step(&mut state, Action::Drop(destination, id));
             }
             let _ = self.step(&mut state, Action::Freeze(side, id));
             for which in [Which::Records, Which::Lanes] {
                 let part = state.sides[side].part(which, self.mistake);
                 let read = (id, which, digest(&part));
                 state.read.insert(read, part);
-                let _ = self.step(&mut state, Action::Stage(taker, read));
+                let _ = self.step(&mut state, Action::Stage(destination, read));
             }
-            let _ = self.step(&mut state, Action::Seal(taker, id));
+            let _ = self.step(&mut state, Action::Seal(destination, id));
             let _ = self.step(&mut state, Action::HandOver(side, id));
             break;
         }
@@ -372,7 +372,7 @@ impl SlotMove {
         }
         for side in 0..2 {
             if !self.messages.is_empty() {
-                let _ = self.deliver_messages(&mut state, (1, self.bounds.messages), side);
+                let _ = self.deliver_messages(&mut state, 1, self.bounds.messages, side);
             }
         }
         // Twice, because one group's messages may wait for the other's.
@@ -390,7 +390,7 @@ impl SlotMove {
         };
         let mut again = state.clone();
         let same = (0..2).all(|write| match state.answers[write].first() {
-            Some(said) if !self.bounds.day => self.write(&mut again, write, owner) == Some(*said),
+            Some(outcome) if !self.bounds.day => self.write(&mut again, write, owner) == Some(*outcome),
             _ => true,
         });
         let changes = |write: usize| {
@@ -398,12 +398,12 @@ impl SlotMove {
             let leaves = state.audit.leaves.iter();
             leaves.filter(|leaf| leaf.request == request && leaf.verdict == Some(Verdict::Changed)).count()
         };
-        let told = (0..2).all(|write| match state.answers[write].first() {
+        let answered = (0..2).all(|write| match state.answers[write].first() {
             Some(WriteOutcome::Done(_)) => changes(write) == 1,
             _ => changes(write) <= 1,
         });
         let effects = self.effects(state).into_iter().all(|count| count == 1);
-        same && told && effects && state.sides.iter().all(|side| side.group.outbox.is_empty())
+        same && answered && effects && state.sides.iter().all(|side| side.group.outbox.is_empty())
     }
 }
 
@@ -435,7 +435,7 @@ impl Model for SlotMove {
             adopted: BTreeSet::new(),
             answers: [BTreeSet::new(), BTreeSet::new()],
             committed: [0, 0],
-            question: None,
+            query: None,
         }]
     }
 
@@ -474,10 +474,10 @@ impl Model for SlotMove {
             let parts = [Which::Records, Which::Lanes];
             actions.extend(parts.into_iter().filter(|_| reads).map(|which| Action::Read(side, which)));
         }
-        match &state.question {
-            None => actions.extend((self.bounds.question && created).then_some(Action::Ask)),
-            Some(question) => {
-                let unread = (0..2).filter(|side| question.seen[*side].is_none());
+        match &state.query {
+            None => actions.extend((self.bounds.query && created).then_some(Action::Ask)),
+            Some(query) => {
+                let unread = (0..2).filter(|side| query.seen[*side].is_none());
                 actions.extend(unread.map(Action::Look));
             }
         }
@@ -487,20 +487,20 @@ impl Model for SlotMove {
         let mut state = last.clone();
         match action {
             Action::Write { write, side } => {
-                let said = self.write(&mut state, write, side);
-                state.answers[write].extend(said);
+                let outcome = self.write(&mut state, write, side);
+                state.answers[write].extend(outcome);
             }
-            Action::Deliver { from, to, side } => self.deliver_messages(&mut state, (from, to), side)?,
+            Action::Deliver { from, to, side } => self.deliver_messages(&mut state, from, to, side)?,
             Action::DeliverEvents(side) => self.deliver_events(&mut state, side),
             Action::Acknowledge(side) => self.acknowledge(&mut state, side),
             Action::DayPasses => state.day = 1,
             Action::Ask => {
-                state.question = Some(Question { due: self.acknowledged(&state), seen: [None, None] });
+                state.query = Some(Query { due: self.acknowledged(&state), seen: [None, None] });
             }
             Action::Look(side) => {
                 let (of, committed) = (&state.sides[side], state.committed[side]);
                 let seen = Seen { claim: of.holding.claim(), version: of.group.version(self.record), committed };
-                state.question.as_mut()?.seen[side] = Some(seen);
+                state.query.as_mut()?.seen[side] = Some(seen);
             }
             step => self.step(&mut state, step)?,
         }
@@ -523,7 +523,7 @@ impl Model for SlotMove {
                 });
                 owners == 1 || owners == 0 && handed_over
             }),
-            Property::always(ONE_ANSWER, |_, state: &State| state.answers.iter().all(|said| said.len() <= 1)),
+            Property::always(ONE_ANSWER, |_, state: &State| state.answers.iter().all(|outcome| outcome.len() <= 1)),
             Property::always(OWNER_HAS_ALL, |model: &SlotMove, state: &State| {
                 let owners = state.sides.iter().filter(|side| side.owns());
                 owners.map(|side| side.group.version(model.record)).all(|version| version >= model.acknowledged(state))
@@ -532,7 +532,7 @@ impl Model for SlotMove {
                 model.effects(state).into_iter().all(|count| count <= 1)
             }),
             Property::always(NOTHING_MISSED, |model: &SlotMove, state: &State| {
-                let Some(Question { due, seen: [Some(first), Some(second)] }) = &state.question else { return true };
+                let Some(Query { due, seen: [Some(first), Some(second)] }) = &state.query else { return true };
                 let due = (*due).max(first.committed).max(second.committed);
                 model.concluded([*first, *second]).is_none_or(|version| version >= due)
             }),
@@ -543,7 +543,7 @@ impl Model for SlotMove {
         ];
         // This property costs more than all others together, so it is checked only where it can find something new.
         let settles = [None, Some(Mistake::SequencesStay), Some(Mistake::DropsUndelivered)].contains(&self.mistake);
-        if settles && !self.bounds.question {
+        if settles && !self.bounds.query {
             properties.push(Property::always(SETTLES, |model: &SlotMove, state: &State| {
                 [true, false].into_iter().all(|forward| model.is_right(&model.settled(state, forward)))
             }));
@@ -556,16 +556,16 @@ impl Model for SlotMove {
                 }),
             ]);
         }
-        if self.bounds.question {
+        if self.bounds.query {
             properties.extend([
                 Property::sometimes("an answer lacks the slot and says so", |model: &SlotMove, state: &State| {
-                    let Some(Question { seen: [Some(first), Some(second)], .. }) = &state.question else {
+                    let Some(Query { seen: [Some(first), Some(second)], .. }) = &state.query else {
                         return false;
                     };
                     model.concluded([*first, *second]).is_none()
                 }),
                 Property::sometimes("the keeper answers in the taker's place", |_, state: &State| {
-                    let seen = state.question.as_ref().map(|question| question.seen);
+                    let seen = state.query.as_ref().map(|query| query.seen);
                     matches!(
                         seen,
                         Some([Some(Seen { claim: Claim::Keeps(1), .. }), Some(Seen { claim: Claim::Never, .. })])
@@ -606,7 +606,7 @@ fn messages_reach_a_slot_that_moves() {
 
 #[test]
 fn a_query_misses_nothing_in_a_moving_slot() {
-    holds("slot move, question", SlotMove::new(QUESTION, None));
+    holds("slot move, question", SlotMove::new(QUERY, None));
 }
 
 #[test]
@@ -646,7 +646,7 @@ fn a_log_time_that_stays_is_detected() {
 
 #[test]
 fn groups_that_answer_for_themselves_alone_are_detected() {
-    fails("slot move, each answers for itself", with(QUESTION, Mistake::EachAnswersForItself), NOTHING_MISSED);
+    fails("slot move, each answers for itself", with(QUERY, Mistake::EachAnswersForItself), NOTHING_MISSED);
 }
 
 #[test]

@@ -22,7 +22,7 @@ use model::cluster::slots::SlotMap;
 use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
-use crate::support::{AUDIT, BEGIN, Group, acknowledge, asked, create, deliver, event, fails, holds, request, update};
+use crate::support::{AUDIT, BEGIN, Group, acknowledge, envelope_for, create, deliver, event, fails, holds, request, update};
 
 const CRASHES_MAX: u8 = 2;
 
@@ -193,9 +193,9 @@ impl Storage {
         let (first, second) = (request(SlotId(0), 0, BEGIN), request(SlotId(0), 1, BEGIN));
         let lane = Lane { from: SlotId(0), to: Destination::Group(AUDIT) };
         let entries = vec![
-            asked(first, create(first, 0), BEGIN),
-            asked(first, create(first, 0), BEGIN),
-            asked(second, update(second, RecordId::of_request(first), 1, 1), BEGIN),
+            envelope_for(first, create(first, 0), BEGIN),
+            envelope_for(first, create(first, 0), BEGIN),
+            envelope_for(second, update(second, RecordId::of_request(first), 1, 1), BEGIN),
             acknowledge(vec![(lane, 1)]),
         ];
         Self::new(follows, Group::new(GroupId::Records(0), Some(SlotMap::even(1))), entries, mistake)

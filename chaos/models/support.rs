@@ -359,7 +359,7 @@ pub fn request(slot: SlotId, number: u8, at: UnixMillis) -> RequestId {
 }
 
 /// The envelope of a user's command with a request id, authorised at `made_at`.
-pub fn asked(request: RequestId, command: Command, made_at: UnixMillis) -> Envelope {
+pub fn envelope_for(request: RequestId, command: Command, made_at: UnixMillis) -> Envelope {
     let epochs = Epochs::default();
     let decision =
         Decision { made_at, directory_index: 1, profile_version: 0, agreement_version: 0, policy_version: 0, epochs };

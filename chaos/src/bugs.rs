@@ -1,4 +1,4 @@
-//! The bank of injected bugs. Each is enabled in turn and seeds are run until an oracle catches it, which shows that
+//! The injected bugs. Each is enabled in turn and seeds are run until an oracle catches it, which shows that
 //! the oracles work.
 
 use std::collections::BTreeMap;
@@ -31,7 +31,7 @@ pub(crate) fn is_any_planted() -> bool {
     IS_ANY_PLANTED.load(Ordering::Relaxed)
 }
 
-/// A bug of the bank.
+/// An injected bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Bug {
     Known(KnownBug),
@@ -355,12 +355,8 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
 }
 
 /// Runs the named bugs, all bugs, or a rotating subset. Returns whether each was caught.
-pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
-    bank_recording(names, rotate, None)
-}
-
-/// As [`bank`], and writes the seed that catches each bug to a file like `bug-seeds.txt`.
-pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Path>) -> Result<bool> {
+/// With `file`, writes the seed that catches each bug in the format of `bug-seeds.txt`.
+pub fn catch_all(names: &[String], rotate: Option<usize>, file: Option<&Path>) -> Result<bool> {
     let mut bugs = Vec::new();
     for name in names {
         bugs.push(find(name)?);

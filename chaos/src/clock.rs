@@ -36,7 +36,7 @@ impl WallClock {
     fn true_ms(&self) -> u64 {
         match self.stands_at.load(Ordering::Relaxed) {
             0 => self.now_ms.load(Ordering::Relaxed),
-            stands => stands - 1,
+            frozen => frozen - 1,
         }
     }
 
@@ -58,7 +58,7 @@ impl WallClock {
     }
 
     /// Stops the clock; `None` lets it run again, from the true time.
-    pub fn stand(&self, at_ms: Option<u64>) {
+    pub fn freeze(&self, at_ms: Option<u64>) {
         self.stands_at.store(at_ms.map_or(0, |at| at + 1), Ordering::Relaxed);
     }
 }

@@ -18,7 +18,7 @@ use raft::storage::memory::{Loss, MemoryEngine, Which};
 use raft::storage::{Batch, Before, Check, Engine, Manifest, Op, Reader, Result, StateStore, StorageError, Store};
 use raft::{StoredEntry, StoredPayload};
 
-use crate::brink::{Brink, Step};
+use crate::kill_switch::{KillSwitch, Step};
 use crate::monitor::{Monitor, group_of};
 use crate::rng::Rng;
 
@@ -63,7 +63,7 @@ pub struct Disk {
     memory: MemoryEngine,
     control: Arc<Mutex<Control>>,
     monitor: Monitor,
-    brink: Brink,
+    kill_switch: KillSwitch,
 }
 
 struct Control {
@@ -91,12 +91,12 @@ impl Disk {
             spools: Default::default(),
         };
         let (memory, control) = (MemoryEngine::default(), Arc::new(Mutex::new(control)));
-        Self { node, memory, control, monitor, brink: Brink::default() }
+        Self { node, memory, control, monitor, kill_switch: KillSwitch::default() }
     }
 
     /// The kill switch of the process that writes to this disk.
-    pub fn brink(&self) -> &Brink {
-        &self.brink
+    pub fn kill_switch(&self) -> &KillSwitch {
+        &self.kill_switch
     }
 
     fn control(&self) -> MutexGuard<'_, Control> {
@@ -423,10 +423,10 @@ impl Store for Log {
     fn write(&self, batch: Batch) -> Result<()> {
         self.disk.room()?;
         self.disk.monitor.log_written(self.disk.node, &batch);
-        let proposed = self.disk.brink.awaits(Step::Proposed) && proposes_events(&batch);
+        let proposed = self.disk.kill_switch.awaits(Step::Proposed) && proposes_events(&batch);
         self.store.write(batch)?;
         if proposed {
-            self.disk.brink.reached(Step::Proposed);
+            self.disk.kill_switch.reached(Step::Proposed);
         }
         Ok(())
     }
@@ -500,12 +500,12 @@ impl Store for State {
         self.disk.room()?;
         let events = matches!(self.group, GroupId::Audit(_)) && batch.iter().any(|op| puts(op, LEAF));
         if events {
-            self.disk.brink.reached(Step::Committed);
+            self.disk.kill_switch.reached(Step::Committed);
         }
         self.disk.monitor.state_written(self.disk.node, self.group, &batch, &*self.store);
         self.disk.monitor.write_replica(self.disk.node, self.group, &*self.store, batch)?;
         if events {
-            self.disk.brink.reached(Step::Applied);
+            self.disk.kill_switch.reached(Step::Applied);
         }
         Ok(())
     }

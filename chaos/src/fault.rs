@@ -7,7 +7,7 @@ use model::cluster::level::Level;
 use raft::storage::memory::Which;
 use serde::{Deserialize, Serialize};
 
-use crate::brink::Step;
+use crate::kill_switch::Step;
 use crate::disk::Left;
 use crate::drive::STEADY_AFTER_MS;
 use crate::process::Standstill;

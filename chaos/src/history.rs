@@ -180,9 +180,9 @@ impl History {
     }
 
     /// A call has ended.
-    pub fn end(&self, number: usize, told: Result<Answer, ClientError>) {
+    pub fn end(&self, number: usize, result: Result<Answer, ClientError>) {
         let now = self.trace.now_ms();
-        match &told {
+        match &result {
             Ok(answer) => event!(self.trace, "told {number} {:x}", digest(answer)),
             Err(error) => {
                 event!(self.trace, "told {number} {} unknown={} {}", error.code, error.outcome_unknown, error.text);
@@ -193,7 +193,7 @@ impl History {
         inner.order += 1;
         let order = inner.order;
         if let Some(operation) = inner.operations.get_mut(number) {
-            operation.ended = Some((order, now, told));
+            operation.ended = Some((order, now, result));
         }
     }
 
@@ -308,7 +308,7 @@ impl Call {
 impl Operation {
     /// The response, if there was one.
     pub fn answer(&self) -> Option<&Answer> {
-        self.ended.as_ref().and_then(|(_, _, told)| told.as_ref().ok())
+        self.ended.as_ref().and_then(|(_, _, result)| result.as_ref().ok())
     }
 
     /// A screening query and its answer, whether sent alone or in a batch.
@@ -327,7 +327,7 @@ impl Operation {
         let (Call::Inspect { message }, Some(Answer::Inspected(answer))) = (&self.call, self.answer()) else {
             return Vec::new();
         };
-        let told = |hits: &[v1::Hit], possible: &[v1::Hit], more_hits| v1::ScreenResponse {
+        let result = |hits: &[v1::Hit], possible: &[v1::Hit], more_hits| v1::ScreenResponse {
             possible: possible.to_vec(),
             more_hits,
             hits: hits.to_vec(),
@@ -339,12 +339,12 @@ impl Operation {
         };
         let travellers = message.travellers.iter().zip(&answer.travellers);
         let travellers =
-            travellers.map(|(traveller, it)| (query_about(traveller), told(&it.hits, &it.possible, it.more_hits)));
+            travellers.map(|(traveller, it)| (query_about(traveller), result(&it.hits, &it.possible, it.more_hits)));
         let vehicle = (!message.plate.is_empty()).then(|| {
             let plate = plate_with_state(&message.plate);
             (
                 v1::ScreenRequest { plate, limit: LANE_HITS, ..Default::default() },
-                told(&answer.vehicle, &answer.vehicle_possible, answer.more_vehicle_hits),
+                result(&answer.vehicle, &answer.vehicle_possible, answer.more_vehicle_hits),
             )
         });
         travellers.chain(vehicle).map(|(message, answer)| (Cow::Owned(message), Cow::Owned(answer))).collect()
@@ -367,7 +367,7 @@ impl Operation {
 
     /// The error that the client received.
     pub fn error(&self) -> Option<&ClientError> {
-        self.ended.as_ref().and_then(|(_, _, told)| told.as_ref().err())
+        self.ended.as_ref().and_then(|(_, _, result)| result.as_ref().err())
     }
 }
 

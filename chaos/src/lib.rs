@@ -4,7 +4,7 @@
 #[cfg(not(tokio_unstable))]
 compile_error!("build with --cfg tokio_unstable (.cargo/config.toml): a RUSTFLAGS variable replaces it");
 
-pub mod brink;
+pub mod kill_switch;
 pub mod bugs;
 pub mod clock;
 pub mod code_marks;
@@ -31,7 +31,7 @@ pub mod sharding;
 pub mod topics;
 pub mod totals;
 pub mod trace;
-pub mod vault;
+pub mod backup_store;
 pub mod wire;
 pub mod workload;
 pub mod world;

@@ -227,7 +227,7 @@ fn run(command: Command) -> Result<bool> {
             print_line(&format!("{world}\nwritten to {output}; run it with: chaos scenario {output}"))?;
             Ok(true)
         }
-        Command::Bugs { names, rotate, record } => bugs::bank_recording(&names, rotate, record.as_deref()),
+        Command::Bugs { names, rotate, record } => bugs::catch_all(&names, rotate, record.as_deref()),
         Command::World { seed } => {
             print_line(&serde_json::to_string_pretty(&World::of(seed))?)?;
             Ok(true)

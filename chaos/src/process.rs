@@ -27,7 +27,7 @@ pub struct Process {
     pub clock: Arc<WallClock>,
     runtime: Option<Runtime>,
     /// The current pause: its start, end and kind.
-    stands: Option<(u64, u64, Standstill)>,
+    pause: Option<(u64, u64, Standstill)>,
     drift_ppm: i64,
     /// The accumulated drift in nanoseconds that has not been applied yet.
     owed_ns: i64,
@@ -40,17 +40,17 @@ const TICK_NS: i64 = 1_000_000;
 impl Process {
     /// A process that does not run yet.
     pub fn new(name: String, clock: Arc<WallClock>) -> Self {
-        Self { name, clock, runtime: None, stands: None, drift_ppm: 0, owed_ns: 0, behind_ms: 0 }
+        Self { name, clock, runtime: None, pause: None, drift_ppm: 0, owed_ns: 0, behind_ms: 0 }
     }
 
     /// Whether it is running or paused.
-    pub fn lives(&self) -> bool {
+    pub fn is_alive(&self) -> bool {
         self.runtime.is_some()
     }
 
     /// Whether it is paused.
-    pub fn stands(&self) -> bool {
-        self.stands.is_some()
+    pub fn is_paused(&self) -> bool {
+        self.pause.is_some()
     }
 
     /// Starts it.
@@ -66,25 +66,25 @@ impl Process {
         // Timers count whole milliseconds: begin at one.
         runtime.block_on(async { tokio::time::sleep(Duration::from_millis(1)).await });
         drop(runtime.spawn(main));
-        self.stands = None;
-        self.clock.stand(None);
+        self.pause = None;
+        self.clock.freeze(None);
         self.runtime = Some(runtime);
     }
 
     /// Kills it immediately.
     pub fn end(&mut self) {
-        self.stands = None;
-        self.clock.stand(None);
+        self.pause = None;
+        self.clock.freeze(None);
         if let Some(runtime) = self.runtime.take() {
             drop(runtime);
         }
     }
 
     /// Pauses it until `until_ms`.
-    pub fn stand_until(&mut self, now_ms: u64, until_ms: u64, how: Standstill) {
-        if self.lives() {
-            self.stands = Some((now_ms, until_ms, how));
-            self.clock.stand(Some(now_ms));
+    pub fn pause_until(&mut self, now_ms: u64, until_ms: u64, how: Standstill) {
+        if self.is_alive() {
+            self.pause = Some((now_ms, until_ms, how));
+            self.clock.freeze(Some(now_ms));
         }
     }
 
@@ -116,13 +116,13 @@ impl Process {
     /// Lets a millisecond pass.
     pub fn tick(&mut self, now_ms: u64) {
         let Some(runtime) = &self.runtime else { return };
-        if let Some((since, until, how)) = self.stands {
+        if let Some((since, until, how)) = self.pause {
             if now_ms < until {
                 return;
             }
-            self.stands = None;
+            self.pause = None;
             // Resume the clock first: input that arrived during the pause is processed while the timers catch up.
-            self.clock.stand(None);
+            self.clock.freeze(None);
             match how {
                 // Its wall clock is behind until something sets it.
                 Standstill::Machine => {
@@ -160,17 +160,17 @@ mod tests {
     fn a_process_that_was_stopped_reads_the_true_time_from_its_first_instruction_on() {
         let clock = Arc::new(WallClock::default());
         let mut process = Process::new("stopped".into(), clock.clone());
-        let ((tell, told), own) = (std::sync::mpsc::channel(), clock.clone());
+        let ((sender, receiver), own) = (std::sync::mpsc::channel(), clock.clone());
         let (send, message) = tokio::sync::oneshot::channel();
         process.start(1, 1, async move {
             message.await.expect("comes");
-            tell.send(own.now().0 - EPOCH_MS).expect("is heard");
+            sender.send(own.now().0 - EPOCH_MS).expect("is heard");
         });
         process.tick(0);
-        process.stand_until(1, 500, Standstill::Process);
+        process.pause_until(1, 500, Standstill::Process);
         send.send(()).expect("is waited for");
         clock.set_now_ms(500);
         process.tick(500);
-        assert_eq!(told.try_recv(), Ok(500));
+        assert_eq!(receiver.try_recv(), Ok(500));
     }
 }

@@ -29,8 +29,8 @@ fn run(quick: bool) {
                 while let Some(file) = next() {
                     let ran =
                         Command::new(env!("CARGO_BIN_EXE_chaos")).arg("scenario").arg(&file).output().expect("runs");
-                    let said = String::from_utf8_lossy(&ran.stdout) + String::from_utf8_lossy(&ran.stderr);
-                    assert!(ran.status.success(), "{}:\n{said}", file.display());
+                    let output = String::from_utf8_lossy(&ran.stdout) + String::from_utf8_lossy(&ran.stderr);
+                    assert!(ran.status.success(), "{}:\n{output}", file.display());
                 }
             });
         }

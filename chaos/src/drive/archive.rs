@@ -5,10 +5,10 @@ use crate::topics::archive::{Alerts, PROMISE};
 
 impl Driver {
     /// Shows the running nodes' alerts to the archive's operator, and begins its faults.
-    pub(super) fn look_at_the_archive(&self, now: u64) {
-        let Some(archive) = &self.office.archive else { return };
+    pub(super) fn poll_archive(&self, now: u64) {
+        let Some(archive) = &self.shared.archive else { return };
         let mut alerts = Alerts::default();
-        for node in self.nodes.values().filter(|node| node.process.lives()) {
+        for node in self.nodes.values().filter(|node| node.process.is_alive()) {
             node.slot.inside().archive_alerts.iter().for_each(|(metric, value)| alerts.add(metric, *value));
         }
         if let Err(what) = archive.look(alerts, now) {
@@ -18,7 +18,7 @@ impl Driver {
 
     /// Whether the archive lets a run end that is otherwise calm.
     pub(super) fn is_archive_at_rest(&self, now: u64) -> bool {
-        let Some(archive) = &self.office.archive else { return true };
+        let Some(archive) = &self.shared.archive else { return true };
         archive.is_at_rest(self.world.clients.auditors > 0, now).unwrap_or_else(|what| {
             self.monitor.violated(PROMISE, what);
             false

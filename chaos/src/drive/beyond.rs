@@ -7,7 +7,7 @@ use raft::storage::Engine;
 use super::{Driver, IntendedState};
 use crate::family::beyond::{GO_EXCUSED, GROWN, STOPPED};
 use crate::host::Ended;
-use crate::vault::Vault;
+use crate::backup_store::BackupStore;
 
 /// A node that stopped with an error is started again after this time, as a service manager would.
 const RESTART_MS: u64 = 2_000;
@@ -26,23 +26,23 @@ impl Driver {
         }
         let is_sound = !self.monitor.seen().replaced.contains(&id) && !self.monitor.seen().rotted(id);
         if let Some(node) = self.nodes.get_mut(&id) {
-            node.meant = IntendedState::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
+            node.intended = IntendedState::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
             node.gave_up = is_own_choice && is_sound && self.evidence.was_member(id);
         }
     }
 
-    pub(super) fn look_at_the_evidence(&mut self, now: u64) {
+    pub(super) fn poll_evidence(&mut self, now: u64) {
         if !self.cuts.is_empty() {
             self.evidence.cut(now);
         }
-        let mut book = self.office.book();
+        let mut book = self.shared.book();
         for node in self.nodes.values() {
             let groups = node.slot.inside().groups.clone();
-            if node.process.stands() || (groups.is_none() && !node.gave_up) {
+            if node.process.is_paused() || (groups.is_none() && !node.gave_up) {
                 self.evidence.away(node.id, now);
             }
-            if node.process.stands() || !node.process.lives() {
-                self.evidence.down(node.id, node.process.stands(), now);
+            if node.process.is_paused() || !node.process.is_alive() {
+                self.evidence.down(node.id, node.process.is_paused(), now);
             }
             let Some(group) = groups.as_ref().and_then(|groups| groups.get(GroupId::Records(0)).ok()) else { continue };
             // Reading a damaged row would tell the node of the damage.
@@ -60,7 +60,7 @@ impl Driver {
             self.evidence.backed_up(
                 node.id,
                 group.backup_end(),
-                self.vaults.get(&node.id).map_or(0, Vault::deposited_ms),
+                self.backup_stores.get(&node.id).map_or(0, BackupStore::deposited_ms),
             );
         }
         for cleared in book.cleared.drain(..) {
@@ -75,7 +75,7 @@ impl Driver {
     }
 
     /// Grown: a cluster of one node never has two voters, since it would stop when either fails.
-    pub(super) fn look_at_growth(&mut self, now: u64) {
+    pub(super) fn poll_growth(&mut self, now: u64) {
         if self.world.nodes > 1 {
             return;
         }

@@ -30,7 +30,7 @@ pub enum Cue {
 
 impl Driver {
     /// Begins the faults whose cue has come. One whose cue never comes does not hold up the end of the run.
-    pub(super) fn look_at_cues(&mut self, now: u64) {
+    pub(super) fn poll_cues(&mut self, now: u64) {
         for (cue, kind) in std::mem::take(&mut self.cued) {
             if self.closed_ms.is_none() && self.is_cue_reached(cue) {
                 self.trace.mark(&format!("cue: {cue:?}"));

@@ -12,7 +12,7 @@ impl Driver {
     /// cluster than it promises, unless the world is meant to.
     pub(super) fn lose_disk(&mut self, sim: &mut Sim<'_>, id: u64, is_copy: bool, up_at: u64) -> bool {
         let Some(node) =
-            self.nodes.get(&id).filter(|it| matches!(it.meant, IntendedState::Up | IntendedState::DownUntil(_)))
+            self.nodes.get(&id).filter(|it| matches!(it.intended, IntendedState::Up | IntendedState::DownUntil(_)))
         else {
             return false;
         };
@@ -34,7 +34,7 @@ impl Driver {
         self.end_process(sim, id, Left::Nothing, true);
         if let Some(node) = self.nodes.get_mut(&id) {
             node.disk.replace_content(&content);
-            node.meant = IntendedState::DownUntil(up_at);
+            node.intended = IntendedState::DownUntil(up_at);
         }
         true
     }

@@ -9,7 +9,7 @@ use model::cluster::level::Level;
 use model::cluster::outbox::Destination;
 
 use super::{Driver, IntendedState, Sim, name};
-use crate::brink::Kill;
+use crate::kill_switch::Kill;
 use crate::clock::EPOCH_MS;
 use crate::disk::Left;
 use crate::event;
@@ -150,7 +150,7 @@ impl Driver {
             }
             Heal::Spared(node) => {
                 if let Some(node) = self.nodes.get(&node) {
-                    node.disk.brink().spare();
+                    node.disk.kill_switch().disarm();
                 }
             }
             Heal::Woken(node) => {
@@ -167,7 +167,7 @@ impl Driver {
     }
 
     /// A host that starts later is outside every isolated set.
-    pub(super) fn wall_out(&mut self, sim: &mut Sim<'_>, newcomer: u64, now: u64) {
+    pub(super) fn isolate(&mut self, sim: &mut Sim<'_>, newcomer: u64, now: u64) {
         self.walls.retain(|(until, _)| *until > now);
         for (until, inside) in self.walls.clone() {
             let both = |inner: &u64| [(name(*inner), name(newcomer)), (name(newcomer), name(*inner))];
@@ -207,11 +207,11 @@ impl Driver {
             | Kind::CutTransfer { node, .. }
             | Kind::Forge { node }
             | Kind::LoseSpool { node, .. }
-            | Kind::Redeliver { node } => self.lives(*node),
+            | Kind::Redeliver { node } => self.is_alive(*node),
             Kind::Pause { node, .. } => {
-                self.nodes.get(node).is_some_and(|it| it.process.lives() && !it.process.stands())
+                self.nodes.get(node).is_some_and(|it| it.process.is_alive() && !it.process.is_paused())
             }
-            Kind::RemoveNode { node } => self.nodes.get(node).is_some_and(|it| it.meant != IntendedState::Removed),
+            Kind::RemoveNode { node } => self.nodes.get(node).is_some_and(|it| it.intended != IntendedState::Removed),
             _ => true,
         };
         let name = kind.name();
@@ -228,7 +228,7 @@ impl Driver {
             Kind::Crash { node, left, down_ms, silent } => self.crash(sim, node, left, silent, now + down_ms),
             Kind::KillAt { node, step, left, down_ms } => {
                 if let Some(host) = self.nodes.get(&node) {
-                    host.disk.brink().arm(Kill { step, left, down_ms });
+                    host.disk.kill_switch().arm(Kill { step, left, down_ms });
                 }
                 self.heal_at(now + KILLED_WITHIN_MS, Heal::Spared(node));
             }
@@ -256,9 +256,9 @@ impl Driver {
             }
             Kind::Pause { node, for_ms, how } => {
                 if let Some(host) = self.nodes.get_mut(&node) {
-                    host.process.stand_until(now, now + for_ms, how);
+                    host.process.pause_until(now, now + for_ms, how);
                     if how == Standstill::Machine {
-                        host.stood.push((now, now + for_ms));
+                        host.suspensions.push((now, now + for_ms));
                     }
                 }
                 if how == Standstill::Machine {
@@ -382,7 +382,7 @@ impl Driver {
             }
             Kind::Program { node, level } => {
                 self.nodes.get_mut(&node).into_iter().for_each(|host| host.level = Level(level));
-                return self.lives(node) && self.harm(sim, Kind::Bounce { node }, now);
+                return self.is_alive(node) && self.harm(sim, Kind::Bounce { node }, now);
             }
             Kind::RaiseLevel => self.orders.give(Order::RaiseLevel),
             Kind::Place { voters, replaced } => {
@@ -434,7 +434,7 @@ impl Driver {
                 self.heal_at(now + for_ms, Heal::Mirrors(node));
             }
             Kind::Archive { trouble, awaits_the_year } => {
-                self.office.archive.iter().for_each(|archive| archive.expect(trouble, awaits_the_year));
+                self.shared.archive.iter().for_each(|archive| archive.expect(trouble, awaits_the_year));
             }
             Kind::Readmit(readmission) => return self.begin_readmission(sim, readmission, now),
             Kind::RemoveGroup { group, to } => self.begin_removal(group, to),
@@ -457,21 +457,21 @@ impl Driver {
         true
     }
 
-    pub(super) fn lives(&self, node: u64) -> bool {
-        self.nodes.get(&node).is_some_and(|node| node.process.lives())
+    pub(super) fn is_alive(&self, node: u64) -> bool {
+        self.nodes.get(&node).is_some_and(|node| node.process.is_alive())
     }
 
     pub(super) fn crash(&mut self, sim: &mut Sim<'_>, node: u64, left: Left, silent: bool, up_at: u64) {
-        if !self.lives(node) {
+        if !self.is_alive(node) {
             return;
         }
         self.trace.mark("crash");
         self.evidence.crashed(node, self.trace.now_ms());
         self.end_process(sim, node, left, silent);
         if let Some(node) = self.nodes.get_mut(&node)
-            && !matches!(node.meant, IntendedState::Removed | IntendedState::Damaged)
+            && !matches!(node.intended, IntendedState::Removed | IntendedState::Damaged)
         {
-            node.meant = IntendedState::DownUntil(up_at);
+            node.intended = IntendedState::DownUntil(up_at);
         }
     }
 
@@ -506,7 +506,7 @@ impl Driver {
     /// Has a node propose a forged command that it would refuse from any client. Returns false if it knows no accounts
     /// yet.
     fn forge(&mut self, node: u64, now: u64) -> bool {
-        let Some(host) = self.nodes.get(&node).filter(|node| node.process.lives()) else { return false };
+        let Some(host) = self.nodes.get(&node).filter(|node| node.process.is_alive()) else { return false };
         let Some(groups) = host.slot.inside().groups.clone() else { return false };
         let stranger = groups.get(GroupId::Directory).ok().and_then(|directory| {
             let user = UserId::new("stranger-0").ok()?;
@@ -534,7 +534,7 @@ impl Driver {
         }
         let last = self.posted.len().saturating_sub(100);
         let messages = self.posted[last..].to_vec();
-        let Some(host) = self.nodes.get(&node).filter(|node| node.process.lives()) else { return false };
+        let Some(host) = self.nodes.get(&node).filter(|node| node.process.is_alive()) else { return false };
         let any = !messages.is_empty();
         host.process.spawn(async move {
             let routing = groups.routing().ok();

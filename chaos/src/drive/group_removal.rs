@@ -15,7 +15,7 @@ impl Driver {
     }
 
     /// Ends the run if the group was removed with a slot that no other had adopted.
-    pub(super) fn look_at_removal(&mut self) {
+    pub(super) fn poll_removal(&mut self) {
         let Some(group) = self.removing.take_if(|group| self.monitor.seen().removed.contains_key(group)) else {
             return;
         };
@@ -30,7 +30,7 @@ impl Driver {
     /// At the end, notes what the running nodes have durably kept of removed groups.
     pub(super) fn note_leftovers(&self) {
         let removed = Vec::from_iter(self.monitor.seen().removed.keys().copied());
-        for host in self.nodes.values().filter(|host| host.process.lives()) {
+        for host in self.nodes.values().filter(|host| host.process.is_alive()) {
             for group in &removed {
                 let kept = leftovers(&host.disk.copy(), *group).unwrap_or_else(|_| vec!["an unreadable store"]);
                 self.monitor.seen().leftovers.extend(kept.into_iter().map(|what| (host.id, *group, what)));

@@ -22,7 +22,7 @@ impl Driver {
             for kind in Vec::from_iter(self.mark_crashes.extract_if(.., is_due)) {
                 let Kind::CrashAtMark { victim, left, down_ms, .. } = kind else { continue };
                 let victim = victim.unwrap_or(node);
-                if self.lives(victim) && !self.world.port.is_some_and(|port| port.spared && port.node == victim) {
+                if self.is_alive(victim) && !self.world.port.is_some_and(|port| port.spared && port.node == victim) {
                     event!(self.trace, "killed {victim} at {passed} on {node}");
                     self.trace.mark(CRASHED_AT_A_MARK);
                     self.crash(sim, victim, left, false, now + down_ms);

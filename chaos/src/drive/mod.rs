@@ -19,7 +19,7 @@ mod watch;
 pub use cues::Cue;
 use faults::Heal;
 pub use mark_crashes::CRASHED_AT_A_MARK;
-pub use second_act::{Act, Stage};
+pub use second_act::{Act, Stage, retry};
 pub use steady::{STEADY_AFTER_MS, Steady};
 pub use watch::{WATCH_SAMPLE_MS, WatchSample};
 
@@ -45,11 +45,11 @@ use crate::oracles::dated::BLIND_MS;
 use crate::process::Process;
 use crate::rng::{Rng, mix};
 use crate::trace::Trace;
-use crate::vault::Vault;
+use crate::backup_store::BackupStore;
 use crate::wire::{Connections, HostSide, wire};
 use crate::workload::operator::{Order, Orders};
 use crate::workload::status::Contradiction;
-use crate::workload::{self, Means, Office};
+use crate::workload::{self, ClientEnv, Shared};
 use crate::world::World;
 
 /// The intended state of a node.
@@ -73,7 +73,7 @@ struct NodeHost {
     /// The last copy that was made of its disk.
     copy: Option<MemoryEngine>,
     slot: Slot,
-    meant: IntendedState,
+    intended: IntendedState,
     incarnation: u64,
     /// Not a founder: it joins through a member.
     joins: bool,
@@ -89,7 +89,7 @@ struct NodeHost {
     /// The end of its last fault.
     disturbed_ms: u64,
     /// The spans in which its machine was suspended. It cannot know how much time it missed.
-    stood: Vec<(u64, u64)>,
+    suspensions: Vec<(u64, u64)>,
     bridge: Bridge,
 }
 
@@ -103,9 +103,9 @@ pub struct Run {
     pub history: History,
     pub monitor: Monitor,
     /// The final members of each group, with the state of each live node's replica.
-    pub stands: Vec<Stand>,
+    pub replicas: Vec<FinalReplica>,
     /// The same for the mirrors.
-    pub mirrors: Vec<Stand>,
+    pub mirrors: Vec<FinalReplica>,
     /// By node, the highest values that its queues had.
     pub queues: BTreeMap<u64, BTreeMap<String, f64>>,
     /// By node, how many records its indexes held at the end.
@@ -117,9 +117,9 @@ pub struct Run {
     /// Moments of both kinds of span, in a world with manifests.
     pub watch: Vec<WatchSample>,
     /// By node, the spans in which its machine was suspended.
-    pub stood: BTreeMap<u64, Vec<(u64, u64)>>,
+    pub suspensions: BTreeMap<u64, Vec<(u64, u64)>>,
     /// By node, its backup store.
-    pub vaults: BTreeMap<u64, Vault>,
+    pub backup_stores: BTreeMap<u64, BackupStore>,
     /// Whether the cluster recovered in time, so that the clients stopped normally.
     pub closed: bool,
     /// When some node last knew of a split that was not over.
@@ -135,7 +135,7 @@ pub struct Run {
 
 /// The final state of a replica.
 #[derive(Debug, Clone)]
-pub struct Stand {
+pub struct FinalReplica {
     pub node: u64,
     pub group: model::base::ids::GroupId,
     pub status: raft::group::Status,
@@ -203,31 +203,31 @@ pub fn run(world: World, trace: Trace) -> Run {
         }
     }
     driver.note_leftovers();
-    let (stands, mirrors) = (driver.stands(false), driver.stands(true));
+    let (replicas, mirrors) = (driver.replicas(false), driver.replicas(true));
     let queues = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().queues.clone())).collect();
     let indexes = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().indexes.clone())).collect();
-    let stood = driver.nodes.iter().map(|(id, node)| (*id, node.stood.clone())).collect();
+    let suspensions = driver.nodes.iter().map(|(id, node)| (*id, node.suspensions.clone())).collect();
     let (closed, splitting_ms) = (driver.closed_ms.is_some(), driver.splitting_ms);
-    let contradictions = driver.office.contradictions().clone();
+    let contradictions = driver.shared.contradictions().clone();
     driver.play_second_act(&mut sim, &machine_clock);
     driver.end();
-    let Driver { trace, history, monitor, steady, bridged, watch, office, vaults, changes, two_voters, .. } = driver;
+    let Driver { trace, history, monitor, steady, bridged, watch, shared, backup_stores, changes, two_voters, .. } = driver;
     drop(sim);
-    let (subjects, travellers) = (office.subjects, office.travellers);
+    let (subjects, travellers) = (shared.subjects, shared.travellers);
     Run {
         world,
         trace,
         history,
         monitor,
-        stands,
+        replicas,
         mirrors,
         queues,
         indexes,
         steady,
         bridged,
         watch,
-        stood,
-        vaults,
+        suspensions,
+        backup_stores,
         closed,
         splitting_ms,
         changes,
@@ -243,11 +243,11 @@ struct Driver {
     trace: Trace,
     history: History,
     monitor: Monitor,
-    office: Office,
+    shared: Shared,
     orders: Orders,
     connections: Connections,
     nodes: BTreeMap<u64, NodeHost>,
-    vaults: BTreeMap<u64, Vault>,
+    backup_stores: BTreeMap<u64, BackupStore>,
     /// By node, the startup changes that a second act has made.
     setups: BTreeMap<u64, second_act::Setup>,
     clients: Vec<Process>,
@@ -308,8 +308,8 @@ impl Driver {
         if world.sharded.is_some() {
             monitor.expect_mirrors();
         }
-        let office = Office::new(world.clone(), history.clone(), trace.clone());
-        monitor.seen().archive.clone_from(&office.archive);
+        let shared = Shared::new(world.clone(), history.clone(), trace.clone());
+        monitor.seen().archive.clone_from(&shared.archive);
         let next_node = world.faults.iter().flat_map(|fault| fault.kind.brings()).fold(world.nodes, u64::max) + 1;
         let early_ms = world.faults.iter().find_map(|fault| match fault.kind {
             Kind::Night { short_ms, .. } => Some(DAY_MS.saturating_sub(short_ms) as i64),
@@ -318,12 +318,12 @@ impl Driver {
         Self {
             rng: Rng::new(world.timing_seed(), 4),
             faults: world.faults.iter().cloned().collect(),
-            vaults: BTreeMap::new(),
+            backup_stores: BTreeMap::new(),
             world,
             trace,
             history,
             monitor,
-            office,
+            shared,
             orders: Orders::default(),
             connections: Connections::new(),
             nodes: BTreeMap::new(),
@@ -382,7 +382,7 @@ impl Driver {
         }
         for node in self.world.nodes + 1..=self.world.nodes_at_start() {
             self.add_host(sim, node, true);
-            self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = IntendedState::NotStarted);
+            self.nodes.get_mut(&node).into_iter().for_each(|host| host.intended = IntendedState::NotStarted);
         }
         if self.world.family != Family::Raft {
             self.start_clients(sim);
@@ -406,12 +406,12 @@ impl Driver {
             let entropy = SeededEntropy::new(self.world.seed, 2_000 + number as u64);
             let mut process = Process::new(name.clone(), clock.clone());
             let seed = mix(self.world.seed, 3_000 + number as u64);
-            let (office, orders) = (self.office.clone(), self.orders.clone());
-            let means = Means { network, clock, entropy };
+            let (shared, orders) = (self.shared.clone(), self.orders.clone());
+            let env = ClientEnv { network, clock, entropy };
             if people.is_empty() {
-                process.start(seed, 1, workload::operator::work(office, orders, means));
+                process.start(seed, 1, workload::operator::work(shared, orders, env));
             } else {
-                process.start(seed, 1, workload::work(office, people, means));
+                process.start(seed, 1, workload::work(shared, people, env));
             }
             self.clients.push(process);
         }
@@ -436,7 +436,7 @@ impl Driver {
             disk,
             copy: None,
             slot: Slot::default(),
-            meant: IntendedState::Up,
+            intended: IntendedState::Up,
             incarnation: 0,
             joins,
             stopping: false,
@@ -445,12 +445,12 @@ impl Driver {
             was_full: false,
             cut_by_crash: false,
             disturbed_ms: 0,
-            stood: Vec::new(),
+            suspensions: Vec::new(),
             bridge,
         };
         if self.world.backed_up && self.world.only_store.map_or(id <= 2 || self.world.sharded.is_some(), |it| it == id)
         {
-            self.vaults.insert(id, Vault::new(self.trace.clone()));
+            self.backup_stores.insert(id, BackupStore::new(self.trace.clone()));
         }
         self.nodes.insert(id, node);
     }
@@ -479,7 +479,7 @@ impl Driver {
         let join = self.member_to_join(id);
         let Some(node) = self.nodes.get_mut(&id) else { return };
         node.incarnation += 1;
-        node.meant = IntendedState::Up;
+        node.intended = IntendedState::Up;
         node.stopping = false;
         let (network, side) = wire();
         *node.bridge.lock().unwrap_or_else(PoisonError::into_inner) = Some(side);
@@ -498,7 +498,7 @@ impl Driver {
         if self.world.has_spools(id) {
             env.spools = node.disk.spools();
         }
-        env.vault = self.vaults.get(&id).map(|vault| Arc::new(vault.clone()) as _);
+        env.vault = self.backup_stores.get(&id).map(|store| Arc::new(store.clone()) as _);
         if let Some(setup) = self.setups.get(&id) {
             setup(&mut config, &mut env);
         }
@@ -516,8 +516,8 @@ impl Driver {
             return node.process.start(mix(self.world.seed, id), node.incarnation, main.live());
         }
         let mut options = host::options(&self.world);
-        crate::topics::recovery::configure(&self.world, &self.vaults, &mut options);
-        self.office.archive.iter().for_each(|archive| archive.equip(&self.world, id, &mut options));
+        crate::topics::recovery::configure(&self.world, &self.backup_stores, &mut options);
+        self.shared.archive.iter().for_each(|archive| archive.equip(&self.world, id, &mut options));
         let main = host::live(config, env, options, node.slot.clone(), self.trace.clone());
         node.process.start(mix(self.world.seed, id), node.incarnation, main);
     }
@@ -531,7 +531,7 @@ impl Driver {
     }
 
     fn living(&self) -> Vec<u64> {
-        self.nodes.values().filter(|node| node.process.lives()).map(|node| node.id).collect()
+        self.nodes.values().filter(|node| node.process.is_alive()).map(|node| node.id).collect()
     }
 
     fn step(&mut self, sim: &mut Sim<'_>, now: u64) {
@@ -540,7 +540,7 @@ impl Driver {
             process.clock.set_now_ms(now);
         }
         self.heal_and_inject(sim, now);
-        self.look_after_nodes(sim, now);
+        self.supervise_nodes(sim, now);
         let mut order: Vec<u64> = self.nodes.keys().copied().collect();
         self.rng.shuffle(&mut order);
         let purged = self.monitor.seen().purges.len();
@@ -548,7 +548,7 @@ impl Driver {
         self.trace.take_passed();
         for id in order {
             let Some(NodeHost { process, disk, .. }) = self.nodes.get_mut(&id) else { continue };
-            if let Some(kill) = disk.brink().watch(|| process.tick(now)) {
+            if let Some(kill) = disk.kill_switch().watch(|| process.tick(now)) {
                 self.killed(sim, id, kill, now);
             }
             self.crash_at_marks(sim, id, now);
@@ -565,36 +565,36 @@ impl Driver {
             }
         }
         self.cut_transfers(sim, now);
-        self.look_at_copies(now);
+        self.poll_copies(now);
         if self.world.family.has_all_oracles() {
-            self.look_at_procedures(now);
+            self.poll_procedures(now);
         } else if self.world.family == Family::Beyond && now.is_multiple_of(20) {
-            self.look_at_the_evidence(now);
-            self.look_at_growth(now);
+            self.poll_evidence(now);
+            self.poll_growth(now);
         }
     }
 
-    fn look_at_procedures(&mut self, now: u64) {
+    fn poll_procedures(&mut self, now: u64) {
         if now.is_multiple_of(5) {
-            self.look_at_cues(now);
-            self.look_at_removal();
+            self.poll_cues(now);
+            self.poll_removal();
         }
         if now.is_multiple_of(100) {
-            self.look_at_repair(now);
-            self.look_at_readmission(now);
-            self.look_at_the_archive(now);
+            self.poll_repair(now);
+            self.poll_readmission(now);
+            self.poll_archive(now);
         }
         if now.is_multiple_of(20) {
-            self.look_at_steadiness(now);
-            self.look_at_the_watch(now);
+            self.poll_steadiness(now);
+            self.sample_watch(now);
         }
     }
 
     /// Checks the staleness that replicas report. A machine that was suspended is exempt for a while.
-    fn look_at_copies(&mut self, now: u64) {
+    fn poll_copies(&mut self, now: u64) {
         for node in self.nodes.values() {
             let copies = std::mem::take(&mut node.slot.inside().copies);
-            if node.stood.last().is_some_and(|(_, to)| now < to + BLIND_MS) {
+            if node.suspensions.last().is_some_and(|(_, to)| now < to + BLIND_MS) {
                 continue;
             }
             copies.iter().for_each(|copy| self.monitor.dated(node.id, copy));
@@ -602,12 +602,12 @@ impl Driver {
     }
 
     /// Handles processes that have exited, are due to restart, or were replaced.
-    fn look_after_nodes(&mut self, sim: &mut Sim<'_>, now: u64) {
+    fn supervise_nodes(&mut self, sim: &mut Sim<'_>, now: u64) {
         for (order, done) in self.orders.take_done() {
             for node in order.removes().into_iter().filter(|_| done) {
                 self.end_process(sim, node, Left::All, false);
                 if let Some(node) = self.nodes.get_mut(&node) {
-                    node.meant = IntendedState::Removed;
+                    node.intended = IntendedState::Removed;
                 }
                 self.trace.mark("membership change");
             }
@@ -627,7 +627,7 @@ impl Driver {
                 self.ended(sim, id, ended, now);
             }
             let again =
-                self.nodes.get(&id).is_some_and(|node| matches!(node.meant, IntendedState::DownUntil(at) if at <= now));
+                self.nodes.get(&id).is_some_and(|node| matches!(node.intended, IntendedState::DownUntil(at) if at <= now));
             if again {
                 self.start(sim, id);
             }
@@ -647,17 +647,17 @@ impl Driver {
         let is_replaced = self.monitor.seen().replaced.contains(&id);
         let Some(node) = self.nodes.get_mut(&id) else { return };
         let full = node.was_full && ended.reason.contains("no space left");
-        if matches!(node.meant, IntendedState::Removed) {
+        if matches!(node.intended, IntendedState::Removed) {
             return;
         }
         if ended.exit_code == 0 || full || (node.joins && ended.exit_code == 1) {
-            node.meant = IntendedState::DownUntil(now + 500);
+            node.intended = IntendedState::DownUntil(now + 500);
         } else if rotted && ended.reason.contains(raft::storage::REMEDY_RESTART) {
             self.trace.mark("damage found");
-            node.meant = IntendedState::DownUntil(now + 500);
+            node.intended = IntendedState::DownUntil(now + 500);
         } else if (rotted || is_replaced) && ended.exit_code == 3 {
             self.trace.mark(if rotted { "damage found" } else { "a lost disk was refused" });
-            node.meant = IntendedState::Damaged;
+            node.intended = IntendedState::Damaged;
             self.replace(sim, id, now);
         } else {
             let what = format!("node {id} ended: {} (exit code {})", ended.reason, ended.exit_code);
@@ -684,7 +684,7 @@ impl Driver {
         for ((from, to), _) in self.cuts.clone() {
             sim.partition_oneway(from.as_str(), to.as_str());
         }
-        self.wall_out(sim, id, now);
+        self.isolate(sim, id, now);
         self.start(sim, id);
     }
 
@@ -706,8 +706,8 @@ impl Driver {
     }
 
     /// The current state of the replicas, or of the mirrors.
-    fn stands(&self, of_mirrors: bool) -> Vec<Stand> {
-        let mut stands = Vec::new();
+    fn replicas(&self, of_mirrors: bool) -> Vec<FinalReplica> {
+        let mut replicas = Vec::new();
         for node in self.nodes.values() {
             let Some(groups) = node.slot.inside().groups.clone() else { continue };
             for group in groups.iter().filter(|group| group.is_mirror() == of_mirrors) {
@@ -715,10 +715,10 @@ impl Driver {
                 let digest = self.monitor.seen().replica(node.id, group.id()).and_then(|(_, digest)| digest);
                 let holds = if of_mirrors { node.disk.mirror_holds(group.id()) } else { node.disk.holds(group.id()) };
                 let status = group.status();
-                stands.push(Stand { node: node.id, group: group.id(), status, outbox, holds, digest });
+                replicas.push(FinalReplica { node: node.id, group: group.id(), status, outbox, holds, digest });
             }
         }
-        stands
+        replicas
     }
 
     fn end(&mut self) {

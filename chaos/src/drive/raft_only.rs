@@ -41,7 +41,7 @@ impl Driver {
             && self
                 .nodes
                 .values()
-                .all(|node| node.meant == IntendedState::Up && !node.stopping && !node.process.stands());
+                .all(|node| node.intended == IntendedState::Up && !node.stopping && !node.process.is_paused());
         let mut writes = self.writes.inner();
         writes.is_closing = is_calm;
         if is_calm && writes.checked.len() == self.nodes.len() {

@@ -69,7 +69,7 @@ impl Driver {
         }
         self.end_process(sim, node, Left::Nothing, true);
         disk.replace_content(&content);
-        self.nodes.get_mut(&node).into_iter().for_each(|host| host.meant = IntendedState::DownUntil(now + down_ms));
+        self.nodes.get_mut(&node).into_iter().for_each(|host| host.intended = IntendedState::DownUntil(now + down_ms));
         let directory = DataDirectory::new(node, disk, self.monitor.clone(), cut_after);
         self.readmitting = Some(Readmitting { node, loss, directory });
         self.orders.give(Order::Readmit { node, after_ms: noticed_ms });
@@ -92,13 +92,13 @@ impl Driver {
         } else {
             return false;
         }
-        self.nodes.get_mut(&id).into_iter().for_each(|host| host.meant = IntendedState::DownUntil(now + AGAIN_MS));
+        self.nodes.get_mut(&id).into_iter().for_each(|host| host.intended = IntendedState::DownUntil(now + AGAIN_MS));
         true
     }
 
     /// A reset that was cut short can leave a node running with the mark of damage. The command then waits for a
     /// restart, which operators give it.
-    pub(super) fn look_at_readmission(&mut self, now: u64) {
+    pub(super) fn poll_readmission(&mut self, now: u64) {
         let Some(Readmitting { node, directory, .. }) = &self.readmitting else { return };
         let runs = self.nodes.get(node).is_some_and(|host| !host.stopping && host.slot.inside().groups.is_some());
         if now.is_multiple_of(2_000) && runs && directory.has(DAMAGED_FILE) && !directory.has(OUTDATED_FILE) {

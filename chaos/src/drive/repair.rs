@@ -10,14 +10,14 @@ impl Driver {
     pub(super) fn lose_node(&mut self, sim: &mut Sim<'_>, node: u64, now: u64) {
         self.end_process(sim, node, Left::Nothing, true);
         if let Some(host) = self.nodes.get_mut(&node) {
-            host.meant = IntendedState::Removed;
+            host.intended = IntendedState::Removed;
         }
         self.disturb(&[], now);
     }
 
     /// In a world with a short grace period, automatic moves disturb the cluster as an operator's do. The run goes on
     /// while one is under way or may follow.
-    pub(super) fn look_at_repair(&mut self, now: u64) {
+    pub(super) fn poll_repair(&mut self, now: u64) {
         if self.world.repair_after_ms().is_none() {
             return;
         }
@@ -37,6 +37,6 @@ impl Driver {
     }
 
     fn is_gone(&self, node: u64) -> bool {
-        self.nodes.get(&node).is_some_and(|host| host.meant == IntendedState::Removed)
+        self.nodes.get(&node).is_some_and(|host| host.intended == IntendedState::Removed)
     }
 }

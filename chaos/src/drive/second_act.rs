@@ -22,9 +22,9 @@ use crate::machine_clock::MachineClock;
 use crate::monitor::{Monitor, Violation};
 use crate::process::Process;
 use crate::rng::mix;
-use crate::vault::Vault;
+use crate::backup_store::BackupStore;
 use crate::wire::wire;
-use crate::workload::{Means, Office, client_at};
+use crate::workload::{ClientEnv, Shared, client_at};
 
 /// The second act of a topic.
 pub struct Act {
@@ -49,12 +49,26 @@ pub(super) type Setup = Box<dyn Fn(&mut Config, &mut Env) + Send>;
 
 type Request = Box<dyn FnOnce(&mut Driver, &mut Sim<'_>, u64) + Send>;
 
+/// Repeats an attempt until it succeeds. Once it `is_late`, returns the last error.
+pub async fn retry<T, F>(pause: Duration, is_late: impl Fn() -> bool, attempt: impl Fn() -> F) -> Result<T, String>
+where
+    F: Future<Output = Result<T, String>>,
+{
+    loop {
+        match attempt().await {
+            Err(_) if !is_late() => {}
+            ended => return ended,
+        }
+        tokio::time::sleep(pause).await;
+    }
+}
+
 /// What a second act works with. The nodes run on; the clients and operators of the first act are gone.
 #[derive(Clone)]
 pub struct Stage {
     /// Its history is that of the first act, and must not grow.
-    pub office: Office,
-    pub means: Means,
+    pub shared: Shared,
+    pub env: ClientEnv,
     /// What the disks showed in the first act.
     pub first: Monitor,
     requests: mpsc::Sender<Request>,
@@ -125,8 +139,8 @@ impl Stage {
     }
 
     /// By node, where it keeps or kept backups.
-    pub async fn vaults(&self) -> BTreeMap<u64, Vault> {
-        self.ask(|driver, _, _| driver.vaults.clone()).await
+    pub async fn backup_stores(&self) -> BTreeMap<u64, BackupStore> {
+        self.ask(|driver, _, _| driver.backup_stores.clone()).await
     }
 
     /// Changes a node's configuration for all later starts.
@@ -140,7 +154,7 @@ impl Stage {
             driver.add_host(sim, node, false);
             driver.nodes.get(&node).into_iter().for_each(|host| host.disk.replace_content(&content));
             driver.set_latencies(sim);
-            driver.wall_out(sim, node, now);
+            driver.isolate(sim, node, now);
             driver.start(sim, node);
         })
         .await;
@@ -148,7 +162,7 @@ impl Stage {
 
     /// A user's client of these nodes.
     pub fn client(&self, user: &str, nodes: Vec<u64>, deadline: Duration) -> Result<Client, String> {
-        client_at(&self.office.world, user, nodes, &self.means, deadline).ok_or_else(|| format!("{user} has no client"))
+        client_at(&self.shared.world, user, nodes, &self.env, deadline).ok_or_else(|| format!("{user} has no client"))
     }
 }
 
@@ -164,7 +178,7 @@ impl Driver {
         self.clients.iter_mut().for_each(Process::end);
         let (first, ended_ms) = (self.monitor.split_off(), self.trace.now_ms());
         let spans = (self.steady.clone(), self.bridged.clone(), self.watch.clone());
-        let vaults = self.vaults.iter().map(|(node, vault)| (*node, vault.copy())).collect();
+        let backup_stores = self.backup_stores.iter().map(|(node, store)| (*node, store.copy())).collect();
         let (mut requests, mut result) = self.begin_act(sim, act, first.clone());
         let broken = loop {
             let now = self.trace.now_ms() + 1;
@@ -174,7 +188,7 @@ impl Driver {
                 request(self, sim, now);
             }
             let found = std::mem::take(&mut self.monitor.seen().violations);
-            if let Some(Violation { promise, what, .. }) = found.into_iter().find(is_of_the_driver) {
+            if let Some(Violation { promise, what, .. }) = found.into_iter().find(is_found_by_driver) {
                 break Some((promise, what));
             }
             match result.try_recv() {
@@ -189,7 +203,7 @@ impl Driver {
         }
         self.end();
         self.trace.set_now_ms(ended_ms);
-        (self.monitor, self.vaults) = (first, vaults);
+        (self.monitor, self.backup_stores) = (first, backup_stores);
         (self.steady, self.bridged, self.watch) = spans;
     }
 
@@ -203,9 +217,9 @@ impl Driver {
         *bridge.lock().unwrap_or_else(PoisonError::into_inner) = Some(side);
         sim.bounce(HOST);
         let clock = Arc::new(WallClock::default());
-        let means = Means { network, clock: clock.clone(), entropy: SeededEntropy::new(self.world.seed, STREAM) };
+        let env = ClientEnv { network, clock: clock.clone(), entropy: SeededEntropy::new(self.world.seed, STREAM) };
         let ((sender, requests), (done, result)) = (mpsc::channel(REQUESTS_MAX), oneshot::channel());
-        let played = (act.play)(Stage { office: self.office.clone(), means, first, requests: sender });
+        let played = (act.play)(Stage { shared: self.shared.clone(), env, first, requests: sender });
         let mut process = Process::new(HOST.to_string(), clock);
         process.start(mix(self.world.seed, STREAM), 1, async move { drop(done.send(played.await)) });
         self.clients.push(process);
@@ -214,6 +228,6 @@ impl Driver {
 }
 
 /// The monitors have lost their past, so only a node that ends without cause and a failure of the network count.
-fn is_of_the_driver(Violation { promise, what, .. }: &Violation) -> bool {
+fn is_found_by_driver(Violation { promise, what, .. }: &Violation) -> bool {
     *promise == "Simulation" || (*promise == "Running" && what.contains(" ended: "))
 }

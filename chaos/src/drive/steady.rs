@@ -39,12 +39,12 @@ fn extend(spans: &mut Vec<Steady>, well: BTreeSet<u64>, now: u64) {
 
 impl Driver {
     /// Records the spans in which enough nodes have been healthy for long enough that every query must be answered.
-    pub(super) fn look_at_steadiness(&mut self, now: u64) {
+    pub(super) fn poll_steadiness(&mut self, now: u64) {
         if self.orders.changes_pending() {
             self.disturbed_ms = self.disturbed_ms.max(now);
         }
         let members: Vec<u64> =
-            self.nodes.values().filter(|node| node.meant != IntendedState::Removed).map(|node| node.id).collect();
+            self.nodes.values().filter(|node| node.intended != IntendedState::Removed).map(|node| node.id).collect();
         let cuts = &self.cuts;
         let one_way = |a: u64, b: u64| cuts.contains_key(&(name(a), name(b)));
         let cut = |a: u64, b: u64| !cuts.is_empty() && (one_way(a, b) || one_way(b, a));
@@ -56,9 +56,9 @@ impl Driver {
         let apart: BTreeSet<u64> = members.iter().copied().filter(|node| is_apart(*node)).collect();
         let mut serving = 0;
         for node in self.nodes.values_mut() {
-            let runs = node.process.lives() && !node.process.stands() && !apart.contains(&node.id);
+            let runs = node.process.is_alive() && !node.process.is_paused() && !apart.contains(&node.id);
             serving += usize::from(runs);
-            let well = runs && node.meant == IntendedState::Up && !node.stopping && node.slot.inside().groups.is_some();
+            let well = runs && node.intended == IntendedState::Up && !node.stopping && node.slot.inside().groups.is_some();
             if !well {
                 node.disturbed_ms = node.disturbed_ms.max(now);
             }
@@ -117,7 +117,7 @@ impl Driver {
     /// Whether a replica lacks an entry that another has applied, or has a message in its outbox.
     fn is_something_under_way(&self) -> bool {
         let committed = self.monitor.seen().committed.clone();
-        let up = self.nodes.values().filter(|node| node.meant == IntendedState::Up);
+        let up = self.nodes.values().filter(|node| node.intended == IntendedState::Up);
         up.filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
             groups.iter().filter(|group| !group.is_mirror()).any(|group| {
                 committed.get(&group.id()).is_some_and(|index| group.status().applied < *index)
@@ -164,7 +164,7 @@ impl Driver {
         let pending = !self.faults.is_empty() || !self.heals.is_empty() || self.orders.busy();
         let steady = self.steady.last().filter(|span| span.to_ms + 40 >= now);
         let healthy = steady.is_some_and(|span| span.to_ms - span.from_ms >= WELL_MS);
-        let all_well = self.nodes.values().all(|node| match node.meant {
+        let all_well = self.nodes.values().all(|node| match node.intended {
             IntendedState::Up => now >= node.disturbed_ms + STEADY_AFTER_MS,
             IntendedState::Removed | IntendedState::NotStarted => true,
             IntendedState::DownUntil(_) | IntendedState::Damaged => false,
@@ -172,7 +172,7 @@ impl Driver {
         let calm_from_ms = self.disturbed_ms.max(self.repairing_ms) + STEADY_AFTER_MS + longer_ms;
         if !pending && healthy && all_well && now >= calm_from_ms && !self.is_moving() && self.is_archive_at_rest(now) {
             self.closed_ms = Some(now);
-            self.office.closing.store(true, Ordering::Relaxed);
+            self.shared.closing.store(true, Ordering::Relaxed);
         }
         false
     }

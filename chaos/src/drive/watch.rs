@@ -23,7 +23,7 @@ pub struct WatchSample {
 
 impl Driver {
     /// Takes a sample if one is due. The steady and bridged spans must be up to date.
-    pub(super) fn look_at_the_watch(&mut self, now: u64) {
+    pub(super) fn sample_watch(&mut self, now: u64) {
         if !self.world.manifests || !now.is_multiple_of(WATCH_SAMPLE_MS) {
             return;
         }

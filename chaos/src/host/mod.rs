@@ -185,7 +185,7 @@ pub fn env(
         network,
         clock,
         entropy,
-        steps: disk.brink().steps(),
+        steps: disk.kill_switch().steps(),
         storage: Arc::new(disk),
         spools: Vec::new(),
         vault: None,

@@ -240,7 +240,6 @@ impl Monitor {
         self.trace.mark("snapshot installed");
         let now = self.trace.now_ms();
         let mut seen = self.seen();
-        seen.snapshots_installed += 1;
         seen.watch_sets.iter_mut().for_each(|sets| sets.forget(node));
         if let Some((at, voters)) = members_of(state) {
             seen.members.entry((node, group)).or_default().insert(at, voters);
@@ -254,7 +253,6 @@ impl Monitor {
     pub fn checkpointed(&self, node: u64, group: GroupId) {
         event!(self.trace, "checkpoint {node} {group}");
         self.trace.mark("snapshot taken");
-        self.seen().snapshots_taken += 1;
     }
 
     /// Observes a batch written to a state.
@@ -363,10 +361,10 @@ impl Monitor {
         }
         // The position comes last in a batch.
         if replica.digest.is_some() {
-            seen.powers(group, batch, replica.applied, now);
+            seen.privileges(group, batch, replica.applied, now);
         }
         for key in beside {
-            if let Some(version) = seen.beside.get_mut(&key).filter(|version| version.group == group) {
+            if let Some(version) = seen.other_records.get_mut(&key).filter(|version| version.group == group) {
                 version.index = version.index.min(replica.applied);
             }
         }

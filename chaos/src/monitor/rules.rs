@@ -112,7 +112,7 @@ impl Seen {
         self.stored.insert(key, record.clone());
         let epoch = self.epoch(group, key.0);
         if record.header.kind != RecordKind::Lookout {
-            self.beside.entry(key).or_insert(SeenVersion { group, index: u64::MAX, epoch, record });
+            self.other_records.entry(key).or_insert(SeenVersion { group, index: u64::MAX, epoch, record });
             return Some(key);
         }
         if self.versions.contains_key(&key) {
@@ -145,14 +145,14 @@ impl Seen {
     }
 
     /// Records a batch's account, privilege and floor rows.
-    pub(super) fn powers(&mut self, group: GroupId, batch: &Batch, applied: u64, now: u64) {
-        let told = |op: &Op| match op {
+    pub(super) fn privileges(&mut self, group: GroupId, batch: &Batch, applied: u64, now: u64) {
+        let row_of = |op: &Op| match op {
             Op::Put(key, value) => Some((key.clone(), Some(value.clone()))),
             Op::Delete(key) => Some((key.clone(), None)),
             Op::DeleteRange(..) => None,
         };
         let of_people = |(key, _): &(Vec<u8>, _)| key.first().is_some_and(|tag| PEOPLE.contains(tag) && *tag != SHOWN);
-        let rows: Vec<_> = batch.iter().filter_map(told).filter(of_people).collect();
+        let rows: Vec<_> = batch.iter().filter_map(row_of).filter(of_people).collect();
         for (key, value) in rows.iter().filter(|(key, _)| key.first() == Some(&FLOORS)) {
             let epoch = value.as_ref().and_then(|value| Some(u64::from_be_bytes(value.as_slice().try_into().ok()?)));
             if let Some(epoch) = epoch {
@@ -160,9 +160,9 @@ impl Seen {
                 *since = applied.min(*since);
             }
         }
-        let news = self.powers.last().is_none_or(|last| last.index < applied);
+        let news = self.privileges.last().is_none_or(|last| last.index < applied);
         if group == GroupId::Directory && news && !rows.is_empty() {
-            self.powers.push(SeenPrivileges { index: applied, at_ms: now, rows });
+            self.privileges.push(SeenPrivileges { index: applied, at_ms: now, rows });
         }
     }
 

@@ -78,7 +78,7 @@ pub struct Seen {
     pub versions: BTreeMap<(RecordId, u64), SeenVersion>,
     /// Every version of every other record. No search is fed with them, so their index is the end of the shortest batch
     /// that held the log entry which made it.
-    pub beside: BTreeMap<(RecordId, u64), SeenVersion>,
+    pub other_records: BTreeMap<(RecordId, u64), SeenVersion>,
     /// The latest stored form of each of these versions, which differs from the original only by re-encryption.
     pub stored: BTreeMap<(RecordId, u64), StoredRecord>,
     /// The records that were purged.
@@ -100,7 +100,7 @@ pub struct Seen {
     /// By version, the matching policies.
     pub policies: BTreeMap<u64, Policies>,
     /// Account and privilege rows, from the first replica to apply each batch.
-    pub powers: Vec<SeenPrivileges>,
+    pub privileges: Vec<SeenPrivileges>,
     /// By group and key, when a floor reached each value: the end of the shortest batch that held the raising entry.
     pub floors: BTreeMap<(GroupId, Vec<u8>), BTreeMap<u64, u64>>,
     /// By position and leader, an entry's authorisation decision.
@@ -113,8 +113,6 @@ pub struct Seen {
     pub(super) progress: BTreeMap<GroupId, Vec<(u64, u64)>>,
     /// When a group's replicas first had applied up to an entry (ends of batches).
     pub applied_at: BTreeMap<(GroupId, u64), u64>,
-    pub snapshots_taken: u64,
-    pub snapshots_installed: u64,
     /// By position and leader, the digest of the entry.
     pub(super) entries: BTreeMap<(GroupId, u64, Leader), u64>,
     /// By position and leader, the commands in the directory's log.
@@ -235,12 +233,12 @@ impl Seen {
 
     /// Every version of the records that were not purged.
     pub fn unpurged(&self) -> impl Iterator<Item = (&(RecordId, u64), &SeenVersion)> {
-        self.versions.iter().chain(&self.beside).filter(|((id, _), _)| !self.purges.contains_key(id))
+        self.versions.iter().chain(&self.other_records).filter(|((id, _), _)| !self.purges.contains_key(id))
     }
 
     /// A version of a record of any kind.
     pub fn version_of(&self, id: RecordId, version: u64) -> Option<&SeenVersion> {
-        self.versions.get(&(id, version)).or_else(|| self.beside.get(&(id, version)))
+        self.versions.get(&(id, version)).or_else(|| self.other_records.get(&(id, version)))
     }
 
     /// How far a replica has applied its log, and the digest of its state there.

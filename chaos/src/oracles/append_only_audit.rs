@@ -25,9 +25,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             return found;
         }
     }
-    for stand in case.run.stands.iter().filter(|stand| matches!(stand.group, GroupId::Audit(_))) {
-        let (node, group) = (stand.node, stand.group);
-        for (index, leaf) in (stand.holds.archived..).zip(&stand.holds.leaves) {
+    for replica in case.run.replicas.iter().filter(|replica| matches!(replica.group, GroupId::Audit(_))) {
+        let (node, group) = (replica.node, replica.group);
+        for (index, leaf) in (replica.holds.archived..).zip(&replica.holds.leaves) {
             let seen = case.seen.leaves.get(&(group, index as u64)).map(|leaf| leaf.hash());
             // Injected damage is detected when it is read.
             if *leaf != seen && !case.seen.damaged(node, group) {
@@ -39,10 +39,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for (group, log) in &logs {
         let lengths = case
             .run
-            .stands
+            .replicas
             .iter()
-            .filter(|stand| stand.group == *group)
-            .map(|stand| stand.holds.archived + stand.holds.leaves.len());
+            .filter(|replica| replica.group == *group)
+            .map(|replica| replica.holds.archived + replica.holds.leaves.len());
         let longest = lengths.max().unwrap_or(0);
         if longest < log.size {
             found.push((end, format!("{group}: {} leaves were applied, {longest} are left", log.size)));

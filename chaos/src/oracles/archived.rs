@@ -60,12 +60,12 @@ fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
             let was_impaired = is_archived && inquiry.was_impaired;
             mark(was_impaired, "archive: an archived receipt was proven while a place was impaired");
         }
-        Some(Reply::Events(told)) => {
+        Some(Reply::Events(reported)) => {
             let is_it = |it: &v1::AuditEvent| {
                 (&it.receipt, it.index, &it.user) == (receipt, event.leaf.index, &event.leaf.header.user)
                     && !it.payload_destroyed
             };
-            if !matches!(&told[..], [only] if is_it(only)) {
+            if !matches!(&reported[..], [only] if is_it(only)) {
                 return Err(format!("it does not show event {} of {}", event.leaf.index, event.group).into());
             }
             mark(is_archived, "archive: an archived receipt was read");

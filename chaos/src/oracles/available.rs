@@ -9,7 +9,7 @@ use model::access::denial::Denial;
 use model::base::time::UnixMillis;
 use model::command::people::shown::BUDGET_SPENT;
 
-use super::powers::{Moment, function_of};
+use super::privileges::{Moment, function_of};
 use super::{Case, Findings};
 use crate::clock::EPOCH_MS;
 use crate::drive::Steady;
@@ -33,7 +33,7 @@ fn span_of<'a>(spans: &'a [Steady], operation: &Operation) -> Option<&'a Steady>
 /// Whether a revocation during the call ended the caller's session.
 fn is_ended_meanwhile(case: &Case<'_>, operation: &Operation, error: &ClientError) -> bool {
     let epoch = |moment: &Moment| moment.account(&operation.user).map(|account| account.profile.epoch);
-    let epochs: BTreeSet<_> = case.powers.of_call(case, operation).iter().map(epoch).collect();
+    let epochs: BTreeSet<_> = case.privileges.of_call(case, operation).iter().map(epoch).collect();
     error.code == "session-needed" && epochs.len() > 1
 }
 
@@ -52,11 +52,11 @@ fn is_expected_refusal(case: &Case<'_>, operation: &Operation, error: &ClientErr
     let times = [operation.begun_ms.saturating_sub(SKEW_MS), operation.begun_ms, ended, ended + SKEW_MS];
     let times = times.map(|ms| UnixMillis(EPOCH_MS + ms));
     let shut = |moment: &Moment| times.iter().any(|at| !moment.shuts(&operation.user, function, *at).is_empty());
-    case.powers.of_call(case, operation).iter().any(shut)
+    case.privileges.of_call(case, operation).iter().any(shut)
 }
 
 /// Whether a primary answer is partial, and its audit reference.
-fn told(answer: &Answer) -> Option<(bool, &v1::AuditRef)> {
+fn partial_and_audit(answer: &Answer) -> Option<(bool, &v1::AuditRef)> {
     match answer {
         Answer::Screened(answer) => Some((answer.partial, answer.audit.as_ref()?)),
         Answer::Inspected(answer) => Some((answer.partial, answer.audit.as_ref()?)),
@@ -102,7 +102,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 if took > operation.deadline_ms {
                     found.push((operation.begun_ms, format!("question {number} was answered after {took} ms")));
                 }
-                let Some((partial, audit)) = told(answer) else { continue };
+                let Some((partial, audit)) = partial_and_audit(answer) else { continue };
                 let node = case.evidence.event(&audit.receipt).map_or(0, |event| event.leaf.header.node);
                 if partial && steady.well.contains(&node) {
                     found.push((

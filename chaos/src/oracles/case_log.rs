@@ -14,7 +14,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
     let mut logs: BTreeMap<RecordId, Vec<LogEntry>> = BTreeMap::new();
     let mut annexed = BTreeSet::new();
-    for ((id, version), seen) in case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind.is_case()) {
+    for ((id, version), seen) in case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind.is_case()) {
         let log = logs.entry(*id).or_default();
         match case.opened::<CaseFile>(&seen.record) {
             Some(file) if file.annex.is_empty() && annexed.contains(id) => {
@@ -47,7 +47,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         } else if members.len() > 1 && times == 1 {
             case.run.trace.mark("a party changed together");
         }
-        let (is_right, told) = match (operation.answer(), operation.error()) {
+        let (is_right, outcome) = match (operation.answer(), operation.error()) {
             (Some(Answer::Changed(change)), _) => {
                 (times == 1 && change.version == version + 1, format!("version {}", change.version))
             }
@@ -59,7 +59,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         if !is_right {
             let what =
-                format!("note {number} on version {version} of {id} got {told}, and is in the log {times} times");
+                format!("note {number} on version {version} of {id} got {outcome}, and is in the log {times} times");
             found.push((operation.begun_ms, what));
         }
     }

@@ -19,7 +19,7 @@ const COPY_AGE_MAX_MS: u64 = 5_000 + crate::monitor::CLOCKS_DIFFER_MS;
 
 /// The time before which a connected node's local answer must know everything. A paused machine does not count its pause.
 pub(super) fn known_before_ms(case: &Case<'_>, operation: &Operation, node: u64) -> u64 {
-    let pauses = case.run.stood.get(&node).into_iter().flatten();
+    let pauses = case.run.suspensions.get(&node).into_iter().flatten();
     let recent = pauses.filter(|(from, to)| (*from..to + BLIND_MS).contains(&operation.begun_ms));
     operation.begun_ms.saturating_sub(COPY_AGE_MAX_MS + recent.map(|(from, to)| to - from).sum::<u64>())
 }
@@ -57,9 +57,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 } else if !answer.partial && !event.is_decided_alone() {
                     let before_ms = known_before_ms(case, operation, node);
                     let travellers = message.travellers.iter().zip(&answer.travellers);
-                    let whole = travellers.filter(|(_, told)| told.crossings.len() < CROSSINGS_AT_THE_LANE_MAX);
+                    let whole = travellers.filter(|(_, reported)| reported.crossings.len() < CROSSINGS_AT_THE_LANE_MAX);
                     wrong
-                        .extend(whole.filter_map(|(asked, told)| omitted(&asked.document, before_ms, &told.crossings)));
+                        .extend(whole.filter_map(|(presented, reported)| omitted(&presented.document, before_ms, &reported.crossings)));
                 }
             }
             _ => {}
@@ -72,7 +72,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// By id, the passport of each regular's crossing and when it was first applied.
 pub(super) fn of_regulars(case: &Case<'_>) -> BTreeMap<String, (String, u64)> {
-    let all = case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing);
+    let all = case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing);
     all.filter_map(|((id, _), seen)| {
         let document = case.opened::<Crossing>(&seen.record)?.document?.number;
         Passport::of(&document)?;

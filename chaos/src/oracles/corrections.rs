@@ -15,7 +15,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Findings::new(), case.run.trace.now_ms());
     let (mut corrections, mut stays) = (BTreeMap::<RecordId, Vec<(u64, Corrected)>>::new(), BTreeMap::new());
     // In the order of ids and versions, so the newest comes last.
-    for ((id, version), seen) in &case.seen.beside {
+    for ((id, version), seen) in &case.seen.other_records {
         match seen.record.header.kind {
             RecordKind::Crossing if *version > 1 => match case.opened::<Corrected>(&seen.record) {
                 Some(body) => corrections.entry(*id).or_default().push((*version, body)),

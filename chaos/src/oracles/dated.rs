@@ -39,8 +39,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
         let header = &event.leaf.header;
         let ended_ms = operation.ended.as_ref().map_or(operation.begun_ms, |(_, at, _)| *at);
-        let mut stood = case.run.stood.get(&header.node).into_iter().flatten();
-        if stood.any(|(from, to)| *from <= ended_ms && operation.begun_ms < to + BLIND_MS) {
+        let mut suspensions = case.run.suspensions.get(&header.node).into_iter().flatten();
+        if suspensions.any(|(from, to)| *from <= ended_ms && operation.begun_ms < to + BLIND_MS) {
             continue;
         }
         // An island that started offline derives its copy's age from its wall clock.

@@ -91,10 +91,10 @@ fn shown(case: &Case<'_>) -> Findings {
                 if overdue {
                     case.run.trace.mark("a lookout was overdue when it was asked for");
                 }
-                let (told, right) = ((hit.off_primary, hit.overdue), (!is_on_primary(&seen.record), overdue));
-                if told != right {
+                let (reported, right) = ((hit.off_primary, hit.overdue), (!is_on_primary(&seen.record), overdue));
+                if reported != right {
                     let what = format!(
-                        "answer {number} says (off primary, overdue) {told:?} of version {} of {id}, {right:?} is right",
+                        "answer {number} says (off primary, overdue) {reported:?} of version {} of {id}, {right:?} is right",
                         hit.version
                     );
                     found.push((operation.begun_ms, what));

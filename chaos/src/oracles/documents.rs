@@ -66,10 +66,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let own = if case.follows_from_positions(event) { event.positions() } else { Positions::new() };
         let before = earlier.insert(event.leaf.header.node, own.clone()).unwrap_or_default();
         let lane = Lane { case, operation, event, positions: [before, own] };
-        for (place, (asked, told)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
-            let versions = passports.get(&asked.document).map(Vec::as_slice).unwrap_or_default();
-            let wrong = lane.wrong_status(versions, told).or_else(|| lane.wrong_later(versions, told, place));
-            let (node, document) = (event.leaf.header.node, &asked.document);
+        for (place, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
+            let versions = passports.get(&presented.document).map(Vec::as_slice).unwrap_or_default();
+            let wrong = lane.wrong_status(versions, reported).or_else(|| lane.wrong_later(versions, reported, place));
+            let (node, document) = (event.leaf.header.node, &presented.document);
             let finding = |what| (operation.begun_ms, format!("inspection {number} at node {node}: {document} {what}"));
             found.extend(wrong.map(finding));
         }
@@ -80,7 +80,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 fn stored<'a>(case: &Case<'a>) -> Passports<'a> {
     let mut passports = Passports::new();
-    for seen in case.seen.beside.values().filter(|seen| seen.record.header.kind == RecordKind::TravelDocument) {
+    for seen in case.seen.other_records.values().filter(|seen| seen.record.header.kind == RecordKind::TravelDocument) {
         let Some(document) = case.opened::<TravelDocument>(&seen.record).filter(|it| is_watched(&it.number)) else {
             continue;
         };
@@ -147,12 +147,12 @@ impl Lane<'_> {
             || self.positions.iter().all(|positions| self.case.seen.has(positions, version.seen))
     }
 
-    fn wrong_status(&self, versions: &[Version<'_>], told: &v1::TravellerAnswer) -> Option<String> {
-        let Some(standing) = &told.document else {
-            let passes = told.verdict.as_ref().is_none_or(|verdict| verdict.advice == "go");
+    fn wrong_status(&self, versions: &[Version<'_>], reported: &v1::TravellerAnswer) -> Option<String> {
+        let Some(status) = &reported.document else {
+            let passes = reported.verdict.as_ref().is_none_or(|verdict| verdict.advice == "go");
             return passes.then(|| "passed without a status".into());
         };
-        let state = standing.state.as_str();
+        let state = status.state.as_str();
         let oldest = count_until(versions, |it| self.has_reached(it));
         let newest = count_until(versions, |it| it.applied_ms <= self.ended_ms());
         let possible = Vec::from_iter((oldest..=newest).map(|count| state_after(versions, count)));
@@ -161,14 +161,14 @@ impl Lane<'_> {
         if !possible.iter().any(fits) {
             return Some(format!("is told as {state}, and was {possible:?} in its versions {oldest} to {newest}"));
         }
-        if told.refer != is_report(state) && (is_report(state) || told.hits.is_empty()) {
-            return Some(format!("is told as {state}, with refer={}: {}", told.refer, told.reason));
+        if reported.refer != is_report(state) && (is_report(state) || reported.hits.is_empty()) {
+            return Some(format!("is told as {state}, with refer={}: {}", reported.refer, reported.reason));
         }
         let mark = |what: &str| self.case.run.trace.mark(what);
         if !possible.last().is_some_and(fits) {
             mark("a lane read an outdated status");
         }
-        if told.refer {
+        if reported.refer {
             let is_fed = versions.iter().any(|it| it.seen.record.header.source.is_some());
             mark(if is_fed { "a feed's report was referred" } else { "a report by hand was referred" });
         } else if (0..oldest).any(|count| is_report(state_after(versions, count))) {
@@ -178,7 +178,7 @@ impl Lane<'_> {
     }
 
     /// The later check reads the status when the answer's event is in the log.
-    fn wrong_later(&self, versions: &[Version<'_>], told: &v1::TravellerAnswer, place: u16) -> Option<String> {
+    fn wrong_later(&self, versions: &[Version<'_>], reported: &v1::TravellerAnswer, place: u16) -> Option<String> {
         let (case, event) = (self.case, self.event);
         let since = |at_ms: u64| count_until(versions, |it| it.applied_ms < at_ms);
         let finding = case.evidence.events().filter(|it| it.group == event.group).find_map(|it| {
@@ -191,7 +191,7 @@ impl Lane<'_> {
             let is_true = is_report(state) && counts.any(|count| state_after(versions, count) == state.as_str());
             return (!is_true).then(|| format!("was found later as {state}, which it was not"));
         }
-        let state = told.document.as_ref()?.state.as_str();
+        let state = reported.document.as_ref()?.state.as_str();
         let is_due = !is_report(state) && (event.is_decided_alone() || state == UNCHECKED);
         let mut from_then = since(event.applied_ms)..=versions.len();
         let is_missed = case.run.closed && is_due && from_then.all(|count| is_report(state_after(versions, count)));

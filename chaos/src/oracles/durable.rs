@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use model::base::ids::{GroupId, RecordId};
 
 use super::{Case, Findings};
-use crate::drive::Stand;
+use crate::drive::FinalReplica;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    let mut replicas: BTreeMap<GroupId, Vec<&Stand>> = BTreeMap::new();
-    for stand in &case.run.stands {
-        replicas.entry(stand.group).or_default().push(stand);
+    let mut replicas: BTreeMap<GroupId, Vec<&FinalReplica>> = BTreeMap::new();
+    for replica in &case.run.replicas {
+        replicas.entry(replica.group).or_default().push(replica);
     }
     let acknowledged = case.operations.iter().enumerate();
     let acknowledged = acknowledged.flat_map(|(number, operation)| {
@@ -29,16 +29,16 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         let (home, index) = case.seen.home(seen);
         let all = replicas.get(&home).map(Vec::as_slice).unwrap_or_default();
-        for stand in all.iter().filter(|stand| stand.status.applied >= index) {
-            if !stand.holds.versions.contains(&(id, version)) {
+        for replica in all.iter().filter(|replica| replica.status.applied >= index) {
+            if !replica.holds.versions.contains(&(id, version)) {
                 let what = format!(
                     "change {number}: node {} has applied {} up to {} and lacks version {version} of {id} of entry {}",
-                    stand.node, home, stand.status.applied, index
+                    replica.node, home, replica.status.applied, index
                 );
                 found.push((begun_ms, what));
             }
         }
-        if !all.iter().any(|stand| stand.status.applied >= index) {
+        if !all.iter().any(|replica| replica.status.applied >= index) {
             found.push((begun_ms, format!("change {number}: no replica has entry {index} at the end")));
         }
     }

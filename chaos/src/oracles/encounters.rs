@@ -26,7 +26,7 @@ type Decision = (RequestId, bool);
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (deliveries(case), case.run.trace.now_ms());
     let mut recorded: BTreeMap<Decision, Crossings> = BTreeMap::new();
-    let crossings = case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing);
+    let crossings = case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing);
     for ((id, _), seen) in crossings.filter(|((_, version), _)| *version == 1) {
         match case.opened::<Crossing>(&seen.record) {
             // It was loaded, not decided at a lane.
@@ -50,7 +50,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if let Call::Dispose { message, .. } = &operation.call {
             decided.insert((encounter, is_final), message);
         }
-        let mut told: Vec<&str> = match operation.answer() {
+        let mut reported: Vec<&str> = match operation.answer() {
             Some(Answer::Disposed(answer)) => answer.crossings.iter().map(String::as_str).collect(),
             Some(Answer::Crossed(answer)) => answer.crossings.iter().map(|crossing| crossing.id.as_str()).collect(),
             _ => continue,
@@ -59,13 +59,13 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let mut there: Vec<String> = of_encounter.map(|(id, _)| id.to_string()).collect();
         if matches!(operation.call, Call::Crossings { .. }) {
             // Lists use a different order.
-            told.sort_unstable();
+            reported.sort_unstable();
             there.sort_unstable();
         }
-        if told != there {
+        if reported != there {
             let call = operation.call.name();
             let what =
-                format!("{call} {number} was told of the crossings {told:?} of {encounter}, there are {there:?}");
+                format!("{call} {number} was told of the crossings {reported:?} of {encounter}, there are {there:?}");
             found.push((operation.begun_ms, what));
         }
     }
@@ -74,10 +74,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             found.push((now, format!("somebody crossed by {encounter}, and nobody decided on it")));
             continue;
         };
-        let (recorded, asked) = (crossings.len(), message.travellers.len());
+        let (recorded, presented) = (crossings.len(), message.travellers.len());
         let places = crossings.iter().map(|(_, crossing)| crossing);
-        if recorded != asked || !(1..).zip(places).zip(&message.travellers).all(is_of) {
-            let what = format!("{encounter} was decided on for {asked} travellers, {recorded} crossings say otherwise");
+        let mut pairs = (1..).zip(places).zip(&message.travellers);
+        if recorded != presented || !pairs.all(|((place, crossing), decided)| records_decision(crossing, place, decided)) {
+            let what = format!("{encounter} was decided on for {presented} travellers, {recorded} crossings say otherwise");
             found.push((now, what));
         }
     }
@@ -89,7 +90,7 @@ fn deliveries(case: &Case<'_>) -> Findings {
     let (mut found, mut logs) = (Vec::new(), BTreeMap::new());
     let spooled: Vec<_> =
         case.evidence.events().map(|event| &event.leaf.header).filter(|it| carries_decision(it)).collect();
-    for ((id, _), seen) in case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Secondary)
+    for ((id, _), seen) in case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Secondary)
     {
         logs.extend(case.opened::<Body>(&seen.record).map(|body| (*id, (seen.record.header.created.at, body))));
     }
@@ -119,7 +120,7 @@ fn deliveries(case: &Case<'_>) -> Findings {
 }
 
 /// Whether a crossing matches the traveller at its position.
-fn is_of(((place, crossing), decided): ((u16, &Crossing), &v1::Disposition)) -> bool {
+fn records_decision(crossing: &Crossing, place: u16, decided: &v1::Disposition) -> bool {
     let v1::Traveller { name, document, .. } = decided.traveller.clone().unwrap_or_default();
     let number = crossing.document.as_ref().map(|document| document.number.as_str());
     crossing.place == place

@@ -81,8 +81,8 @@ impl Evidence {
             }
         }
         let mut held = Vec::new();
-        for (operation, told) in operations.iter().enumerate() {
-            if let Some(answer) = told.answer() {
+        for (operation, call) in operations.iter().enumerate() {
+            if let Some(answer) = call.answer() {
                 let answers = bodies(answer).into_iter();
                 held.extend(answers.map(|(v1::AuditRef { receipt, group, .. }, body)| Held {
                     operation,

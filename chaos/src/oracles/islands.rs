@@ -32,7 +32,7 @@ pub(super) fn late_documents(late: &Late) -> impl Iterator<Item = &(u16, String)
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = chains(case);
-    let mut told: BTreeMap<(GroupId, u64), BTreeSet<(RecordId, u64)>> = BTreeMap::new();
+    let mut reported: BTreeMap<(GroupId, u64), BTreeSet<(RecordId, u64)>> = BTreeMap::new();
     for event in case.evidence.events() {
         let Some(late) = &event.payload.late else { continue };
         case.run.trace.mark(if late_documents(late).next().is_some() {
@@ -45,7 +45,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             "a late hit"
         });
         let results = event.payload.results.iter().map(|result| (RecordId(result.id), result.version));
-        if told.insert((event.group, late.answer), results.collect()).is_some() {
+        if reported.insert((event.group, late.answer), results.collect()).is_some() {
             found.push((event.applied_ms, format!("event {} is judged twice", late.answer)));
         }
     }
@@ -54,7 +54,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         };
         case.run.trace.mark(if event.is_decided_alone() { "answered by an island" } else { "released by the spools" });
-        let told = told.remove(&(event.group, event.leaf.index)).unwrap_or_default();
+        let reported = reported.remove(&(event.group, event.leaf.index)).unwrap_or_default();
         if !case.follows_from_positions(event) {
             continue;
         }
@@ -63,15 +63,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         // the simulation does. The answer was computed before its event was uploaded, and that event may be rechecked
         // while the answer is still in flight (seed 19).
         let given_ms = operation.ended.as_ref().map_or(0, |(_, at, _)| *at).min(event.applied_ms);
-        let is_told = |id: &RecordId| told.iter().any(|(told, _)| told == id);
-        if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= given_ms && !is_told(id)) {
+        let is_reported = |id: &RecordId| reported.iter().any(|(reported, _)| reported == id);
+        if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= given_ms && !is_reported(id)) {
             found.push((
                 operation.begun_ms,
                 format!("answer {number} lacked version {version} of {id}, and nobody was told"),
             ));
         }
         if let Some((id, version)) =
-            told.iter().find(|told| !missed.contains_key(told) && !is_lifted(case, event, told.0))
+            reported.iter().find(|reported| !missed.contains_key(reported) && !is_lifted(case, event, reported.0))
         {
             found.push((
                 operation.begun_ms,
@@ -120,7 +120,7 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
     let content = |id, version| case.seen.versions.get(&(id, version)).map(|seen| seen.record.header.content);
     let shown: BTreeSet<_> =
         event.payload.results.iter().map(|it| (it.id, content(RecordId(it.id), it.version))).collect();
-    let (asked, mut queries) = (operation.screenings(), BTreeMap::new());
+    let (screenings, mut queries) = (operation.screenings(), BTreeMap::new());
     for ((id, version), seen) in &case.seen.versions {
         let header = &seen.record.header;
         let is_copied = event.payload.partial.is_none() || positions.contains_key(&seen.group);
@@ -150,10 +150,10 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
                 None if policies.is_default(list, &purpose) => {
                     is_default_hit(prepared, lookout, &record, &scored, &tables)
                 }
-                asked => scored.score >= asked.map_or(threshold, Score::from_fraction).max(threshold),
+                wanted => scored.score >= wanted.map_or(threshold, Score::from_fraction).max(threshold),
             }
         };
-        if asked.iter().enumerate().any(|(number, (message, _))| meets(number, message)) {
+        if screenings.iter().enumerate().any(|(number, (message, _))| meets(number, message)) {
             // For a group that the answer reported as missing, versions that were created and ended in between are not
             // rechecked.
             let at = case.seen.applied_first(seen.group, seen.index).filter(|_| is_copied);
@@ -175,9 +175,9 @@ fn available_to(case: &Case<'_>, chief: &str) -> Findings {
     let own = case.operations.iter().enumerate().filter(|(_, operation)| operation.user == chief);
     let is_ready = |operation: &Operation| matches!(&operation.call, Call::Operate { what } if what == port::READY);
     let late = |(number, operation): (usize, &Operation)| {
-        let (_, at, told) = operation.ended.as_ref()?;
+        let (_, at, result) = operation.ended.as_ref()?;
         let took = at - operation.begun_ms;
-        match told {
+        match result {
             Err(error) => Some(format!("question {number} at the port failed after {took} ms: {} {error}", error.code)),
             Ok(_) => (took > GAP_MAX_MS).then(|| format!("question {number} at the port was answered after {took} ms")),
         }

@@ -19,35 +19,35 @@ struct Record {
     version: u64,
     active: bool,
     edition: String,
-    asked: Option<String>,
+    removal_by: Option<String>,
 }
 
 #[derive(Debug, Clone)]
 enum Kind {
     Create {
         edition: String,
-        told: Option<u64>,
+        acked: Option<u64>,
     },
     Update {
         expected: u64,
         edition: String,
-        told: Option<u64>,
+        acked: Option<u64>,
     },
     Remove {
         expected: u64,
         by: String,
         /// This user's request suffices, without a second person.
         alone: bool,
-        told: Option<u64>,
+        acked: Option<u64>,
     },
     /// A lifecycle change that leaves the content unchanged.
     Advance {
-        told: Option<u64>,
+        acked: Option<u64>,
     },
     /// A decision on a pending edit. That workload keeps the edition; `TwoPeople` judges its contents.
     Decide {
         expected: u64,
-        told: Option<u64>,
+        acked: Option<u64>,
     },
     /// Its time on primary expired. No client requested that, so it may have happened at any time.
     Expire {
@@ -125,13 +125,13 @@ fn edition(lookout: &Option<client::v1::Lookout>) -> String {
     lookout.as_ref().map(|lookout| lookout.remarks.clone()).unwrap_or_default()
 }
 
-fn asked(record: &client::v1::LookoutRecord) -> Option<String> {
+fn removal_by(record: &client::v1::LookoutRecord) -> Option<String> {
     record.life.as_ref().map(|life| life.removal_requested_by.clone()).filter(|by| !by.is_empty())
 }
 
 /// The call as a step on a record; None if it reveals nothing about a record.
 fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
-    let told = match operation.answer() {
+    let acked = match operation.answer() {
         Some(Answer::Changed(change)) => Some(change.version),
         _ => None,
     };
@@ -141,7 +141,7 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
     let (id, kind) = match &operation.call {
         Call::Create { request, message } => {
             let edition = edition(&message.lookout);
-            (RecordId::of_request(*request), Kind::Create { edition, told })
+            (RecordId::of_request(*request), Kind::Create { edition, acked })
         }
         Call::Update { message, .. } => {
             let id = message.id.parse().ok()?;
@@ -149,22 +149,22 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
             let kind = if stale {
                 Kind::Stale { expected }
             } else {
-                Kind::Update { expected, edition: edition(&message.lookout), told }
+                Kind::Update { expected, edition: edition(&message.lookout), acked }
             };
             (id, kind)
         }
         Call::Remove { message, .. } => {
             let expected = message.expected_version;
             let by = operation.user.clone();
-            let kind = if stale { Kind::Stale { expected } } else { Kind::Remove { expected, by, alone: false, told } };
+            let kind = if stale { Kind::Stale { expected } } else { Kind::Remove { expected, by, alone: false, acked } };
             (message.id.parse().ok()?, kind)
         }
         // A request to take an approved lookout off primary is stale if another change overtakes it.
         Call::Advance { .. } if stale => return None,
-        Call::Advance { message, .. } => (message.id.parse().ok()?, Kind::Advance { told }),
+        Call::Advance { message, .. } => (message.id.parse().ok()?, Kind::Advance { acked }),
         Call::DecideEdit { message, .. } => {
             let expected = message.expected_version;
-            (message.id.parse().ok()?, if stale { Kind::Stale { expected } } else { Kind::Decide { expected, told } })
+            (message.id.parse().ok()?, if stale { Kind::Stale { expected } } else { Kind::Decide { expected, acked } })
         }
         Call::Get { message } if message.version == 0 => {
             let saw = match (operation.answer(), error) {
@@ -172,7 +172,7 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
                     version: record.version,
                     active: record.state == "active",
                     edition: edition(&record.lookout),
-                    asked: asked(record),
+                    removal_by: removal_by(record),
                 }),
                 (_, Some(error)) if error.code == "no-record-available" => None,
                 _ => return None,
@@ -181,7 +181,7 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
         }
         _ => return None,
     };
-    if told.is_none() && !unknown && !stale {
+    if acked.is_none() && !unknown && !stale {
         // Refused for another reason, or not carried out: it did nothing.
         return None;
     }
@@ -189,9 +189,9 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
 }
 
 fn ended(number: usize, operation: &Operation, kind: Kind) -> Step {
-    let told =
-        operation.ended.as_ref().filter(|(_, _, told)| told.as_ref().err().is_none_or(|error| !error.outcome_unknown));
-    let ended = told.map_or(u64::MAX, |(order, _, _)| *order);
+    let definite =
+        operation.ended.as_ref().filter(|(_, _, result)| result.as_ref().err().is_none_or(|error| !error.outcome_unknown));
+    let ended = definite.map_or(u64::MAX, |(order, _, _)| *order);
     Step { number, begun: operation.begun, ended, kind }
 }
 
@@ -199,41 +199,41 @@ fn ended(number: usize, operation: &Operation, kind: Kind) -> Step {
 fn after(record: &Option<Record>, step: &Kind) -> Option<Option<Record>> {
     let is = |expected: u64| record.as_ref().is_some_and(|record| record.version == expected);
     match step {
-        Kind::Create { edition, told } => match record {
+        Kind::Create { edition, acked } => match record {
             None => {
-                let fits = told.is_none_or(|version| version == 1);
-                fits.then(|| Some(Record { version: 1, active: true, edition: edition.clone(), asked: None }))
+                let fits = acked.is_none_or(|version| version == 1);
+                fits.then(|| Some(Record { version: 1, active: true, edition: edition.clone(), removal_by: None }))
             }
             // A repeated request returns the version that it created.
-            Some(_) => told.is_none_or(|version| version == 1).then(|| record.clone()),
+            Some(_) => acked.is_none_or(|version| version == 1).then(|| record.clone()),
         },
-        Kind::Update { expected, edition, told } => {
+        Kind::Update { expected, edition, acked } => {
             let record = record.as_ref().filter(|record| record.version == *expected)?;
             let version = record.version + 1;
             // An update with the content that is there already changes nothing.
-            if told.is_some_and(|told| told == record.version) && record.edition == *edition {
+            if acked.is_some_and(|acked| acked == record.version) && record.edition == *edition {
                 return Some(Some(record.clone()));
             }
-            let fits = record.active && told.is_none_or(|told| told == version);
+            let fits = record.active && acked.is_none_or(|acked| acked == version);
             // A pending removal request was for the previous content.
-            fits.then(|| Some(Record { version, active: true, edition: edition.clone(), asked: None }))
+            fits.then(|| Some(Record { version, active: true, edition: edition.clone(), removal_by: None }))
         }
-        Kind::Remove { expected, by, alone, told } => {
+        Kind::Remove { expected, by, alone, acked } => {
             let record = record.as_ref().filter(|record| *expected == 0 || record.version == *expected)?;
-            let next = match &record.asked {
-                Some(asked) if asked == by && !alone => record.clone(),
-                None if !alone => Record { version: record.version + 1, asked: Some(by.clone()), ..record.clone() },
+            let next = match &record.removal_by {
+                Some(removal_by) if removal_by == by && !alone => record.clone(),
+                None if !alone => Record { version: record.version + 1, removal_by: Some(by.clone()), ..record.clone() },
                 _ => Record { version: record.version + 1, active: false, ..record.clone() },
             };
-            let fits = record.active && told.is_none_or(|told| told == next.version);
+            let fits = record.active && acked.is_none_or(|acked| acked == next.version);
             fits.then_some(Some(next))
         }
-        Kind::Advance { told } => {
+        Kind::Advance { acked } => {
             let record = record.as_ref().filter(|record| record.active)?;
             let version = record.version + 1;
-            told.is_none_or(|told| told == version).then(|| Some(Record { version, ..record.clone() }))
+            acked.is_none_or(|acked| acked == version).then(|| Some(Record { version, ..record.clone() }))
         }
-        Kind::Decide { expected, told } => after(record, &Kind::Advance { told: *told }).filter(|_| is(*expected)),
+        Kind::Decide { expected, acked } => after(record, &Kind::Advance { acked: *acked }).filter(|_| is(*expected)),
         Kind::Expire { version } => {
             let record = record.as_ref().filter(|record| record.active && record.version + 1 == *version)?;
             Some(Some(Record { version: *version, ..record.clone() }))
@@ -285,20 +285,20 @@ mod tests {
         Step { number, begun, ended, kind }
     }
 
-    fn create(told: Option<u64>) -> Kind {
-        Kind::Create { edition: "one".into(), told }
+    fn create(acked: Option<u64>) -> Kind {
+        Kind::Create { edition: "one".into(), acked }
     }
 
-    fn update(expected: u64, edition: &str, told: Option<u64>) -> Kind {
-        Kind::Update { expected, edition: edition.into(), told }
+    fn update(expected: u64, edition: &str, acked: Option<u64>) -> Kind {
+        Kind::Update { expected, edition: edition.into(), acked }
     }
 
     fn read(version: u64, edition: &str) -> Kind {
-        Kind::Read { saw: Some(Record { version, active: true, edition: edition.into(), asked: None }) }
+        Kind::Read { saw: Some(Record { version, active: true, edition: edition.into(), removal_by: None }) }
     }
 
-    fn remove(by: &str, told: u64) -> Kind {
-        Kind::Remove { expected: 0, by: by.into(), alone: false, told: Some(told) }
+    fn remove(by: &str, acked: u64) -> Kind {
+        Kind::Remove { expected: 0, by: by.into(), alone: false, acked: Some(acked) }
     }
 
     #[test]
@@ -352,12 +352,12 @@ mod tests {
     #[test]
     fn a_removal_needs_two_requests_for_the_same_content() {
         let gone = |version: u64, active: bool| {
-            let asked = Some("a".to_string());
-            Kind::Read { saw: Some(Record { version, active, edition: "one".into(), asked }) }
+            let removal_by = Some("a".to_string());
+            Kind::Read { saw: Some(Record { version, active, edition: "one".into(), removal_by }) }
         };
         let first = [at(0, 1, 2, create(Some(1))), at(1, 3, 4, remove("a", 2))];
-        let then = |by: &str, told: u64, seen: Kind| {
-            search(&[first[0].clone(), first[1].clone(), at(2, 5, 6, remove(by, told)), at(3, 7, 8, seen)])
+        let then = |by: &str, acked: u64, seen: Kind| {
+            search(&[first[0].clone(), first[1].clone(), at(2, 5, 6, remove(by, acked)), at(3, 7, 8, seen)])
         };
         assert_eq!(then("b", 3, gone(3, false)), Some(true));
         assert_eq!(then("a", 2, gone(2, true)), Some(true));

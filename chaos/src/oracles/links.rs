@@ -16,7 +16,7 @@ type Linked = BTreeSet<(RecordId, RecordId)>;
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
     // The last version of each link is its final state.
-    let links = case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Link);
+    let links = case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Link);
     let newest: BTreeMap<RecordId, &SeenVersion> = links.map(|((id, _), seen)| (*id, seen)).collect();
     let mut expected: BTreeMap<GroupId, Linked> = BTreeMap::new();
     for (id, seen) in newest {
@@ -41,9 +41,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
     }
     let none = Linked::new();
-    for stand in case.run.stands.iter().filter(|stand| stand.group.is_records() && case.is_whole(stand)) {
-        let (expected, linked) = (expected.get(&stand.group).unwrap_or(&none), &stand.holds.linked);
-        let (node, group) = (stand.node, stand.group);
+    for replica in case.run.replicas.iter().filter(|replica| replica.group.is_records() && case.is_whole(replica)) {
+        let (expected, linked) = (expected.get(&replica.group).unwrap_or(&none), &replica.holds.linked);
+        let (node, group) = (replica.node, replica.group);
         if let Some((one, other)) = expected.difference(linked).next() {
             found.push((now, format!("{group} on node {node}: {one} does not know {other}, which is linked with it")));
         }

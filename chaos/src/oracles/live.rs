@@ -62,10 +62,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let placements = case.run.world.faults.iter().filter(|fault| matches!(fault.kind, Kind::Place { .. }));
     if let Some(fault) = placements.skip(refused).last().filter(|_| case.run.closed)
         && let Kind::Place { voters, .. } = fault.kind
-        && let Some(stand) = case.run.stands.iter().find(|stand| stand.status.voters.len() != voters as usize)
+        && let Some(replica) = case.run.replicas.iter().find(|replica| replica.status.voters.len() != voters as usize)
     {
         found
-            .push((fault.at_ms, format!("{voters} were to vote in {}, and {:?} do", stand.group, stand.status.voters)));
+            .push((fault.at_ms, format!("{voters} were to vote in {}, and {:?} do", replica.group, replica.status.voters)));
     }
     // The run must have reached a steady state.
     if !case.run.closed {

@@ -31,7 +31,7 @@ mod outbox_once;
 mod overridden;
 mod placed;
 mod ports;
-mod powers;
+mod privileges;
 mod readmitted;
 mod removed;
 mod restored;
@@ -57,13 +57,13 @@ use model::keys::seal::{Keyring, Scope};
 use model::records::lookout::Lookout;
 use model::records::record::StoredRecord;
 
-use crate::drive::{Run, Stand};
+use crate::drive::{Run, FinalReplica};
 use crate::history::Operation;
 use crate::host::keyring;
 use crate::monitor::{Seen, Violation};
 
 pub use evidence::Evidence;
-pub use powers::Powers;
+pub use privileges::Privileges;
 
 /// A finished run, as the oracles see it.
 pub struct Case<'a> {
@@ -77,7 +77,7 @@ pub struct Case<'a> {
     /// The events behind the answers.
     pub evidence: &'a Evidence,
     /// The history of accounts and privileges in the directory.
-    pub powers: &'a Powers,
+    pub privileges: &'a Privileges,
 }
 
 impl Case<'_> {
@@ -93,9 +93,9 @@ impl Case<'_> {
     }
 
     /// Whether a replica has applied its group's whole log, and has no injected damage.
-    pub(crate) fn is_whole(&self, stand: &Stand) -> bool {
-        let committed = self.seen.committed.get(&stand.group).copied().unwrap_or(0);
-        stand.status.applied >= committed && !self.seen.damaged(stand.node, stand.group)
+    pub(crate) fn is_whole(&self, replica: &FinalReplica) -> bool {
+        let committed = self.seen.committed.get(&replica.group).copied().unwrap_or(0);
+        replica.status.applied >= committed && !self.seen.damaged(replica.node, replica.group)
     }
 }
 
@@ -130,7 +130,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
     let lookouts = seen.versions.iter().filter_map(|(key, it)| Some((*key, opened(&keyring, &it.record)?)));
     let lookouts: BTreeMap<(RecordId, u64), Lookout> = lookouts.collect();
     let evidence = Evidence::gather(&seen, &operations, &keyring);
-    let powers = Powers::gather(&seen.powers);
+    let privileges = Privileges::gather(&seen.privileges);
     let case = Case {
         run,
         seen: &seen,
@@ -138,7 +138,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         keyring: &keyring,
         lookouts: &lookouts,
         evidence: &evidence,
-        powers: &powers,
+        privileges: &privileges,
     };
     let oracles: [(&'static str, Judge); _] = [
         ("SameState", same_state::judge),

@@ -24,15 +24,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         let Some(event) = case.evidence.of_primary(operation) else { continue };
         let before_ms = known_before_ms(case, operation, event.leaf.header.node);
-        for (place, (asked, told)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
-            let is_known = issued.iter().any(|(document, at_ms)| **document == asked.document && *at_ms < before_ms);
-            let bad = Passport::of(&asked.document).filter(|it| is_known && *it != Passport::Valid);
-            let is_unchecked = told.document.as_ref().is_some_and(|it| it.state == "unchecked");
+        for (place, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
+            let is_known = issued.iter().any(|(document, at_ms)| **document == presented.document && *at_ms < before_ms);
+            let bad = Passport::of(&presented.document).filter(|it| is_known && *it != Passport::Valid);
+            let is_unchecked = reported.document.as_ref().is_some_and(|it| it.state == "unchecked");
             let mut wrong = Vec::from_iter(is_unchecked.then(|| misuse(case, answer, event, place)).flatten());
-            let is_unfinished = answer.advice != "go" && (answer.partial || told.document.is_none());
+            let is_unfinished = answer.advice != "go" && (answer.partial || reported.document.is_none());
             match bad {
                 None => {}
-                Some(_) if told.refer => case.run.trace.mark("a bad passport was referred"),
+                Some(_) if reported.refer => case.run.trace.mark("a bad passport was referred"),
                 Some(_) if is_unfinished => {}
                 // An island's copy has any age.
                 Some(Passport::Borrowed) if event.is_decided_alone() && !is_unchecked => {}
@@ -43,7 +43,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 }
                 Some(_) => wrong.push("passed, although it is stolen or borrowed"),
             }
-            let finding = |what| (operation.begun_ms, format!("inspection {number}: {} {what}", asked.document));
+            let finding = |what| (operation.begun_ms, format!("inspection {number}: {} {what}", presented.document));
             found.extend(wrong.into_iter().map(finding));
         }
     }

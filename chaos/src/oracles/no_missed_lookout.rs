@@ -22,7 +22,7 @@ use search::{PreparedQuery, PreparedRecord, Scorer, Tables};
 
 use super::deadlines::is_on_primary;
 use super::overridden::Overrides;
-use super::powers::{function_of, sights};
+use super::privileges::{function_of, possible_grants};
 use super::severity::{self, Match};
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
@@ -145,8 +145,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let none = Policies::default();
         let by = if answer.policy_version == 0 { Some(&none) } else { case.seen.policies.get(&answer.policy_version) };
         let Some(policies) = by.filter(|_| event.payload.policies == Some(answer.policy_version)) else {
-            let told = (answer.policy_version, event.payload.policies);
-            let what = format!("answer {number} names the policies {}, its event {:?}", told.0, told.1);
+            let reported = (answer.policy_version, event.payload.policies);
+            let what = format!("answer {number} names the policies {}, its event {:?}", reported.0, reported.1);
             found.push((operation.begun_ms, what));
             continue;
         };
@@ -164,11 +164,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 there.entry(weighing).or_default().push((*id, version, threshold));
             }
         }
-        let asked = v1::ScreenRequest { freshness: String::new(), limit: 0, threshold: None, ..message.clone() };
-        let asked = asked.encode_to_vec();
+        let request = v1::ScreenRequest { freshness: String::new(), limit: 0, threshold: None, ..message.clone() };
+        let request = request.encode_to_vec();
         let mut all: BTreeMap<RecordId, Expected<'_>> = BTreeMap::new();
         for (weighing, versions) in there {
-            let known = scores.entry((asked.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
+            let known = scores.entry((request.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
             score(&query, weighing, versions.iter().map(|(_, version, _)| *version), known, &tables);
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
@@ -177,7 +177,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
                 let is_hit = match message.threshold {
                     None if policies.is_default(version.list.as_ref(), &purpose) => by_default,
-                    asked => score >= asked.map_or(threshold, Score::from_fraction) && score != Score::default(),
+                    wanted => score >= wanted.map_or(threshold, Score::from_fraction) && score != Score::default(),
                 };
                 let hit = is_hit.then(|| {
                     let causes = match overrides.applying(case, event, id, lookout, &query) {
@@ -200,9 +200,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let what = format!("inspection {number} ignores {}, which says {:?}", missed.id, missed.causes);
             found.push((operation.begun_ms, what));
         }
-        let told =
+        let key_of =
             |hit: &v1::Hit| (hit.id.parse().unwrap_or_default(), hit.version, Score::from_fraction(hit.score).parts());
-        let got: Vec<(RecordId, u64, u32)> = answer.hits.iter().map(told).collect();
+        let got: Vec<(RecordId, u64, u32)> = answer.hits.iter().map(key_of).collect();
         let compare = |seen: &dyn Fn(&Labels) -> bool| -> Vec<String> {
             let mut wrong = Vec::new();
             let seen = || all.iter().filter(|(_, it)| (at_the_lane && it.for_every_lane) || seen(it.labels));
@@ -231,8 +231,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         } else if event.is_decided_alone() {
             compare(&|_| false)
         } else {
-            let sights = sights(case, operation);
-            let of_each = sights.iter().map(|grants| compare(&|labels| visible(grants, labels)));
+            let possible_grants = possible_grants(case, operation);
+            let of_each = possible_grants.iter().map(|grants| compare(&|labels| visible(grants, labels)));
             let of_each: Vec<Vec<String>> = of_each.collect();
             let one_fits = of_each.iter().any(Vec::is_empty);
             of_each.into_iter().next().filter(|_| !one_fits).unwrap_or_default()
@@ -244,7 +244,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// Scores the versions that were not scored before.
 fn score<'a>(
-    asked: &Query,
+    request: &Query,
     weighing: Weighing,
     versions: impl Iterator<Item = &'a Version<'a>>,
     known: &mut [Option<Scored>],
@@ -254,7 +254,7 @@ fn score<'a>(
     if fresh.is_empty() {
         return;
     }
-    let query = &weighed(asked, weighing);
+    let query = &weighed(request, weighing);
     let prepared = PreparedQuery::new(query, tables);
     let mut scorer = Scorer::new(query, &prepared, tables);
     for version in fresh.into_values() {
@@ -262,7 +262,7 @@ fn score<'a>(
             let scored = scorer.score(lookout, record);
             let by_default = is_default_hit(&prepared, lookout, record, &scored, tables);
             let rank = model::screening::primary::rank_score(scored.score, &scored.evidence);
-            (scored.score, scored.document_state, by_default, is_exact(asked, lookout, &scored.evidence), rank)
+            (scored.score, scored.document_state, by_default, is_exact(request, lookout, &scored.evidence), rank)
         });
     }
 }
@@ -281,14 +281,14 @@ pub(super) fn is_default_hit(
 
 /// By the generator's ground truth, independent of scores: a query with a listed number, or with only a listed name,
 /// must match.
-fn must_match(asked: &v1::ScreenRequest, lookout: &Lookout) -> bool {
-    let same = |number: &str, asked: &str| !asked.is_empty() && number == asked;
-    let by_number = lookout.documents.iter().any(|document| same(&document.number, &asked.document))
-        || lookout.plates.iter().any(|plate| same(&plate.number, &asked.plate))
-        || lookout.registrations.iter().any(|it| same(&it.number, &asked.registration));
-    let alone = v1::ScreenRequest { name: asked.name.clone(), ..Default::default() };
-    let only_named = v1::ScreenRequest { freshness: String::new(), limit: 0, ..asked.clone() } == alone;
-    by_number || (only_named && lookout.names.first().is_some_and(|name| same(&name.full, &asked.name)))
+fn must_match(request: &v1::ScreenRequest, lookout: &Lookout) -> bool {
+    let same = |number: &str, request: &str| !request.is_empty() && number == request;
+    let by_number = lookout.documents.iter().any(|document| same(&document.number, &request.document))
+        || lookout.plates.iter().any(|plate| same(&plate.number, &request.plate))
+        || lookout.registrations.iter().any(|it| same(&it.number, &request.registration));
+    let alone = v1::ScreenRequest { name: request.name.clone(), ..Default::default() };
+    let only_named = v1::ScreenRequest { freshness: String::new(), limit: 0, ..request.clone() } == alone;
+    by_number || (only_named && lookout.names.first().is_some_and(|name| same(&name.full, &request.name)))
 }
 
 /// The query reduced to its weighed fields. Reimplemented here so that the check is independent of the node.

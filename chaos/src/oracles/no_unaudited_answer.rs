@@ -46,7 +46,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         found.extend(out_of_order(case, group));
     }
     found.extend(conflicting_events(case));
-    if has_untold_rows(case) {
+    if has_unanswered_rows(case) {
         case.run.trace.mark("a row of a batch recorded and not told");
     }
     let mut changes: BTreeMap<(RecordId, u64), [u8; 16]> = BTreeMap::new();
@@ -72,7 +72,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 }
 
 /// Whether some batch rows have events but lost their answers with a node or connection, and so were retried elsewhere.
-fn has_untold_rows(case: &Case<'_>) -> bool {
+fn has_unanswered_rows(case: &Case<'_>) -> bool {
     let answered = |header: &&EventHeader| {
         header.kind == EventKind::BatchRow.number() && header.verdict == Verdict::Answered.number()
     };
@@ -84,7 +84,7 @@ fn has_untold_rows(case: &Case<'_>) -> bool {
 
 /// Answers whose event precedes that of another answer which was received before they were requested.
 fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
-    let told = |held: &Held| {
+    let position_of = |held: &Held| {
         let operation = case.operations.get(held.operation)?;
         let (ended, ended_ms, _) = operation.ended.as_ref()?;
         let index = case
@@ -101,21 +101,21 @@ fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
             number: held.operation,
         })
     };
-    let mut by_begin: Vec<AnswerPosition> = case.evidence.held.iter().filter_map(told).collect();
+    let mut by_begin: Vec<AnswerPosition> = case.evidence.held.iter().filter_map(position_of).collect();
     let mut by_end = by_begin.clone();
-    by_begin.sort_by_key(|told| told.begun);
-    by_end.sort_by_key(|told| told.ended);
+    by_begin.sort_by_key(|answer| answer.begun);
+    by_end.sort_by_key(|answer| answer.ended);
     let (mut found, mut before, mut newest) = (Vec::new(), by_end.iter().peekable(), None::<&AnswerPosition>);
-    for told in &by_begin {
-        while let Some(earlier) = before.next_if(|earlier| earlier.ended < told.begun) {
-            newest = newest.into_iter().chain([earlier]).max_by_key(|told| told.index);
+    for answer in &by_begin {
+        while let Some(earlier) = before.next_if(|earlier| earlier.ended < answer.begun) {
+            newest = newest.into_iter().chain([earlier]).max_by_key(|answer| answer.index);
         }
-        if let Some(earlier) = newest.filter(|earlier| earlier.index > told.index) {
+        if let Some(earlier) = newest.filter(|earlier| earlier.index > answer.index) {
             let what = format!(
                 "answer {} has event {}, and answer {} had {} before it was asked for",
-                told.number, told.index, earlier.number, earlier.index
+                answer.number, answer.index, earlier.number, earlier.index
             );
-            found.push((told.ended_ms, what));
+            found.push((answer.ended_ms, what));
         }
     }
     found

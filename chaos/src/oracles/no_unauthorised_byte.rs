@@ -16,7 +16,7 @@ use model::identity::number::NumberKind;
 use model::records::record::{AccessLevel, RecordState};
 use raft::storage::keys;
 
-use super::powers::{decided_at, function_of, sights};
+use super::privileges::{decided_at, function_of, possible_grants};
 use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
 
@@ -47,8 +47,8 @@ fn allowed(case: &Case<'_>, operation: &Operation) -> Option<String> {
     let (function, _) = (function_of(operation)?, operation.answer()?);
     let user = UserId::new(&operation.user).ok()?;
     let at = decided_at(case, operation);
-    let moments = case.powers.of_call(case, operation);
-    let open = |moment: &&super::powers::Moment| moment.shuts(&operation.user, function, at).is_empty();
+    let moments = case.privileges.of_call(case, operation);
+    let open = |moment: &&super::privileges::Moment| moment.shuts(&operation.user, function, at).is_empty();
     // An island keeps its own sessions.
     if moments.iter().filter(open).any(|moment| moment.has_session(&user) || case.evidence.is_decided_alone(operation))
     {
@@ -71,18 +71,18 @@ fn labels_of(case: &Case<'_>, id: RecordId) -> Option<Labels> {
     labels(case, id, 1)
 }
 
-fn sees(sights: &[Grants], labels: &Labels) -> bool {
-    sights.iter().any(|grants| visible(grants, labels))
+fn sees(possible_grants: &[Grants], labels: &Labels) -> bool {
+    possible_grants.iter().any(|grants| visible(grants, labels))
 }
 
 /// Checks that an answer has nothing from a record hidden from its caller.
 fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
     let Some(answer) = operation.answer() else { return Vec::new() };
-    let sights = sights(case, operation);
+    let possible_grants = possible_grants(case, operation);
     let hidden = |id: &str, version: u64| -> Option<RecordId> {
         let id = id.parse::<RecordId>().ok()?;
         let labels = labels(case, id, version)?;
-        (!sees(&sights, &labels)).then_some(id)
+        (!sees(&possible_grants, &labels)).then_some(id)
     };
     let whole = |records: &[v1::LookoutRecord]| -> Vec<String> {
         let shown = records.iter().filter_map(|record| hidden(&record.id, record.version));
@@ -111,7 +111,7 @@ fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
                 .parse::<RecordId>()
                 .ok()
                 .and_then(|id| labels_of(case, id))
-                .filter(|labels| !sees(&sights, labels));
+                .filter(|labels| !sees(&possible_grants, labels));
             hidden
                 .filter(|_| by_id)
                 .map(|_| format!("it changed {}, which is hidden from him", change.id))
@@ -159,7 +159,7 @@ fn hidden_record_leak(case: &Case<'_>, operation: &Operation) -> Option<String> 
     };
     let (error, id) = (operation.error()?, id.parse::<RecordId>().ok()?);
     let there = labels_of(case, id);
-    if there.is_some_and(|labels| sees(&sights(case, operation), &labels)) {
+    if there.is_some_and(|labels| sees(&possible_grants(case, operation), &labels)) {
         return None;
     }
     let tells = OF_A_RECORD.iter().any(|denial| denial.code() == error.code) || error.code == "stale-version";
@@ -173,22 +173,22 @@ fn hidden_record_leak(case: &Case<'_>, operation: &Operation) -> Option<String> 
 /// in a dictionary that other callers search.
 fn compartments(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    for stand in case.run.stands.iter().chain(&case.run.mirrors).filter(|stand| stand.group.is_records()) {
+    for replica in case.run.replicas.iter().chain(&case.run.mirrors).filter(|replica| replica.group.is_records()) {
         let mut newest: BTreeMap<RecordId, u64> = BTreeMap::new();
-        newest.extend(stand.holds.versions.iter().copied());
+        newest.extend(replica.holds.versions.iter().copied());
         let in_force = newest.into_iter().filter_map(|key| case.seen.versions.get(&key)).filter(|seen| {
             let header = &seen.record.header;
             header.state == RecordState::Active
         });
         let (named, open): (Vec<_>, Vec<_>) = in_force.partition(|seen| seen.record.header.level == AccessLevel::Four);
         for (index, expected) in [("open", open.len()), ("level-4", named.len())] {
-            let labels = format!("group=\"{}\",index=\"{index}\"}}", stand.group);
+            let labels = format!("group=\"{}\",index=\"{index}\"}}", replica.group);
             let held =
-                case.run.indexes.get(&stand.node).and_then(|indexes| indexes.get(&labels)).copied().unwrap_or(0.0);
+                case.run.indexes.get(&replica.node).and_then(|indexes| indexes.get(&labels)).copied().unwrap_or(0.0);
             if held != expected as f64 {
                 let what = format!(
                     "the index {index} of {} on node {} holds {held} records, {expected} are to be in it",
-                    stand.group, stand.node
+                    replica.group, replica.node
                 );
                 found.push((case.run.trace.now_ms(), what));
             }

@@ -29,15 +29,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         events.entry(event.leaf.header.id).or_default().push(event);
     }
     let mut mailboxes = Mailboxes::new();
-    for stand in case.run.stands.iter().filter(|stand| case.is_whole(stand)) {
-        mailboxes.extend(stand.holds.mailboxes.iter().map(|mailbox| ((stand.group, &mailbox.owner), mailbox)));
+    for replica in case.run.replicas.iter().filter(|replica| case.is_whole(replica)) {
+        mailboxes.extend(replica.holds.mailboxes.iter().map(|mailbox| ((replica.group, &mailbox.owner), mailbox)));
     }
     for ((group, owner), mailbox) in &mailboxes {
-        let mut told: BTreeSet<([u8; 16], RecordId, [bool; 2])> = BTreeSet::new();
+        let mut notified: BTreeSet<([u8; 16], RecordId, [bool; 2])> = BTreeSet::new();
         for notice in &mailbox.notices {
             let Notice { number, kind, cause, record, .. } = notice;
             case.run.trace.mark(&format!("notice: {}", Review::of(notice).map_or(kind.code(), Review::code)));
-            if !told.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind))) {
+            if !notified.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind))) {
                 found.push((now, format!("{group}: notice {number} tells {owner} of {record} and {cause} once more")));
             }
             if !events.get(&cause.0).into_iter().flatten().any(|event| corresponds_to(notice, event, owner)) {
@@ -48,7 +48,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             }
         }
     }
-    found.extend(untold(case, &mailboxes));
+    found.extend(missing_notices(case, &mailboxes));
     found
 }
 
@@ -76,7 +76,7 @@ fn corresponds_to(notice: &Notice, event: &Event, owner: &UserId) -> bool {
 }
 
 /// Queries whose notices are missing although the answering node and the receiving group were healthy.
-fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
+fn missing_notices(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
     let mut found = Vec::new();
     for (number, operation) in case.operations.iter().enumerate() {
         let audit = match operation.answer() {
@@ -103,12 +103,12 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             let (id, key) = (RecordId(result.id), (RecordId(result.id), result.version));
             let Some((seen, lookout)) = case.seen.versions.get(&key).zip(case.lookouts.get(&key)) else { continue };
             let owner = &seen.record.header.created.by;
-            let wished = lookout.notify_on_query || (lookout.notify_on_encounter && at_the_lane);
+            let is_wanted = lookout.notify_on_query || (lookout.notify_on_encounter && at_the_lane);
             // No notice is due for a lookout from a source list, or for the owner's own queries.
-            if !wished || seen.record.header.source.is_some() || owner.as_str() == header.user {
+            if !is_wanted || seen.record.header.source.is_some() || owner.as_str() == header.user {
                 continue;
             }
-            let is_told = mailboxes.values().filter(|mailbox| mailbox.owner == *owner).any(|mailbox| {
+            let is_notified = mailboxes.values().filter(|mailbox| mailbox.owner == *owner).any(|mailbox| {
                 // A full mailbox drops its oldest notice.
                 let is_cut = mailbox.posted > mailbox.notices.len() as u64;
                 is_cut
@@ -120,7 +120,7 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             });
             // Notices do not move with their slot, and are deleted with their group.
             let first = GroupId::Records(id.slot().0 % case.run.world.records_groups);
-            if !is_told && !case.seen.was_in_a_group_removed_after(id.slot(), first, operation.begun_ms) {
+            if !is_notified && !case.seen.was_in_a_group_removed_after(id.slot(), first, operation.begun_ms) {
                 let what = format!("answer {number} met {id}, and nobody told {owner}, who wished to hear of it");
                 found.push((operation.begun_ms, what));
             }

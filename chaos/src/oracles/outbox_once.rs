@@ -12,7 +12,7 @@ use super::{Case, Findings};
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let end = case.run.trace.now_ms();
-    let mut told: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();
+    let mut leaves: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();
     // Proposing or ending an object can recur with the same version, so the request id distinguishes these events.
     let mut by_request: BTreeMap<([u8; 16], RecordId, u64), u64> = BTreeMap::new();
     for event in case.evidence.events() {
@@ -22,7 +22,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             // A request that waits for a second person names the version that it leaves unchanged.
             let waits = changed.change == ChangeKind::Submitted.number()
                 && matches!(event.leaf.header.kind(), Some(EventKind::DocumentWrite | EventKind::Hold));
-            let before = if waits { None } else { told.insert(at, event.leaf.index) };
+            let before = if waits { None } else { leaves.insert(at, event.leaf.index) };
             let before = before.filter(|_| case.seen.version_of(at.0, at.1).is_some());
             if let Some(before) = before.or(again) {
                 let what =
@@ -31,14 +31,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             }
         }
     }
-    for (id, version) in case.seen.versions.keys().chain(case.seen.beside.keys()) {
-        if !told.contains_key(&(*id, *version)) {
+    for (id, version) in case.seen.versions.keys().chain(case.seen.other_records.keys()) {
+        if !leaves.contains_key(&(*id, *version)) {
             found.push((end, format!("no leaf tells of version {version} of {id}")));
         }
     }
-    for stand in case.run.stands.iter().filter(|stand| stand.outbox > 0) {
+    for replica in case.run.replicas.iter().filter(|replica| replica.outbox > 0) {
         let what =
-            format!("{} messages still wait in the outbox of {} on node {}", stand.outbox, stand.group, stand.node);
+            format!("{} messages still wait in the outbox of {} on node {}", replica.outbox, replica.group, replica.node);
         found.push((end, what));
     }
     found

@@ -30,20 +30,20 @@ pub(super) struct Overrides<'a>(BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Decr
 impl<'a> Overrides<'a> {
     /// Decrypts every override, and reports those that fail.
     pub(super) fn gather(case: &Case<'a>, found: &mut Findings) -> Self {
-        let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<DecryptedOverride<'_>>>> = BTreeMap::new();
+        let mut by_lookout: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<DecryptedOverride<'_>>>> = BTreeMap::new();
         for seen in case.seen.override_states() {
             let (header, id) = (&seen.stored.header, &seen.stored.header.id);
             let plain =
                 case.keyring.open(Scope::Override(header.dataset, header.lookout, *id), &seen.stored.sealed).ok();
             match plain.and_then(|plain| Opened::decode(&plain).ok()) {
                 Some(content) => {
-                    let of = told.entry(header.lookout).or_default().entry(*id).or_default();
+                    let of = by_lookout.entry(header.lookout).or_default().entry(*id).or_default();
                     of.push(DecryptedOverride { seen, content });
                 }
                 None => found.push((0, format!("override {id} does not open"))),
             }
         }
-        Self(told)
+        Self(by_lookout)
     }
 
     /// The override that applies to a hit in the answer of an event.

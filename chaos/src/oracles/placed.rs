@@ -10,7 +10,7 @@ use model::records::record::RecordKind;
 use model::records::travel_document::{DocumentStatus, TravelDocument};
 
 use super::{Case, Findings};
-use crate::drive::Stand;
+use crate::drive::FinalReplica;
 use crate::fault::Kind;
 
 /// How far a healthy mirror may lag.
@@ -21,15 +21,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     if !run.closed || !run.world.faults.iter().any(|fault| matches!(fault.kind, Kind::Rebalance { .. })) {
         return Vec::new();
     }
-    for Stand { node, group, status, .. } in &run.stands {
-        let holders = BTreeSet::from_iter(run.stands.iter().filter(|it| it.group == *group).map(|it| it.node));
+    for FinalReplica { node, group, status, .. } in &run.replicas {
+        let holders = BTreeSet::from_iter(run.replicas.iter().filter(|it| it.group == *group).map(|it| it.node));
         let is_placed = holders.len() == 3 && holders.iter().eq(status.voters.iter().map(|voter| &voter.0));
         if run.world.is_port(*node) || (*group != GroupId::Directory && !is_placed) {
             found.push(format!("{group} is on node {node} among {holders:?}, and its voters are {:?}", status.voters));
         }
     }
     if run.world.repair_after_ms().is_some() {
-        found.extend(run.stands.iter().filter_map(|stand| unrepaired(case, stand)));
+        found.extend(run.replicas.iter().filter_map(|replica| unrepaired(case, replica)));
     }
     for mirror in &run.mirrors {
         found.extend(defect(case, mirror).map(|what| format!("{} on node {}: {what}", mirror.group, mirror.node)));
@@ -37,7 +37,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found.into_iter().map(|what| (run.trace.now_ms(), what)).collect()
 }
 
-fn unrepaired(case: &Case<'_>, Stand { node, group, status, .. }: &Stand) -> Option<String> {
+fn unrepaired(case: &Case<'_>, FinalReplica { node, group, status, .. }: &FinalReplica) -> Option<String> {
     let (world, voters) = (&case.run.world, &status.voters);
     let cores = Vec::from_iter(status.addresses.keys().filter(|it| !world.loses(it.0) && !world.is_port(it.0)));
     // Two of three regions have one core node each. Zones add no such case: a region has two, and too few nodes.
@@ -48,7 +48,7 @@ fn unrepaired(case: &Case<'_>, Stand { node, group, status, .. }: &Stand) -> Opt
     is_wrong.then(|| format!("{group} was not repaired: node {node} has the voters {voters:?}"))
 }
 
-fn defect(case: &Case<'_>, Stand { node, group, status, holds, .. }: &Stand) -> Option<String> {
+fn defect(case: &Case<'_>, FinalReplica { node, group, status, holds, .. }: &FinalReplica) -> Option<String> {
     if case.seen.replica(*node, *group).is_some_and(|(applied, _)| applied > 0) {
         return Some("the replica was not deleted".into());
     }
@@ -69,7 +69,7 @@ fn defect(case: &Case<'_>, Stand { node, group, status, holds, .. }: &Stand) -> 
             RecordKind::Lookout => true,
             // Only the newest version of a document is mirrored.
             RecordKind::TravelDocument => {
-                !case.seen.beside.contains_key(&(*id, version + 1)) && (has_documents || is_reported())
+                !case.seen.other_records.contains_key(&(*id, version + 1)) && (has_documents || is_reported())
             }
             _ => false,
         };

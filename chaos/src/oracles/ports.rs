@@ -35,15 +35,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// A suspended machine does not know its copy's age, so such runs are skipped.
 fn ended_sessions(case: &Case<'_>) -> Findings {
-    let has_stood = case.run.stood.values().any(|times| !times.is_empty());
+    let was_suspended = case.run.suspensions.values().any(|times| !times.is_empty());
     let is_use = |it: &&Operation| matches!(&it.call, Call::Operate { what } if what == USED_AN_ENDED_SESSION);
-    let uses = case.operations.iter().filter(is_use).filter(|_| !has_stood);
+    let uses = case.operations.iter().filter(is_use).filter(|_| !was_suspended);
     uses.map(|it| (it.begun_ms, format!("another port served {} in a session that had ended", it.user))).collect()
 }
 
 fn unready(case: &Case<'_>) -> Findings {
     let ports = PORT_CHIEFS.into_iter().zip(case.run.world.islands());
-    let started = ports.filter(|(_, node)| case.run.stood.contains_key(node));
+    let started = ports.filter(|(_, node)| case.run.suspensions.contains_key(node));
     let is_ready = |it: &Operation| matches!(&it.call, Call::Operate { what } if what == READY);
     let never = started.filter(|(chief, _)| !case.operations.iter().any(|it| it.user == *chief && is_ready(it)));
     never.map(|(_, node)| (case.run.trace.now_ms(), format!("the port on node {node} never became ready"))).collect()
@@ -69,7 +69,7 @@ fn moved_by_a_port(case: &Case<'_>) -> Findings {
         for v1::PlacedGroup { group, wanted, .. } in compared {
             let mut voters = Vec::from_iter(after.iter().filter(|it| it.group == *group).map(|it| it.wanted.clone()));
             let is_last = run.closed && at + 2 == reached.len();
-            let at_the_end = run.stands.iter().filter(|it| is_last && it.group.to_string() == *group);
+            let at_the_end = run.replicas.iter().filter(|it| is_last && it.group.to_string() == *group);
             voters.extend(at_the_end.map(|it| Vec::from_iter(it.status.voters.iter().map(|voter| voter.0))));
             if let Some(other) = voters.iter().find(|it| *it != wanted) {
                 found.push((*at_ms, format!("adding the port {add:?} moved {group} from {wanted:?} to {other:?}")));
@@ -80,7 +80,7 @@ fn moved_by_a_port(case: &Case<'_>) -> Findings {
 }
 
 fn misplaced(case: &Case<'_>) -> Findings {
-    let records = case.seen.beside.values().map(|seen| &seen.record);
+    let records = case.seen.other_records.values().map(|seen| &seen.record);
     let decided = records.filter(|it| it.header.kind == RecordKind::Crossing && it.header.source.is_none());
     let wrong = decided.filter_map(|record| {
         let (port, officer) = (case.opened::<Crossing>(record)?.port, record.header.created.by.as_str());
@@ -102,13 +102,13 @@ fn histories(case: &Case<'_>) -> Findings {
             continue;
         };
         let before_ms = known_before_ms(case, operation, event.leaf.header.node);
-        for (asked, told) in message.travellers.iter().zip(&answer.travellers) {
-            let due = crossings.values().filter(|(of, at_ms)| *of == asked.document && *at_ms < before_ms).count();
-            let is_own = |it: &&v1::CrossingRecord| crossings.get(&it.id).is_some_and(|(of, _)| *of == asked.document);
-            let shown = Vec::from_iter(told.crossings.iter().filter(is_own));
+        for (presented, reported) in message.travellers.iter().zip(&answer.travellers) {
+            let due = crossings.values().filter(|(of, at_ms)| *of == presented.document && *at_ms < before_ms).count();
+            let is_own = |it: &&v1::CrossingRecord| crossings.get(&it.id).is_some_and(|(of, _)| *of == presented.document);
+            let shown = Vec::from_iter(reported.crossings.iter().filter(is_own));
             if shown.len() < due.min(CROSSINGS_AT_THE_LANE_MAX) {
                 let what =
-                    format!("inspection {number} shows {} of {due} crossings of {}", shown.len(), asked.document);
+                    format!("inspection {number} shows {} of {due} crossings of {}", shown.len(), presented.document);
                 found.push((operation.begun_ms, what));
             }
             if shown.iter().any(|it| it.port != station_of(&operation.user)) {

@@ -20,13 +20,13 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (is_sharded, is_port) = (run.world.sharded.is_some(), run.world.is_port(node));
     // It votes where the others are an even number. A voter that is added later changes that number.
     let must_vote = !is_port && !kinds().any(|kind| matches!(kind, Kind::AddNode { learner: false, .. }));
-    let mut stands = Vec::from_iter(&run.stands);
-    stands.sort_by_key(|stand| stand.status.applied);
+    let mut replicas = Vec::from_iter(&run.replicas);
+    replicas.sort_by_key(|replica| replica.status.applied);
     let mut newest = BTreeMap::new();
-    newest.extend(stands.into_iter().map(|stand| (stand.group, &stand.status)));
+    newest.extend(replicas.into_iter().map(|replica| (replica.group, &replica.status)));
     for (group, status) in newest {
         let is_everywhere = !is_sharded || (group == GroupId::Directory && !is_port);
-        if !run.stands.iter().chain(&run.mirrors).any(|it| (it.node, it.group) == (node, group)) {
+        if !run.replicas.iter().chain(&run.mirrors).any(|it| (it.node, it.group) == (node, group)) {
             found.push(format!("has no copy of {group}"));
         } else if status.voters.contains(&NodeId(node)) {
             let leads = status.leader == Some(NodeId(node));

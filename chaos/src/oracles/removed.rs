@@ -14,7 +14,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     let mut found = uncovered(case);
     if run.closed {
-        let running = run.stands.iter().chain(&run.mirrors).filter(|it| case.seen.removed.contains_key(&it.group));
+        let running = run.replicas.iter().chain(&run.mirrors).filter(|it| case.seen.removed.contains_key(&it.group));
         found.extend(running.map(|it| (now, format!("node {} still runs {}", it.node, it.group))));
         let kept = case.seen.leftovers.iter();
         found.extend(kept.map(|(node, group, what)| (now, format!("node {node} keeps {what} of {group}"))));

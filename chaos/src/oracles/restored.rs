@@ -31,14 +31,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 fn judged(case: &Case<'_>) -> Judged {
     let (mut all, mut rng) = (Vec::new(), Rng::new(case.run.world.seed, 20));
     // A backup copies its node's data, so damage on the node is detected at restore.
-    for (node, vault) in case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node)) {
-        let archive = Archive { vault: Arc::new(vault.clone()), ring: Arc::new(keyring()) };
+    for (node, store) in case.run.backup_stores.iter().filter(|(node, _)| !case.seen.rotted(**node)) {
+        let archive = Archive { vault: Arc::new(store.clone()), ring: Arc::new(keyring()) };
         for name in archive.backups()? {
             let (found, fault) = archive.find(&name)?;
             let found = fault.map_or(Ok(found), Err)?.ok_or("a backup has no manifest")?;
             found.verify()?;
             for (digest, manifest) in &found.chain.0 {
-                let begun_ms = vault.begun_ms(*digest);
+                let begun_ms = store.begun_ms(*digest);
                 let lacks = |((group, index), at_ms): &(&(GroupId, u64), &u64)| {
                     // A missing audit group of a lost region is reported as such.
                     **at_ms < begun_ms
@@ -141,7 +141,7 @@ pub(super) fn restore_moment(case: &Case<'_>, found: &Found, all: &[Found]) -> J
     if !is_partial(case, found) {
         return Ok(Some(restore(&manifest.groups.keys().map(|group| (*group, found.clone())).collect())??));
     }
-    let written_ms = |digest| case.run.vaults.values().map(|vault| vault.written_ms(digest)).max();
+    let written_ms = |digest| case.run.backup_stores.values().map(|store| store.written_ms(digest)).max();
     let mut then = all.to_vec();
     then.retain_mut(|other| {
         other.chain.0.retain(|(digest, _)| written_ms(*digest) <= written_ms(*last));

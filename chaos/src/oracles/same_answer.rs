@@ -13,7 +13,7 @@ use model::base::time::UnixMillis;
 use prost::Message;
 
 use super::deadlines::until;
-use super::powers::{function_of, sights};
+use super::privileges::{function_of, possible_grants};
 use super::{Case, Findings};
 use crate::history::Call;
 
@@ -26,10 +26,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut deadlines: Vec<UnixMillis> = case.seen.versions.values().filter_map(|seen| until(&seen.record)).collect();
     deadlines.sort_unstable();
     let mut known: BTreeMap<ComparisonKey<'_>, (usize, &[u8])> = BTreeMap::new();
-    let mut all_sights: Vec<Rc<[Grants]>> = Vec::new();
+    let mut distinct_grants: Vec<Rc<[Grants]>> = Vec::new();
     for held in &case.evidence.held {
         let Some(operation) = case.operations.get(held.operation) else { continue };
-        let Some((asked, answer)) = operation.screening() else { continue };
+        let Some((request, answer)) = operation.screening() else { continue };
         let Some(event) = case.evidence.of_screen(answer).filter(|event| case.follows_from_positions(event)) else {
             continue;
         };
@@ -38,22 +38,22 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         }
         // Use the whole request, so that no field is missed. Freshness is already reflected in the positions.
-        let question = v1::ScreenRequest { freshness: String::new(), ..asked.clone() }.encode_to_vec();
-        let sights = sights(case, operation);
-        if sights.len() > 1 {
+        let query = v1::ScreenRequest { freshness: String::new(), ..request.clone() }.encode_to_vec();
+        let possible_grants = possible_grants(case, operation);
+        if possible_grants.len() > 1 {
             // The caller's grants changed during the call, and it is unknown which ones applied.
             continue;
         }
-        let seen = all_sights.iter().position(|known| *known == sights).unwrap_or_else(|| {
-            all_sights.push(sights.clone());
-            all_sights.len() - 1
+        let seen = distinct_grants.iter().position(|known| *known == possible_grants).unwrap_or_else(|| {
+            distinct_grants.push(possible_grants.clone());
+            distinct_grants.len() - 1
         });
         let by = case.run.world.gated.then(|| (operation.user.as_str(), function_of(operation), seen));
         let passed = deadlines.partition_point(|until| until.0 <= event.leaf.header.at_ms);
         // Only a lane is given the instructions to officers.
-        let question = (question, matches!(operation.call, Call::Vet { .. }));
-        let asked = (question, by, (answer.policy_version, passed), event.positions());
-        let (first, body) = *known.entry(asked).or_insert((held.operation, &held.body));
+        let query = (query, matches!(operation.call, Call::Vet { .. }));
+        let key = (query, by, (answer.policy_version, passed), event.positions());
+        let (first, body) = *known.entry(key).or_insert((held.operation, &held.body));
         if body != held.body {
             found.push((operation.begun_ms, format!("answers {first} and {} to one question differ", held.operation)));
         }

@@ -6,37 +6,37 @@ use std::collections::BTreeMap;
 use model::base::ids::GroupId;
 
 use super::{Case, Findings};
-use crate::drive::Stand;
+use crate::drive::FinalReplica;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let end = case.run.trace.now_ms();
-    let mut groups: BTreeMap<GroupId, Vec<&Stand>> = BTreeMap::new();
-    for stand in &case.run.stands {
-        groups.entry(stand.group).or_default().push(stand);
+    let mut groups: BTreeMap<GroupId, Vec<&FinalReplica>> = BTreeMap::new();
+    for replica in &case.run.replicas {
+        groups.entry(replica.group).or_default().push(replica);
     }
-    for (group, stands) in groups {
-        let Some(most) = stands.iter().max_by_key(|stand| stand.status.applied) else { continue };
+    for (group, replicas) in groups {
+        let Some(most) = replicas.iter().max_by_key(|replica| replica.status.applied) else { continue };
         let committed = case.seen.committed.get(&group).copied().unwrap_or(0);
         if most.status.applied < committed {
             found.push((end, format!("{group}: {committed} entries were committed, {} are left", most.status.applied)));
         }
-        for stand in &stands {
-            let member = most.status.addresses.contains_key(&model::base::ids::NodeId(stand.node));
-            if member && stand.status.applied < most.status.applied {
+        for replica in &replicas {
+            let member = most.status.addresses.contains_key(&model::base::ids::NodeId(replica.node));
+            if member && replica.status.applied < most.status.applied {
                 let what = format!(
                     "{group}: node {} has applied {} of {} entries long after everything was well",
-                    stand.node, stand.status.applied, most.status.applied
+                    replica.node, replica.status.applied, most.status.applied
                 );
                 found.push((end, what));
             }
-            let same = stand.status.applied == most.status.applied;
-            if let (true, Some(one), Some(other)) = (same, stand.digest, most.digest)
+            let same = replica.status.applied == most.status.applied;
+            if let (true, Some(one), Some(other)) = (same, replica.digest, most.digest)
                 && one != other
             {
                 found.push((
                     end,
-                    format!("{group}: nodes {} and {} ended with different states", stand.node, most.node),
+                    format!("{group}: nodes {} and {} ended with different states", replica.node, most.node),
                 ));
             }
         }

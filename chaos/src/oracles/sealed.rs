@@ -22,7 +22,7 @@ const SIGNATURE: Option<EventKind> = Some(EventKind::Administration);
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
-    for ((id, number), first) in case.seen.versions.iter().chain(&case.seen.beside) {
+    for ((id, number), first) in case.seen.versions.iter().chain(&case.seen.other_records) {
         let Some(last) = case.seen.stored.get(&(*id, *number)) else { continue };
         let header = &first.record.header;
         if *header != last.header {
@@ -83,8 +83,8 @@ fn signatures(case: &Case<'_>) -> BTreeSet<([u8; 16], Bucket)> {
 fn bucket_of(case: &Case<'_>, stored: &StoredLeaf, leaf: &Leaf) -> Option<Bucket> {
     let node = leaf.header.node;
     let was_set = |kind: &Kind| matches!(kind, Kind::ClockJump { node: of, .. } if *of == node);
-    let stood = case.run.stood.get(&node).is_none_or(|stood| !stood.is_empty());
-    if stood || case.run.world.faults.iter().any(|fault| was_set(&fault.kind)) {
+    let was_suspended = case.run.suspensions.get(&node).is_none_or(|spans| !spans.is_empty());
+    if was_suspended || case.run.world.faults.iter().any(|fault| was_set(&fault.kind)) {
         return None;
     }
     let (_, applied_ms) = case.seen.leaf_at.get(&stored.hash())?;

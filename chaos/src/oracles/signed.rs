@@ -10,7 +10,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     let mut found = Vec::new();
     for (user, _) in people::accounts(&case.run.world) {
-        let forged = case.powers.between(0, u64::MAX).iter().find(|moment| {
+        let forged = case.privileges.between(0, u64::MAX).iter().find(|moment| {
             moment.account(&user).is_some_and(|account| account.profile.functions.contains_key(&people::FORGED))
         });
         found.extend(forged.map(|moment| {

@@ -80,7 +80,7 @@ fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
     let (Call::LogOn { node, .. }, Some((_, ended, _))) = (&operation.call, &operation.ended) else { return false };
     let near = |ms: u64| step_of(UnixMillis(EPOCH_MS + ms)).abs_diff(step) <= WINDOW_STEPS;
     let is_open = || {
-        let moments = case.seen.powers.iter().take_while(|moment| moment.at_ms <= *ended);
+        let moments = case.seen.privileges.iter().take_while(|moment| moment.at_ms <= *ended);
         let rows = moments.flat_map(|moment| moment.rows.iter().map(move |(key, row)| (moment.at_ms, key, row)));
         let of_path = rows.filter(|(_, key, _)| key.first() == Some(&0x72));
         let read =
@@ -100,7 +100,7 @@ fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
 /// response.
 fn unasked(case: &Case<'_>) -> Findings {
     let mut begun: BTreeMap<[u8; 32], u64> = BTreeMap::new();
-    for moment in &case.seen.powers {
+    for moment in &case.seen.privileges {
         let put = moment.rows.iter().filter(|(key, _)| key.first() == Some(&0x70)).filter_map(|(_, row)| row.as_ref());
         for session in put.filter_map(|row| codec::decode::<Session>(row).ok()) {
             if session.path == LogOnPath::Password {
@@ -121,7 +121,7 @@ enum LogOnEvent {
     Opened,
 }
 
-fn told(header: &EventHeader, clerk: &UserId) -> Option<LogOnEvent> {
+fn log_on_event(header: &EventHeader, clerk: &UserId) -> Option<LogOnEvent> {
     let own = header.user == clerk.as_str();
     let account = Party::User(clerk.clone()).object();
     let changed = header.verdict() == Some(Verdict::Changed);
@@ -143,17 +143,17 @@ fn unlocked(case: &Case<'_>) -> Findings {
     let Ok(clerk) = UserId::new(people::CLERK) else { return Vec::new() };
     let (mut events, mut failures, mut found) = (BTreeMap::new(), 0, Vec::new());
     for event in case.evidence.events().filter(|event| event.group == model::audit::groups::FIRST) {
-        let (Some(told), index) = (told(&event.leaf.header, &clerk), event.leaf.index) else { continue };
+        let (Some(kind), index) = (log_on_event(&event.leaf.header, &clerk), event.leaf.index) else { continue };
         match case.seen.directory_entry_of(event.leaf.header.id) {
-            Some(entry) => drop(events.insert((entry, index), (event, told))),
+            Some(entry) => drop(events.insert((entry, index), (event, kind))),
             None => found.push((event.applied_ms, format!("sign-on event {index} has no entry in the directory"))),
         }
     }
     if !events.keys().is_sorted_by_key(|(_, index)| *index) {
         case.run.trace.mark("sign-on events are audited out of order");
     }
-    for ((_, index), (event, told)) in events {
-        match told {
+    for ((_, index), (event, kind)) in events {
+        match kind {
             LogOnEvent::Failed => failures += 1,
             LogOnEvent::Opened => failures = 0,
             LogOnEvent::LetIn if failures >= failures_max(Category::General) => {

@@ -45,8 +45,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 continue;
             }
             let active =
-                |moment: &super::powers::Moment| moment.account(user).is_none_or(|account| account.profile.is_active());
-            if case.powers.between(from, to).iter().all(active) {
+                |moment: &super::privileges::Moment| moment.account(user).is_none_or(|account| account.profile.is_active());
+            if case.privileges.between(from, to).iter().all(active) {
                 let what = format!("{user} was refused {needed} times between {first} and {last} ms, and goes on");
                 found.push((*last, what));
             }

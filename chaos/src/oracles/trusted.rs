@@ -54,6 +54,6 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 }
 
 fn answered(operation: &Operation) -> Option<(u64, &Answer)> {
-    let (_, at_ms, told) = operation.ended.as_ref()?;
-    Some((*at_ms, told.as_ref().ok()?))
+    let (_, at_ms, result) = operation.ended.as_ref()?;
+    Some((*at_ms, result.as_ref().ok()?))
 }

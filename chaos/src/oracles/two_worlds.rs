@@ -21,7 +21,7 @@ use node::other_world::{Asked, Given, OtherWorld};
 use prost::Message;
 
 use super::deadlines::is_on_primary;
-use super::powers::{function_of, sights};
+use super::privileges::{function_of, possible_grants};
 use super::{Case, Findings};
 use crate::history::{Answer, Call, Operation};
 use crate::host::tables;
@@ -60,8 +60,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         }
         // Use the grants that authorised the call. Another oracle checks that there are any.
-        let sights = sights(case, operation);
-        let mut differs = sights.iter().map(|grants| worlds.differs(operation, answer, grants));
+        let possible_grants = possible_grants(case, operation);
+        let mut differs = possible_grants.iter().map(|grants| worlds.differs(operation, answer, grants));
         let Some(Some(what)) = differs.next() else { continue };
         if differs.all(|other| other.is_some()) {
             let call = operation.call.name();
@@ -97,8 +97,8 @@ impl<'a> Worlds<'a> {
             (Call::List { message }, Answer::Listed(answer)) => self.listed(operation, message, answer, grants),
             (Call::History { message }, Answer::Versions(answer)) => self.history(message, answer, grants),
             (Call::Get { .. }, Answer::Record(record)) => {
-                let told = v1::LookoutRecord { audit: None, ..(**record).clone() };
-                (!self.is_reported_faithfully(&told)).then(|| format!("{} does not read so", told.id))
+                let actual = v1::LookoutRecord { audit: None, ..(**record).clone() };
+                (!self.is_reported_faithfully(&actual)).then(|| format!("{} does not read so", actual.id))
             }
             _ => None,
         }
@@ -128,39 +128,39 @@ impl<'a> Worlds<'a> {
             Ok(expected) => expected,
             Err(error) => return Some(format!("it was answered, and is refused where nothing is hidden: {error}")),
         };
-        let mut told = v1::ScreenResponse { as_of: None, audit: None, ..answer.clone() };
+        let mut actual = v1::ScreenResponse { as_of: None, audit: None, ..answer.clone() };
         if is_at_the_lane(operation) {
             let is_seen = |id: &str| id.parse::<RecordId>().is_ok_and(|id| given.records.contains_key(&id));
-            told.hits.retain(|hit| is_seen(&hit.id));
-            told.possible.retain(|hit| is_seen(&hit.id));
+            actual.hits.retain(|hit| is_seen(&hit.id));
+            actual.possible.retain(|hit| is_seen(&hit.id));
         }
         if displaced {
-            expected.hits.retain(|hit| told.hits.iter().any(|told| told.id == hit.id));
-            expected.possible.retain(|hit| told.possible.iter().any(|told| told.id == hit.id));
-            (expected.more_hits, expected.more_possible) = (told.more_hits, told.more_possible);
+            expected.hits.retain(|hit| actual.hits.iter().any(|actual| actual.id == hit.id));
+            expected.possible.retain(|hit| actual.possible.iter().any(|actual| actual.id == hit.id));
+            (expected.more_hits, expected.more_possible) = (actual.more_hits, actual.more_possible);
         }
         // A lane's advice covers hidden lookouts, though their instructions are withheld. A document's status is no part of
         // the positions.
-        let has_hidden = told.hits.len() + told.possible.len() < answer.hits.len() + answer.possible.len();
+        let has_hidden = actual.hits.len() + actual.possible.len() < answer.hits.len() + answer.possible.len();
         let lacks_status = event.payload.terms.iter().any(|term| term.field == model::audit::event::UNCHECKED);
-        if let Some((own, other)) = told.verdict.as_ref().zip(expected.verdict.as_mut()) {
+        if let Some((own, other)) = actual.verdict.as_ref().zip(expected.verdict.as_mut()) {
             other.instructions.retain(|_| is_at_the_lane(operation));
             if displaced || has_hidden || lacks_status {
                 let instructions = std::mem::take(&mut other.instructions);
                 *other = v1::Verdict { instructions, ..own.clone() };
-                expected.advice.clone_from(&told.advice);
+                expected.advice.clone_from(&actual.advice);
             }
-            if displaced && own.instructions.len() <= told.hits.len() + told.possible.len() {
+            if displaced && own.instructions.len() <= actual.hits.len() + actual.possible.len() {
                 other.instructions.clone_from(&own.instructions);
             }
         }
-        if told.encode_to_vec() == expected.encode_to_vec() {
+        if actual.encode_to_vec() == expected.encode_to_vec() {
             return None;
         }
-        let mut hits = told.hits.iter().zip(&expected.hits);
-        Some(match hits.find(|(told, expected)| told != expected) {
-            Some((told, expected)) => format!("he is told {told:?}, and where nothing is hidden {expected:?}"),
-            None => format!("he is told {told:?}, and where nothing is hidden {expected:?}"),
+        let mut hits = actual.hits.iter().zip(&expected.hits);
+        Some(match hits.find(|(actual, expected)| actual != expected) {
+            Some((actual, expected)) => format!("he is told {actual:?}, and where nothing is hidden {expected:?}"),
+            None => format!("he is told {actual:?}, and where nothing is hidden {expected:?}"),
         })
     }
 
@@ -194,18 +194,18 @@ impl<'a> Worlds<'a> {
         if !message.source.is_empty() || !message.page_token.is_empty() || message.removed {
             return None;
         }
-        let mut told = answer.lookouts.iter().peekable();
+        let mut actual = answer.lookouts.iter().peekable();
         for (id, versions) in &self.records {
             let during = self.during(operation, versions);
             let mut there = during.iter().copied().flatten();
-            if let Some(record) = told.next_if(|record| record.id == id.to_string()) {
+            if let Some(record) = actual.next_if(|record| record.id == id.to_string()) {
                 let is_it = |(seen, _): &Labelled<'_>| seen.record.header.version == record.version;
                 if !there.any(|version| is_it(version) && is_shown(version, grants))
                     || !self.is_reported_faithfully(record)
                 {
                     return Some(format!("{id} in version {} is not what there was to list", record.version));
                 }
-            } else if told.peek().is_none() && !answer.next_page_token.is_empty() {
+            } else if actual.peek().is_none() && !answer.next_page_token.is_empty() {
                 // The page is full and the list continues, so a further visible record must exist.
                 if there.any(|version| is_shown(version, grants)) {
                     return None;
@@ -214,7 +214,7 @@ impl<'a> Worlds<'a> {
                 return Some(format!("{id} is missing in the list"));
             }
         }
-        match told.next() {
+        match actual.next() {
             Some(record) => Some(format!("{} is out of its place in the list", record.id)),
             None if answer.next_page_token.is_empty() => None,
             None => Some("the list goes on, and there is nothing more for him".into()),
@@ -242,17 +242,17 @@ impl<'a> Worlds<'a> {
         let oldest = page.last().map_or(0, |oldest| oldest.header.version);
         let next_before_version = if oldest > 1 { oldest } else { 0 };
         let expected = v1::HistoryResponse { versions: expected?, next_before_version, audit: None };
-        let told = v1::HistoryResponse { audit: None, ..answer.clone() };
-        (told.encode_to_vec() != expected.encode_to_vec())
+        let actual = v1::HistoryResponse { audit: None, ..answer.clone() };
+        (actual.encode_to_vec() != expected.encode_to_vec())
             .then(|| format!("the history of {id} up to version {newest} does not read so"))
     }
 
     /// Whether a returned version is the same as in a world with no other record.
-    fn is_reported_faithfully(&self, told: &v1::LookoutRecord) -> bool {
-        let id = told.id.parse::<RecordId>().ok();
-        let seen = id.and_then(|id| self.case.seen.versions.get(&(id, told.version)));
+    fn is_reported_faithfully(&self, actual: &v1::LookoutRecord) -> bool {
+        let id = actual.id.parse::<RecordId>().ok();
+        let seen = id.and_then(|id| self.case.seen.versions.get(&(id, actual.version)));
         let expected = seen.and_then(|seen| self.other.record(&seen.record).ok());
-        expected.is_some_and(|expected| expected.encode_to_vec() == told.encode_to_vec())
+        expected.is_some_and(|expected| expected.encode_to_vec() == actual.encode_to_vec())
     }
 }
 

@@ -26,7 +26,7 @@ struct Statement<'a> {
 }
 
 fn acknowledged_ms(operation: &Operation) -> Option<u64> {
-    operation.ended.as_ref().filter(|(_, _, told)| told.is_ok()).map(|(_, at_ms, _)| *at_ms)
+    operation.ended.as_ref().filter(|(_, _, result)| result.is_ok()).map(|(_, at_ms, _)| *at_ms)
 }
 
 /// Since when the cluster has acknowledged both a passenger's data and a record that stops them.

@@ -17,7 +17,7 @@ use super::{Topic, moves, names};
 use crate::history::{Answer, Call};
 use crate::oracles::Case;
 use crate::people;
-use crate::workload::{CALL_DEADLINE, Desk, Means, client_of, lane};
+use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, client_of, lane};
 use crate::world::World;
 
 const NAME: &str = "Evander Thrupplewick";
@@ -45,29 +45,29 @@ pub(crate) fn is_in(world: &World) -> bool {
 }
 
 /// Refers the traveller again and again, and has each alert acknowledged. It needs a world without authentication.
-pub(crate) async fn raise_and_acknowledge(mut desk: Desk, means: Means) {
-    let Some(colleague) = client_of(&desk.office.world, "colleague", &means, CALL_DEADLINE) else {
-        return desk.office.trace.mark("a client without a configuration");
+pub(crate) async fn raise_and_acknowledge(mut actor: Actor, env: ClientEnv) {
+    let Some(colleague) = client_of(&actor.shared.world, "colleague", &env, CALL_DEADLINE) else {
+        return actor.shared.trace.mark("a client without a configuration");
     };
-    while desk.next().await && !enter_lookout(&desk).await {}
-    while desk.next().await {
+    while actor.next().await && !enter_lookout(&actor).await {}
+    while actor.next().await {
         let travellers = vec![v1::Traveller { name: NAME.into(), birth_date: BIRTH_DATE.into(), ..Default::default() }];
-        lane::encounter_of(&mut desk, v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
-        let listing = send(&desk.client, safety_alerts::LIST, v1::ListSafetyAlertsRequest::default(), None);
-        let listed = desk.call(&desk.client, list(), listing, alerts_in).await.unwrap_or_default();
+        lane::encounter_of(&mut actor, v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
+        let listing = send(&actor.client, safety_alerts::LIST, v1::ListSafetyAlertsRequest::default(), None);
+        let listed = actor.call(&actor.client, list(), listing, alerts_in).await.unwrap_or_default();
         if let Some(alert) = listed.alerts.iter().find(|it| it.acknowledgement.is_none()) {
-            let delay = Duration::from_millis(desk.rng.below(RACE_MS));
+            let delay = Duration::from_millis(actor.rng.below(RACE_MS));
             let second = async {
                 tokio::time::sleep(delay).await;
-                acknowledge(&desk, &colleague, alert).await;
+                acknowledge(&actor, &colleague, alert).await;
             };
-            join(acknowledge(&desk, &desk.client, alert), second).await;
+            join(acknowledge(&actor, &actor.client, alert), second).await;
         }
         tokio::time::sleep(PAUSE).await;
     }
 }
 
-async fn enter_lookout(desk: &Desk) -> bool {
+async fn enter_lookout(actor: &Actor) -> bool {
     let lookout = Some(v1::Lookout {
         subject: "person".into(),
         names: vec![v1::Name { kind: "primary".into(), full: NAME.into(), ..Default::default() }],
@@ -76,10 +76,10 @@ async fn enter_lookout(desk: &Desk) -> bool {
         reason: "expected at a lane".into(),
         ..Default::default()
     });
-    let request = desk.client.new_request_id();
+    let request = actor.client.new_request_id();
     let message = v1::CreateLookoutRequest { request_id: request.to_string(), lookout, ..Default::default() };
     let call = Call::Create { request, message: message.clone() };
-    desk.call(&desk.client, call, desk.client.create_lookout(message), Answer::Changed).await.is_some()
+    actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await.is_some()
 }
 
 fn list() -> Call {
@@ -96,25 +96,25 @@ fn alerts_in(list: v1::ListSafetyAlertsResponse) -> Answer {
     Answer::Acknowledgements(rows.collect())
 }
 
-async fn acknowledge(desk: &Desk, client: &Client, alert: &v1::SafetyAlert) {
+async fn acknowledge(actor: &Actor, client: &Client, alert: &v1::SafetyAlert) {
     let (request, inspections) = (client.new_request_id(), alert.inspections.clone());
     let message =
         v1::AcknowledgeSafetyAlertRequest { request_id: request.to_string(), inspections, as_supervisor: false };
     let sending = send(client, safety_alerts::ACKNOWLEDGE, message, Some(request));
-    desk.call(client, Call::Acknowledge { key: key_of(alert) }, sending, Answer::Accepted).await;
+    actor.call(client, Call::Acknowledge { key: key_of(alert) }, sending, Answer::Accepted).await;
 }
 
 /// Marks one late hit after the other, with the supervisor's client, since an account has few sessions.
-pub(crate) async fn handle_late_hits(mut desk: Desk, chief: Client) {
-    while desk.next().await {
+pub(crate) async fn handle_late_hits(mut actor: Actor, chief: Client) {
+    while actor.next().await {
         let listing = send(&chief, late_hit_reviews::LIST, v1::LateHitsRequest::default(), None);
-        let listed = desk.call(&chief, list(), listing, late_hits_in).await.unwrap_or_default();
+        let listed = actor.call(&chief, list(), listing, late_hits_in).await.unwrap_or_default();
         if let Some(id) = listed.reviews.into_iter().find(|it| it.outcome.is_empty()).map(|it| it.id) {
             let (request, call) = (chief.new_request_id(), Call::Acknowledge { key: id.clone() });
             let message = v1::MarkLateHitRequest { request_id: request.to_string(), id, outcome: "located".into() };
             let sending = send(&chief, late_hit_reviews::MARK, message, Some(request));
-            if desk.call(&chief, call, sending, Answer::Accepted).await.is_some() {
-                desk.office.trace.mark("alerts: a late hit was handled");
+            if actor.call(&chief, call, sending, Answer::Accepted).await.is_some() {
+                actor.shared.trace.mark("alerts: a late hit was handled");
             }
         }
         tokio::time::sleep(PAUSE).await;

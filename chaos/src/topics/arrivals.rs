@@ -18,7 +18,7 @@ use super::encoded::send;
 use super::{Topic, moves, names};
 use crate::history::{Answer, Call};
 use crate::oracles::Case;
-use crate::workload::Desk;
+use crate::workload::Actor;
 use crate::world::World;
 
 const PAUSE: Duration = Duration::from_millis(300);
@@ -54,40 +54,40 @@ pub(crate) fn is_in(world: &World) -> bool {
     world.has_topic(TOPIC.name)
 }
 
-pub(crate) async fn work(mut desk: Desk) {
-    while desk.next().await {
-        race(&mut desk).await;
+pub(crate) async fn work(mut actor: Actor) {
+    while actor.next().await {
+        race(&mut actor).await;
         tokio::time::sleep(PAUSE).await;
     }
 }
 
 /// Reads a flight, and sends two changes of one version.
-async fn race(desk: &mut Desk) -> Option<()> {
+async fn race(actor: &mut Actor) -> Option<()> {
     let read = || Call::Operate { what: "read the arrivals".into() };
-    let listing = desk.client.list_flights(v1::ListFlightsRequest::default());
-    let flights = desk.call(&desk.client, read(), listing, |_| Answer::Done).await?.flights;
-    let message = v1::GetArrivalRequest { id: desk.rng.pick(&flights)?.id.clone(), ..Default::default() };
-    let reading = send(&desk.client, arrivals::GET, message, None);
-    let travellers = desk.call(&desk.client, read(), reading, |_| Answer::Done).await?.travellers;
-    let traveller = desk.rng.pick(&travellers)?;
+    let listing = actor.client.list_flights(v1::ListFlightsRequest::default());
+    let flights = actor.call(&actor.client, read(), listing, |_| Answer::Done).await?.flights;
+    let message = v1::GetArrivalRequest { id: actor.rng.pick(&flights)?.id.clone(), ..Default::default() };
+    let reading = send(&actor.client, arrivals::GET, message, None);
+    let travellers = actor.call(&actor.client, read(), reading, |_| Answer::Done).await?.travellers;
+    let traveller = actor.rng.pick(&travellers)?;
     let entry = traveller.entry.as_ref()?;
-    let (what, version) = match entry.open && desk.rng.percent(70) {
+    let (what, version) = match entry.open && actor.rng.percent(70) {
         true => (Arrangement::Assignment, traveller.assignment.as_ref().map_or(0, |it| it.version)),
         false => (Arrangement::Meeting, traveller.meeting.as_ref().map_or(0, |it| it.version)),
     };
-    let (delay, withdraws) = (Duration::from_millis(desk.rng.below(RACE_MS)), version > 0 && desk.rng.percent(30));
-    let desk = &*desk;
+    let (delay, withdraws) = (Duration::from_millis(actor.rng.below(RACE_MS)), version > 0 && actor.rng.percent(30));
+    let actor = &*actor;
     let second = async {
         tokio::time::sleep(delay).await;
-        arrange(desk, &entry.id, what, version, Some("second").filter(|_| !withdraws)).await;
+        arrange(actor, &entry.id, what, version, Some("second").filter(|_| !withdraws)).await;
     };
-    join(arrange(desk, &entry.id, what, version, Some("first")), second).await;
+    join(arrange(actor, &entry.id, what, version, Some("first")), second).await;
     Some(())
 }
 
 /// `value` is the officer or the place. Without one, the hit is released or the meeting is ended.
-async fn arrange(desk: &Desk, passenger: &str, what: Arrangement, expected_version: u64, value: Option<&str>) {
-    let (client, request) = (&desk.client, desk.client.new_request_id());
+async fn arrange(actor: &Actor, passenger: &str, what: Arrangement, expected_version: u64, value: Option<&str>) {
+    let (client, request) = (&actor.client, actor.client.new_request_id());
     let call = Call::Arrange { request, passenger: passenger.into(), what, expected_version };
     let (request_id, id, text) = (request.to_string(), passenger.to_string(), value.unwrap_or_default().to_string());
     let answer = async {
@@ -104,7 +104,7 @@ async fn arrange(desk: &Desk, passenger: &str, what: Arrangement, expected_versi
             }
         }
     };
-    desk.call(client, call, answer, Answer::Accepted).await;
+    actor.call(client, call, answer, Answer::Accepted).await;
 }
 
 /// The version and the request of each arrangement in an entry.
@@ -123,7 +123,7 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     }
     // The requests that wrote each arrangement, from its version 1 on.
     let mut writers = BTreeMap::<(RecordId, Arrangement), Vec<RequestId>>::new();
-    for ((id, version), seen) in &case.seen.beside {
+    for ((id, version), seen) in &case.seen.other_records {
         let Some(entry) = case.opened::<Passenger>(&seen.record) else { continue };
         let (mut is_kept, mut is_changed) = (false, false);
         for (what, now) in arranged(&entry) {
@@ -150,13 +150,13 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
         if operation.error().is_some_and(|error| error.code == "stale-version") {
             trace.mark(TOO_LATE);
         }
-        let Some(Answer::Accepted(told)) = operation.answer() else { continue };
+        let Some(Answer::Accepted(reported)) = operation.answer() else { continue };
         let requests = passenger.parse::<RecordId>().ok().and_then(|id| writers.get(&(id, *what)));
         let writer = requests.and_then(|it| it.get(*expected_version as usize));
-        if writer == Some(request) && told.version == expected_version + 1 {
+        if writer == Some(request) && reported.version == expected_version + 1 {
             trace.mark(if *what == Arrangement::Assignment { ASSIGNED } else { MET });
         } else {
-            let text = format!("call {number} was told of version {} of the {what:?} of {passenger}", told.version);
+            let text = format!("call {number} was told of version {} of the {what:?} of {passenger}", reported.version);
             found.push((operation.begun_ms, format!("{text}, which {writer:?} wrote")));
         }
     }

@@ -18,7 +18,7 @@ use crate::family::Family;
 use crate::history::{Answer, Call, Operation};
 use crate::oracles::Case;
 use crate::people;
-use crate::workload::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_of, lane};
+use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_of, lane};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -79,38 +79,38 @@ impl Listed {
 }
 
 /// `officer` works at a lane.
-pub(crate) async fn work(mut officer: Desk, means: Means) {
+pub(crate) async fn work(mut officer: Actor, env: ClientEnv) {
     let desk_of = |user: &str, number: u64| {
-        let client = client_of(&officer.office.world, user, &means, CALL_DEADLINE)?;
-        Some(Desk { client, user: user.into(), ..officer.beside(number) })
+        let client = client_of(&officer.shared.world, user, &env, CALL_DEADLINE)?;
+        Some(Actor { client, user: user.into(), ..officer.fork(number) })
     };
-    let (Some(mut desk), Some(other)) = (desk_of("reviewer", 1), desk_of(people::CUSTODIAN, 2)) else {
-        return officer.office.trace.mark("a client without a configuration");
+    let (Some(mut actor), Some(other)) = (desk_of("reviewer", 1), desk_of(people::CUSTODIAN, 2)) else {
+        return officer.shared.trace.mark("a client without a configuration");
     };
-    let Some(listed) = enter_lookout(&mut desk).await else { return };
+    let Some(listed) = enter_lookout(&mut actor).await else { return };
     drop(tokio::spawn(keep_reviewing(other, listed.clone())));
-    for client in desk.client.per_endpoint(QUERY_DEADLINE) {
-        drop(tokio::spawn(keep_reviewing(Desk { client, ..desk.beside(0) }, listed.clone())));
+    for client in actor.client.per_endpoint(QUERY_DEADLINE) {
+        drop(tokio::spawn(keep_reviewing(Actor { client, ..actor.fork(0) }, listed.clone())));
     }
-    while desk.next().await {
-        let row = desk.rng.below(BIRTH_DATES.len() as u64) as usize;
-        match desk.rng.below(10) {
+    while actor.next().await {
+        let row = actor.rng.below(BIRTH_DATES.len() as u64) as usize;
+        match actor.rng.below(10) {
             0..5 => {
-                clear(&desk, &listed, row).await;
+                clear(&actor, &listed, row).await;
                 lane::encounter_of(&mut officer, inspection(row)).await;
             }
-            5..8 => withdraw(&desk, &listed, row).await,
+            5..8 => withdraw(&actor, &listed, row).await,
             _ => {
-                let changes_identity = desk.rng.percent(70);
-                update(&desk, &listed, changes_identity).await;
+                let changes_identity = actor.rng.percent(70);
+                update(&actor, &listed, changes_identity).await;
             }
         }
         tokio::time::sleep(WRITE_PAUSE).await;
     }
 }
 
-async fn enter_lookout(desk: &mut Desk) -> Option<Listed> {
-    while desk.next().await {
+async fn enter_lookout(actor: &mut Actor) -> Option<Listed> {
+    while actor.next().await {
         let lookout = Some(v1::Lookout {
             subject: "person".into(),
             names: vec![v1::Name { kind: "primary".into(), full: NAME.into(), ..Default::default() }],
@@ -119,10 +119,10 @@ async fn enter_lookout(desk: &mut Desk) -> Option<Listed> {
             reason: "has namesakes".into(),
             ..Default::default()
         });
-        let request = desk.client.new_request_id();
+        let request = actor.client.new_request_id();
         let message = v1::CreateLookoutRequest { request_id: request.to_string(), lookout, ..Default::default() };
         let call = Call::Create { request, message: message.clone() };
-        if let Some(made) = desk.call(&desk.client, call, desk.client.create_lookout(message), Answer::Changed).await {
+        if let Some(made) = actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await {
             return Some(Listed { id: made.id.parse().ok()?, version: Arc::new(AtomicU64::new(made.version)) });
         }
     }
@@ -134,34 +134,34 @@ fn inspection(row: usize) -> v1::InspectRequest {
     v1::InspectRequest { lane: "4".into(), travellers: vec![traveller], ..Default::default() }
 }
 
-async fn clear(desk: &Desk, listed: &Listed, row: usize) {
-    let (version, note) = (listed.version(), format!("decision {}", desk.calls));
+async fn clear(actor: &Actor, listed: &Listed, row: usize) {
+    let (version, note) = (listed.version(), format!("decision {}", actor.calls));
     let call = Call::ClearedMatch(Request::Clear { row, version, note: note.clone() });
     let message = v1::ClearMatchRequest { request_id: String::new(), row: Some(listed.row(row, version)), note };
-    desk.call(&desk.client, call, desk.client.clear_match(message), Answer::Accepted).await;
+    actor.call(&actor.client, call, actor.client.clear_match(message), Answer::Accepted).await;
 }
 
-async fn withdraw(desk: &Desk, listed: &Listed, row: usize) {
+async fn withdraw(actor: &Actor, listed: &Listed, row: usize) {
     let call = Call::ClearedMatch(Request::Withdraw { row });
     let row = Some(listed.row(row, listed.version()));
     let message = v1::WithdrawClearedMatchRequest { request_id: String::new(), row };
-    if desk.call(&desk.client, call, desk.client.withdraw_cleared_match(message), Answer::Accepted).await.is_some() {
-        desk.office.trace.mark(WITHDRAWN);
+    if actor.call(&actor.client, call, actor.client.withdraw_cleared_match(message), Answer::Accepted).await.is_some() {
+        actor.shared.trace.mark(WITHDRAWN);
     }
 }
 
 /// The identity is changed by a new place of birth, so an earlier identity never returns.
-async fn update(desk: &Desk, listed: &Listed, changes_identity: bool) -> Option<()> {
+async fn update(actor: &Actor, listed: &Listed, changes_identity: bool) -> Option<()> {
     let message = v1::GetLookoutRequest { id: listed.id.to_string(), ..Default::default() };
-    let (call, reading) = (Call::Get { message: message.clone() }, desk.client.get_lookout(message));
-    let record = desk.call(&desk.client, call, reading, |it| Answer::Record(Box::new(it))).await?;
+    let (call, reading) = (Call::Get { message: message.clone() }, actor.client.get_lookout(message));
+    let record = actor.call(&actor.client, call, reading, |it| Answer::Record(Box::new(it))).await?;
     listed.version.fetch_max(record.version, Ordering::Relaxed);
     let mut lookout = record.lookout?;
-    lookout.remarks = format!("edition {}", desk.calls);
+    lookout.remarks = format!("edition {}", actor.calls);
     if changes_identity {
-        lookout.birth_places = vec![format!("Town {}", desk.calls)];
+        lookout.birth_places = vec![format!("Town {}", actor.calls)];
     }
-    let request = desk.client.new_request_id();
+    let request = actor.client.new_request_id();
     let message = v1::UpdateLookoutRequest {
         request_id: request.to_string(),
         id: listed.id.to_string(),
@@ -169,22 +169,22 @@ async fn update(desk: &Desk, listed: &Listed, changes_identity: bool) -> Option<
         lookout: Some(lookout),
     };
     let call = Call::Update { request, message: message.clone() };
-    let made = desk.call(&desk.client, call, desk.client.update_lookout(message), Answer::Changed).await?;
+    let made = actor.call(&actor.client, call, actor.client.update_lookout(message), Answer::Changed).await?;
     listed.version.fetch_max(made.version, Ordering::Relaxed);
     if changes_identity {
-        desk.office.trace.mark(CHANGED);
+        actor.shared.trace.mark(CHANGED);
     }
     Some(())
 }
 
-async fn keep_reviewing(desk: Desk, listed: Listed) {
-    while !desk.office.over() {
+async fn keep_reviewing(actor: Actor, listed: Listed) {
+    while !actor.shared.is_closing() {
         let version = listed.version();
         let matches = Vec::from_iter((0..BIRTH_DATES.len()).map(|row| listed.row(row, version)));
         let call = Call::ClearedMatch(Request::Review { lookout: listed.id, version });
-        let asking = desk.client.review_matches(v1::ReviewMatchesRequest { matches });
-        if desk.call(&desk.client, call, asking, Answer::Reviewed).await.is_some() && desk.user == people::CUSTODIAN {
-            desk.office.trace.mark(OTHER_AGENCY);
+        let asking = actor.client.review_matches(v1::ReviewMatchesRequest { matches });
+        if actor.call(&actor.client, call, asking, Answer::Reviewed).await.is_some() && actor.user == people::CUSTODIAN {
+            actor.shared.trace.mark(OTHER_AGENCY);
         }
         tokio::time::sleep(REVIEW_PAUSE).await;
     }
@@ -225,7 +225,7 @@ fn shown(operations: &[Operation]) -> Vec<Shown<'_>> {
 
 /// The history position at which a call was acknowledged.
 fn acknowledged(operation: &Operation) -> Option<u64> {
-    operation.ended.as_ref().filter(|(_, _, told)| told.is_ok()).map(|(order, _, _)| *order)
+    operation.ended.as_ref().filter(|(_, _, result)| result.is_ok()).map(|(order, _, _)| *order)
 }
 
 /// What identifies the party in a version of a lookout.

@@ -50,11 +50,11 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     if !is_in(&run.world) || !run.closed {
         return found;
     }
-    let stands = Vec::from_iter(run.stands.iter().filter(|it| it.group.is_records() && case.is_whole(it)));
-    if stands.iter().all(|stand| stand.holds.is_covered || stand.holds.versions.is_empty()) {
+    let replicas = Vec::from_iter(run.replicas.iter().filter(|it| it.group.is_records() && case.is_whole(it)));
+    if replicas.iter().all(|replica| replica.holds.is_covered || replica.holds.versions.is_empty()) {
         run.trace.mark(COVERED);
     }
-    let pointers = BTreeSet::from_iter(stands.iter().flat_map(|stand| &stand.holds.pointers));
+    let pointers = BTreeSet::from_iter(replicas.iter().flat_map(|replica| &replica.holds.pointers));
     if pointers.iter().any(|(token, _)| case.seen.adoptions_of(model::storage::pointers::slot_of(*token)).count() > 0) {
         run.trace.mark(MOVED);
     }

@@ -14,7 +14,7 @@ use super::Topic;
 use crate::history::{Answer, Call};
 use crate::oracles::Case;
 use crate::people;
-use crate::workload::Desk;
+use crate::workload::Actor;
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -49,26 +49,26 @@ fn call(verb: &str, round: u64) -> Call {
 }
 
 /// Uses the clients of the two policy makers, since an account has few sessions.
-pub(crate) async fn work(mut desk: Desk, registrars: [Client; 2]) {
+pub(crate) async fn work(mut actor: Actor, registrars: [Client; 2]) {
     for round in 0..ROUNDS {
-        tokio::time::sleep(Duration::from_millis(desk.rng.between(500, 5_000))).await;
-        if desk.office.over() {
+        tokio::time::sleep(Duration::from_millis(actor.rng.between(500, 5_000))).await;
+        if actor.shared.is_closing() {
             return;
         }
-        let delays = [(); 3].map(|()| Duration::from_millis(desk.rng.below(60)));
-        let withdraws = desk.rng.percent(50);
+        let delays = [(); 3].map(|()| Duration::from_millis(actor.rng.below(60)));
+        let withdraws = actor.rng.percent(50);
         // A round that fails leaves its proposal open.
-        race(&desk, &registrars, round, delays, withdraws).await;
+        race(&actor, &registrars, round, delays, withdraws).await;
     }
 }
 
-async fn race(desk: &Desk, registrars: &[Client; 2], round: u64, delays: [Duration; 3], withdraws: bool) -> Option<()> {
+async fn race(actor: &Actor, registrars: &[Client; 2], round: u64, delays: [Duration; 3], withdraws: bool) -> Option<()> {
     let account = |user: String| v1::ProposedAccount {
         personal: Some(v1::Personal { name: format!("Simulated {user}"), ..Default::default() }),
         user,
         agency: people::AGENCY.into(),
         category: "general".into(),
-        control_officer: desk.user.clone(),
+        control_officer: actor.user.clone(),
         stations: vec![people::STATION.into()],
         datasets: vec!["tecs".into()],
         roles: vec![ROLE.into()],
@@ -76,21 +76,21 @@ async fn race(desk: &Desk, registrars: &[Client; 2], round: u64, delays: [Durati
     };
     let accounts = v1::ProposedAccounts { accounts: users(round).into_iter().map(account).collect() };
     let bundle = Some(v1::propose_request::Bundle::Accounts(accounts));
-    let proposing = desk.client.propose(v1::ProposeRequest { request_id: String::new(), bundle });
-    let id = desk.call(&desk.client, call("make", round), proposing, |_| Answer::Done).await?.id;
+    let proposing = actor.client.propose(v1::ProposeRequest { request_id: String::new(), bundle });
+    let id = actor.call(&actor.client, call("make", round), proposing, |_| Answer::Done).await?.id;
     let reading = registrars[0].get_proposal(v1::GetProposalRequest { id: id.clone() });
-    let text = desk.call(&registrars[0], call("read", round), reading, |_| Answer::Done).await?.proposal?.text;
+    let text = actor.call(&registrars[0], call("read", round), reading, |_| Answer::Done).await?.proposal?.text;
 
     let approval = v1::ApproveProposalRequest { request_id: String::new(), id: id.clone(), text };
     let approve = |number: usize| {
         let approving = registrars[number].approve_proposal(approval.clone());
-        close(desk, &registrars[number], call("approve", round), delays[number], approving, TOOK_EFFECT)
+        close(actor, &registrars[number], call("approve", round), delays[number], approving, TOOK_EFFECT)
     };
     let withdraw = async {
         if withdraws {
             let withdrawing =
-                desk.client.withdraw_proposal(v1::WithdrawProposalRequest { request_id: String::new(), id });
-            close(desk, &desk.client, call("withdraw", round), delays[2], withdrawing, WITHDRAWN).await;
+                actor.client.withdraw_proposal(v1::WithdrawProposalRequest { request_id: String::new(), id });
+            close(actor, &actor.client, call("withdraw", round), delays[2], withdrawing, WITHDRAWN).await;
         }
     };
     futures_util::future::join3(approve(0), approve(1), withdraw).await;
@@ -99,7 +99,7 @@ async fn race(desk: &Desk, registrars: &[Client; 2], round: u64, delays: [Durati
 
 /// Makes a call that closes the proposal, after a delay.
 async fn close(
-    desk: &Desk,
+    actor: &Actor,
     client: &Client,
     call: Call,
     delay: Duration,
@@ -108,18 +108,18 @@ async fn close(
 ) {
     tokio::time::sleep(delay).await;
     let marked = async {
-        let told = answer.await;
-        match &told {
-            Ok(_) => desk.office.trace.mark(mark),
+        let result = answer.await;
+        match &result {
+            Ok(_) => actor.shared.trace.mark(mark),
             // A closed proposal is hidden from those who did not sign it.
             Err(error) if error.code == "wrong-state" || error.code == "unknown-object" => {
-                desk.office.trace.mark(TOO_LATE)
+                actor.shared.trace.mark(TOO_LATE)
             }
             Err(_) => {}
         }
-        told
+        result
     };
-    desk.call(client, call, marked, |_| Answer::Done).await;
+    actor.call(client, call, marked, |_| Answer::Done).await;
 }
 
 /// The approver of an account, if the account is complete and names its signers.
@@ -138,7 +138,7 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     }
     for round in 0..ROUNDS {
         let (users, mut opened) = (users(round), Vec::new());
-        for moment in case.powers.between(0, u64::MAX) {
+        for moment in case.privileges.between(0, u64::MAX) {
             opened = Vec::from_iter(users.iter().filter_map(|user| moment.account(user)).map(|it| &it.profile));
             if !opened.is_empty() && (opened.len() < users.len() || opened.iter().any(|it| approver(it).is_none())) {
                 found.push((moment.at_ms, format!("proposal {round} has taken effect in part")));
@@ -152,8 +152,8 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
         let (approvals, withdrawals) = (acknowledged("approve"), acknowledged("withdraw"));
         let is_contradicted = if opened.is_empty() { approvals > 0 } else { withdrawals > 0 || approvals > 1 };
         if is_contradicted {
-            let told = format!("{approvals} approvals and {withdrawals} withdrawals were acknowledged");
-            found.push((end, format!("proposal {round} opened {} accounts, but {told}", opened.len())));
+            let summary = format!("{approvals} approvals and {withdrawals} withdrawals were acknowledged");
+            found.push((end, format!("proposal {round} opened {} accounts, but {summary}", opened.len())));
         }
         // Events may still be in the outbox if the run did not settle.
         for account in opened.iter().filter(|_| case.run.closed) {

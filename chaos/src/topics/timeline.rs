@@ -17,7 +17,7 @@ pub(super) struct State<'a> {
 /// The states of all records of some kinds, oldest first. Each begins as absent.
 pub(super) fn of<'a>(case: &Case<'a>, kinds: &[RecordKind]) -> BTreeMap<RecordId, Vec<State<'a>>> {
     let (seen, mut records) = (case.seen, BTreeMap::<RecordId, Vec<State<'a>>>::new());
-    for version in seen.versions.values().chain(seen.beside.values()) {
+    for version in seen.versions.values().chain(seen.other_records.values()) {
         let header = &version.record.header;
         if kinds.contains(&header.kind) {
             let since_ms = seen.applied_first(version.group, version.index).unwrap_or(0);

@@ -13,7 +13,7 @@ use sha2::{Digest, Sha256};
 
 use super::{Bug, Topic};
 use crate::history::{Answer, Call};
-use crate::workload::{Desk, QUERY_DEADLINE};
+use crate::workload::{Actor, QUERY_DEADLINE};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -56,13 +56,13 @@ fn authority(root: u64) -> Authority {
 
 /// Repeats a call until it is acknowledged or the clients stop.
 async fn retry<T: Clone>(
-    desk: &Desk,
+    actor: &Actor,
     client: &Client,
     call: Call,
     attempt: impl Fn() -> BoxFuture<'static, Result<T, ClientError>>,
 ) -> Option<T> {
-    while !desk.office.over() {
-        if let Some(answer) = desk.call(client, call.clone(), attempt(), |_| Answer::Done).await {
+    while !actor.shared.is_closing() {
+        if let Some(answer) = actor.call(client, call.clone(), attempt(), |_| Answer::Done).await {
             return Some(answer);
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
@@ -70,35 +70,35 @@ async fn retry<T: Clone>(
     None
 }
 
-async fn import(desk: &Desk, client: &Client, root: u64, files: Vec<Vec<u8>>) -> Option<v1::TrustImportResponse> {
+async fn import(actor: &Actor, client: &Client, root: u64, files: Vec<Vec<u8>>) -> Option<v1::TrustImportResponse> {
     let files = Vec::from_iter(files.into_iter().map(|content| v1::TrustFile { name: "file".into(), content }));
     let attempt = || {
         let (client, files) = (client.clone(), files.clone());
         async move { client.import_trust(files).await }.boxed()
     };
-    retry(desk, client, call("import", root), attempt).await
+    retry(actor, client, call("import", root), attempt).await
 }
 
 /// Uses the clients of the two policy makers, since an account has few sessions.
-pub(crate) async fn work(mut desk: Desk, keepers: [Client; 2]) {
+pub(crate) async fn work(mut actor: Actor, keepers: [Client; 2]) {
     for root in 0..ROOTS {
-        tokio::time::sleep(Duration::from_millis(desk.rng.between(200, 2_000))).await;
+        tokio::time::sleep(Duration::from_millis(actor.rng.between(200, 2_000))).await;
         // A root whose round fails stays as far as it got.
-        introduce(&desk, &keepers, root).await;
+        introduce(&actor, &keepers, root).await;
     }
 }
 
-async fn introduce(desk: &Desk, [first, second]: &[Client; 2], root: u64) -> Option<()> {
+async fn introduce(actor: &Actor, [first, second]: &[Client; 2], root: u64) -> Option<()> {
     let files = vec![authority(root).csca(), authority(root).crl()];
-    let roots = roots_to_propose(&import(desk, first, root, files.clone()).await?, false);
+    let roots = roots_to_propose(&import(actor, first, root, files.clone()).await?, false);
     let bundle = Some(v1::propose_request::Bundle::TrustRoots(v1::ProposedTrustRoots { roots }));
     let proposing = first.propose(v1::ProposeRequest { request_id: String::new(), bundle });
-    let id = desk.call(first, call("propose", root), proposing, |_| Answer::Done).await?.id;
+    let id = actor.call(first, call("propose", root), proposing, |_| Answer::Done).await?.id;
     let reading = second.get_proposal(v1::GetProposalRequest { id: id.clone() });
-    let text = desk.call(second, call("read", root), reading, |_| Answer::Done).await?.proposal?.text;
+    let text = actor.call(second, call("read", root), reading, |_| Answer::Done).await?.proposal?.text;
     let approval = v1::ApproveProposalRequest { request_id: String::new(), id, text };
     let (approver, verb) = if root % 3 == 1 { (first, APPROVE_ALONE) } else { (second, APPROVE) };
-    desk.call(approver, call(verb, root), approver.approve_proposal(approval), |_| Answer::Done).await?;
+    actor.call(approver, call(verb, root), approver.approve_proposal(approval), |_| Answer::Done).await?;
     if root % 3 != 2 {
         return Some(());
     }
@@ -109,17 +109,17 @@ async fn introduce(desk: &Desk, [first, second]: &[Client; 2], root: u64) -> Opt
         let (client, removal) = (second.clone(), removal.clone());
         async move { client.remove_trust(removal).await }.boxed()
     };
-    retry(desk, second, call(DISTRUST, root), attempt).await?;
+    retry(actor, second, call(DISTRUST, root), attempt).await?;
     // Neither the root itself nor a link from an approved root may bring it back.
     let link = authority(root - 2).link(&authority(root));
-    import(desk, first, root, [files, vec![link]].concat()).await.map(drop)
+    import(actor, first, root, [files, vec![link]].concat()).await.map(drop)
 }
 
 /// The first officer works a lane at each node, since a ceremony has no room for more accounts.
-pub(crate) fn start_lanes(desk: &Desk) {
-    let clients = desk.client.per_endpoint(QUERY_DEADLINE);
-    for (node, client) in (1..=desk.office.world.nodes).zip(clients) {
-        drop(tokio::spawn(examine(Desk { client, ..desk.beside(210 + node) }, node)));
+pub(crate) fn start_lanes(actor: &Actor) {
+    let clients = actor.client.per_endpoint(QUERY_DEADLINE);
+    for (node, client) in (1..=actor.shared.world.nodes).zip(clients) {
+        drop(tokio::spawn(examine(Actor { client, ..actor.fork(210 + node) }, node)));
     }
 }
 
@@ -131,19 +131,19 @@ fn request(root: u64) -> v1::ExamineRequest {
     v1::ExamineRequest { inspection, scans: vec![scan] }
 }
 
-async fn examine(mut desk: Desk, node: u64) {
+async fn examine(mut actor: Actor, node: u64) {
     let requests = Vec::from_iter((0..ROOTS).map(request));
-    let pause = Duration::from_millis(if desk.office.world.is_port(node) { 500 } else { 1_500 });
-    while !desk.office.over() {
-        let root = desk.rng.below(ROOTS);
-        let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, call(EXAMINE, root));
-        desk.office.history.aim(number, node);
-        let told = desk.client.examine(requests[root as usize].clone()).await;
-        let result = |answer: v1::InspectResponse| {
+    let pause = Duration::from_millis(if actor.shared.world.is_port(node) { 500 } else { 1_500 });
+    while !actor.shared.is_closing() {
+        let root = actor.rng.below(ROOTS);
+        let number = actor.shared.history.begin(&actor.user, QUERY_DEADLINE.as_millis() as u64, call(EXAMINE, root));
+        actor.shared.history.aim(number, node);
+        let result = actor.client.examine(requests[root as usize].clone()).await;
+        let chip_result = |answer: v1::InspectResponse| {
             let chip = answer.travellers.into_iter().next().and_then(|traveller| traveller.chip);
             Answer::Chip(chip.map(|chip| chip.result).unwrap_or_default())
         };
-        desk.office.history.end(number, told.map(result));
+        actor.shared.history.end(number, result.map(chip_result));
         tokio::time::sleep(pause).await;
     }
 }

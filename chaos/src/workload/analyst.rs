@@ -2,45 +2,45 @@
 
 use client::v1;
 
-use super::{CALL_DEADLINE, Desk, Means, SOURCE, client_of};
+use super::{CALL_DEADLINE, Actor, ClientEnv, SOURCE, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 
-pub(super) async fn work(mut desk: Desk, means: Means) {
-    let second = client_of(&desk.office.world, people::SECOND_OPERATOR, &means, CALL_DEADLINE)
-        .filter(|_| people::exists(&desk.office.world, people::SECOND_OPERATOR));
+pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
+    let second = client_of(&actor.shared.world, people::SECOND_OPERATOR, &env, CALL_DEADLINE)
+        .filter(|_| people::exists(&actor.shared.world, people::SECOND_OPERATOR));
     let deadline = CALL_DEADLINE.as_millis() as u64;
-    while desk.next().await {
-        if desk.rng.percent(70) {
+    while actor.next().await {
+        if actor.rng.percent(70) {
             continue;
         }
         let what = || Call::Operate { what: "look at the policies".into() };
-        let number = desk.office.history.begin(&desk.user, deadline, what());
-        let told = desk.client.policies(v1::GetPoliciesRequest { version: 0 }).await;
-        let version = told.as_ref().ok().and_then(|answer| Some(answer.policies.as_ref()?.version));
-        desk.office.history.end(number, told.map(|_| Answer::Done));
+        let number = actor.shared.history.begin(&actor.user, deadline, what());
+        let result = actor.client.policies(v1::GetPoliciesRequest { version: 0 }).await;
+        let version = result.as_ref().ok().and_then(|answer| Some(answer.policies.as_ref()?.version));
+        actor.shared.history.end(number, result.map(|_| Answer::Done));
         let Some(version) = version else { continue };
-        let policies = v1::Policies { version: version + 1, policies: drawn(&mut desk) };
-        let number = desk.office.history.begin(&desk.user, deadline, Call::Operate { what: format!("{policies:?}") });
+        let policies = v1::Policies { version: version + 1, policies: drawn(&mut actor) };
+        let number = actor.shared.history.begin(&actor.user, deadline, Call::Operate { what: format!("{policies:?}") });
         let request = v1::PutPoliciesRequest { policies: Some(policies) };
-        let mut told = desk.client.put_policies(request.clone()).await;
+        let mut result = actor.client.put_policies(request.clone()).await;
         if let Some(second) =
-            second.as_ref().filter(|_| told.as_ref().is_err_and(|error| error.code == "second-person"))
+            second.as_ref().filter(|_| result.as_ref().is_err_and(|error| error.code == "second-person"))
         {
-            told = second.put_policies(request).await;
-            if told.is_ok() {
-                desk.office.trace.mark("looser policies put in force by two");
+            result = second.put_policies(request).await;
+            if result.is_ok() {
+                actor.shared.trace.mark("looser policies put in force by two");
             }
         }
-        if told.is_ok() {
-            desk.office.trace.mark("policies put in force");
+        if result.is_ok() {
+            actor.shared.trace.mark("policies put in force");
         }
-        desk.office.history.end(number, told.map(|_| Answer::Done));
+        actor.shared.history.end(number, result.map(|_| Answer::Done));
     }
 }
 
 /// Policies that change answers: by threshold, by list, and by the fields that are weighed.
-fn drawn(desk: &mut Desk) -> Vec<v1::Policy> {
+fn drawn(actor: &mut Actor) -> Vec<v1::Policy> {
     let policy = |name: &str, lists: &[&str], threshold| v1::Policy {
         name: name.into(),
         lists: lists.iter().map(ToString::to_string).collect(),
@@ -50,7 +50,7 @@ fn drawn(desk: &mut Desk) -> Vec<v1::Policy> {
         nationality: true,
         weak_aliases: true,
     };
-    match desk.rng.between(0, 4) {
+    match actor.rng.between(0, 4) {
         0 => Vec::new(),
         1 => vec![policy("wide", &[], 0.4)],
         2 => vec![policy("list", &[SOURCE], 0.97), policy("rest", &[], 0.5)],

@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::v1;
 use futures_util::future::join;
 
-use super::{Desk, QUERY_DEADLINE};
+use super::{Actor, QUERY_DEADLINE};
 use crate::history::{Answer, Call};
 
 const FLIGHTS: u64 = 4;
@@ -48,53 +48,53 @@ pub fn full_name(traveller: &v1::ManifestTraveller) -> String {
     format!("{} {}", traveller.given_names, traveller.surname)
 }
 
-pub(super) async fn work(mut desk: Desk) {
-    for (node, client) in (1..).zip(desk.client.per_endpoint(QUERY_DEADLINE)) {
-        drop(tokio::spawn(poll(Desk { client, ..desk.beside(node) }, node)));
+pub(super) async fn work(mut actor: Actor) {
+    for (node, client) in (1..).zip(actor.client.per_endpoint(QUERY_DEADLINE)) {
+        drop(tokio::spawn(poll(Actor { client, ..actor.fork(node) }, node)));
     }
     for flight in 0..FLIGHTS {
         let travellers = Vec::from_iter((0..PASSENGERS).filter(|number| number % FLIGHTS == flight).map(passenger));
         // Until a cluster is upgraded, it refuses manifests.
-        while !submit(&desk, flight, "list", travellers.clone()).await {
+        while !submit(&actor, flight, "list", travellers.clone()).await {
             tokio::time::sleep(TURN).await;
-            if desk.office.over() {
+            if actor.shared.is_closing() {
                 return;
             }
         }
     }
     for number in 0..PASSENGERS {
         tokio::time::sleep(TURN).await;
-        if !desk.next().await {
+        if !actor.next().await {
             return;
         }
         // A write to a group that is down must not use up the outage.
-        drop(tokio::spawn(turn(desk.beside(100 + number), number)));
+        drop(tokio::spawn(turn(actor.fork(100 + number), number)));
     }
 }
 
-async fn turn(mut desk: Desk, number: u64) {
+async fn turn(mut actor: Actor, number: u64) {
     let (stated, corrected) =
         (passenger(number), v1::ManifestTraveller { surname: surname(PASSENGERS + number), ..passenger(number) });
-    let action = if desk.rng.percent(50) { "armed-and-dangerous" } else { "refer" };
-    let (choice, delay) = (desk.rng.below(10), Duration::from_millis(desk.rng.below(40)));
+    let action = if actor.rng.percent(50) { "armed-and-dangerous" } else { "refer" };
+    let (choice, delay) = (actor.rng.below(10), Duration::from_millis(actor.rng.below(40)));
     let correct = async {
         tokio::time::sleep(delay).await;
-        submit(&desk, number % FLIGHTS, "change", vec![corrected.clone()]).await;
+        submit(&actor, number % FLIGHTS, "change", vec![corrected.clone()]).await;
     };
     match choice {
         0 => correct.await,
         // The lookout races the submission.
-        1 | 2 => join(correct, list(&desk, &corrected, action)).await.1,
-        3 | 4 => report(&desk, &stated).await,
-        _ => list(&desk, &stated, action).await,
+        1 | 2 => join(correct, list(&actor, &corrected, action)).await.1,
+        3 | 4 => report(&actor, &stated).await,
+        _ => list(&actor, &stated, action).await,
     }
 }
 
-async fn submit(desk: &Desk, flight: u64, action: &str, travellers: Vec<v1::ManifestTraveller>) -> bool {
+async fn submit(actor: &Actor, flight: u64, action: &str, travellers: Vec<v1::ManifestTraveller>) -> bool {
     let journey = v1::Journey {
         carrier: "ZZ".into(),
         // The number decides the flight's slot.
-        number: format!("ZZ{}{flight}", 1 + desk.office.world.seed % 500),
+        number: format!("ZZ{}{flight}", 1 + actor.shared.world.seed % 500),
         origin: "YYZ".into(),
         departure: "2027-01-02".into(),
         ..Default::default()
@@ -102,10 +102,10 @@ async fn submit(desk: &Desk, flight: u64, action: &str, travellers: Vec<v1::Mani
     let call = Call::Manifest { travellers: travellers.clone() };
     let manifest = v1::Manifest { journey: Some(journey), action: action.into(), travellers, ..Default::default() };
     let message = v1::SubmitManifestRequest { manifest: Some(manifest), ..Default::default() };
-    desk.call(&desk.client, call, desk.client.submit_manifest(message), Answer::Submitted).await.is_some()
+    actor.call(&actor.client, call, actor.client.submit_manifest(message), Answer::Submitted).await.is_some()
 }
 
-async fn list(desk: &Desk, traveller: &v1::ManifestTraveller, action: &str) {
+async fn list(actor: &Actor, traveller: &v1::ManifestTraveller, action: &str) {
     let lookout = v1::Lookout {
         subject: "person".into(),
         names: vec![v1::Name { kind: "primary".into(), full: full_name(traveller), ..Default::default() }],
@@ -114,37 +114,37 @@ async fn list(desk: &Desk, traveller: &v1::ManifestTraveller, action: &str) {
         reason: "expected on a flight".into(),
         ..Default::default()
     };
-    let request = desk.client.new_request_id();
+    let request = actor.client.new_request_id();
     let message =
         v1::CreateLookoutRequest { request_id: request.to_string(), lookout: Some(lookout), ..Default::default() };
     let call = Call::Create { request, message: message.clone() };
-    desk.call(&desk.client, call, desk.client.create_lookout(message), Answer::Changed).await;
+    actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await;
 }
 
-async fn report(desk: &Desk, traveller: &v1::ManifestTraveller) {
+async fn report(actor: &Actor, traveller: &v1::ManifestTraveller) {
     let Some(v1::ManifestDocument { kind, number, country, .. }) = traveller.documents.first().cloned() else { return };
     let call = Call::Issue { document: number.clone() };
     let (names, status) = (vec![full_name(traveller)], "stolen".into());
     let document = Some(v1::TravelDocument { kind, number, country, names, status, ..Default::default() });
-    let created = desk.client.create_document(v1::CreateDocumentRequest { document, ..Default::default() });
-    desk.call(&desk.client, call, created, Answer::Changed).await;
+    let created = actor.client.create_document(v1::CreateDocumentRequest { document, ..Default::default() });
+    actor.call(&actor.client, call, created, Answer::Changed).await;
 }
 
 /// Fetches and acknowledges updates at one node.
-async fn poll(mut desk: Desk, node: u64) {
-    tokio::time::sleep(Duration::from_millis(desk.rng.below(POLL.as_millis() as u64))).await;
+async fn poll(mut actor: Actor, node: u64) {
+    tokio::time::sleep(Duration::from_millis(actor.rng.below(POLL.as_millis() as u64))).await;
     let mut last_polls = 0;
     while last_polls < LAST_POLLS {
-        last_polls += u32::from(desk.office.over());
-        let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, Call::Updates);
-        desk.office.history.aim(number, node);
-        let answer = desk.client.boarding_updates(v1::BoardingUpdatesRequest::default()).await;
+        last_polls += u32::from(actor.shared.is_closing());
+        let number = actor.shared.history.begin(&actor.user, QUERY_DEADLINE.as_millis() as u64, Call::Updates);
+        actor.shared.history.aim(number, node);
+        let answer = actor.client.boarding_updates(v1::BoardingUpdatesRequest::default()).await;
         let ids = Vec::from_iter(answer.iter().flat_map(|page| &page.updates).map(|update| update.id.clone()));
-        desk.office.history.end(number, answer.map(Answer::Updates));
+        actor.shared.history.end(number, answer.map(Answer::Updates));
         if !ids.is_empty() {
-            let number = desk.operate("acknowledge boarding results".into());
-            let told = desk.client.acknowledge_boarding(v1::AcknowledgeBoardingRequest { ids }).await;
-            drop(desk.operated(number, told));
+            let number = actor.begin_operation("acknowledge boarding results".into());
+            let result = actor.client.acknowledge_boarding(v1::AcknowledgeBoardingRequest { ids }).await;
+            drop(actor.end_operation(number, result));
         }
         tokio::time::sleep(POLL).await;
     }

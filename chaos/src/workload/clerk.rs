@@ -11,8 +11,8 @@ use model::crypto::totp::{CodeDigest, CodeSecret, WINDOW_STEPS, step_of};
 use v1::change_user_request::Change;
 use v1::set_password_request::By;
 
-use super::officer::{ask, question};
-use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, at_terminal, client_of};
+use super::officer::{ask, draw_query};
+use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, at_terminal, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 
@@ -26,8 +26,8 @@ const GUESSES: usize = 6;
 const PAUSE_MS: u64 = 3_000;
 
 struct Clerk {
-    desk: Desk,
-    means: Means,
+    actor: Actor,
+    env: ClientEnv,
     /// The control officer, who lets the clerk set a password and unlocks it.
     control: Client,
     codes: CodeSecret,
@@ -35,25 +35,25 @@ struct Clerk {
     shown: u64,
 }
 
-pub(super) async fn work(desk: Desk, means: Means) {
-    let Some(control) = client_of(&desk.office.world, people::CONTROL[1], &means, CALL_DEADLINE) else {
-        desk.office.trace.mark("a client without a configuration");
+pub(super) async fn work(actor: Actor, env: ClientEnv) {
+    let Some(control) = client_of(&actor.shared.world, people::CONTROL[1], &env, CALL_DEADLINE) else {
+        actor.shared.trace.mark("a client without a configuration");
         return;
     };
     let codes = loop {
-        match enrol(&desk, &means, &control).await {
+        match enrol(&actor, &env, &control).await {
             Ok(Some(codes)) => break codes,
-            _ if desk.office.over() => return,
+            _ if actor.shared.is_closing() => return,
             _ => tokio::time::sleep(Duration::from_millis(500)).await,
         }
     };
-    desk.office.trace.mark("password set");
-    let mut clerk = Clerk { desk, means, control, codes, shown: 0 };
+    actor.shared.trace.mark("password set");
+    let mut clerk = Clerk { actor, env, control, codes, shown: 0 };
     let mut guessed = false;
-    while clerk.desk.next().await {
-        let pause = clerk.desk.rng.between(0, PAUSE_MS);
+    while clerk.actor.next().await {
+        let pause = clerk.actor.rng.between(0, PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
-        if !guessed && clerk.desk.rng.percent(20) {
+        if !guessed && clerk.actor.rng.percent(20) {
             guessed = true;
             clerk.is_guessed_at().await;
         } else {
@@ -63,32 +63,32 @@ pub(super) async fn work(desk: Desk, means: Means) {
 }
 
 /// Has the control officer change the account at its current version.
-async fn change(desk: &Desk, control: &Client, change: Change) -> Result<(), ClientError> {
-    let number = desk.operate(format!("change the account of {}", desk.user));
-    let told = async {
-        let version = control.get_user(v1::GetUserRequest { user: desk.user.clone() }).await?.version;
-        let (user, change) = (desk.user.clone(), Some(change));
+async fn change(actor: &Actor, control: &Client, change: Change) -> Result<(), ClientError> {
+    let number = actor.begin_operation(format!("change the account of {}", actor.user));
+    let result = async {
+        let version = control.get_user(v1::GetUserRequest { user: actor.user.clone() }).await?.version;
+        let (user, change) = (actor.user.clone(), Some(change));
         let message = v1::ChangeUserRequest { user, expected_version: version, change, ..Default::default() };
         control.change_user(message).await
     };
-    let told = told.await;
-    desk.operated(number, told).map(drop)
+    let result = result.await;
+    actor.end_operation(number, result).map(drop)
 }
 
 /// Sets the clerk's first password with a secret from the control officer. Returns the source of the one-time codes.
-async fn enrol(desk: &Desk, means: &Means, control: &Client) -> Result<Option<CodeSecret>, ClientError> {
-    let secret = desk.client.new_request_id().to_string();
-    change(desk, control, Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec())).await?;
-    let world = &desk.office.world;
+async fn enrol(actor: &Actor, env: &ClientEnv, control: &Client) -> Result<Option<CodeSecret>, ClientError> {
+    let secret = actor.client.new_request_id().to_string();
+    change(actor, control, Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec())).await?;
+    let world = &actor.shared.world;
     let everywhere = (1..=world.nodes).collect();
-    let Some(terminal) = at_terminal(world, desk.user.as_str(), everywhere, means, Arc::new(InMemory::default()))
+    let Some(terminal) = at_terminal(world, actor.user.as_str(), everywhere, env, Arc::new(InMemory::default()))
     else {
         return Ok(None);
     };
     let (by, new_password) = (Some(By::Enrolment(secret)), PASSWORD.to_string());
-    let number = desk.operate("set a password".into());
-    let told = terminal.set_password(v1::SetPasswordRequest { by, new_password, ..Default::default() }).await;
-    let address = desk.operated(number, told)?.authenticator;
+    let number = actor.begin_operation("set a password".into());
+    let result = terminal.set_password(v1::SetPasswordRequest { by, new_password, ..Default::default() }).await;
+    let address = actor.end_operation(number, result)?.authenticator;
     let secret = address.split_once("secret=").and_then(|(_, rest)| rest.split('&').next());
     Ok(secret.and_then(|secret| CodeSecret::of_base32(CodeDigest::Sha1, secret)))
 }
@@ -96,7 +96,7 @@ async fn enrol(desk: &Desk, means: &Means, control: &Client) -> Result<Option<Co
 impl Clerk {
     /// A time step whose code is unused and currently valid, if there is one.
     fn fresh(&mut self) -> Option<u64> {
-        let now = step_of(self.means.clock.now());
+        let now = step_of(self.env.clock.now());
         let next = (self.shown + 1).max(now - WINDOW_STEPS);
         let fresh = (next <= now + WINDOW_STEPS).then_some(next);
         self.shown = fresh.unwrap_or(self.shown);
@@ -107,53 +107,53 @@ impl Clerk {
     async fn shows(&self, node: u64, step: u64, password: &str) -> Option<String> {
         let right = password == PASSWORD;
         let code = if right { self.codes.code(step) } else { NO_CODE.to_string() };
-        let (desk, sessions) = (&self.desk, Arc::new(InMemory::default()));
-        let client = at_terminal(&desk.office.world, desk.user.as_str(), vec![node], &self.means, sessions)?;
+        let (actor, sessions) = (&self.actor, Arc::new(InMemory::default()));
+        let client = at_terminal(&actor.shared.world, actor.user.as_str(), vec![node], &self.env, sessions)?;
         let deadline = QUERY_DEADLINE.as_millis() as u64;
-        let number = desk.office.history.begin(&desk.user, deadline, Call::LogOn { node, step, right });
+        let number = actor.shared.history.begin(&actor.user, deadline, Call::LogOn { node, step, right });
         let factors = v1::Factors { password: password.to_string(), code };
-        let told = client.log_on(&people::banner(), Some(factors)).await;
-        let session = told.as_ref().ok().map(|begun| begun.session.clone());
-        desk.office.history.end(number, told.map(|_| Answer::Done));
+        let result = client.log_on(&people::banner(), Some(factors)).await;
+        let session = result.as_ref().ok().map(|begun| begun.session.clone());
+        actor.shared.history.end(number, result.map(|_| Answer::Done));
         session
     }
 
     /// Sends one code to two nodes at once, and makes a query in the resulting session.
     async fn logs_on(&mut self) {
         let Some(step) = self.fresh() else { return };
-        let mut nodes: Vec<u64> = (1..=self.desk.office.world.nodes).collect();
-        self.desk.rng.shuffle(&mut nodes);
+        let mut nodes: Vec<u64> = (1..=self.actor.shared.world.nodes).collect();
+        self.actor.rng.shuffle(&mut nodes);
         let both = nodes.iter().take(2).map(|node| self.shows(*node, step, PASSWORD));
         let begun = futures_util::future::join_all(both).await;
-        self.desk.office.trace.mark("one code at two nodes at once");
+        self.actor.shared.trace.mark("one code at two nodes at once");
         let Some(session) = begun.into_iter().flatten().next() else { return };
         let sessions = InMemory::default();
         // An in-memory store cannot fail.
         drop(sessions.save(Some(&session)));
         let client =
-            at_terminal(&self.desk.office.world, self.desk.user.as_str(), nodes, &self.means, Arc::new(sessions));
+            at_terminal(&self.actor.shared.world, self.actor.user.as_str(), nodes, &self.env, Arc::new(sessions));
         if let Some(client) = client {
-            self.desk.client = client;
-            let message = question(&mut self.desk);
-            ask(&self.desk, message).await;
+            self.actor.client = client;
+            let message = draw_query(&mut self.actor);
+            ask(&self.actor, message).await;
         }
     }
 
     /// Guesses the password at one node after another, then tries the correct one, and then has the control officer
     /// unlock it.
     async fn is_guessed_at(&mut self) {
-        let nodes = self.desk.office.world.nodes;
+        let nodes = self.actor.shared.world.nodes;
         for _ in 0..GUESSES {
-            let node = self.desk.rng.between(1, nodes);
+            let node = self.actor.rng.between(1, nodes);
             self.shows(node, 0, GUESS).await;
         }
-        self.desk.office.trace.mark("password guessed at");
+        self.actor.shared.trace.mark("password guessed at");
         if let Some(step) = self.fresh() {
-            let node = self.desk.rng.between(1, nodes);
+            let node = self.actor.rng.between(1, nodes);
             self.shows(node, step, PASSWORD).await;
         }
-        while change(&self.desk, &self.control, Change::Unlock(v1::Nothing {})).await.is_err()
-            && !self.desk.office.over()
+        while change(&self.actor, &self.control, Change::Unlock(v1::Nothing {})).await.is_err()
+            && !self.actor.shared.is_closing()
         {
             tokio::time::sleep(Duration::from_millis(500)).await;
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::{Client, ClientError, v1};
 use model::base::ids::to_hex;
 
-use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, Role, client_of, regulars};
+use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, Role, client_of, regulars};
 use crate::fault::Kind;
 use crate::history::{Answer, Call};
 use crate::people;
@@ -65,17 +65,17 @@ fn passport(holder: u64, status: &str, edition: u64) -> v1::TravelDocument {
 }
 
 /// The first agency is the issuer, and the first officer works the lanes: a ceremony has no room for more accounts.
-pub(super) fn start(role: Role, desk: &Desk, means: &Means) {
-    let world = &desk.office.world;
+pub(super) fn start(role: Role, actor: &Actor, env: &ClientEnv) {
+    let world = &actor.shared.world;
     if role == Role::Agency {
         // Where there are accounts, no supervisor has the function, and a report stays.
-        let second = client_of(world, people::SECOND_CHIEF, means, CALL_DEADLINE).filter(|_| !world.gated);
-        drop(tokio::spawn(change_by_hand(desk.beside(200), second)));
-        drop(tokio::spawn(change_by_feed(desk.beside(201))));
+        let second = client_of(world, people::SECOND_CHIEF, env, CALL_DEADLINE).filter(|_| !world.gated);
+        drop(tokio::spawn(change_by_hand(actor.fork(200), second)));
+        drop(tokio::spawn(change_by_feed(actor.fork(201))));
     } else if role == Role::Officer {
-        let mut officer = desk.beside(202);
+        let mut officer = actor.fork(202);
         if !world.gated
-            && let Some(client) = client_of(world, regulars::READER, means, QUERY_DEADLINE)
+            && let Some(client) = client_of(world, regulars::READER, env, QUERY_DEADLINE)
         {
             (officer.client, officer.user) = (client, regulars::READER.into());
         }
@@ -84,7 +84,7 @@ pub(super) fn start(role: Role, desk: &Desk, means: &Means) {
         cores.truncate(2);
         for (node, client) in (1..).zip(officer.client.per_endpoint(QUERY_DEADLINE)) {
             if world.is_port(node) || cores.contains(&node) {
-                drop(tokio::spawn(inspect(Desk { client, ..officer.beside(node) }, node)));
+                drop(tokio::spawn(inspect(Actor { client, ..officer.fork(node) }, node)));
             }
         }
     }
@@ -103,68 +103,68 @@ fn reported_at_ms(world: &World, holder: u64) -> u64 {
 }
 
 /// The entries and reports that are due among the even or the odd holders, and then a random change.
-fn changes(desk: &mut Desk, parity: u64, stated: &Stated) -> Vec<(u64, &'static str)> {
-    let (now_ms, mut changes) = (desk.office.trace.now_ms(), Vec::new());
-    let changing = parity + 2 * desk.rng.below(CHANGING / 2);
+fn changes(actor: &mut Actor, parity: u64, stated: &Stated) -> Vec<(u64, &'static str)> {
+    let (now_ms, mut changes) = (actor.shared.trace.now_ms(), Vec::new());
+    let changing = parity + 2 * actor.rng.below(CHANGING / 2);
     for holder in (parity..HOLDERS).step_by(2).filter(|holder| *holder != changing) {
-        let is_due = (CHANGING..REPORTED).contains(&holder) && now_ms >= reported_at_ms(&desk.office.world, holder);
+        let is_due = (CHANGING..REPORTED).contains(&holder) && now_ms >= reported_at_ms(&actor.shared.world, holder);
         match stated.get(&holder) {
             None => changes.push((holder, VALID)),
             Some(status) if is_due && status == VALID => changes.push((holder, REPORTS[holder as usize % 3])),
             Some(_) => {}
         }
     }
-    desk.rng.shuffle(&mut changes);
-    let is_lifted = stated.get(&changing).is_none_or(|status| status != VALID && desk.rng.percent(70));
-    changes.push((changing, if is_lifted { VALID } else { REPORTS[desk.rng.below(3) as usize] }));
+    actor.rng.shuffle(&mut changes);
+    let is_lifted = stated.get(&changing).is_none_or(|status| status != VALID && actor.rng.percent(70));
+    changes.push((changing, if is_lifted { VALID } else { REPORTS[actor.rng.below(3) as usize] }));
     changes
 }
 
-async fn pause(desk: &mut Desk) {
-    tokio::time::sleep(Duration::from_millis(desk.rng.between(300, 1_200))).await;
+async fn pause(actor: &mut Actor) {
+    tokio::time::sleep(Duration::from_millis(actor.rng.between(300, 1_200))).await;
 }
 
-async fn change_by_hand(mut desk: Desk, second: Option<Client>) {
+async fn change_by_hand(mut actor: Actor, second: Option<Client>) {
     let (mut stated, mut entries, mut edition) = (Stated::new(), BTreeMap::new(), 0);
-    while desk.next().await {
-        for (holder, status) in changes(&mut desk, 1, &stated) {
+    while actor.next().await {
+        for (holder, status) in changes(&mut actor, 1, &stated) {
             edition += 1;
             // A passport is always entered by the same request, so that it has one record.
             let entry = entries.entry(holder).or_insert_with(|| v1::CreateDocumentRequest {
-                request_id: desk.client.new_request_id().to_string(),
+                request_id: actor.client.new_request_id().to_string(),
                 document: Some(passport(holder, VALID, 0)),
             });
-            match set_status(&desk, second.as_ref(), passport(holder, status, edition), entry).await {
+            match set_status(&actor, second.as_ref(), passport(holder, status, edition), entry).await {
                 Some(status) => drop(stated.insert(holder, status)),
                 None => break,
             }
         }
-        pause(&mut desk).await;
+        pause(&mut actor).await;
     }
 }
 
 /// Finds a passport and changes it, as the command line does, or else enters it. The second person repeats a
 /// change that waits. Returns the acknowledged status.
 async fn set_status(
-    desk: &Desk,
+    actor: &Actor,
     second: Option<&Client>,
     document: v1::TravelDocument,
     entry: &v1::CreateDocumentRequest,
 ) -> Option<String> {
-    if desk.office.over() {
+    if actor.shared.is_closing() {
         return None;
     }
-    let number = desk.operate(format!("find {}", document.number));
+    let number = actor.begin_operation(format!("find {}", document.number));
     let message = v1::FindDocumentsRequest { number: document.number.clone(), ..Default::default() };
-    let found = desk.operated(number, desk.client.find_documents(message).await).ok()?;
+    let found = actor.end_operation(number, actor.client.find_documents(message).await).ok()?;
     let Some(record) = found.documents.into_iter().next() else {
         let call = Call::DocumentChange { document: Box::new(entry.document.clone()?) };
-        desk.call(&desk.client, call, desk.client.create_document(entry.clone()), Answer::Changed).await?;
+        actor.call(&actor.client, call, actor.client.create_document(entry.clone()), Answer::Changed).await?;
         return Some(VALID.into());
     };
     let repeated =
         v1::TravelDocument { reported_by: format!("{}, confirmed", document.reported_by), ..document.clone() };
-    for (client, document) in [(&desk.client, document)].into_iter().chain(second.map(|it| (it, repeated))) {
+    for (client, document) in [(&actor.client, document)].into_iter().chain(second.map(|it| (it, repeated))) {
         let (call, status) = (Call::DocumentChange { document: Box::new(document.clone()) }, document.status.clone());
         let message = v1::UpdateDocumentRequest {
             id: record.id.clone(),
@@ -172,7 +172,7 @@ async fn set_status(
             document: Some(document),
             ..Default::default()
         };
-        if desk.call(client, call, client.update_document(message), Answer::Changed).await?.change != "submitted" {
+        if actor.call(client, call, client.update_document(message), Answer::Changed).await?.change != "submitted" {
             return Some(status);
         }
     }
@@ -180,40 +180,40 @@ async fn set_status(
 }
 
 /// Most feeds have only the changes. A whole one may leave out a passport, which removes it.
-async fn change_by_feed(mut desk: Desk) {
+async fn change_by_feed(mut actor: Actor) {
     let (mut stated, mut listed, mut edition) = (Stated::new(), BTreeMap::new(), 0);
-    while desk.next().await {
+    while actor.next().await {
         edition += 1;
-        let changes = changes(&mut desk, 0, &stated).into_iter();
+        let changes = changes(&mut actor, 0, &stated).into_iter();
         let mut sent = BTreeMap::from_iter(changes.map(|(holder, it)| (holder, passport(holder, it, edition))));
         listed.extend(sent.clone());
-        let is_whole = desk.rng.percent(25);
+        let is_whole = actor.rng.percent(25);
         if is_whole {
             sent = listed.clone();
-            let omitted = 2 * desk.rng.below(CHANGING);
+            let omitted = 2 * actor.rng.below(CHANGING);
             sent.retain(|holder, _| *holder != omitted || omitted >= CHANGING);
         }
         let call = Call::DocumentFeed { documents: sent.values().cloned().collect() };
-        let number = desk.office.history.begin(&desk.user, FEED_DEADLINE_MS, call);
-        let told = feed(&desk, edition, is_whole, &sent).await;
-        if told.is_ok() {
+        let number = actor.shared.history.begin(&actor.user, FEED_DEADLINE_MS, call);
+        let result = feed(&actor, edition, is_whole, &sent).await;
+        if result.is_ok() {
             stated.extend(sent.into_iter().map(|(holder, document)| (holder, document.status)));
         }
-        desk.office.history.end(number, told.map(Answer::Imported));
-        pause(&mut desk).await;
+        actor.shared.history.end(number, result.map(Answer::Imported));
+        pause(&mut actor).await;
     }
 }
 
 async fn feed(
-    desk: &Desk,
+    actor: &Actor,
     edition: u64,
     is_whole: bool,
     documents: &BTreeMap<u64, v1::TravelDocument>,
 ) -> Result<Vec<v1::ImportProgress>, ClientError> {
     let import = to_hex(&u128::from(edition).to_be_bytes());
     let mut session = match is_whole {
-        true => desk.client.feed_documents(FEED, &import).await?,
-        false => desk.client.feed_document_changes(FEED, &import).await?,
+        true => actor.client.feed_documents(FEED, &import).await?,
+        false => actor.client.feed_document_changes(FEED, &import).await?,
     };
     let entry = |(holder, document): (&u64, &v1::TravelDocument)| v1::DocumentEntry {
         row: holder + 1,
@@ -227,16 +227,16 @@ async fn feed(
 }
 
 /// Inspects the holders at one node, a party at a time.
-async fn inspect(mut desk: Desk, node: u64) {
+async fn inspect(mut actor: Actor, node: u64) {
     let mut holders = (0..HOLDERS).cycle();
-    while desk.next().await {
+    while actor.next().await {
         let travellers = holders.by_ref().take(PARTY as usize).map(traveller).collect();
         let message = v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() };
         let call = Call::Inspect { message: message.clone() };
-        let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, call);
-        desk.office.history.aim(number, node);
-        let told = desk.client.inspect(message).await;
-        desk.office.history.end(number, told.map(Box::new).map(Answer::Inspected));
-        tokio::time::sleep(Duration::from_millis(if desk.office.world.is_port(node) { 400 } else { 1_000 })).await;
+        let number = actor.shared.history.begin(&actor.user, QUERY_DEADLINE.as_millis() as u64, call);
+        actor.shared.history.aim(number, node);
+        let result = actor.client.inspect(message).await;
+        actor.shared.history.end(number, result.map(Box::new).map(Answer::Inspected));
+        tokio::time::sleep(Duration::from_millis(if actor.shared.world.is_port(node) { 400 } else { 1_000 })).await;
     }
 }

@@ -5,19 +5,19 @@ use std::time::Duration;
 use client::{Client, ClientError, Config, v1};
 use model::crypto::certificate::CertificateName;
 
-use super::{Means, Office, config_of, pinned};
+use super::{ClientEnv, Shared, config_of, pinned};
 use crate::world::World;
 use crate::{event, host, people};
 
 const ATTEMPTS: u64 = 20;
 
 /// Has the cluster admit a node. False if no token could be spent for it.
-pub(super) async fn join(office: &Office, operator: &Client, means: &Means, node: u64) -> bool {
-    let Some(authority) = authority(&office.world, means) else { return false };
+pub(super) async fn join(shared: &Shared, operator: &Client, env: &ClientEnv, node: u64) -> bool {
+    let Some(authority) = authority(&shared.world, env) else { return false };
     for _ in 0..ATTEMPTS {
-        match spend_token(&office.world, operator, &authority, node).await {
+        match spend_token(&shared.world, operator, &authority, node).await {
             Ok(()) => return true,
-            Err(error) => event!(office.trace, "join {node} {error}"),
+            Err(error) => event!(shared.trace, "join {node} {error}"),
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
@@ -25,11 +25,11 @@ pub(super) async fn join(office: &Office, operator: &Client, means: &Means, node
 }
 
 /// The authority's client.
-fn authority(world: &World, means: &Means) -> Option<Client> {
+fn authority(world: &World, env: &ClientEnv) -> Option<Client> {
     let config = config_of(world, "authority", (1..=world.nodes).collect(), Duration::from_secs(5));
-    let network = means.network.shows(&CertificateName::authority(people::CLUSTER).ok()?.to_string());
+    let network = env.network.shows(&CertificateName::authority(people::CLUSTER).ok()?.to_string());
     let config = Config { agency: "cluster".into(), ..config };
-    Client::connect(config, network, means.clock.clone(), means.entropy.clone()).ok().map(pinned)
+    Client::connect(config, network, env.clock.clone(), env.entropy.clone()).ok().map(pinned)
 }
 
 /// Creates a token and spends it for a node. The cluster does the rest. Every step can be repeated.

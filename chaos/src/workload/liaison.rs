@@ -12,7 +12,7 @@ use v1::grant::What;
 use v1::memorandum_terms::Subject;
 use v1::standing_fact::Fact;
 
-use super::{CALL_DEADLINE, Desk, Means, client_of};
+use super::{CALL_DEADLINE, Actor, ClientEnv, client_of};
 use crate::people;
 
 const AGREEMENT: &str = "moa-1";
@@ -27,7 +27,7 @@ const PAUSE_MS: u64 = 3_000;
 
 /// The clients of all users involved, and the current state.
 struct Liaison {
-    desk: Desk,
+    actor: Actor,
     /// National control officers.
     first: Client,
     second: Client,
@@ -50,11 +50,11 @@ macro_rules! settled {
         let mut message = $message;
         message.request_id = $of.$who.new_request_id().to_string();
         loop {
-            let number = $of.desk.operate(stringify!($call).replace('_', " "));
-            let told = $of.$who.$call(message.clone()).await;
-            match $of.desk.operated(number, told) {
-                Err(error) if is_open(&error) && !$of.desk.office.over() => tokio::time::sleep(AGAIN).await,
-                told => break told,
+            let number = $of.actor.begin_operation(stringify!($call).replace('_', " "));
+            let result = $of.$who.$call(message.clone()).await;
+            match $of.actor.end_operation(number, result) {
+                Err(error) if is_open(&error) && !$of.actor.shared.is_closing() => tokio::time::sleep(AGAIN).await,
+                result => break result,
             }
         }
     }};
@@ -66,18 +66,18 @@ fn is_open(error: &ClientError) -> bool {
 
 /// Ends and renews agreement and memorandum until the clients stop, using the clients of the supervisor, the author and
 /// the approver.
-pub(super) async fn work(desk: Desk, means: Means, [chief, author, approver]: [Client; 3]) {
-    let world = desk.office.world.clone();
-    let client = |user: &str| client_of(&world, user, &means, CALL_DEADLINE);
+pub(super) async fn work(actor: Actor, env: ClientEnv, [chief, author, approver]: [Client; 3]) {
+    let world = actor.shared.world.clone();
+    let client = |user: &str| client_of(&world, user, &env, CALL_DEADLINE);
     let (Some(second), Some(keeper), Some(custodian)) =
         (client(people::CONTROL[1]), client(people::LIAISON), client(people::CUSTODIAN))
     else {
-        desk.office.trace.mark("a client without a configuration");
+        actor.shared.trace.mark("a client without a configuration");
         return;
     };
     let mut liaison = Liaison {
-        first: desk.client.clone(),
-        desk,
+        first: actor.client.clone(),
+        actor,
         second,
         keeper,
         chief,
@@ -89,16 +89,16 @@ pub(super) async fn work(desk: Desk, means: Means, [chief, author, approver]: [C
         memorandum: None,
     };
     if let Err(error) = liaison.begin().await {
-        liaison.desk.office.trace.mark(&format!("no agency outside the department: {}", error.code));
+        liaison.actor.shared.trace.mark(&format!("no agency outside the department: {}", error.code));
         return;
     }
-    liaison.desk.office.joined.store(true, Ordering::Relaxed);
-    liaison.desk.office.trace.mark("an agency outside the department");
-    while liaison.desk.next().await {
-        let pause = liaison.desk.rng.between(0, PAUSE_MS);
+    liaison.actor.shared.joined.store(true, Ordering::Relaxed);
+    liaison.actor.shared.trace.mark("an agency outside the department");
+    while liaison.actor.next().await {
+        let pause = liaison.actor.rng.between(0, PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
         // A refused change is tried again in a later round.
-        drop(if liaison.desk.rng.percent(50) { liaison.renew_agreement().await } else { liaison.reopen().await });
+        drop(if liaison.actor.rng.percent(50) { liaison.renew_agreement().await } else { liaison.reopen().await });
     }
 }
 
@@ -138,14 +138,14 @@ impl Liaison {
         let register = || change(people::CUSTODIAN, version, Change::SigningKey(key.clone()));
         match settled!(self.keeper.change_user(register())) {
             Err(error) if error.code == SECOND_PERSON => settled!(self.first.change_user(register())),
-            told => told,
+            result => result,
         }?;
         self.open().await
     }
 
     /// Requests an account, makes it eligible, approves it and grants its functions. Returns its version.
     async fn account(&mut self, user: &str, what: What) -> Result<u64, ClientError> {
-        let asked = v1::RequestUserRequest {
+        let request = v1::RequestUserRequest {
             user: user.to_string(),
             agency: people::agency_of(user).to_string(),
             category: "general".to_string(),
@@ -156,7 +156,7 @@ impl Liaison {
             personal: Some(v1::Personal { name: format!("Simulated {user}"), ..Default::default() }),
             ..Default::default()
         };
-        let mut version = settled!(self.chief.request_user(asked))?.version;
+        let mut version = settled!(self.chief.request_user(request))?.version;
         let day = people::day_before();
         let background = v1::Background { kind: "bi".to_string(), completed: day.clone(), adjudicated: true };
         let nationality = v1::Nationality { national: true, foreign_service_national: false };
@@ -169,24 +169,24 @@ impl Liaison {
         let grant = Change::Grant(v1::Grant { what: Some(what) });
         match settled!(self.keeper.change_user(change(user, version, grant))) {
             Err(error) if error.code == SECOND_PERSON => self.approve_grant(user).await.map(|()| version + 1),
-            told => told.map(|changed| changed.version),
+            result => result.map(|changed| changed.version),
         }
     }
 
     /// Approves the proposal that a grant to an approver has become.
     async fn approve_grant(&mut self, user: &str) -> Result<(), ClientError> {
         let open = loop {
-            let number = self.desk.operate("list proposals".into());
-            let told = self.second.list_proposals(v1::ListProposalsRequest::default()).await;
-            match self.desk.operated(number, told) {
-                Err(error) if is_open(&error) && !self.desk.office.over() => tokio::time::sleep(AGAIN).await,
-                told => break told?.proposals,
+            let number = self.actor.begin_operation("list proposals".into());
+            let result = self.second.list_proposals(v1::ListProposalsRequest::default()).await;
+            match self.actor.end_operation(number, result) {
+                Err(error) if is_open(&error) && !self.actor.shared.is_closing() => tokio::time::sleep(AGAIN).await,
+                result => break result?.proposals,
             }
         };
         let grant = open.into_iter().find(|it| it.kind == "grant" && it.subjects == [user]).unwrap_or_default();
         let approval = v1::ApproveProposalRequest { request_id: String::new(), id: grant.id, text: grant.text };
         settled!(self.second.approve_proposal(approval))?;
-        self.desk.office.trace.mark("a grant is approved");
+        self.actor.shared.trace.mark("a grant is approved");
         Ok(())
     }
 
@@ -212,7 +212,7 @@ impl Liaison {
         self.agreement = settled!(self.author.draft_agreement(draft))?.version;
         self.agreement = settled!(self.approver.advance_agreement(self.step("review")))?.version;
         self.agreement = settled!(self.chief.advance_agreement(self.step("approve")))?.version;
-        self.desk.office.trace.mark("agreement in force");
+        self.actor.shared.trace.mark("agreement in force");
         Ok(())
     }
 
@@ -232,23 +232,23 @@ impl Liaison {
         // It is already ended if the last renewal failed.
         if let Ok(ended) = ended {
             self.agreement = ended.version;
-            self.desk.office.trace.mark("agreement ended");
+            self.actor.shared.trace.mark("agreement ended");
         }
-        let pause = self.desk.rng.between(0, PAUSE_MS);
+        let pause = self.actor.rng.between(0, PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
         let mut functions = people::OUTSIDERS.to_vec();
-        functions.retain(|_| self.desk.rng.percent(80));
-        let level = if self.desk.rng.percent(80) { "1" } else { "3" };
+        functions.retain(|_| self.actor.rng.percent(80));
+        let level = if self.actor.rng.percent(80) { "1" } else { "3" };
         self.agree(&functions, level).await
     }
 
     /// Opens to the outsider a class of records, or those that name the outsider, for one function or for all.
     async fn open(&mut self) -> Result<(), ClientError> {
-        let subject = match self.desk.rng.percent(70) {
+        let subject = match self.actor.rng.percent(70) {
             true => Subject::Class(people::SHARED_CLASS.to_string()),
             false => Subject::LevelFour(v1::Nothing {}),
         };
-        let verbs = if self.desk.rng.percent(50) { texts(&[Function::RecordView]) } else { texts(&people::OUTSIDERS) };
+        let verbs = if self.actor.rng.percent(50) { texts(&[Function::RecordView]) } else { texts(&people::OUTSIDERS) };
         let terms = v1::MemorandumTerms {
             owner: people::AGENCY.to_string(),
             subject: Some(subject),
@@ -271,7 +271,7 @@ impl Liaison {
         };
         let accepted = settled!(self.custodian.advance_memorandum(accept))?;
         self.memorandum = Some((memorandum, accepted.version));
-        self.desk.office.trace.mark("memorandum in force");
+        self.actor.shared.trace.mark("memorandum in force");
         Ok(())
     }
 
@@ -281,9 +281,9 @@ impl Liaison {
             let step = "end".to_string();
             let end = v1::AdvanceMemorandumRequest { memorandum, step, expected_version, ..Default::default() };
             settled!(self.author.advance_memorandum(end))?;
-            self.desk.office.trace.mark("memorandum ended");
+            self.actor.shared.trace.mark("memorandum ended");
         }
-        let pause = self.desk.rng.between(0, PAUSE_MS);
+        let pause = self.actor.rng.between(0, PAUSE_MS);
         tokio::time::sleep(Duration::from_millis(pause)).await;
         self.open().await
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use model::base::ids::{RecordId, RequestId};
 
-use super::{Desk, Means, QUERY_DEADLINE, client_of};
+use super::{Actor, ClientEnv, QUERY_DEADLINE, client_of};
 use crate::event;
 use crate::family::beyond::REFERRED;
 use crate::history::{Answer, Call};
@@ -14,7 +14,7 @@ use crate::rng::Rng;
 /// A lane's copy may be 5 s old, by a clock that drifts.
 pub(crate) const SEEN_AFTER_MS: u64 = 5_100;
 /// Short, so that a node that is down or refuses does not hold up the next call.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIME_LIMIT: Duration = Duration::from_secs(2);
 
 /// An acknowledged lookout.
 #[derive(Debug, Clone)]
@@ -63,44 +63,44 @@ pub(super) fn inspection(name: &str) -> v1::InspectRequest {
     v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }
 }
 
-pub(super) async fn work(mut desk: Desk, means: Means) {
-    let Some(officer) = client_of(&desk.office.world, "officer-0", &means, QUERY_DEADLINE) else {
-        return desk.office.trace.mark("a client without a configuration");
+pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
+    let Some(officer) = client_of(&actor.shared.world, "officer-0", &env, QUERY_DEADLINE) else {
+        return actor.shared.trace.mark("a client without a configuration");
     };
-    for (node, lane) in (1..).zip(officer.per_endpoint(PATIENCE)) {
-        drop(tokio::spawn(keep_inspecting(desk.beside(node), lane, node)));
+    for (node, lane) in (1..).zip(officer.per_endpoint(TIME_LIMIT)) {
+        drop(tokio::spawn(keep_inspecting(actor.fork(node), lane, node)));
     }
-    let writers = desk.client.per_endpoint(PATIENCE);
-    while desk.next().await {
-        let Some(client) = desk.rng.pick(&writers) else { return };
-        let (request, name) = (client.new_request_id(), name(&mut desk.rng));
+    let writers = actor.client.per_endpoint(TIME_LIMIT);
+    while actor.next().await {
+        let Some(client) = actor.rng.pick(&writers) else { return };
+        let (request, name) = (client.new_request_id(), name(&mut actor.rng));
         let message = lookout(request, &name);
         let call = Call::Create { request, message: message.clone() };
-        let told = desk.call(client, call, client.create_lookout(message), Answer::Changed).await;
-        if let Some(id) = told.and_then(|changed| changed.id.parse().ok()) {
-            event!(desk.office.trace, "listed {id}");
-            desk.office.book().listed.push(Listed { id, name, acknowledged_ms: desk.office.trace.now_ms() });
+        let result = actor.call(client, call, client.create_lookout(message), Answer::Changed).await;
+        if let Some(id) = result.and_then(|changed| changed.id.parse().ok()) {
+            event!(actor.shared.trace, "listed {id}");
+            actor.shared.book().listed.push(Listed { id, name, acknowledged_ms: actor.shared.trace.now_ms() });
         }
     }
 }
 
-async fn keep_inspecting(mut desk: Desk, lane: Client, node: u64) {
-    while desk.next().await {
-        let begun_ms = desk.office.trace.now_ms();
+async fn keep_inspecting(mut actor: Actor, lane: Client, node: u64) {
+    while actor.next().await {
+        let begun_ms = actor.shared.trace.now_ms();
         let listed = {
-            let book = desk.office.book();
+            let book = actor.shared.book();
             let due = book.listed.partition_point(|it| it.acknowledged_ms + SEEN_AFTER_MS < begun_ms);
-            desk.rng.pick(&book.listed[..due]).cloned()
+            actor.rng.pick(&book.listed[..due]).cloned()
         };
         let Some(listed) = listed else { continue };
         let message = inspection(&listed.name);
-        let (call, told) = (Call::Inspect { message: message.clone() }, lane.inspect(message));
-        let told = desk.call(&lane, call, told, |answer| Answer::Inspected(Box::new(answer))).await;
-        let advice = told.map(|answer| answer.advice).unwrap_or_default();
-        event!(desk.office.trace, "inspected {node} {} {advice}", listed.id);
+        let (call, result) = (Call::Inspect { message: message.clone() }, lane.inspect(message));
+        let result = actor.call(&lane, call, result, |answer| Answer::Inspected(Box::new(answer))).await;
+        let advice = result.map(|answer| answer.advice).unwrap_or_default();
+        event!(actor.shared.trace, "inspected {node} {} {advice}", listed.id);
         match advice.as_str() {
-            "go" => desk.office.book().cleared.push(Cleared { listed, node, begun_ms }),
-            "refer" => desk.office.trace.mark(REFERRED),
+            "go" => actor.shared.book().cleared.push(Cleared { listed, node, begun_ms }),
+            "refer" => actor.shared.trace.mark(REFERRED),
             _ => {}
         }
     }

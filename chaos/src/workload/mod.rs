@@ -63,7 +63,7 @@ pub const SOURCE: &str = "SIM-LIST";
 
 /// What all clients of a run share.
 #[derive(Clone)]
-pub struct Office {
+pub struct Shared {
     pub world: Arc<World>,
     pub history: History,
     pub trace: Trace,
@@ -94,11 +94,10 @@ pub struct Known {
     /// The creating agency, if the record is restricted. Other agencies would get "not found".
     pub kept_by: Option<u64>,
     /// The agency that requested its removal, which another must confirm.
-    pub asked: Option<u64>,
+    pub removal_by: Option<u64>,
 }
 
-impl Office {
-    /// The office of a world.
+impl Shared {
     pub fn new(world: Arc<World>, history: History, trace: Trace) -> Self {
         let list = generator::lists(&generator::Config { seed: mix(world.seed, 5), people: world.subjects as usize });
         let (subjects, travellers) = (list.people().collect(), list.travellers().take(100).collect());
@@ -163,33 +162,33 @@ impl Office {
         message
     }
 
-    pub(crate) fn over(&self) -> bool {
+    pub(crate) fn is_closing(&self) -> bool {
         self.closing.load(Ordering::Relaxed)
     }
 }
 
-/// One client at its desk.
-pub(crate) struct Desk {
-    pub(crate) office: Office,
+/// One simulated user, with a client and a random stream.
+pub(crate) struct Actor {
+    pub(crate) shared: Shared,
     pub(crate) client: Client,
     pub(crate) user: String,
     pub(crate) rng: Rng,
     pub(crate) calls: u64,
 }
 
-impl Desk {
-    /// Another desk in the same session, with a random stream of its own.
-    pub(crate) fn beside(&self, number: u64) -> Self {
+impl Actor {
+    /// Another actor in the same session, with a random stream of its own.
+    pub(crate) fn fork(&self, number: u64) -> Self {
         let rng = Rng::new(self.rng.clone().number(), number);
-        Self { office: self.office.clone(), client: self.client.clone(), user: self.user.clone(), rng, calls: 0 }
+        Self { shared: self.shared.clone(), client: self.client.clone(), user: self.user.clone(), rng, calls: 0 }
     }
 
     /// Waits a random time before the next call. Returns false when the clients must stop.
     pub(crate) async fn next(&mut self) -> bool {
-        let longest = self.office.world.clients.pause_ms;
+        let longest = self.shared.world.clients.pause_ms;
         tokio::time::sleep(Duration::from_millis(self.rng.between(5, longest.max(6)))).await;
         self.calls += 1;
-        !self.office.over() && self.calls <= self.office.world.clients.calls
+        !self.shared.is_closing() && self.calls <= self.shared.world.clients.calls
     }
 
     /// Awaits a client's call, and records it with its answer in the history.
@@ -201,21 +200,21 @@ impl Desk {
         recorded_as: fn(T) -> Answer,
     ) -> Option<T> {
         let Config { user, deadline, .. } = client.config();
-        let number = self.office.history.begin(user, deadline.as_millis() as u64, call);
-        let told = answer.await;
-        self.office.history.end(number, told.clone().map(recorded_as));
-        told.ok()
+        let number = self.shared.history.begin(user, deadline.as_millis() as u64, call);
+        let result = answer.await;
+        self.shared.history.end(number, result.clone().map(recorded_as));
+        result.ok()
     }
 
     /// Records the start of an operation that is not a call on records.
-    fn operate(&self, what: String) -> usize {
-        self.office.history.begin(&self.user, CALL_DEADLINE.as_millis() as u64, Call::Operate { what })
+    fn begin_operation(&self, what: String) -> usize {
+        self.shared.history.begin(&self.user, CALL_DEADLINE.as_millis() as u64, Call::Operate { what })
     }
 
     /// Records the outcome of such an operation.
-    fn operated<T>(&self, number: usize, told: Result<T, ClientError>) -> Result<T, ClientError> {
-        self.office.history.end(number, told.as_ref().map(|_| Answer::Done).map_err(Clone::clone));
-        told
+    fn end_operation<T>(&self, number: usize, result: Result<T, ClientError>) -> Result<T, ClientError> {
+        self.shared.history.end(number, result.as_ref().map(|_| Answer::Done).map_err(Clone::clone));
+        result
     }
 }
 
@@ -267,49 +266,49 @@ pub fn staff(world: &World) -> Vec<(String, Vec<(Role, u64)>)> {
             processes.push((format!("port-{region}"), officers));
         }
     }
-    let mut desk: Vec<_> = (0..clients.agencies).map(|number| (Role::Agency, number)).collect();
-    desk.extend((0..clients.importers).map(|number| (Role::Importer, number)));
-    desk.extend((0..clients.auditors).map(|number| (Role::Auditor, number)));
-    desk.extend((0..clients.analysts).map(|number| (Role::Analyst, number)));
-    desk.extend((0..clients.supervisors).map(|number| (Role::Supervisor, number)));
+    let mut central: Vec<_> = (0..clients.agencies).map(|number| (Role::Agency, number)).collect();
+    central.extend((0..clients.importers).map(|number| (Role::Importer, number)));
+    central.extend((0..clients.auditors).map(|number| (Role::Auditor, number)));
+    central.extend((0..clients.analysts).map(|number| (Role::Analyst, number)));
+    central.extend((0..clients.supervisors).map(|number| (Role::Supervisor, number)));
     if world.gated {
-        desk.extend((0..clients.strangers).map(|number| (Role::Stranger, number)));
-        desk.push((Role::Personnel, 0));
-        desk.extend(world.outside.then_some((Role::Outsider, 0)));
-        desk.extend(world.passwords.then_some((Role::Clerk, 0)));
-        desk.extend((0..world.islands().len() as u64).map(|number| (Role::Port, number)));
+        central.extend((0..clients.strangers).map(|number| (Role::Stranger, number)));
+        central.push((Role::Personnel, 0));
+        central.extend(world.outside.then_some((Role::Outsider, 0)));
+        central.extend(world.passwords.then_some((Role::Clerk, 0)));
+        central.extend((0..world.islands().len() as u64).map(|number| (Role::Port, number)));
     }
-    desk.extend(world.record_keeping.then_some((Role::RecordKeeper, 0)));
-    desk.extend(world.manifests.then_some((Role::Carrier, 0)));
-    processes.push(("headquarters".to_string(), desk));
+    central.extend(world.record_keeping.then_some((Role::RecordKeeper, 0)));
+    central.extend(world.manifests.then_some((Role::Carrier, 0)));
+    processes.push(("headquarters".to_string(), central));
     processes
 }
 
 /// What the clients of one process share.
 #[derive(Clone)]
-pub struct Means {
+pub struct ClientEnv {
     pub network: Arc<Wire>,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
 }
 
 /// A client of the whole cluster, with a certificate of its user in a gated world.
-pub fn client_of(world: &World, user: &str, means: &Means, deadline: Duration) -> Option<Client> {
-    client_at(world, user, (1..=world.nodes_at_start()).collect(), means, deadline)
+pub fn client_of(world: &World, user: &str, env: &ClientEnv, deadline: Duration) -> Option<Client> {
+    client_at(world, user, (1..=world.nodes_at_start()).collect(), env, deadline)
 }
 
 /// A client of only these nodes.
-pub fn client_at(world: &World, user: &str, nodes: Vec<u64>, means: &Means, deadline: Duration) -> Option<Client> {
+pub fn client_at(world: &World, user: &str, nodes: Vec<u64>, env: &ClientEnv, deadline: Duration) -> Option<Client> {
     let config = Config {
         acknowledges: world.gated.then(people::banner),
         signing_key: people::signing_key(user).filter(|_| world.gated),
         ..config_of(world, user, nodes, deadline)
     };
     let network: Arc<dyn Network> = match people::certificate_name(user).filter(|_| world.gated) {
-        Some(name) => means.network.shows(&name),
-        None => means.network.clone(),
+        Some(name) => env.network.shows(&name),
+        None => env.network.clone(),
     };
-    Client::connect(config, network, means.clock.clone(), means.entropy.clone()).ok().map(pinned)
+    Client::connect(config, network, env.clock.clone(), env.entropy.clone()).ok().map(pinned)
 }
 
 /// A terminal's client of some nodes. Its certificate does not identify the user, and its session is kept in a store.
@@ -317,12 +316,12 @@ fn at_terminal(
     world: &World,
     user: &str,
     nodes: Vec<u64>,
-    means: &Means,
+    env: &ClientEnv,
     sessions: Arc<dyn SessionStore>,
 ) -> Option<Client> {
     let config = config_of(world, user, nodes, QUERY_DEADLINE);
-    let network = means.network.shows(&people::terminal_name()?);
-    Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), sessions).ok().map(pinned)
+    let network = env.network.shows(&people::terminal_name()?);
+    Client::connect_with(config, network, env.clock.clone(), env.entropy.clone(), sessions).ok().map(pinned)
 }
 
 /// The oracles know which nodes a workload can reach, so its client learns no others.
@@ -342,104 +341,104 @@ fn config_of(world: &World, user: &str, nodes: Vec<u64>, deadline: Duration) -> 
 }
 
 /// Runs both workloads of the record keepers. They share clients, since an account has few sessions.
-async fn keep_records(desk: Desk, means: Means) {
-    let Some(colleague) = client_of(&desk.office.world, people::RECORD_KEEPERS[1], &means, CALL_DEADLINE) else {
-        desk.office.trace.mark("a client without a configuration");
+async fn keep_records(actor: Actor, env: ClientEnv) {
+    let Some(colleague) = client_of(&actor.shared.world, people::RECORD_KEEPERS[1], &env, CALL_DEADLINE) else {
+        actor.shared.trace.mark("a client without a configuration");
         return;
     };
-    let rng = Rng::new(desk.office.world.seed, mix(Role::RecordKeeper as u64 + 10, 1));
+    let rng = Rng::new(actor.shared.world.seed, mix(Role::RecordKeeper as u64 + 10, 1));
     let other =
-        Desk { office: desk.office.clone(), client: desk.client.clone(), user: desk.user.clone(), rng, calls: 0 };
+        Actor { shared: actor.shared.clone(), client: actor.client.clone(), user: actor.user.clone(), rng, calls: 0 };
     drop(tokio::spawn(secondary::work(other, colleague.clone())));
-    retention::work(desk, colleague, means).await;
+    retention::work(actor, colleague, env).await;
 }
 
-/// The first agency and the first officer also look after the regulars: a ceremony has no room for more accounts.
-fn start_regulars(role: Role, desk: Desk, means: &Means) {
+/// The first agency and the first officer also run the regular travellers, since a bootstrap creates only a few accounts.
+fn start_regulars(role: Role, actor: Actor, env: &ClientEnv) {
     match role {
-        Role::Agency => drop(tokio::spawn(regulars::issue(desk))),
+        Role::Agency => drop(tokio::spawn(regulars::issue(actor))),
         Role::Officer => {
-            let mut reader = desk.beside(0);
-            if !desk.office.world.gated
-                && let Some(client) = client_of(&desk.office.world, regulars::READER, means, QUERY_DEADLINE)
+            let mut reader = actor.fork(0);
+            if !actor.shared.world.gated
+                && let Some(client) = client_of(&actor.shared.world, regulars::READER, env, QUERY_DEADLINE)
             {
                 (reader.client, reader.user) = (client, regulars::READER.into());
             }
-            drop(tokio::spawn(regulars::cross(desk, reader)));
+            drop(tokio::spawn(regulars::cross(actor, reader)));
         }
         _ => {}
     }
 }
 
 /// Runs the people of one process.
-pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
+pub async fn work(shared: Shared, staff: Vec<(Role, u64)>, env: ClientEnv) {
     // The cluster is set up first.
     tokio::time::sleep(Duration::from_millis(1_500)).await;
-    while office.world.gated && !office.founded.load(Ordering::Relaxed) {
+    while shared.world.gated && !shared.founded.load(Ordering::Relaxed) {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     // One client for both workloads of the supervisor, since an account has few sessions.
-    let decides = office.world.edits && staff.contains(&(Role::Agency, 0));
-    let chief = decides.then(|| client_of(&office.world, people::CHIEF, &means, CALL_DEADLINE)).flatten();
+    let decides = shared.world.edits && staff.contains(&(Role::Agency, 0));
+    let chief = decides.then(|| client_of(&shared.world, people::CHIEF, &env, CALL_DEADLINE)).flatten();
     for (role, number) in staff {
         let asks = matches!(role, Role::Officer | Role::Stranger | Role::Outsider | Role::Clerk);
         let deadline = if asks { QUERY_DEADLINE } else { CALL_DEADLINE };
         let user = role.user(number);
-        let shared = chief.clone().filter(|_| user == people::CHIEF);
-        let Some(client) = shared.or_else(|| client_of(&office.world, &user, &means, deadline)) else {
-            office.trace.mark("a client without a configuration");
+        let existing = chief.clone().filter(|_| user == people::CHIEF);
+        let Some(client) = existing.or_else(|| client_of(&shared.world, &user, &env, deadline)) else {
+            shared.trace.mark("a client without a configuration");
             continue;
         };
-        let rng = Rng::new(office.world.seed, mix(role as u64 + 10, number));
-        let desk = Desk { office: office.clone(), client, user, rng, calls: 0 };
-        if office.world.sharded.is_some() && number == 0 {
-            start_regulars(role, desk.beside(0), &means);
+        let rng = Rng::new(shared.world.seed, mix(role as u64 + 10, number));
+        let actor = Actor { shared: shared.clone(), client, user, rng, calls: 0 };
+        if shared.world.sharded.is_some() && number == 0 {
+            start_regulars(role, actor.fork(0), &env);
         }
-        if number == 0 && crate::topics::documents::is_in(&office.world) {
-            documents::start(role, &desk, &means);
+        if number == 0 && crate::topics::documents::is_in(&shared.world) {
+            documents::start(role, &actor, &env);
         }
         if let Some(supervisor) = chief.clone().filter(|_| (role, number) == (Role::Agency, 0)) {
-            drop(tokio::spawn(edits::work(desk.beside(93), supervisor)));
+            drop(tokio::spawn(edits::work(actor.fork(93), supervisor)));
         }
-        if let Some(archive) = office.archive.clone().filter(|_| (role, number) == (Role::Auditor, 0)) {
-            drop(tokio::spawn(receipts::work(desk.beside(89), archive)));
+        if let Some(archive) = shared.archive.clone().filter(|_| (role, number) == (Role::Auditor, 0)) {
+            drop(tokio::spawn(receipts::work(actor.fork(89), archive)));
         }
-        if vetting::is_in(&office.world) && (role, number) == (Role::Agency, 0) {
-            vetting::start(&office, &means);
+        if vetting::is_in(&shared.world) && (role, number) == (Role::Agency, 0) {
+            vetting::start(&shared, &env);
         }
-        if names::is_in(&office.world) && (role, number) == (Role::Agency, 0) {
-            names::start(&office, &means);
+        if names::is_in(&shared.world) && (role, number) == (Role::Agency, 0) {
+            names::start(&shared, &env);
         }
-        if trust::is_in(&office.world) && (role, number) == (Role::Officer, 0) {
-            trust::start_lanes(&desk);
+        if trust::is_in(&shared.world) && (role, number) == (Role::Officer, 0) {
+            trust::start_lanes(&actor);
         }
-        if arrivals::is_in(&office.world) && role == Role::Carrier {
-            drop(tokio::spawn(arrivals::work(desk.beside(97))));
+        if arrivals::is_in(&shared.world) && role == Role::Carrier {
+            drop(tokio::spawn(arrivals::work(actor.fork(97))));
         }
-        if alerts::is_in(&office.world) && !office.world.gated && (role, number) == (Role::Officer, 0) {
-            drop(tokio::spawn(alerts::raise_and_acknowledge(desk.beside(98), means.clone())));
+        if alerts::is_in(&shared.world) && !shared.world.gated && (role, number) == (Role::Officer, 0) {
+            drop(tokio::spawn(alerts::raise_and_acknowledge(actor.fork(98), env.clone())));
         }
-        if cleared_matches::is_in(&office.world) && (role, number) == (Role::Officer, 0) {
-            drop(tokio::spawn(cleared_matches::work(desk.beside(100), means.clone())));
+        if cleared_matches::is_in(&shared.world) && (role, number) == (Role::Officer, 0) {
+            drop(tokio::spawn(cleared_matches::work(actor.fork(100), env.clone())));
         }
-        if office.world.checks_status && (role, number) == (Role::Agency, 0) {
-            drop(tokio::spawn(status::work(desk.beside(99), means.clone())));
+        if shared.world.checks_status && (role, number) == (Role::Agency, 0) {
+            drop(tokio::spawn(status::work(actor.fork(99), env.clone())));
         }
         drop(match role {
-            Role::Agency if office.world.family == Family::Beyond => tokio::spawn(listed::work(desk, means.clone())),
-            Role::Officer => tokio::spawn(officer::work(desk)),
-            Role::Agency => tokio::spawn(agency::work(desk, number)),
-            Role::Importer => tokio::spawn(importer::work(desk, number)),
-            Role::Auditor => tokio::spawn(auditor::work(desk)),
-            Role::Analyst => tokio::spawn(analyst::work(desk, means.clone())),
-            Role::Supervisor => tokio::spawn(supervisor::work(desk, means.clone())),
-            Role::Stranger => tokio::spawn(stranger::work(desk)),
-            Role::Personnel => tokio::spawn(personnel::work(desk, means.clone())),
-            Role::Outsider => tokio::spawn(stranger::of_another_agency(desk)),
-            Role::RecordKeeper => tokio::spawn(keep_records(desk, means.clone())),
-            Role::Carrier => tokio::spawn(carrier::work(desk)),
-            Role::Clerk => tokio::spawn(clerk::work(desk, means.clone())),
-            Role::Port => tokio::spawn(port::work(desk, means.clone())),
+            Role::Agency if shared.world.family == Family::Beyond => tokio::spawn(listed::work(actor, env.clone())),
+            Role::Officer => tokio::spawn(officer::work(actor)),
+            Role::Agency => tokio::spawn(agency::work(actor, number)),
+            Role::Importer => tokio::spawn(importer::work(actor, number)),
+            Role::Auditor => tokio::spawn(auditor::work(actor)),
+            Role::Analyst => tokio::spawn(analyst::work(actor, env.clone())),
+            Role::Supervisor => tokio::spawn(supervisor::work(actor, env.clone())),
+            Role::Stranger => tokio::spawn(stranger::work(actor)),
+            Role::Personnel => tokio::spawn(personnel::work(actor, env.clone())),
+            Role::Outsider => tokio::spawn(stranger::of_another_agency(actor)),
+            Role::RecordKeeper => tokio::spawn(keep_records(actor, env.clone())),
+            Role::Carrier => tokio::spawn(carrier::work(actor)),
+            Role::Clerk => tokio::spawn(clerk::work(actor, env.clone())),
+            Role::Port => tokio::spawn(port::work(actor, env.clone())),
         });
     }
     std::future::pending::<()>().await;

@@ -12,7 +12,7 @@ use model::base::ids::GroupId;
 use model::base::limits::DECISION_VALID_MS;
 use model::cluster::level::Level;
 
-use super::{Means, Office, client_at, joining, members};
+use super::{ClientEnv, Shared, client_at, joining, members};
 use crate::event;
 use crate::history::{Answer, Call};
 use crate::{host, people};
@@ -65,10 +65,10 @@ impl Order {
 
 /// The operators' queue of orders; clones share it.
 #[derive(Clone, Default)]
-pub struct Orders(Arc<Mutex<Desk>>);
+pub struct Orders(Arc<Mutex<Queue>>);
 
 #[derive(Default)]
-struct Desk {
+struct Queue {
     waiting: VecDeque<Order>,
     done: Vec<(Order, bool)>,
     busy: bool,
@@ -77,24 +77,24 @@ struct Desk {
 }
 
 impl Orders {
-    fn desk(&self) -> MutexGuard<'_, Desk> {
+    fn queue(&self) -> MutexGuard<'_, Queue> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Queues an order.
     pub fn give(&self, order: Order) {
-        self.desk().waiting.push_back(order);
+        self.queue().waiting.push_back(order);
     }
 
     /// The orders finished since the last call, each with whether it succeeded.
     pub fn take_done(&self) -> Vec<(Order, bool)> {
-        std::mem::take(&mut self.desk().done)
+        std::mem::take(&mut self.queue().done)
     }
 
     /// Whether a running or queued order changes voters or leaders.
     pub fn changes_pending(&self) -> bool {
-        let desk = self.desk();
-        desk.changing || desk.waiting.iter().any(Order::changes)
+        let queue = self.queue();
+        queue.changing || queue.waiting.iter().any(Order::changes)
     }
 
     /// Ends when the first rebalance gives way to a drain. It may be waiting for the damaged node that is to be drained.
@@ -102,55 +102,55 @@ impl Orders {
         if *order != (Order::Rebalance { add: Vec::new(), drain: Vec::new() }) {
             std::future::pending::<()>().await;
         }
-        while self.desk().waiting.iter().all(|next| next.removes().is_empty()) {
+        while self.queue().waiting.iter().all(|next| next.removes().is_empty()) {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }
 
     /// Whether any order is running or queued.
     pub fn busy(&self) -> bool {
-        let desk = self.desk();
-        desk.busy || !desk.waiting.is_empty()
+        let queue = self.queue();
+        queue.busy || !queue.waiting.is_empty()
     }
 }
 
 /// In a world with authentication, retries the bootstrap until the accounts exist, and sets the strangers' quota.
-async fn found(office: &Office, client: &Client, author: &Client) {
+async fn found(shared: &Shared, client: &Client, author: &Client) {
     // A retry may find that an earlier attempt succeeded.
     let is_done = |error: ClientError| matches!(error.code.as_str(), "already-initialised" | "stale-version");
     let mut founded = false;
     while !founded {
-        let told = client.found(people::founding(&office.world), people::SECRET).await;
-        founded = told.map_or_else(is_done, |_| true);
+        let result = client.found(people::founding(&shared.world), people::SECRET).await;
+        founded = result.map_or_else(is_done, |_| true);
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
-    let mut put = office.world.budget == 0;
+    let mut put = shared.world.budget == 0;
     while !put {
-        let budgets = people::budgets(office.world.budget);
-        let told = author.put_budgets(v1::PutBudgetsRequest { budgets, ..Default::default() }).await;
-        put = told.map_or_else(is_done, |_| true);
+        let budgets = people::budgets(shared.world.budget);
+        let result = author.put_budgets(v1::PutBudgetsRequest { budgets, ..Default::default() }).await;
+        put = result.map_or_else(is_done, |_| true);
         // Until then, a node may authorise by a directory replica that lacks the change.
         tokio::time::sleep(Duration::from_millis(if put { DECISION_VALID_MS + 200 } else { 50 })).await;
     }
-    office.founded.store(true, Ordering::Relaxed);
-    office.trace.mark("accounts founded");
+    shared.founded.store(true, Ordering::Relaxed);
+    shared.trace.mark("accounts founded");
 }
 
 /// Carries out one order after the other.
-pub async fn work(office: Office, orders: Orders, means: Means) {
+pub async fn work(shared: Shared, orders: Orders, env: ClientEnv) {
     let deadline = Duration::from_secs(20);
-    let client_of = |user| client_at(&office.world, user, (1..=office.world.nodes).collect(), &means, deadline);
+    let client_of = |user| client_at(&shared.world, user, (1..=shared.world.nodes).collect(), &env, deadline);
     let Some(client) = client_of(people::MAINTENANCE) else { return };
-    if office.world.gated {
+    if shared.world.gated {
         let Some(author) = client_of(people::POLICY[0]) else { return };
-        found(&office, &client, &author).await;
+        found(&shared, &client, &author).await;
     }
     loop {
         let order = {
-            let mut desk = orders.desk();
-            let order = desk.waiting.pop_front();
-            desk.busy = order.is_some();
-            desk.changing = order.as_ref().is_some_and(Order::changes);
+            let mut queue = orders.queue();
+            let order = queue.waiting.pop_front();
+            queue.busy = order.is_some();
+            queue.changing = order.as_ref().is_some_and(Order::changes);
             order
         };
         let Some(order) = order else {
@@ -159,29 +159,29 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
         };
         let done = tokio::select! {
             biased;
-            done = carry_out(&office, &client, &means, &order) => done,
+            done = carry_out(&shared, &client, &env, &order) => done,
             () = orders.superseded(&order) => false,
         };
-        event!(office.trace, "order {order:?} {done}");
-        office.trace.mark(if done { "order carried out" } else { "order given up" });
-        let mut desk = orders.desk();
+        event!(shared.trace, "order {order:?} {done}");
+        shared.trace.mark(if done { "order carried out" } else { "order given up" });
+        let mut queue = orders.queue();
         // Other orders get their turn meanwhile: one of them may remove the node that the removal waits for.
         if !done && matches!(order, Order::RemoveGroup { .. }) {
-            desk.waiting.push_back(order.clone());
+            queue.waiting.push_back(order.clone());
         }
-        desk.done.push((order, done));
-        (desk.busy, desk.changing) = (false, false);
+        queue.done.push((order, done));
+        (queue.busy, queue.changing) = (false, false);
     }
 }
 
 /// The number of attempts at an order that changes the membership.
 const ATTEMPTS: u64 = 40;
 
-async fn carry_out(office: &Office, client: &Client, means: &Means, order: &Order) -> bool {
+async fn carry_out(shared: &Shared, client: &Client, env: &ClientEnv, order: &Order) -> bool {
     let attempts = match order {
-        Order::Join { node } => return joining::join(office, client, means, *node).await,
-        Order::Readmit { node, after_ms } => return members::readmit(office, client, *node, *after_ms).await,
-        Order::RemoveGroup { group, to } => return members::remove_group(office, client, *group, *to).await,
+        Order::Join { node } => return joining::join(shared, client, env, *node).await,
+        Order::Readmit { node, after_ms } => return members::readmit(shared, client, *node, *after_ms).await,
+        Order::RemoveGroup { group, to } => return members::remove_group(shared, client, *group, *to).await,
         Order::Add { .. } | Order::Remove { .. } | Order::Place { .. } | Order::AddGroup => ATTEMPTS,
         Order::Rebalance { .. } => ATTEMPTS * 2,
         // Its region may have no node left.
@@ -191,16 +191,16 @@ async fn carry_out(office: &Office, client: &Client, means: &Means, order: &Orde
         _ => 1,
     };
     for tried in 0..attempts {
-        let number = office.history.begin(people::MAINTENANCE, 60_000, Call::Operate { what: format!("{order:?}") });
-        let patience = if attempts > 1 { 15 } else { 3 };
-        let told = tokio::time::timeout(Duration::from_secs(patience), attempt(office, client, order, tried)).await;
-        let done = matches!(told, Ok(Ok(())));
-        let is_too_new = matches!(&told, Ok(Err(error)) if error.to_string().contains("needs feature level"));
+        let number = shared.history.begin(people::MAINTENANCE, 60_000, Call::Operate { what: format!("{order:?}") });
+        let time_limit = if attempts > 1 { 15 } else { 3 };
+        let result = tokio::time::timeout(Duration::from_secs(time_limit), attempt(shared, client, order, tried)).await;
+        let done = matches!(result, Ok(Ok(())));
+        let is_too_new = matches!(&result, Ok(Err(error)) if error.to_string().contains("needs feature level"));
         if is_too_new || (done && *order == Order::RaiseLevel) {
-            office.trace.mark(if done { "the level was raised" } else { "a command above the level was refused" });
+            shared.trace.mark(if done { "the level was raised" } else { "a command above the level was refused" });
         }
-        if let Ok(told) = told {
-            office.history.end(number, told.map(|()| Answer::Done));
+        if let Ok(result) = result {
+            shared.history.end(number, result.map(|()| Answer::Done));
         }
         // A rebalance raises the level itself, and may reach a node that has not heard of that.
         if done || (is_too_new && !matches!(order, Order::Rebalance { .. })) {
@@ -211,7 +211,7 @@ async fn carry_out(office: &Office, client: &Client, means: &Means, order: &Orde
     false
 }
 
-async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) -> Result<(), ClientError> {
+async fn attempt(shared: &Shared, client: &Client, order: &Order, tried: u64) -> Result<(), ClientError> {
     match order {
         Order::Transfer { group, to } => {
             let group = GroupId::from_number(*group).map(|group| group.to_string()).unwrap_or_default();
@@ -235,7 +235,7 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
         }
         Order::Remove { node } => client.remove_node(v1::RemoveNodeRequest { node: *node }).await.map(drop),
         Order::AddGroup => {
-            let group = GroupId::Records(office.world.records_groups).to_string();
+            let group = GroupId::Records(shared.world.records_groups).to_string();
             client.add_group(v1::AddGroupRequest { group }).await.map(drop)
         }
         Order::AddAuditGroup { number, region } => {
@@ -246,8 +246,8 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
             let (to, slots) = (GroupId::Records(*to).to_string(), slots.clone());
             // A move takes at most an eighth of a node's time. Where each step is slow, or fetches its rows from another
             // region, the small parts of the default rate would outlast the run.
-            let is_far = office.world.sharded.is_some() && office.world.regions > 1;
-            let rate = if office.world.work_ms > 5 || is_far { 32_768 } else { 0 };
+            let is_far = shared.world.sharded.is_some() && shared.world.regions > 1;
+            let rate = if shared.world.work_ms > 5 || is_far { 32_768 } else { 0 };
             client.move_slots(v1::MoveSlotsRequest { to, slots, rate, ..Default::default() }).await.map(drop)
         }
         // They repeat their calls themselves.
@@ -264,8 +264,8 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
             Ok(())
         }
         Order::Rebalance { add, drain } => {
-            let (through, sharding) = (contact(client, order, tried), office.world.sharded.clone().unwrap_or_default());
-            if office.world.upgraded {
+            let (through, sharding) = (contact(client, order, tried), shared.world.sharded.clone().unwrap_or_default());
+            if shared.world.upgraded {
                 // If the level stays too low, the rebalance says so.
                 drop(through.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await);
             }
@@ -279,16 +279,16 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
             };
             let applied = through.rebalance(request).await?;
             reached(client, &applied.id).await;
-            if !office.world.further_ports.is_empty() {
-                let number = office.history.begin(people::MAINTENANCE, 0, Call::Rebalanced { add: add.clone() });
-                office.history.end(number, Ok(Answer::Placed(Box::new(applied))));
+            if !shared.world.further_ports.is_empty() {
+                let number = shared.history.begin(people::MAINTENANCE, 0, Call::Rebalanced { add: add.clone() });
+                shared.history.end(number, Ok(Answer::Placed(Box::new(applied))));
             }
-            office.trace.mark(if office.world.upgraded { "rebalanced after an upgrade" } else { "rebalanced" });
+            shared.trace.mark(if shared.world.upgraded { "rebalanced after an upgrade" } else { "rebalanced" });
             Ok(())
         }
         Order::Split { group } => {
             client.split_group(v1::SplitGroupRequest { group: GroupId::Records(*group).to_string() }).await?;
-            office.trace.mark("a split was accepted");
+            shared.trace.mark("a split was accepted");
             Ok(())
         }
     }

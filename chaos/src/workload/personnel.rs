@@ -9,7 +9,7 @@ use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
 use v1::change_user_request::Change;
 
-use super::{CALL_DEADLINE, Desk, Means, Role, client_of, liaison};
+use super::{CALL_DEADLINE, Actor, ClientEnv, Role, client_of, liaison};
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::{alerts, feeds, proposals, trust};
@@ -21,7 +21,7 @@ const WINDOW_MS: (u64, u64) = (1_000, 6_000);
 
 /// The clients of all users involved.
 struct Personnel {
-    desk: Desk,
+    actor: Actor,
     chief: Client,
     author: Client,
     approver: Client,
@@ -29,37 +29,37 @@ struct Personnel {
     base: Option<String>,
 }
 
-pub(super) async fn work(desk: Desk, means: Means) {
-    let world = desk.office.world.clone();
-    let client = |user: &str| client_of(&world, user, &means, CALL_DEADLINE);
+pub(super) async fn work(actor: Actor, env: ClientEnv) {
+    let world = actor.shared.world.clone();
+    let client = |user: &str| client_of(&world, user, &env, CALL_DEADLINE);
     let (Some(chief), Some(author), Some(approver)) =
         (client(people::CHIEF), client(people::POLICY[0]), client(people::POLICY[1]))
     else {
-        desk.office.trace.mark("a client without a configuration");
+        actor.shared.trace.mark("a client without a configuration");
         return;
     };
     if world.outside {
         // Reuse the same clients, since an account has few sessions.
         let rng = Rng::new(world.seed, mix(Role::Personnel as u64 + 10, 1));
-        let (office, client, user) = (desk.office.clone(), desk.client.clone(), desk.user.clone());
-        let beside = Desk { office, client, user, rng, calls: 0 };
+        let (shared, client, user) = (actor.shared.clone(), actor.client.clone(), actor.user.clone());
+        let beside = Actor { shared, client, user, rng, calls: 0 };
         let makers = [&chief, &author, &approver].map(Client::clone);
-        drop(tokio::spawn(liaison::work(beside, means.clone(), makers)));
+        drop(tokio::spawn(liaison::work(beside, env.clone(), makers)));
     }
     if feeds::is_in(&world) {
-        drop(tokio::spawn(feeds::work(desk.beside(81), means, [&chief, &author, &approver].map(Client::clone))));
+        drop(tokio::spawn(feeds::work(actor.fork(81), env, [&chief, &author, &approver].map(Client::clone))));
     }
     if proposals::is_in(&world) {
-        drop(tokio::spawn(proposals::work(desk.beside(83), [&author, &approver].map(Client::clone))));
+        drop(tokio::spawn(proposals::work(actor.fork(83), [&author, &approver].map(Client::clone))));
     }
     if trust::is_in(&world) {
-        drop(tokio::spawn(trust::work(desk.beside(86), [&author, &approver].map(Client::clone))));
+        drop(tokio::spawn(trust::work(actor.fork(86), [&author, &approver].map(Client::clone))));
     }
     if alerts::is_in(&world) {
-        drop(tokio::spawn(alerts::handle_late_hits(desk.beside(85), chief.clone())));
+        drop(tokio::spawn(alerts::handle_late_hits(actor.fork(85), chief.clone())));
     }
-    let mut personnel = Personnel { desk, chief, author, approver, base: None };
-    while personnel.desk.next().await {
+    let mut personnel = Personnel { actor, chief, author, approver, base: None };
+    while personnel.actor.next().await {
         // Ignore failures; the next turn tries something else.
         drop(personnel.turn().await);
     }
@@ -67,42 +67,42 @@ pub(super) async fn work(desk: Desk, means: Means) {
 
 impl Personnel {
     async fn turn(&mut self) -> Result<(), ClientError> {
-        let number = self.desk.operate("look at the accounts".into());
-        let told = self.desk.client.list_users(v1::ListUsersRequest { page_size: 100, ..Default::default() }).await;
-        let users = told.as_ref().map(|answer| answer.users.clone()).unwrap_or_default();
-        self.desk.operated(number, told)?;
+        let number = self.actor.begin_operation("look at the accounts".into());
+        let result = self.actor.client.list_users(v1::ListUsersRequest { page_size: 100, ..Default::default() }).await;
+        let users = result.as_ref().map(|answer| answer.users.clone()).unwrap_or_default();
+        self.actor.end_operation(number, result)?;
         for user in users.iter().filter(|user| user.state == "suspended" && user.agency == people::AGENCY) {
-            if self.desk.rng.percent(60) {
+            if self.actor.rng.percent(60) {
                 self.reinstate(user).await?;
             }
         }
-        let rng = &mut self.desk.rng;
+        let rng = &mut self.actor.rng;
         let strangers: Vec<&v1::UserRecord> = users.iter().filter(|user| user.user.starts_with("stranger-")).collect();
         let stranger = rng.pick(&strangers).copied().cloned();
-        let open = people::suspended_at_times(&self.desk.office.world);
+        let open = people::suspended_at_times(&self.actor.shared.world);
         let open: Vec<&v1::UserRecord> =
             users.iter().filter(|user| user.state == "active" && open.contains(&user.user)).collect();
         let somebody = rng.pick(&open).copied().cloned();
         match (rng.below(10), stranger, somebody) {
             (0..=1, _, Some(user)) => self.change(&user, Change::Suspend("sco".into())).await.map(drop),
             (2..=4, Some(stranger), _) => {
-                let now = UnixMillis(self.desk.client.new_request_id().time().0);
-                let function = self.desk.rng.pick(&GIVEN).copied().unwrap_or(Function::RecordList);
-                let length = self.desk.rng.between(WINDOW_MS.0, WINDOW_MS.1);
+                let now = UnixMillis(self.actor.client.new_request_id().time().0);
+                let function = self.actor.rng.pick(&GIVEN).copied().unwrap_or(Function::RecordList);
+                let length = self.actor.rng.between(WINDOW_MS.0, WINDOW_MS.1);
                 let (from, to) = (now.before(1_000).rfc3339_seconds(), now.after(length + 1_000).rfc3339_seconds());
                 let assignment = v1::Assignment { function: function.to_string(), from, to };
                 self.change(&stranger, Change::OpenTransaction(assignment)).await.map(drop)
             }
             (5..=6, Some(stranger), _) => {
-                let function = self.desk.rng.pick(&GIVEN).map(ToString::to_string).unwrap_or_default();
+                let function = self.actor.rng.pick(&GIVEN).map(ToString::to_string).unwrap_or_default();
                 let held = stranger.functions.iter().any(|granted| granted.what == function);
                 let grant = v1::Grant { what: Some(v1::grant::What::Function(function)) };
                 self.change(&stranger, if held { Change::Revoke(grant) } else { Change::Grant(grant) }).await.map(drop)
             }
             (7, _, Some(user)) => {
-                let number = self.desk.operate(format!("end the sessions of {}", user.user));
-                let told = self.desk.client.end_sessions(&user.user).await;
-                self.desk.operated(number, told).map(drop)
+                let number = self.actor.begin_operation(format!("end the sessions of {}", user.user));
+                let result = self.actor.client.end_sessions(&user.user).await;
+                self.actor.end_operation(number, result).map(drop)
             }
             (8..=9, _, _) => self.put_policies().await,
             _ => Ok(()),
@@ -117,51 +117,51 @@ impl Personnel {
             Change::Revoke(_) => "function taken away",
             _ => "account changed",
         };
-        let number = self.desk.operate(format!("{mark}: {}", user.user));
-        let told = self.desk.client.change_user(request(&self.desk.client, &user.user, user.version, change)).await;
-        let told = self.desk.operated(number, told)?;
-        self.desk.office.trace.mark(mark);
-        Ok(told)
+        let number = self.actor.begin_operation(format!("{mark}: {}", user.user));
+        let result = self.actor.client.change_user(request(&self.actor.client, &user.user, user.version, change)).await;
+        let result = self.actor.end_operation(number, result)?;
+        self.actor.shared.trace.mark(mark);
+        Ok(result)
     }
 
     /// Reinstates an account through its control officer and supervisor, after a delay in which its calls must be
     /// refused.
     async fn reinstate(&mut self, user: &v1::UserRecord) -> Result<(), ClientError> {
-        let pause = self.desk.rng.between(0, 2_000);
+        let pause = self.actor.rng.between(0, 2_000);
         tokio::time::sleep(Duration::from_millis(pause)).await;
         let first = self.change(user, Change::Reinstate(v1::Nothing {})).await?;
-        let number = self.desk.operate(format!("reinstate {}", user.user));
+        let number = self.actor.begin_operation(format!("reinstate {}", user.user));
         let change = Change::Reinstate(v1::Nothing {});
-        let told = self.chief.change_user(request(&self.chief, &user.user, first.version, change)).await;
-        self.desk.operated(number, told)?;
-        self.desk.office.trace.mark("account reinstated");
+        let result = self.chief.change_user(request(&self.chief, &user.user, first.version, change)).await;
+        self.actor.end_operation(number, result)?;
+        self.actor.shared.trace.mark("account reinstated");
         Ok(())
     }
 
     async fn put_policies(&mut self) -> Result<(), ClientError> {
-        let number = self.desk.operate("look at the access policies".into());
-        let told = self.author.access_policies(v1::GetAccessPoliciesRequest { version: 0 }).await;
-        let in_force = self.desk.operated(number, told)?.policies.unwrap_or_default();
+        let number = self.actor.begin_operation("look at the access policies".into());
+        let result = self.author.access_policies(v1::GetAccessPoliciesRequest { version: 0 }).await;
+        let in_force = self.actor.end_operation(number, result)?.policies.unwrap_or_default();
         let base = self.base.get_or_insert_with(|| people::without_curfews(&in_force.text)).clone();
-        let curfews = people::CURFEWS.into_iter().filter(|_| self.desk.rng.percent(50));
+        let curfews = people::CURFEWS.into_iter().filter(|_| self.actor.rng.percent(50));
         let text = curfews.fold(base, |text, function| text + &people::curfew(function));
-        let number = self.desk.operate("propose access policies".into());
+        let number = self.actor.begin_operation("propose access policies".into());
         let message = v1::ProposeAccessPoliciesRequest {
             text: text.clone(),
             expected_version: in_force.version,
             ..Default::default()
         };
-        let told = self.author.propose_access_policies(message).await;
-        let proposed = self.desk.operated(number, told)?;
-        let number = self.desk.operate("approve access policies".into());
+        let result = self.author.propose_access_policies(message).await;
+        let proposed = self.actor.end_operation(number, result)?;
+        let number = self.actor.begin_operation("approve access policies".into());
         let message = v1::ApproveAccessPoliciesRequest {
             version: proposed.version,
             text_sha256: people::text_digest(&text),
             ..Default::default()
         };
-        let told = self.approver.approve_access_policies(message).await;
-        self.desk.operated(number, told)?;
-        self.desk.office.trace.mark("access policies put in force");
+        let result = self.approver.approve_access_policies(message).await;
+        self.actor.end_operation(number, result)?;
+        self.actor.shared.trace.mark("access policies put in force");
         Ok(())
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use model::base::time::UnixMillis;
 
-use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_at, lane, officer, regulars, visit};
+use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_at, lane, officer, regulars, visit};
 use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call};
 use crate::people;
@@ -19,74 +19,74 @@ const AUTHORISED_MS: u64 = 12 * 60 * 60 * 1_000;
 const VISIT_MS: u64 = 2_000;
 
 /// The node of a port's supervisor.
-fn node_of(desk: &Desk) -> Option<u64> {
-    let mut ports = people::PORT_CHIEFS.into_iter().zip(desk.office.world.islands());
-    ports.find(|(chief, _)| *chief == desk.user).map(|(_, node)| node)
+fn node_of(actor: &Actor) -> Option<u64> {
+    let mut ports = people::PORT_CHIEFS.into_iter().zip(actor.shared.world.islands());
+    ports.find(|(chief, _)| *chief == actor.user).map(|(_, node)| node)
 }
 
 /// The same where several ports may crash late in the run, while the rest is healthy. A decision then need not be taken.
-pub(super) fn crashing_node(desk: &Desk) -> Option<u64> {
-    let world = &desk.office.world;
-    node_of(desk).filter(|_| !world.further_ports.is_empty() && world.port.is_some_and(|port| !port.spared))
+pub(super) fn crashing_node(actor: &Actor) -> Option<u64> {
+    let world = &actor.shared.world;
+    node_of(actor).filter(|_| !world.further_ports.is_empty() && world.port.is_some_and(|port| !port.spared))
 }
 
 /// A client of that node alone, once the node has been started.
-async fn own_client(desk: &Desk, node: u64, means: &Means) -> Option<Client> {
-    let world = &desk.office.world;
+async fn own_client(actor: &Actor, node: u64, env: &ClientEnv) -> Option<Client> {
+    let world = &actor.shared.world;
     if node <= world.nodes {
-        return desk.client.per_endpoint(QUERY_DEADLINE).into_iter().nth(node as usize - 1);
+        return actor.client.per_endpoint(QUERY_DEADLINE).into_iter().nth(node as usize - 1);
     }
     let added_ms = world.faults.iter().find(|fault| fault.kind.brings().contains(&node))?.at_ms;
-    while desk.office.trace.now_ms() <= added_ms {
+    while actor.shared.trace.now_ms() <= added_ms {
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-    client_at(world, &desk.user, vec![node], means, QUERY_DEADLINE)
+    client_at(world, &actor.user, vec![node], env, QUERY_DEADLINE)
 }
 
-pub(super) async fn work(mut desk: Desk, means: Means) {
-    let Some(node) = node_of(&desk) else { return };
-    let Some(own) = own_client(&desk, node, &means).await else { return };
-    desk.client = own;
-    let has_several = !desk.office.world.further_ports.is_empty();
-    while !is_ready(&desk.client).await {
-        if desk.office.over() {
+pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
+    let Some(node) = node_of(&actor) else { return };
+    let Some(own) = own_client(&actor, node, &env).await else { return };
+    actor.client = own;
+    let has_several = !actor.shared.world.further_ports.is_empty();
+    while !is_ready(&actor.client).await {
+        if actor.shared.is_closing() {
             return;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let number = desk.operate(READY.to_string());
-    desk.office.history.end(number, Ok(Answer::Done));
-    let (world, visitor) = (desk.office.world.clone(), desk.beside(1));
+    let number = actor.begin_operation(READY.to_string());
+    actor.shared.history.end(number, Ok(Answer::Done));
+    let (world, visitor) = (actor.shared.world.clone(), actor.fork(1));
     let other = world.islands().into_iter().find(|other| *other != node && *other <= world.nodes);
     let visits = async {
         if let Some(other) = other.filter(|_| world.sharded.is_some() && world.has_topic("ports")) {
-            visit::keep_visiting(&visitor, &means, other).await;
+            visit::keep_visiting(&visitor, &env, other).await;
         }
         std::future::pending::<()>().await
     };
     tokio::select! {
         biased;
-        () = work_at_the_lane(&mut desk, has_several) => {}
+        () = work_at_the_lane(&mut actor, has_several) => {}
         () = visits => {}
     }
-    if has_several || crate::topics::documents::is_in(&desk.office.world) {
-        let number = desk.office.history.begin(&desk.user, CALL_DEADLINE.as_millis() as u64, Call::LateHits);
-        desk.office.history.aim(number, node);
-        let told = desk.client.late_hits(v1::LateHitsRequest { page_size: 1_000, ..Default::default() }).await;
-        desk.office.history.end(number, told.map(Answer::LateHits));
+    if has_several || crate::topics::documents::is_in(&actor.shared.world) {
+        let number = actor.shared.history.begin(&actor.user, CALL_DEADLINE.as_millis() as u64, Call::LateHits);
+        actor.shared.history.aim(number, node);
+        let result = actor.client.late_hits(v1::LateHitsRequest { page_size: 1_000, ..Default::default() }).await;
+        actor.shared.history.end(number, result.map(Answer::LateHits));
     }
 }
 
-async fn work_at_the_lane(desk: &mut Desk, has_several: bool) {
-    while desk.next().await {
-        if has_several && desk.rng.percent(15) {
-            let message = regulars::inspection(desk.office.trace.now_ms() / VISIT_MS, 1);
-            lane::encounter_of(desk, message).await;
-        } else if desk.rng.percent(30) {
-            lane::encounter(desk).await;
+async fn work_at_the_lane(actor: &mut Actor, has_several: bool) {
+    while actor.next().await {
+        if has_several && actor.rng.percent(15) {
+            let message = regulars::inspection(actor.shared.trace.now_ms() / VISIT_MS, 1);
+            lane::encounter_of(actor, message).await;
+        } else if actor.rng.percent(30) {
+            lane::encounter(actor).await;
         } else {
-            let message = v1::ScreenRequest { freshness: "local".into(), ..officer::question(desk) };
-            officer::ask(desk, message).await;
+            let message = v1::ScreenRequest { freshness: "local".into(), ..officer::draw_query(actor) };
+            officer::ask(actor, message).await;
         }
     }
 }

@@ -6,7 +6,7 @@ use client::{ClientError, v1};
 use model::audit::groups::FIRST;
 use model::base::ids::GroupId;
 
-use super::Desk;
+use super::Actor;
 use crate::history::{Answer, Operation};
 use crate::topics::archive::{Archive, NEW_YEAR_MS, YEAR};
 
@@ -50,31 +50,31 @@ fn receipt_in(operation: &Operation) -> Option<Receipt> {
 }
 
 struct Auditor {
-    desk: Desk,
+    actor: Actor,
     archive: Archive,
 }
 
-pub(super) async fn work(desk: Desk, archive: Archive) {
-    let mut auditor = Auditor { desk, archive };
-    while auditor.desk.office.trace.now_ms() < NEW_YEAR_MS + 1_000 {
+pub(super) async fn work(actor: Actor, archive: Archive) {
+    let mut auditor = Auditor { actor, archive };
+    while auditor.actor.shared.trace.now_ms() < NEW_YEAR_MS + 1_000 {
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
     let (receipts, mut is_all_proven) = (auditor.receipts(), false);
-    while !auditor.desk.office.over() {
+    while !auditor.actor.shared.is_closing() {
         if let Some(logs) = auditor.archive.finished_logs().filter(|_| !is_all_proven) {
             is_all_proven = auditor.prove_all(logs).await.is_some();
         }
-        if let Some(receipt) = auditor.desk.rng.pick(&receipts) {
-            let names_the_log = auditor.desk.rng.percent(50);
+        if let Some(receipt) = auditor.actor.rng.pick(&receipts) {
+            let names_the_log = auditor.actor.rng.percent(50);
             auditor.follow(receipt, names_the_log).await;
         }
-        tokio::time::sleep(Duration::from_millis(auditor.desk.rng.between(200, 800))).await;
+        tokio::time::sleep(Duration::from_millis(auditor.actor.rng.between(200, 800))).await;
     }
 }
 
 impl Auditor {
     fn receipts(&self) -> Vec<Receipt> {
-        self.desk.office.history.operations().iter().filter_map(receipt_in).collect()
+        self.actor.shared.history.operations().iter().filter_map(receipt_in).collect()
     }
 
     /// Makes a call and keeps it for the oracle. None if it failed.
@@ -86,8 +86,8 @@ impl Auditor {
         call: impl Future<Output = Result<Reply, ClientError>>,
     ) -> Option<()> {
         let (archived, was_impaired) = (self.archive.archived(group), self.archive.is_impaired());
-        let operation = self.desk.operate(format!("look up {} receipts of {group}", receipts.len()));
-        let reply = self.desk.operated(operation, call.await).ok();
+        let operation = self.actor.begin_operation(format!("look up {} receipts of {group}", receipts.len()));
+        let reply = self.actor.end_operation(operation, call.await).ok();
         let done = reply.as_ref().map(drop);
         self.archive.note(Inquiry { operation, receipts, names_the_log, archived, was_impaired, reply });
         done
@@ -95,7 +95,7 @@ impl Auditor {
 
     /// Proves a receipt, and then reads its event. Reading one that a port has yet to upload would count as a denial.
     async fn follow(&self, (group, receipt): &Receipt, names_the_log: bool) {
-        let (client, name) = (&self.desk.client, if names_the_log { group.to_string() } else { String::new() });
+        let (client, name) = (&self.actor.client, if names_the_log { group.to_string() } else { String::new() });
         let prove = v1::ProveRequest { group: name.clone(), receipt: receipt.clone(), index: None };
         let proof = async { client.prove_event(prove).await.map(Reply::Proof) };
         if self.ask(*group, vec![receipt.clone()], names_the_log, proof).await.is_some() {
@@ -107,7 +107,7 @@ impl Auditor {
 
     /// Asks for a proof of every receipt in the archived year of these logs. None if a call failed.
     async fn prove_all(&self, logs: Vec<GroupId>) -> Option<()> {
-        let (client, all, year) = (&self.desk.client, self.receipts(), u32::from(YEAR));
+        let (client, all, year) = (&self.actor.client, self.receipts(), u32::from(YEAR));
         for group in logs {
             let own = Vec::from_iter(all.iter().filter(|(of, _)| *of == group).map(|(_, receipt)| receipt.clone()));
             for receipts in own.chunks(PROOFS_MAX) {

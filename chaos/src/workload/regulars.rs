@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{ClientError, v1};
 use futures_util::future::join;
 
-use super::{Desk, QUERY_DEADLINE, lane};
+use super::{Actor, QUERY_DEADLINE, lane};
 use crate::history::{Answer, Call};
 
 /// The caller in a world without accounts. An attempt of this user outlasts a node's wait for a silent group.
@@ -49,9 +49,9 @@ pub(super) fn inspection(first: u64, count: u64) -> v1::InspectRequest {
 }
 
 /// Enters the passports, some before the rebalance and some after it.
-pub(super) async fn issue(mut desk: Desk) {
+pub(super) async fn issue(mut actor: Actor) {
     for number in 0..REGULARS {
-        if !desk.next().await {
+        if !actor.next().await {
             return;
         }
         let shown = traveller(number);
@@ -70,48 +70,48 @@ pub(super) async fn issue(mut desk: Desk) {
             status: if passport == Some(Passport::Stolen) { "stolen" } else { "valid" }.into(),
             ..Default::default()
         });
-        let created = desk.client.create_document(v1::CreateDocumentRequest { document, ..Default::default() });
-        desk.call(&desk.client, Call::Issue { document: shown.document }, created, Answer::Changed).await;
+        let created = actor.client.create_document(v1::CreateDocumentRequest { document, ..Default::default() });
+        actor.call(&actor.client, Call::Issue { document: shown.document }, created, Answer::Changed).await;
         tokio::time::sleep(Duration::from_millis(500 * number)).await;
     }
 }
 
 /// Starts the readers of each node, and records the crossings. That takes an officer's client: a reader's one attempt
 /// uses up the deadline, so it could not leave a silent node.
-pub(super) async fn cross(mut desk: Desk, reader: Desk) {
+pub(super) async fn cross(mut actor: Actor, reader: Actor) {
     let listed: Arc<Mutex<String>> = Arc::default();
     for (node, client) in (1..).zip(reader.client.per_endpoint(QUERY_DEADLINE)) {
-        drop(tokio::spawn(inspect(Desk { client: client.clone(), ..reader.beside(100 + node) }, node)));
-        drop(tokio::spawn(read(Desk { client, ..reader.beside(node) }, node, listed.clone())));
+        drop(tokio::spawn(inspect(Actor { client: client.clone(), ..reader.fork(100 + node) }, node)));
+        drop(tokio::spawn(read(Actor { client, ..reader.fork(node) }, node, listed.clone())));
     }
     for number in 0..REGULARS * CROSSINGS_EACH {
-        if !desk.next().await {
+        if !actor.next().await {
             return;
         }
-        lane::encounter_of(&mut desk, inspection(number, 1)).await;
+        lane::encounter_of(&mut actor, inspection(number, 1)).await;
         tokio::time::sleep(Duration::from_millis(40 * number)).await;
     }
 }
 
 /// Inspects regulars at one node. It does not wait for lists, which hang while a mirror lags.
-async fn inspect(mut desk: Desk, node: u64) {
-    while desk.next().await {
-        let message = inspection(desk.rng.below(REGULARS), desk.rng.between(1, 3));
+async fn inspect(mut actor: Actor, node: u64) {
+    while actor.next().await {
+        let message = inspection(actor.rng.below(REGULARS), actor.rng.between(1, 3));
         let call = Call::Inspect { message: message.clone() };
-        let answer = async { desk.client.inspect(message).await.map(Box::new).map(Answer::Inspected) };
-        ask(&desk, node, call, answer).await;
-        tokio::time::sleep(Duration::from_millis(4 * desk.office.world.clients.pause_ms)).await;
+        let answer = async { actor.client.inspect(message).await.map(Box::new).map(Answer::Inspected) };
+        ask(&actor, node, call, answer).await;
+        tokio::time::sleep(Duration::from_millis(4 * actor.shared.world.clients.pause_ms)).await;
     }
 }
 
 /// Lists a regular's crossings at one node, and gets the crossing that any node has `listed` last.
-async fn read(mut desk: Desk, node: u64, listed: Arc<Mutex<String>>) {
-    while desk.next().await {
-        let document = traveller(desk.rng.below(REGULARS)).document;
+async fn read(mut actor: Actor, node: u64, listed: Arc<Mutex<String>>) {
+    while actor.next().await {
+        let document = traveller(actor.rng.below(REGULARS)).document;
         let id = listed.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let list = ask(&desk, node, Call::Travels { document: document.clone() }, async {
+        let list = ask(&actor, node, Call::Travels { document: document.clone() }, async {
             let message = v1::CrossingsRequest { document, page_size: 100, ..Default::default() };
-            let answer = desk.client.crossings(message).await;
+            let answer = actor.client.crossings(message).await;
             if let Some(newest) = answer.as_ref().ok().and_then(|answer| answer.crossings.first()) {
                 listed.lock().unwrap_or_else(PoisonError::into_inner).clone_from(&newest.id);
             }
@@ -120,17 +120,17 @@ async fn read(mut desk: Desk, node: u64, listed: Arc<Mutex<String>>) {
         let get = async {
             if !id.is_empty() {
                 let message = v1::GetCrossingRequest { id: id.clone() };
-                let answer = async { desk.client.get_crossing(message).await.map(Box::new).map(Answer::Crossing) };
-                ask(&desk, node, Call::GetCrossing { id }, answer).await;
+                let answer = async { actor.client.get_crossing(message).await.map(Box::new).map(Answer::Crossing) };
+                ask(&actor, node, Call::GetCrossing { id }, answer).await;
             }
         };
         join(list, get).await;
-        tokio::time::sleep(Duration::from_millis(4 * desk.office.world.clients.pause_ms)).await;
+        tokio::time::sleep(Duration::from_millis(4 * actor.shared.world.clients.pause_ms)).await;
     }
 }
 
-async fn ask(desk: &Desk, node: u64, call: Call, answer: impl Future<Output = Result<Answer, ClientError>>) {
-    let number = desk.office.history.begin(&desk.user, QUERY_DEADLINE.as_millis() as u64, call);
-    desk.office.history.aim(number, node);
-    desk.office.history.end(number, answer.await);
+async fn ask(actor: &Actor, node: u64, call: Call, answer: impl Future<Output = Result<Answer, ClientError>>) {
+    let number = actor.shared.history.begin(&actor.user, QUERY_DEADLINE.as_millis() as u64, call);
+    actor.shared.history.aim(number, node);
+    actor.shared.history.end(number, answer.await);
 }

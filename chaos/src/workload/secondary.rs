@@ -7,28 +7,28 @@ use client::v1::case_step::Step;
 use client::{Client, v1};
 use futures_util::future::join;
 
-use super::Desk;
+use super::Actor;
 use crate::history::{Answer, Call};
 
 const PAUSE: Duration = Duration::from_secs(1);
 /// Enough of the queue to hold a family.
 const PAGE_SIZE: u32 = 8;
 
-pub(super) async fn work(mut desk: Desk, colleague: Client) {
-    while desk.next().await {
-        let listing = desk.client.secondary_queue(v1::QueueRequest { page_size: PAGE_SIZE, ..Default::default() });
-        let queue = desk.call(&desk.client, Call::Queue, listing, Answer::Cases).await.unwrap_or_default();
-        if let Some(case) = desk.rng.pick(&queue.cases) {
-            let (repeats, is_alone) = (desk.rng.percent(30), desk.rng.percent(50));
+pub(super) async fn work(mut actor: Actor, colleague: Client) {
+    while actor.next().await {
+        let listing = actor.client.secondary_queue(v1::QueueRequest { page_size: PAGE_SIZE, ..Default::default() });
+        let queue = actor.call(&actor.client, Call::Queue, listing, Answer::Cases).await.unwrap_or_default();
+        if let Some(case) = actor.rng.pick(&queue.cases) {
+            let (repeats, is_alone) = (actor.rng.percent(30), actor.rng.percent(50));
             // The members of one referral, which change atomically.
             let is_member =
                 |it: &&v1::CaseRecord| (&it.encounter, &it.created_at) == (&case.encounter, &case.created_at);
             let party = Vec::from_iter(queue.cases.iter().filter(is_member));
-            let rival = note(&desk, &colleague, case, repeats);
+            let rival = note(&actor, &colleague, case, repeats);
             if party.len() == 1 && is_alone {
-                join(note(&desk, &desk.client, case, repeats), rival).await;
+                join(note(&actor, &actor.client, case, repeats), rival).await;
             } else {
-                join(change_party(&desk, &party, repeats), rival).await;
+                join(change_party(&actor, &party, repeats), rival).await;
             }
         }
         tokio::time::sleep(PAUSE).await;
@@ -40,7 +40,7 @@ fn step(step: Step) -> v1::CaseStep {
 }
 
 /// The note's text is its request id. A repeat has the same id, regardless of the first outcome.
-async fn note(desk: &Desk, client: &Client, case: &v1::CaseRecord, repeats: bool) {
+async fn note(actor: &Actor, client: &Client, case: &v1::CaseRecord, repeats: bool) {
     let request = client.new_request_id();
     let message = v1::ChangeCaseRequest {
         request_id: request.to_string(),
@@ -50,13 +50,13 @@ async fn note(desk: &Desk, client: &Client, case: &v1::CaseRecord, repeats: bool
     };
     for _ in 0..=usize::from(repeats) {
         let call = Call::Note { request, message: message.clone() };
-        desk.call(client, call, client.change_secondary(message.clone()), Answer::Changed).await;
+        actor.call(client, call, client.change_secondary(message.clone()), Answer::Changed).await;
     }
 }
 
-/// Only this desk takes inspections, so one that is in progress is its own.
-async fn change_party(desk: &Desk, party: &[&v1::CaseRecord], repeats: bool) {
-    let request = desk.client.new_request_id();
+/// Only this actor takes inspections, so one that is in progress is its own.
+async fn change_party(actor: &Actor, party: &[&v1::CaseRecord], repeats: bool) {
+    let request = actor.client.new_request_id();
     let member = |case: &&v1::CaseRecord| {
         let next = match case.state.as_str() {
             "waiting" => Some(Step::Take(String::new())),
@@ -70,6 +70,6 @@ async fn change_party(desk: &Desk, party: &[&v1::CaseRecord], repeats: bool) {
         v1::ChangePartyRequest { request_id: request.to_string(), members: party.iter().map(member).collect() };
     for _ in 0..=usize::from(repeats) {
         let call = Call::PartyNote { request, message: message.clone() };
-        desk.call(&desk.client, call, desk.client.change_party(message.clone()), Answer::Changed).await;
+        actor.call(&actor.client, call, actor.client.change_party(message.clone()), Answer::Changed).await;
     }
 }

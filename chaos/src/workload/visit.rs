@@ -8,7 +8,7 @@ use client::{Client, InMemory, SessionStore};
 use model::base::limits::DECISION_VALID_MS;
 use tokio::time::sleep;
 
-use super::{CALL_DEADLINE, Desk, Means, QUERY_DEADLINE, client_of, config_of, pinned};
+use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_of, config_of, pinned};
 use crate::history::Answer;
 use crate::people;
 
@@ -17,12 +17,12 @@ pub const USED_AN_ENDED_SESSION: &str = "used an ended session";
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// Ends after a failed log-on or log-off, because another session could then displace the one at the supervisor's lane.
-pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Option<()> {
-    let (world, trace) = (&desk.office.world, &desk.office.trace);
-    let home = client_of(world, &desk.user, means, CALL_DEADLINE)?;
-    while !desk.office.over() {
+pub(super) async fn keep_visiting(actor: &Actor, env: &ClientEnv, node: u64) -> Option<()> {
+    let (world, trace) = (&actor.shared.world, &actor.shared.trace);
+    let home = client_of(world, &actor.user, env, CALL_DEADLINE)?;
+    while !actor.shared.is_closing() {
         let session = home.log_on(&people::banner(), None).await.ok().filter(|begun| !begun.island)?.session;
-        let away = in_session(desk, means, node, &session)?;
+        let away = in_session(actor, env, node, &session)?;
         let was_served = away.who_am_i().await.is_ok();
         if was_served {
             trace.mark("a session was used at another port");
@@ -31,8 +31,8 @@ pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Opti
         home.log_off(false).await.ok().filter(|ended| ended.version > 0)?;
         sleep(Duration::from_millis(DECISION_VALID_MS + 200)).await;
         if was_served && away.who_am_i().await.is_ok() {
-            let number = desk.operate(USED_AN_ENDED_SESSION.to_string());
-            desk.office.history.end(number, Ok(Answer::Done));
+            let number = actor.begin_operation(USED_AN_ENDED_SESSION.to_string());
+            actor.shared.history.end(number, Ok(Answer::Done));
         }
         sleep(PAUSE).await;
     }
@@ -40,9 +40,9 @@ pub(super) async fn keep_visiting(desk: &Desk, means: &Means, node: u64) -> Opti
 }
 
 /// A client of one node that has a session and cannot begin another.
-fn in_session(desk: &Desk, means: &Means, node: u64, session: &str) -> Option<Client> {
-    let (config, store) = (config_of(&desk.office.world, &desk.user, vec![node], QUERY_DEADLINE), InMemory::default());
+fn in_session(actor: &Actor, env: &ClientEnv, node: u64, session: &str) -> Option<Client> {
+    let (config, store) = (config_of(&actor.shared.world, &actor.user, vec![node], QUERY_DEADLINE), InMemory::default());
     store.save(Some(session)).ok()?;
-    let network = means.network.shows(&people::certificate_name(&desk.user)?);
-    Client::connect_with(config, network, means.clock.clone(), means.entropy.clone(), Arc::new(store)).ok().map(pinned)
+    let network = env.network.shows(&people::certificate_name(&actor.user)?);
+    Client::connect_with(config, network, env.clock.clone(), env.entropy.clone(), Arc::new(store)).ok().map(pinned)
 }

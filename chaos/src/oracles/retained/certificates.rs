@@ -32,7 +32,7 @@ pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Findings {
                     ));
                 }
             } else if counts.insert(number, certificate.counts.iter().map(|it| it.records).sum::<u64>()).is_none() {
-                let left = left_behind(case, holds, certificate, (order.begun_ms, *listed_ms));
+                let left = left_behind(case, holds, certificate, order.begun_ms, *listed_ms);
                 found.extend(left.iter().map(|id| (*listed_ms, format!("purge {number} is complete and left {id}"))));
             }
         }
@@ -62,10 +62,11 @@ fn left_behind(
     case: &Case<'_>,
     holds: &[Hold<'_>],
     certificate: &v1::PurgeCertificate,
-    (ordered_ms, listed_ms): (u64, u64),
+    ordered_ms: u64,
+    listed_ms: u64,
 ) -> Vec<RecordId> {
     let mut left = Vec::new();
-    for ((id, _), seen) in &case.seen.beside {
+    for ((id, _), seen) in &case.seen.other_records {
         let is_due = archive::due(&seen.record.header).is_some_and(|due| due <= certificate.on.as_str());
         let existed = case.seen.applied_first(seen.group, seen.index).is_some_and(|at_ms| at_ms < ordered_ms);
         if !is_due || !existed || case.seen.purges.get(id).is_some_and(|purge| purge.at_ms <= listed_ms) {

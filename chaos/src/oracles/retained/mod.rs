@@ -62,11 +62,11 @@ fn erased(case: &Case<'_>) -> Findings {
             case.run.trace.mark("a purged record's slot moved");
         }
     }
-    for stand in
-        case.run.stands.iter().chain(&case.run.mirrors).filter(|stand| stand.group.is_records() && case.is_whole(stand))
+    for replica in
+        case.run.replicas.iter().chain(&case.run.mirrors).filter(|replica| replica.group.is_records() && case.is_whole(replica))
     {
-        for (id, tag) in &stand.holds.remains {
-            let what = format!("{} on node {} has purged record {id} in table {tag:#04x}", stand.group, stand.node);
+        for (id, tag) in &replica.holds.remains {
+            let what = format!("{} on node {} has purged record {id} in table {tag:#04x}", replica.group, replica.node);
             found.push((case.run.trace.now_ms(), what));
         }
     }

@@ -21,16 +21,16 @@ pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
     let (mut backups, mut all) = (Vec::new(), Vec::new());
     // A node copies the ledgers of remote groups without a barrier, so they are current only once all is quiet.
     let is_current = |node: u64| {
-        case.run.world.sharded.is_none() || (case.run.closed && case.run.stands.iter().any(|it| it.node == node))
+        case.run.world.sharded.is_none() || (case.run.closed && case.run.replicas.iter().any(|it| it.node == node))
     };
-    let vaults = case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
-    for (_, vault) in vaults.filter(|(node, _)| is_current(**node)) {
-        let archive = Archive { vault: Arc::new(vault.unpruned()), ring: Arc::new(keyring()) };
+    let backup_stores = case.run.backup_stores.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
+    for (_, store) in backup_stores.filter(|(node, _)| is_current(**node)) {
+        let archive = Archive { vault: Arc::new(store.unpruned()), ring: Arc::new(keyring()) };
         for name in archive.backups()? {
             let (Some(found), None) = archive.find(&name)? else { continue };
             all.push(found.clone());
             for (at, (digest, manifest)) in found.chain.0.iter().enumerate() {
-                let (written_ms, ledger_ms) = (vault.written_ms(*digest), vault.newest_begun_ms());
+                let (written_ms, ledger_ms) = (store.written_ms(*digest), store.newest_begun_ms());
                 let later =
                     case.seen.purges.iter().filter(|(_, purge)| (written_ms + 1..ledger_ms).contains(&purge.at_ms));
                 let purged_later: Vec<_> = later.map(|(id, _)| *id).filter(|id| has(case, manifest, *id)).collect();
@@ -61,7 +61,7 @@ fn has(case: &Case<'_>, manifest: &Manifest, id: RecordId) -> bool {
 struct Backup {
     found: Found,
     written_ms: u64,
-    /// The ledger in its vault has every purge and hold from before this time.
+    /// The ledger in its store has every purge and hold from before this time.
     ledger_ms: u64,
     purged_later: Vec<RecordId>,
 }

@@ -7,40 +7,40 @@ use model::access::function::Function;
 
 use super::{AGENCY, CROSSINGS, INTERFACE, LOOKOUTS, SYSTEM, partner};
 use crate::history::{Answer, Call};
-use crate::workload::{CALL_DEADLINE, Desk, Means};
+use crate::workload::{CALL_DEADLINE, Actor, ClientEnv};
 
 const AGREEMENT: &str = "isa-1";
 const SCOPES: [&[&str]; 3] = [&[LOOKOUTS, CROSSINGS], &[LOOKOUTS], &[CROSSINGS]];
 const AGAIN: Duration = Duration::from_millis(200);
 
 /// Uses the clients of the supervisor and of the two policy makers, since an account has few sessions.
-pub(crate) async fn work(mut desk: Desk, means: Means, [chief, author, approver]: [Client; 3]) -> Option<()> {
-    agree(&desk, [&author, &approver, &chief]).await?;
-    let mut scope = desk.rng.below(2) as usize;
-    declare(&desk, [&author, &approver], SCOPES[scope], 0).await?;
-    drop(tokio::spawn(partner::follow(desk.beside(1), means)));
-    for change in 1..=desk.rng.below(3) {
-        tokio::time::sleep(Duration::from_millis(desk.rng.between(4_000, 14_000))).await;
-        scope = (scope + desk.rng.between(1, 2) as usize) % SCOPES.len();
-        declare(&desk, [&author, &approver], SCOPES[scope], 2 * change).await?;
+pub(crate) async fn work(mut actor: Actor, env: ClientEnv, [chief, author, approver]: [Client; 3]) -> Option<()> {
+    agree(&actor, [&author, &approver, &chief]).await?;
+    let mut scope = actor.rng.below(2) as usize;
+    declare(&actor, [&author, &approver], SCOPES[scope], 0).await?;
+    drop(tokio::spawn(partner::follow(actor.fork(1), env)));
+    for change in 1..=actor.rng.below(3) {
+        tokio::time::sleep(Duration::from_millis(actor.rng.between(4_000, 14_000))).await;
+        scope = (scope + actor.rng.between(1, 2) as usize) % SCOPES.len();
+        declare(&actor, [&author, &approver], SCOPES[scope], 2 * change).await?;
     }
     Some(())
 }
 
 /// Repeats a change until it is made; None if the clients stop first. Nobody else changes these objects, so a stale version
 /// means that an earlier attempt succeeded.
-async fn settle<F>(desk: &Desk, client: &Client, call: Call, send: impl Fn() -> F) -> Option<()>
+async fn settle<F>(actor: &Actor, client: &Client, call: Call, send: impl Fn() -> F) -> Option<()>
 where
     F: Future<Output = Result<v1::ChangeResponse, ClientError>>,
 {
-    while !desk.office.over() {
-        let number = desk.office.history.begin(&client.config().user, CALL_DEADLINE.as_millis() as u64, call.clone());
-        let told = match send().await {
+    while !actor.shared.is_closing() {
+        let number = actor.shared.history.begin(&client.config().user, CALL_DEADLINE.as_millis() as u64, call.clone());
+        let result = match send().await {
             Err(error) if error.code != "stale-version" => Err(error),
             _ => Ok(Answer::Done),
         };
-        let is_done = told.is_ok();
-        desk.office.history.end(number, told);
+        let is_done = result.is_ok();
+        actor.shared.history.end(number, result);
         if is_done {
             return Some(());
         }
@@ -58,11 +58,11 @@ fn texts(texts: &[&str]) -> Vec<String> {
 }
 
 /// The agreement names every level. Without a memorandum, only level 1 may leave all the same.
-async fn agree(desk: &Desk, [author, reviewer, chief]: [&Client; 3]) -> Option<()> {
+async fn agree(actor: &Actor, [author, reviewer, chief]: [&Client; 3]) -> Option<()> {
     let (id, name) = (AGENCY.to_string(), "Simulated partner".to_string());
     let agency = v1::Agency { id, name, external: true, accepts_level_one: true, active: true, ..Default::default() };
     let put = v1::PutAgencyRequest { agency: Some(agency), ..Default::default() };
-    settle(desk, author, step("make an agency"), || author.put_agency(put.clone())).await?;
+    settle(actor, author, step("make an agency"), || author.put_agency(put.clone())).await?;
     let terms = v1::AgreementTerms {
         kind: "isa".into(),
         functions: vec![Function::InterfaceExchange.to_string()],
@@ -80,7 +80,7 @@ async fn agree(desk: &Desk, [author, reviewer, chief]: [&Client; 3]) -> Option<(
         terms: Some(terms),
         ..Default::default()
     };
-    settle(desk, author, step("draft an agreement"), || author.draft_agreement(draft.clone())).await?;
+    settle(actor, author, step("draft an agreement"), || author.draft_agreement(draft.clone())).await?;
     for (client, name, expected_version) in [(reviewer, "review", 1), (chief, "approve", 2)] {
         let advance = v1::AdvanceAgreementRequest {
             agency: AGENCY.into(),
@@ -89,13 +89,13 @@ async fn agree(desk: &Desk, [author, reviewer, chief]: [&Client; 3]) -> Option<(
             expected_version,
             ..Default::default()
         };
-        settle(desk, client, step(name), || client.advance_agreement(advance.clone())).await?;
+        settle(actor, client, step(name), || client.advance_agreement(advance.clone())).await?;
     }
     Some(())
 }
 
 /// One person proposes the outbound types, and another puts them in force.
-async fn declare(desk: &Desk, [author, approver]: [&Client; 2], outbound: &[&str], version: u64) -> Option<()> {
+async fn declare(actor: &Actor, [author, approver]: [&Client; 2], outbound: &[&str], version: u64) -> Option<()> {
     let interface = v1::Interface {
         name: INTERFACE.into(),
         partner: AGENCY.into(),
@@ -112,7 +112,7 @@ async fn declare(desk: &Desk, [author, approver]: [&Client; 2], outbound: &[&str
         expected_version,
         ..Default::default()
     };
-    settle(desk, author, step("propose an interface"), || author.put_interface(put(version))).await?;
+    settle(actor, author, step("propose an interface"), || author.put_interface(put(version))).await?;
     let call = Call::Declare { outbound: texts(outbound) };
-    settle(desk, approver, call, || approver.put_interface(put(version + 1))).await
+    settle(actor, approver, call, || approver.put_interface(put(version + 1))).await
 }

@@ -8,7 +8,7 @@ use model::crypto::certificate::{Bearer, CertificateName};
 
 use super::{AGENCY, INTERFACE, SYSTEM};
 use crate::history::{Answer, Call};
-use crate::workload::{CALL_DEADLINE, Desk, Means};
+use crate::workload::{CALL_DEADLINE, Actor, ClientEnv};
 use crate::world::World;
 use crate::{host, people};
 
@@ -25,42 +25,42 @@ pub(super) fn certificate_name() -> Option<String> {
     Some(CertificateName { cluster: people::CLUSTER, bearer }.to_string())
 }
 
-fn connect(world: &World, means: &Means) -> Option<Client> {
+fn connect(world: &World, env: &ClientEnv) -> Option<Client> {
     let endpoints = (1..=world.nodes).map(host::address).collect();
     let config =
         Config { deadline: CALL_DEADLINE, ..Config::new(endpoints, SYSTEM, AGENCY, people::STATION, "exchange") };
-    let network = means.network.shows(&certificate_name()?);
-    let client = Client::connect(config, network, means.clock.clone(), means.entropy.clone()).ok()?;
+    let network = env.network.shows(&certificate_name()?);
+    let client = Client::connect(config, network, env.clock.clone(), env.entropy.clone()).ok()?;
     Some(client.with_discovery(Discovery::Off))
 }
 
-pub(super) async fn follow(mut desk: Desk, means: Means) {
-    let Some(client) = connect(&desk.office.world, &means) else {
-        return desk.office.trace.mark("a client without a configuration");
+pub(super) async fn follow(mut actor: Actor, env: ClientEnv) {
+    let Some(client) = connect(&actor.shared.world, &env) else {
+        return actor.shared.trace.mark("a client without a configuration");
     };
     let nodes = client.per_endpoint(NODE_DEADLINE);
     // A late start makes a long backfill.
-    tokio::time::sleep(Duration::from_millis(desk.rng.below(6_000))).await;
+    tokio::time::sleep(Duration::from_millis(actor.rng.below(6_000))).await;
     let (mut cursor, mut last_polls) = (String::new(), 0);
     while last_polls < LAST_POLLS {
-        let is_over = desk.office.over();
-        let page_size = if is_over { 200 } else { *desk.rng.pick(&[3, 10, 30, 100]).unwrap_or(&100) };
+        let is_over = actor.shared.is_closing();
+        let page_size = if is_over { 200 } else { *actor.rng.pick(&[3, 10, 30, 100]).unwrap_or(&100) };
         let message = v1::ReadFeedRequest { interface: INTERFACE.into(), cursor: cursor.clone(), page_size };
-        let node = (!is_over && desk.rng.percent(20)).then(|| desk.rng.between(1, nodes.len() as u64));
+        let node = (!is_over && actor.rng.percent(20)).then(|| actor.rng.between(1, nodes.len() as u64));
         let (through, deadline) =
             node.map_or((&client, READ_DEADLINE), |node| (&nodes[node as usize - 1], NODE_DEADLINE));
-        let history = desk.office.history.clone();
+        let history = actor.shared.history.clone();
         let number = history.begin(SYSTEM, deadline.as_millis() as u64, Call::Feed { cursor: cursor.clone() });
-        let told = match node {
+        let result = match node {
             None => through.read_feed(message).await,
             Some(node) => {
                 history.aim(number, node);
                 tokio::time::timeout(deadline, through.read_feed(message)).await.unwrap_or_else(|_| Err(gave_up()))
             }
         };
-        history.end(number, told.clone().map(Answer::Fed));
-        match told {
-            Ok(_) if !is_over && desk.rng.percent(8) => {}
+        history.end(number, result.clone().map(Answer::Fed));
+        match result {
+            Ok(_) if !is_over && actor.rng.percent(8) => {}
             Ok(page) if page.more => cursor = page.cursor,
             Ok(page) => {
                 (cursor, last_polls) = (page.cursor, last_polls + u32::from(is_over));

@@ -13,7 +13,7 @@ use super::{Topic, moves};
 use crate::history::{Answer, Call};
 use crate::people;
 use crate::rng::Rng;
-use crate::workload::{CALL_DEADLINE, Desk, Means, Office, client_of};
+use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, Shared, client_of};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -56,32 +56,32 @@ fn kinds(world: &World) -> &'static [RecordKind] {
 }
 
 /// Starts both clients, on accounts that are never suspended.
-pub(crate) fn start(office: &Office, means: &Means) {
-    let desk = |number: usize| {
-        let (user, rng) = (people::CONTROL[number].to_string(), Rng::new(office.world.seed, STREAMS[number]));
-        let client = client_of(&office.world, &user, means, CALL_DEADLINE)?;
-        Some(Desk { office: office.clone(), client, user, rng, calls: 0 })
+pub(crate) fn start(shared: &Shared, env: &ClientEnv) {
+    let actor = |number: usize| {
+        let (user, rng) = (people::CONTROL[number].to_string(), Rng::new(shared.world.seed, STREAMS[number]));
+        let client = client_of(&shared.world, &user, env, CALL_DEADLINE)?;
+        Some(Actor { shared: shared.clone(), client, user, rng, calls: 0 })
     };
-    let Some((author, reader)) = desk(0).zip(desk(1)) else {
-        return office.trace.mark("a client without a configuration");
+    let Some((author, reader)) = actor(0).zip(actor(1)) else {
+        return shared.trace.mark("a client without a configuration");
     };
     drop(tokio::spawn(writer::work(author, reader.client.clone())));
     drop(tokio::spawn(search(reader)));
 }
 
-async fn search(mut desk: Desk) {
-    while desk.next().await {
-        let (_, sought) = NAMES[desk.rng.below(NAMES.len() as u64) as usize];
-        find(&desk, sought).await;
+async fn search(mut actor: Actor) {
+    while actor.next().await {
+        let (_, sought) = NAMES[actor.rng.below(NAMES.len() as u64) as usize];
+        find(&actor, sought).await;
         tokio::time::sleep(PAUSE).await;
     }
     // A minimised world limits the calls of a client.
-    while !desk.office.over() {
+    while !actor.shared.is_closing() {
         tokio::time::sleep(PAUSE).await;
     }
     for (_, sought) in NAMES {
         for _ in 0..LAST_ATTEMPTS {
-            if find(&desk, sought).await.is_some_and(|answer| oracle::is_complete(&answer)) {
+            if find(&actor, sought).await.is_some_and(|answer| oracle::is_complete(&answer)) {
                 break;
             }
             tokio::time::sleep(PAUSE).await;
@@ -89,9 +89,9 @@ async fn search(mut desk: Desk) {
     }
 }
 
-async fn find(desk: &Desk, name: &str) -> Option<v1::FindResponse> {
+async fn find(actor: &Actor, name: &str) -> Option<v1::FindResponse> {
     let question = v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() };
-    let kinds = kinds(&desk.office.world).iter().map(|kind| kind.code().to_string()).collect();
+    let kinds = kinds(&actor.shared.world).iter().map(|kind| kind.code().to_string()).collect();
     let message = v1::FindRequest { question: Some(question), kinds, page_size: 1_000, ..Default::default() };
-    desk.call(&desk.client, Call::Find { name: name.into() }, desk.client.find(message), Answer::Found).await
+    actor.call(&actor.client, Call::Find { name: name.into() }, actor.client.find(message), Answer::Found).await
 }

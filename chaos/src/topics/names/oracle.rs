@@ -42,7 +42,7 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
         return found;
     }
     let spellings: Spellings =
-        case.seen.beside.iter().filter_map(|(key, seen)| Some((*key, spelling(case, &seen.record)?))).collect();
+        case.seen.other_records.iter().filter_map(|(key, seen)| Some((*key, spelling(case, &seen.record)?))).collect();
     let mut records = timeline::of(case, super::kinds(&run.world));
     records.retain(|id, _| spellings.contains_key(&(*id, 1)));
     for (number, operation) in case.operations.iter().enumerate() {

@@ -7,7 +7,7 @@ use model::records::record::RecordKind;
 use super::{NAMES, PAUSE, kinds};
 use crate::history::{Answer, Call};
 use crate::people;
-use crate::workload::Desk;
+use crate::workload::Actor;
 
 const SOURCE: &str = "SIM-NAMES";
 /// It changes only its newest records, so that the older ones rest in the index.
@@ -24,18 +24,18 @@ struct Written {
 }
 
 /// `second` is the other person that a removal takes.
-pub(super) async fn work(mut desk: Desk, second: Client) {
+pub(super) async fn work(mut actor: Actor, second: Client) {
     let mut in_hand = Vec::<Written>::new();
-    while desk.next().await {
+    while actor.next().await {
         // A record whose change fails is left alone, since its version is unknown.
-        let written = if in_hand.is_empty() || desk.rng.percent(55) {
-            create(&mut desk).await
+        let written = if in_hand.is_empty() || actor.rng.percent(55) {
+            create(&mut actor).await
         } else {
-            let record = in_hand.remove(desk.rng.below(in_hand.len() as u64) as usize);
-            if desk.rng.percent(65) {
-                rename(&desk, record).await
+            let record = in_hand.remove(actor.rng.below(in_hand.len() as u64) as usize);
+            if actor.rng.percent(65) {
+                rename(&actor, record).await
             } else {
-                remove(&desk, &second, record).await;
+                remove(&actor, &second, record).await;
                 None
             }
         };
@@ -56,16 +56,16 @@ fn subject(name: usize) -> Option<v1::Subject> {
     Some(v1::Subject { subject: "person".into(), names, ..Default::default() })
 }
 
-async fn create(desk: &mut Desk) -> Option<Written> {
-    let (kind, name) = (*desk.rng.pick(kinds(&desk.office.world))?, desk.rng.below(NAMES.len() as u64) as usize);
-    let is_hidden = desk.office.world.gated && desk.rng.percent(30);
+async fn create(actor: &mut Actor) -> Option<Written> {
+    let (kind, name) = (*actor.rng.pick(kinds(&actor.shared.world))?, actor.rng.below(NAMES.len() as u64) as usize);
+    let is_hidden = actor.shared.world.gated && actor.rng.percent(30);
     let id = if kind == RecordKind::Crossing {
-        desk.call(&desk.client, call("load", kind), load(&desk.client, desk.calls, name), |()| Answer::Done).await?;
-        RecordId::of_source(&format!("crossing {} {SOURCE}", people::AGENCY), &desk.calls.to_string()).to_string()
+        actor.call(&actor.client, call("load", kind), load(&actor.client, actor.calls, name), |()| Answer::Done).await?;
+        RecordId::of_source(&format!("crossing {} {SOURCE}", people::AGENCY), &actor.calls.to_string()).to_string()
     } else {
         let level = if is_hidden { "4" } else { "1" }.into();
         let message = v1::CreateSubjectRequest { subject: subject(name), level, ..Default::default() };
-        desk.call(&desk.client, call("create", kind), desk.client.create_subject(message), Answer::Changed).await?.id
+        actor.call(&actor.client, call("create", kind), actor.client.create_subject(message), Answer::Changed).await?.id
     };
     Some(Written { kind, id, version: 1, name, is_hidden })
 }
@@ -97,31 +97,31 @@ fn correction(record: &Written) -> v1::CorrectCrossingRequest {
     v1::CorrectCrossingRequest { id, expected_version, reason: "wrong traveller".into(), ..Default::default() }
 }
 
-async fn rename(desk: &Desk, record: Written) -> Option<Written> {
+async fn rename(actor: &Actor, record: Written) -> Option<Written> {
     let (name, call) = ((record.name + 1) % NAMES.len(), call("rename", record.kind));
     let changed = if record.kind == RecordKind::Crossing {
         let message = v1::CorrectCrossingRequest { name: Some(NAMES[name].0.into()), ..correction(&record) };
-        desk.call(&desk.client, call, desk.client.correct_crossing(message), Answer::Changed).await?
+        actor.call(&actor.client, call, actor.client.correct_crossing(message), Answer::Changed).await?
     } else {
         let (id, expected_version) = (record.id.clone(), record.version);
         let message = v1::UpdateSubjectRequest { id, expected_version, subject: subject(name), ..Default::default() };
-        desk.call(&desk.client, call, desk.client.update_subject(message), Answer::Changed).await?
+        actor.call(&actor.client, call, actor.client.update_subject(message), Answer::Changed).await?
     };
     Some(Written { version: changed.version, name, ..record })
 }
 
-async fn remove(desk: &Desk, second: &Client, record: Written) {
+async fn remove(actor: &Actor, second: &Client, record: Written) {
     let call = call("remove", record.kind);
     if record.kind == RecordKind::Crossing {
         let message = v1::CorrectCrossingRequest { void: true, ..correction(&record) };
-        desk.call(&desk.client, call, desk.client.correct_crossing(message), Answer::Changed).await;
+        actor.call(&actor.client, call, actor.client.correct_crossing(message), Answer::Changed).await;
         return;
     }
     // The second person would be refused a hidden record, and denials count towards a suspension.
-    for client in [&desk.client, second].into_iter().take(if record.is_hidden { 1 } else { 2 }) {
+    for client in [&actor.client, second].into_iter().take(if record.is_hidden { 1 } else { 2 }) {
         let message = v1::RemoveSubjectRequest { id: record.id.clone(), ..Default::default() };
-        let told = desk.call(client, call.clone(), client.remove_subject(message), Answer::Accepted).await;
-        if told.is_none_or(|change| change.change == "removed") {
+        let result = actor.call(client, call.clone(), client.remove_subject(message), Answer::Accepted).await;
+        if result.is_none_or(|change| change.change == "removed") {
             return;
         }
     }

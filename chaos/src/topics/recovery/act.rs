@@ -12,7 +12,7 @@ use super::load::Load;
 use super::oracle::{self, Story};
 use super::{ALL_LOST, CARRIED, FROM_BACKUP, FROM_SURVIVOR, Loss, RETURNED, STREAM, location};
 use crate::disk::Left;
-use crate::drive::Stage;
+use crate::drive::{Stage, retry};
 use crate::event;
 use crate::fault::Kind;
 use crate::people::MAINTENANCE;
@@ -20,7 +20,7 @@ use crate::rng::Rng;
 use crate::workload::CALL_DEADLINE;
 
 /// The longest wait for anything but the recovery itself.
-const PATIENCE_MS: u64 = 30_000;
+const STEP_MS: u64 = 30_000;
 /// The recovery is done within this time.
 const RECOVERY_MS: u64 = 90_000;
 /// Longer than the act.
@@ -31,19 +31,12 @@ pub(super) async fn pause(ms: u64) {
     tokio::time::sleep(Duration::from_millis(ms)).await;
 }
 
-/// Repeats an attempt until it succeeds, or returns its last error.
 pub(super) async fn eventually<T, F>(stage: &Stage, attempt: impl Fn() -> F) -> Result<T, String>
 where
     F: Future<Output = Result<T, String>>,
 {
-    let end_ms = stage.office.trace.now_ms() + PATIENCE_MS;
-    loop {
-        match attempt().await {
-            Err(_) if stage.office.trace.now_ms() < end_ms => {}
-            ended => return ended,
-        }
-        pause(100).await;
-    }
+    let end_ms = stage.shared.trace.now_ms() + STEP_MS;
+    retry(Duration::from_millis(100), || stage.shared.trace.now_ms() >= end_ms, attempt).await
 }
 
 async fn has_written(load: &Load, is_lookout: bool, since_ms: u64) -> Result<(), String> {
@@ -52,7 +45,7 @@ async fn has_written(load: &Load, is_lookout: bool, since_ms: u64) -> Result<(),
 }
 
 pub(super) async fn play(stage: Stage) -> Result<(), String> {
-    let (stage, world, trace) = (&stage, &stage.office.world, &stage.office.trace);
+    let (stage, world, trace) = (&stage, &stage.shared.world, &stage.shared.trace);
     let (loss, mut rng) = (Loss::of(world), Rng::new(world.seed, STREAM + 1));
     let Some(target) = ground::choose(stage, loss, &mut rng).await? else {
         trace.mark("recovery: no group could be lost alone");
@@ -96,8 +89,8 @@ pub(super) async fn play(stage: Stage) -> Result<(), String> {
         stage.heal().await;
         pause(2_000).await;
     }
-    let book = load.stop();
-    oracle::judge(stage, &Story { target, plan, lost_ms, done_ms, faults, earlier, book }).await?;
+    let observed = load.stop();
+    oracle::judge(stage, &Story { target, plan, lost_ms, done_ms, faults, earlier, observed }).await?;
     if loss.is_cut_off {
         trace.mark(RETURNED);
     }
@@ -124,7 +117,7 @@ async fn lose(stage: &Stage, target: &Target, loss: Loss, load: &Load, lag_ms: u
     if !survivors.is_empty() {
         stage.fault(Kind::Isolate { nodes: survivors, for_ms: UNTIL_HEALED_MS }).await;
     }
-    let since_ms = stage.office.trace.now_ms() + 10;
+    let since_ms = stage.shared.trace.now_ms() + 10;
     eventually(stage, || has_written(load, true, since_ms)).await?;
     pause(lag_ms).await;
     stage.heal().await;
@@ -146,7 +139,7 @@ async fn recover(
     loss: Loss,
     crash_after_ms: u64,
 ) -> Result<(Plan, Option<u64>), String> {
-    let (world, trace) = (&stage.office.world, &stage.office.trace);
+    let (world, trace) = (&stage.shared.world, &stage.shared.trace);
     let cores = Vec::from_iter((1..=world.nodes).filter(|it| !world.is_port(*it) && !target.holders.contains(it)));
     let (witness, end_ms) = (cores.first().copied().unwrap_or(1), trace.now_ms() + RECOVERY_MS);
     let client = stage.client(MAINTENANCE, cores, CALL_DEADLINE)?;
@@ -166,15 +159,15 @@ async fn operate(
     request: v1::PlanRecoveryRequest,
     end_ms: u64,
 ) -> Result<Plan, String> {
-    let (trace, mut planned, mut said) = (&stage.office.trace, String::new(), String::new());
+    let (trace, mut planned, mut last_error) = (&stage.shared.trace, String::new(), String::new());
     while trace.now_ms() < end_ms {
         if planned.is_empty() {
-            (planned, said) = match client.plan_recovery(request.clone()).await {
+            (planned, last_error) = match client.plan_recovery(request.clone()).await {
                 Ok(answer) => (answer.plan, answer.progress),
                 Err(error) => (String::new(), error.to_string()),
             };
         } else {
-            said = match client.apply_recovery(v1::ApplyRecoveryRequest { plan: planned.clone() }).await {
+            last_error = match client.apply_recovery(v1::ApplyRecoveryRequest { plan: planned.clone() }).await {
                 Ok(answer) if answer.done => {
                     let signed: SignedPlan = serde_json::from_str(&planned).map_err(|error| error.to_string())?;
                     return Ok(signed.plan);
@@ -188,20 +181,20 @@ async fn operate(
                 }
             };
         }
-        event!(trace, "recovery: {}", if said.is_empty() { &planned } else { &said });
+        event!(trace, "recovery: {}", if last_error.is_empty() { &planned } else { &last_error });
         pause(200).await;
     }
-    Err(format!("{} is not recovered after {RECOVERY_MS} ms: {said}", request.group))
+    Err(format!("{} is not recovered after {RECOVERY_MS} ms: {last_error}", request.group))
 }
 
 /// Some time after a node has heard of the recovery, crashes the one that rebuilds the group. Returns when.
 async fn crash_the_source(stage: &Stage, witness: u64, group: GroupId, after_ms: u64, end_ms: u64) -> Option<u64> {
-    while stage.office.trace.now_ms() < end_ms {
+    while stage.shared.trace.now_ms() < end_ms {
         pause(100).await;
         let Some(node) = source_known_to(stage, witness, group).await else { continue };
         pause(after_ms).await;
         stage.fault(Kind::Crash { node, left: Left::Nothing, down_ms: DOWN_MS, silent: true }).await;
-        return Some(stage.office.trace.now_ms());
+        return Some(stage.shared.trace.now_ms());
     }
     None
 }

@@ -72,7 +72,7 @@ pub(super) async fn choose(stage: &Stage, loss: Loss, rng: &mut Rng) -> Result<O
     if let Some(target) = targets.iter().find(|target| target.spares_the_rest(&voters)) {
         return Ok(Some(target.clone()));
     }
-    let Some(target) = targets.pop().filter(|_| stage.office.world.repair_after_ms().is_none()) else {
+    let Some(target) = targets.pop().filter(|_| stage.shared.world.repair_after_ms().is_none()) else {
         return Ok(None);
     };
     move_the_rest(stage, applied, &target).await?;
@@ -82,7 +82,7 @@ pub(super) async fn choose(stage: &Stage, loss: Loss, rng: &mut Rng) -> Result<O
 /// Moves just enough replicas of the other groups away from the victims. A cluster of this size seldom has such a placement
 /// by itself and no operator can ask for one, so the command goes straight to the directory.
 async fn move_the_rest(stage: &Stage, before: Applied, target: &Target) -> Result<(), String> {
-    let (world, mut placement) = (&stage.office.world, before.placement);
+    let (world, mut placement) = (&stage.shared.world, before.placement);
     let layout = groups_of(stage, 1).await?.layout().map_err(|error| error.to_string())?;
     let mut layout = (*layout.ok_or("the cluster has no layout")?).clone();
     for (group, mut voters) in stage.voters().await {
@@ -96,7 +96,7 @@ async fn move_the_rest(stage: &Stage, before: Applied, target: &Target) -> Resul
         layout.holders.entry(group).and_modify(|holders| holders.clone_from(&voters));
         placement.voters.insert(group.number(), voters);
     }
-    let id = RequestId::new(stage.means.clock.now(), stage.means.entropy.sixteen());
+    let id = RequestId::new(stage.env.clock.now(), stage.env.entropy.sixteen());
     let plan = Plan { placement, layout, audit: BTreeMap::new() };
     stage.propose(1, Command::Rebalance(Rebalance { id, follows: Some(before.id), plan })).await;
     eventually(stage, || settled(stage, Some(id))).await?;

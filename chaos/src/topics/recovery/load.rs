@@ -53,7 +53,7 @@ pub(super) struct Served {
 
 /// What the clients were told.
 #[derive(Default)]
-pub(super) struct Book {
+pub(super) struct Observed {
     pub written: Vec<Written>,
     pub served: Vec<Served>,
     /// When the stranded writer began the last subject record that it was told anything about.
@@ -63,22 +63,22 @@ pub(super) struct Book {
 }
 
 #[derive(Clone)]
-struct Desk {
+struct Recorder {
     trace: Trace,
     target: Target,
-    book: Arc<Mutex<Book>>,
+    observed: Arc<Mutex<Observed>>,
 }
 
 /// The clients at work.
 pub(super) struct Load {
-    desk: Desk,
+    recorder: Recorder,
     tasks: Vec<JoinHandle<()>>,
 }
 
 impl Load {
     pub fn start(stage: &Stage, target: &Target, loss: Loss) -> Result<Self, String> {
-        let (world, trace) = (&stage.office.world, stage.office.trace.clone());
-        let (desk, mut tasks) = (Desk { trace, target: target.clone(), book: Arc::default() }, Vec::new());
+        let (world, trace) = (&stage.shared.world, stage.shared.trace.clone());
+        let (recorder, mut tasks) = (Recorder { trace, target: target.clone(), observed: Arc::default() }, Vec::new());
         let rng = |number: u64| Rng::new(world.seed, STREAM + 10 + number);
         let outside = Vec::from_iter((1..=world.nodes).filter(|node| !target.holders.contains(node)));
         let mut writers =
@@ -88,31 +88,31 @@ impl Load {
         }
         for (writer, nodes, deadline) in writers {
             let client = stage.client("agency-0", nodes, deadline)?;
-            tasks.push(tokio::spawn(desk.clone().keep_writing(writer, client, rng(writer as u64))));
+            tasks.push(tokio::spawn(recorder.clone().keep_writing(writer, client, rng(writer as u64))));
         }
         let lane = stage.client("officer-0", outside, QUERY_DEADLINE)?;
-        tasks.push(tokio::spawn(desk.clone().keep_inspecting(lane, None, rng(3))));
+        tasks.push(tokio::spawn(recorder.clone().keep_inspecting(lane, None, rng(3))));
         for node in 1..=world.nodes {
             let lane = stage.client("officer-0", vec![node], SHORT_DEADLINE / 2)?;
-            tasks.push(tokio::spawn(desk.clone().keep_inspecting(lane, Some(node), rng(3 + node))));
+            tasks.push(tokio::spawn(recorder.clone().keep_inspecting(lane, Some(node), rng(3 + node))));
         }
-        Ok(Self { desk, tasks })
+        Ok(Self { recorder, tasks })
     }
 
     /// Whether the lost group has acknowledged such a write that was begun after a moment.
     pub fn has_written(&self, is_lookout: bool, since_ms: u64) -> bool {
         let is_it = |it: &Written| it.is_in_target && it.is_lookout == is_lookout && it.begun_ms >= since_ms;
-        self.desk.book().written.iter().any(is_it)
+        self.recorder.observed().written.iter().any(is_it)
     }
 
     /// Whether a subject record was sent to the lost nodes after a time, regardless of the outcome.
     pub fn has_tried_stranded(&self, since_ms: u64) -> bool {
-        self.desk.book().stranded_ms >= since_ms
+        self.recorder.observed().stranded_ms >= since_ms
     }
 
-    pub fn stop(self) -> Book {
+    pub fn stop(self) -> Observed {
         self.tasks.iter().for_each(JoinHandle::abort);
-        std::mem::take(&mut *self.desk.book())
+        std::mem::take(&mut *self.recorder.observed())
     }
 }
 
@@ -128,9 +128,9 @@ async fn create(client: &Client, request_id: String, name: &str, is_lookout: boo
     }
 }
 
-impl Desk {
-    fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
+impl Recorder {
+    fn observed(&self) -> MutexGuard<'_, Observed> {
+        self.observed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn keep_writing(self, writer: Writer, client: Client, mut rng: Rng) {
@@ -143,27 +143,27 @@ impl Desk {
             // After one stranded lookout, every later record would wait for its watch mark, and no lease would be needed.
             let is_lookout = writer != Writer::Stranded && number.is_multiple_of(2);
             let (id, name, begun_ms) = (RecordId::of_request(request), name(&mut rng), self.trace.now_ms());
-            let told = create(&client, request.to_string(), &name, is_lookout).await;
-            let (ended_ms, failure) = (self.trace.now_ms(), told.err().map(|error| error.to_string()));
+            let result = create(&client, request.to_string(), &name, is_lookout).await;
+            let (ended_ms, failure) = (self.trace.now_ms(), result.err().map(|error| error.to_string()));
             event!(self.trace, "written {writer:?} {id} {is_lookout} {failure:?}");
-            let mut book = self.book();
+            let mut observed = self.observed();
             if failure.is_none() {
                 let acknowledged_ms = ended_ms;
-                book.written.push(Written { id, name, is_lookout, is_in_target, begun_ms, acknowledged_ms, writer });
+                observed.written.push(Written { id, name, is_lookout, is_in_target, begun_ms, acknowledged_ms, writer });
             }
             if writer == Writer::Stranded {
-                book.stranded_ms = begun_ms;
+                observed.stranded_ms = begun_ms;
             }
             if writer == Writer::Rest {
-                book.served.push(Served { is_lane: false, begun_ms, ended_ms, failure });
+                observed.served.push(Served { is_lane: false, begun_ms, ended_ms, failure });
             }
         }
     }
 
     /// A lookout that every lane must know by now. Most are among the last of the lost group.
     fn wanted(&self, rng: &mut Rng) -> Option<Written> {
-        let (book, now, is_recent) = (self.book(), self.trace.now_ms(), rng.percent(75));
-        let due = book.written.iter().rev().filter(|it| it.is_lookout && it.acknowledged_ms + SEEN_AFTER_MS < now);
+        let (observed, now, is_recent) = (self.observed(), self.trace.now_ms(), rng.percent(75));
+        let due = observed.written.iter().rev().filter(|it| it.is_lookout && it.acknowledged_ms + SEEN_AFTER_MS < now);
         let due = due.filter(|it| it.is_in_target || !is_recent).take(if is_recent { 3 } else { usize::MAX });
         rng.pick(&Vec::from_iter(due)).copied().cloned()
     }
@@ -175,19 +175,19 @@ impl Desk {
             let Some(wanted) = self.wanted(&mut rng) else { continue };
             let travellers = vec![v1::Traveller { name: wanted.name.clone(), ..Default::default() }];
             let begun_ms = self.trace.now_ms();
-            let told = client.inspect(v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
-            let failure = match &told {
+            let result = client.inspect(v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
+            let failure = match &result {
                 Ok(answer) => answer.partial.then(|| format!("it is partial: {:?}", answer.unchecked)),
                 Err(error) => Some(error.to_string()),
             };
-            let advice = told.map(|answer| answer.advice).unwrap_or_default();
+            let advice = result.map(|answer| answer.advice).unwrap_or_default();
             event!(self.trace, "inspected {node:?} {} {advice} {failure:?}", wanted.id);
-            let mut book = self.book();
+            let mut observed = self.observed();
             if advice == "go" {
-                book.cleared.push((wanted, begun_ms, node.map_or("a node".into(), |node| format!("node {node}"))));
+                observed.cleared.push((wanted, begun_ms, node.map_or("a node".into(), |node| format!("node {node}"))));
             }
             if node.is_none() {
-                book.served.push(Served { is_lane: true, begun_ms, ended_ms: self.trace.now_ms(), failure });
+                observed.served.push(Served { is_lane: true, begun_ms, ended_ms: self.trace.now_ms(), failure });
             }
         }
     }

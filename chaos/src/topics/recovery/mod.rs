@@ -16,7 +16,7 @@ use super::{Bug, Topic};
 use crate::drive::Act;
 use crate::fault::Kind;
 use crate::rng::Rng;
-use crate::vault::Vault;
+use crate::backup_store::BackupStore;
 use crate::world::World;
 
 const NAME: &str = "recovery";
@@ -106,11 +106,11 @@ fn location(node: u64) -> String {
 }
 
 /// Gives the nodes of this topic's worlds the short lease, and access to all backups.
-pub fn configure(world: &World, vaults: &BTreeMap<u64, Vault>, options: &mut Options) {
+pub fn configure(world: &World, backup_stores: &BTreeMap<u64, BackupStore>, options: &mut Options) {
     if world.has_topic(NAME) {
         options.recovery_lease = Some(LEASE);
-        for (node, vault) in vaults {
-            options.recovery_stores.insert(location(*node), Arc::new(vault.clone()));
+        for (node, store) in backup_stores {
+            options.recovery_stores.insert(location(*node), Arc::new(store.clone()));
         }
     }
 }

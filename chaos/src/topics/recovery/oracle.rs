@@ -9,7 +9,7 @@ use model::records::record::Dataset;
 
 use super::act::eventually;
 use super::ground::{Target, groups_of};
-use super::load::{Book, Served, Writer, Written};
+use super::load::{Observed, Served, Writer, Written};
 use super::{OLD_QUORUM_WROTE, SERVED, WRITE_LOST};
 use crate::clock::EPOCH_MS;
 use crate::drive::{STEADY_AFTER_MS, Stage};
@@ -31,7 +31,7 @@ pub(super) struct Story {
     pub faults: Vec<(u64, u64)>,
     /// The group's records from the first act, with their versions.
     pub earlier: Vec<(RecordId, u64)>,
-    pub book: Book,
+    pub observed: Observed,
 }
 
 impl Story {
@@ -79,15 +79,15 @@ pub(super) async fn has_new_voters(stage: &Stage, target: &Target, plan: &Plan) 
 }
 
 pub(super) async fn judge(stage: &Stage, story: &Story) -> Result<(), String> {
-    let Story { book, lost_ms, .. } = story;
-    if let Some((lookout, at_ms, node)) = book.cleared.iter().find(|(lookout, ..)| !story.may_be_lost(lookout)) {
+    let Story { observed, lost_ms, .. } = story;
+    if let Some((lookout, at_ms, node)) = observed.cleared.iter().find(|(lookout, ..)| !story.may_be_lost(lookout)) {
         return Err(format!("at {at_ms} ms {node} said GO in spite of {lookout:?}"));
     }
     judge_service(stage, story)?;
     let kept = judge_losses(stage, story).await?;
     eventually(stage, || has_sound_replicas(stage, story)).await?;
-    if book.written.iter().any(|it| it.writer == Writer::Stranded && it.begun_ms > *lost_ms) {
-        stage.office.trace.mark(OLD_QUORUM_WROTE);
+    if observed.written.iter().any(|it| it.writer == Writer::Stranded && it.begun_ms > *lost_ms) {
+        stage.shared.trace.mark(OLD_QUORUM_WROTE);
     }
     // The last lookout of the old log, and the last of the new one.
     let lookouts = Vec::from_iter(kept.into_iter().filter(|it| it.is_lookout && it.is_in_target));
@@ -103,18 +103,18 @@ pub(super) async fn judge(stage: &Stage, story: &Story) -> Result<(), String> {
 
 fn judge_service(stage: &Stage, story: &Story) -> Result<(), String> {
     // As in the first act, no call is judged near an automatic move, and the loss starts one after the other.
-    if stage.office.world.repair_after_ms().is_some() {
+    if stage.shared.world.repair_after_ms().is_some() {
         return Ok(());
     }
     // If no copy has reached the watch mark, lanes must not answer.
     let is_owed = |call: &&Served| story.is_steady(call) && (!call.is_lane || story.plan.watch.is_mark_reached);
-    for Served { is_lane, begun_ms, ended_ms, failure } in story.book.served.iter().filter(is_owed) {
+    for Served { is_lane, begun_ms, ended_ms, failure } in story.observed.served.iter().filter(is_owed) {
         if let Some(failure) = failure {
             let what = if *is_lane { "an inspection" } else { "a write to another group" };
             return Err(format!("{what} at {begun_ms} ms failed: {failure}"));
         }
         if *is_lane && *begun_ms > story.lost_ms && *ended_ms < story.done_ms {
-            stage.office.trace.mark(SERVED);
+            stage.shared.trace.mark(SERVED);
         }
     }
     Ok(())
@@ -122,9 +122,9 @@ fn judge_service(stage: &Stage, story: &Story) -> Result<(), String> {
 
 /// Returns the acknowledged writes that are there.
 async fn judge_losses(stage: &Stage, story: &Story) -> Result<Vec<Written>, String> {
-    let nodes = (1..=stage.office.world.nodes).filter(|node| !story.target.holders.contains(node)).collect();
+    let nodes = (1..=stage.shared.world.nodes).filter(|node| !story.target.holders.contains(node)).collect();
     let (client, mut kept) = (stage.client("agency-0", nodes, QUERY_DEADLINE)?, Vec::new());
-    for some in story.book.written.chunks(READS_MAX) {
+    for some in story.observed.written.chunks(READS_MAX) {
         let (client, mut reads) = (&client, Vec::new());
         for written in some {
             reads.push(eventually(stage, move || exists(client, written)));
@@ -133,7 +133,7 @@ async fn judge_losses(stage: &Stage, story: &Story) -> Result<Vec<Written>, Stri
         for (written, exists) in some.iter().zip(found) {
             match exists? {
                 true => kept.push(written.clone()),
-                false if story.may_be_lost(written) => stage.office.trace.mark(WRITE_LOST),
+                false if story.may_be_lost(written) => stage.shared.trace.mark(WRITE_LOST),
                 false => {
                     let (done_ms, plan) = (story.done_ms, story.plan.text());
                     return Err(format!("{written:?} is lost; the recovery was done at {done_ms} ms, by\n{plan}"));

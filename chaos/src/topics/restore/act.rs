@@ -18,11 +18,11 @@ use super::commands::{self, Restored};
 use super::lane::{Encounter, Lane, TRAVELLERS, lookout_on};
 use super::{AGENT, oracle};
 use crate::disk::Left;
-use crate::drive::Stage;
+use crate::drive::{Stage, retry};
 use crate::fault::Kind;
 use crate::people::{CHIEF, CONTROL, MAINTENANCE, PORT_CHIEF};
 use crate::rng::Rng;
-use crate::vault::Vault;
+use crate::backup_store::BackupStore;
 use crate::workload::{CALL_DEADLINE, QUERY_DEADLINE};
 use crate::{event, host};
 
@@ -49,7 +49,7 @@ type Step<T = ()> = Result<T, String>;
 pub type Lookouts = BTreeMap<usize, String>;
 
 pub async fn play(stage: Stage) -> Step {
-    let (world, trace) = (stage.office.world.clone(), stage.office.trace.clone());
+    let (world, trace) = (stage.shared.world.clone(), stage.shared.trace.clone());
     let (port, mut rng) = (world.port.ok_or("the world has no port")?.node, Rng::new(world.seed, STREAM));
     let members = Vec::from_iter(FIRST_MEMBER..FIRST_MEMBER + if world.sharded.is_some() { 4 } else { 3 });
     let at_port = stage.client(PORT_CHIEF, vec![port], QUERY_DEADLINE)?;
@@ -79,7 +79,7 @@ pub async fn play(stage: Stage) -> Step {
     lane.work((rounds + 1) * BATCH..TRAVELLERS.len()).await;
     let encounters = lane.encounters;
     oracle::marked_as_old(&encounters, lost_ms)?;
-    if encounters.iter().any(|it| it.asked_ms > listed_ms && lookouts.contains_key(&it.traveller) && is_passed(it)) {
+    if encounters.iter().any(|it| it.requested_ms > listed_ms && lookouts.contains_key(&it.traveller) && is_passed(it)) {
         trace.mark(super::PASSED);
     }
 
@@ -104,25 +104,18 @@ pub async fn play(stage: Stage) -> Step {
 /// Repeats a check until it passes.
 async fn eventually<T, F: Future<Output = Step<T>>>(failure: &str, within: Duration, check: impl Fn() -> F) -> Step<T> {
     let end = Instant::now() + within;
-    loop {
-        match check().await {
-            Ok(value) => return Ok(value),
-            Err(why) if Instant::now() >= end => return Err(format!("{failure} after {within:?}: {why}")),
-            Err(_) => {}
-        }
-        sleep(POLL).await;
-    }
+    retry(POLL, || Instant::now() >= end, check).await.map_err(|why| format!("{failure} after {within:?}: {why}"))
 }
 
-fn said(error: ClientError) -> String {
+fn error_text(error: ClientError) -> String {
     format!("{} {error}", error.code)
 }
 
 /// Destroys every node but the port's. Returns the sound backups, which lack the last moments.
-async fn lose_the_core(stage: &Stage, port: u64, loses_key: bool) -> Step<Vec<Vault>> {
-    let mut vaults = stage.vaults().await;
-    vaults.retain(|node, _| !stage.first.seen().rotted(*node));
-    let backups = Vec::from_iter(vaults.values().map(Vault::copy));
+async fn lose_the_core(stage: &Stage, port: u64, loses_key: bool) -> Step<Vec<BackupStore>> {
+    let mut backup_stores = stage.backup_stores().await;
+    backup_stores.retain(|node, _| !stage.first.seen().rotted(*node));
+    let backups = Vec::from_iter(backup_stores.values().map(BackupStore::copy));
     let mut core = stage.living().await;
     core.retain(|node| *node != port);
     let agent = stage.client(AGENT, core.clone(), CALL_DEADLINE)?;
@@ -132,14 +125,14 @@ async fn lose_the_core(stage: &Stage, port: u64, loses_key: bool) -> Step<Vec<Va
     if agent.create_lookout(request).await.is_ok() {
         // Until the port has it.
         sleep(Duration::from_millis(600)).await;
-        stage.office.trace.mark(super::LOOKOUT_LOST);
+        stage.shared.trace.mark(super::LOOKOUT_LOST);
     }
     if loses_key {
         let operator = stage.client(MAINTENANCE, core.clone(), CALL_DEADLINE)?;
-        operator.rotate_keys(v1::RotateKeysRequest { set: "audit".into() }).await.map_err(said)?;
+        operator.rotate_keys(v1::RotateKeysRequest { set: "audit".into() }).await.map_err(error_text)?;
         // Until the port has it.
         sleep(Duration::from_millis(600)).await;
-        stage.office.trace.mark(super::KEY_LOST);
+        stage.shared.trace.mark(super::KEY_LOST);
     }
     for node in core {
         stage.fault(Kind::LoseNode { node }).await;
@@ -148,19 +141,19 @@ async fn lose_the_core(stage: &Stage, port: u64, loses_key: bool) -> Step<Vec<Va
 }
 
 /// Restores the backups, and starts the new members.
-async fn restore(stage: &Stage, backups: Vec<Vault>, members: &[u64]) -> Step<Plan> {
-    let (world, mut sites) = (&stage.office.world, BTreeMap::new());
+async fn restore(stage: &Stage, backups: Vec<BackupStore>, members: &[u64]) -> Step<Plan> {
+    let (world, mut sites) = (&stage.shared.world, BTreeMap::new());
     for member in members {
         let config = host::config(world, *member, None);
         sites.insert(NodeId(*member), Site { region: config.region, zone: config.zone, port: None });
     }
-    let planned = stage.means.clock.now();
+    let planned = stage.env.clock.now();
     let command = move || commands::restore(&backups, &sites, planned).map_err(|error| format!("no restore: {error}"));
     let Restored { plan, has_layout, disks } = stage.offline(command).await?;
     if has_layout != world.sharded.is_some() {
         return Err(format!("the plan has a layout: {has_layout}"));
     }
-    event!(stage.office.trace, "restored");
+    event!(stage.shared.trace, "restored");
     for (member, disk) in disks {
         // Nothing would read the new cluster's backups.
         stage.set_up(member, |config, env| (config.start, env.vault) = (Start::Known, None)).await;
@@ -181,7 +174,7 @@ async fn enter_lookouts(stage: &Stage, members: &[u64], agent: &Client, first: u
 }
 
 async fn create(stage: &Stage, members: &[u64], agent: &Client, request: &v1::CreateLookoutRequest) -> Step<String> {
-    let created = agent.create_lookout(request.clone()).await.map_err(said);
+    let created = agent.create_lookout(request.clone()).await.map_err(error_text);
     // In a long first act the agent can miss five removed records, which suspends the account.
     if created.as_ref().is_err_and(|why| why.contains("R23 SUSPEND")) {
         reinstate_agent(stage, members).await?;
@@ -193,7 +186,7 @@ async fn create(stage: &Stage, members: &[u64], agent: &Client, request: &v1::Cr
 async fn reinstate_agent(stage: &Stage, members: &[u64]) -> Step {
     for user in [CONTROL[0], CHIEF] {
         let client = stage.client(user, members.to_vec(), CALL_DEADLINE)?;
-        let account = client.get_user(v1::GetUserRequest { user: AGENT.into() }).await.map_err(said)?;
+        let account = client.get_user(v1::GetUserRequest { user: AGENT.into() }).await.map_err(error_text)?;
         let request = v1::ChangeUserRequest {
             request_id: client.new_request_id().to_string(),
             user: AGENT.into(),
@@ -263,9 +256,9 @@ async fn disrupt_next_upload(
         _ => (crash(upload.leader.unwrap_or(contact), rng), super::CORE_CRASHED),
     };
     stage.fault(kind).await;
-    stage.office.trace.mark(mark);
+    stage.shared.trace.mark(mark);
     if upload.has_undelivered {
-        stage.office.trace.mark(super::UNDELIVERED);
+        stage.shared.trace.mark(super::UNDELIVERED);
     }
     Ok(())
 }
@@ -285,12 +278,12 @@ fn is_passed(encounter: &Encounter) -> bool {
 }
 
 async fn is_an_island(at_port: &Client) -> Step {
-    let status = at_port.island_status().await.map_err(said)?;
+    let status = at_port.island_status().await.map_err(error_text)?;
     if status.connected || status.spools != "ready" { Err(format!("{status:?}")) } else { Ok(()) }
 }
 
 async fn is_emptied(at_port: &Client) -> Step {
-    let status = at_port.island_status().await.map_err(said)?;
+    let status = at_port.island_status().await.map_err(error_text)?;
     if status.spooled > 0 || status.spools != "ready" { Err(format!("{status:?}")) } else { Ok(()) }
 }
 
@@ -314,11 +307,11 @@ async fn has_the_lookouts(stage: &Stage, members: &[u64], port: u64) -> Step {
 async fn has_late_hits(chief: &Client, encounters: &[Encounter], lookouts: &Lookouts) -> Step {
     // The newest come first, and the first act's are older.
     let request = v1::LateHitsRequest { page_size: 100, ..Default::default() };
-    oracle::screened_again(&chief.late_hits(request).await.map_err(said)?.answers, encounters, lookouts)
+    oracle::screened_again(&chief.late_hits(request).await.map_err(error_text)?.answers, encounters, lookouts)
 }
 
 async fn has_no_incident(chief: &Client) -> Step {
-    let status = chief.island_status().await.map_err(said)?;
+    let status = chief.island_status().await.map_err(error_text)?;
     let has_incident = status.episodes.iter().any(|episode| episode.incidents > 0);
     let is_done = status.decisions_undelivered == 0 && status.unreachable_logs.is_empty();
     if has_incident || !is_done { Err(format!("{status:?}")) } else { Ok(()) }

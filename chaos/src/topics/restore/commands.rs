@@ -1,4 +1,4 @@
-//! `restore plan`, `backup approve` and `restore apply`, on simulated vaults and disks.
+//! `restore plan`, `backup approve` and `restore apply`, on simulated backup stores and disks.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -17,7 +17,7 @@ use raft::storage::memory::MemoryEngine;
 use super::SIGNERS;
 use crate::host::{self, keyring};
 use crate::people;
-use crate::vault::Vault;
+use crate::backup_store::BackupStore;
 
 type Done<T> = Result<T, Box<dyn Error>>;
 
@@ -30,19 +30,19 @@ pub struct Restored {
 }
 
 /// Restores the newest backups onto new members.
-pub fn restore(vaults: &[Vault], sites: &BTreeMap<NodeId, Site>, planned: UnixMillis) -> Done<Restored> {
+pub fn restore(backup_stores: &[BackupStore], sites: &BTreeMap<NodeId, Site>, planned: UnixMillis) -> Done<Restored> {
     let members = sites.keys().map(|node| (*node, host::address(node.0))).collect();
     let wish = Wish { reason: "the core is lost".into(), planned, members, turned_back: BTreeMap::new() };
-    let picks = pick(&gather(vaults)?, &wish)?;
+    let picks = pick(&gather(backup_stores)?, &wish)?;
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
     let file = approve(&runtime.block_on(plan(&picks, wish, sites))?)?;
     runtime.block_on(apply(&file, picks))
 }
 
-fn gather(vaults: &[Vault]) -> Done<Vec<Found>> {
+fn gather(backup_stores: &[BackupStore]) -> Done<Vec<Found>> {
     let mut all = Vec::new();
-    for vault in vaults {
-        let archive = Archive { vault: Arc::new(vault.clone()), ring: Arc::new(keyring()) };
+    for store in backup_stores {
+        let archive = Archive { vault: Arc::new(store.clone()), ring: Arc::new(keyring()) };
         for name in archive.backups()? {
             // Like the command, it takes the intact part of each.
             all.extend(archive.find(&name)?.0.filter(|found| found.chain.last().is_some()));

@@ -31,7 +31,7 @@ const ATTEMPTS: usize = 3;
 pub struct Encounter {
     /// The position in [`TRAVELLERS`].
     pub traveller: usize,
-    pub asked_ms: u64,
+    pub requested_ms: u64,
     pub answer: v1::InspectResponse,
     pub disposition: &'static str,
     /// None if the decision was never acknowledged.
@@ -58,12 +58,12 @@ impl Lane {
     }
 
     async fn encounter(&self, traveller: usize) -> Result<Encounter, ClientError> {
-        let (asked_ms, presented) =
+        let (requested_ms, presented) =
             (self.trace.now_ms(), v1::Traveller { name: TRAVELLERS[traveller].into(), ..Default::default() });
-        let question =
+        let request =
             v1::InspectRequest { lane: "4".into(), travellers: vec![presented.clone()], ..Default::default() };
-        let answer = self.client.inspect(question).await?;
-        let is_referred = traveller.is_multiple_of(3) || answer.travellers.iter().any(|told| told.refer);
+        let answer = self.client.inspect(request).await?;
+        let is_referred = traveller.is_multiple_of(3) || answer.travellers.iter().any(|it| it.refer);
         let disposition = if is_referred { "referred" } else { "admitted" };
         let decided = v1::Disposition {
             traveller: Some(presented),
@@ -78,15 +78,15 @@ impl Lane {
             travellers: vec![decided],
             ..Default::default()
         };
-        let mut told = self.client.dispose(message.clone()).await;
+        let mut result = self.client.dispose(message.clone()).await;
         for _ in 1..ATTEMPTS {
-            if told.as_ref().is_err_and(|error| error.outcome_unknown) {
-                told = self.client.dispose(message.clone()).await;
+            if result.as_ref().is_err_and(|error| error.outcome_unknown) {
+                result = self.client.dispose(message.clone()).await;
             }
         }
-        let outcome = told.as_ref().map(|it| it.pending).map_err(ToString::to_string);
+        let outcome = result.as_ref().map(|it| it.pending).map_err(ToString::to_string);
         event!(self.trace, "lane {traveller} {} {} {outcome:?}", answer.encounter, answer.advice);
-        Ok(Encounter { traveller, asked_ms, answer, disposition, recorded: told.ok() })
+        Ok(Encounter { traveller, requested_ms, answer, disposition, recorded: result.ok() })
     }
 }
 

@@ -31,7 +31,7 @@ type Judged<T = ()> = Result<T, Box<dyn Error>>;
 
 /// A healthy island answers every traveller, and records every decision.
 pub fn all_acknowledged(encounters: &[Encounter], travellers: usize) -> Result<(), String> {
-    let recorded = encounters.iter().filter(|it| it.recorded.as_ref().is_some_and(|told| told.pending)).count();
+    let recorded = encounters.iter().filter(|it| it.recorded.as_ref().is_some_and(|reported| reported.pending)).count();
     if recorded == travellers {
         Ok(())
     } else {
@@ -41,9 +41,9 @@ pub fn all_acknowledged(encounters: &[Encounter], travellers: usize) -> Result<(
 
 /// Every answer of the old port says that it is offline, and that its copy is at least as old as the loss.
 pub fn marked_as_old(encounters: &[Encounter], lost_ms: u64) -> Result<(), String> {
-    for Encounter { answer, asked_ms, .. } in encounters {
+    for Encounter { answer, requested_ms, .. } in encounters {
         let (v1::AsOf { mode, age_seconds, .. }, true_ms) =
-            (answer.as_of.clone().unwrap_or_default(), asked_ms - lost_ms);
+            (answer.as_of.clone().unwrap_or_default(), requested_ms - lost_ms);
         if mode != "island" || age_seconds * 1_000 + AGE_SLACK_MS < true_ms {
             let encounter = &answer.encounter;
             return Err(format!("{true_ms} ms after the loss, {encounter} was `{mode}` and {age_seconds} s old"));
@@ -87,14 +87,14 @@ pub fn recorded_once(nodes: &[(u64, Groups)], encounters: &[Encounter]) -> Judge
     for Encounter { answer: v1::InspectResponse { encounter, .. }, disposition, recorded, .. } in encounters {
         let own = Vec::from_iter(crossings.iter().filter(|(_, it)| it.encounter.to_string() == *encounter));
         let there = Vec::from_iter(own.iter().map(|(header, _)| header.id.to_string()));
-        let told = recorded.as_ref().map(|told| &told.crossings);
-        if there.len() > 1 || told.is_some_and(|told| there.is_empty() || *told != there) {
-            return Err(format!("{encounter} was told of the crossings {told:?}, and has {there:?}").into());
+        let reported = recorded.as_ref().map(|reported| &reported.crossings);
+        if there.len() > 1 || reported.is_some_and(|reported| there.is_empty() || *reported != there) {
+            return Err(format!("{encounter} was told of the crossings {reported:?}, and has {there:?}").into());
         }
         if own.iter().any(|(header, it)| it.disposition != *disposition || header.created.by.as_str() != PORT_CHIEF) {
             return Err(format!("the crossing of {encounter} has another decision or officer").into());
         }
-        if let Some(case) = recorded.iter().flat_map(|told| &told.cases).find(|case| !ids.contains(&case.id)) {
+        if let Some(case) = recorded.iter().flat_map(|reported| &reported.cases).find(|case| !ids.contains(&case.id)) {
             return Err(format!("{encounter} was told of the case {}, which is not there", case.id).into());
         }
     }

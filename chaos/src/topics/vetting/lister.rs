@@ -8,22 +8,22 @@ use client::{Client, v1};
 use super::roster::{self, FIRST_ACTION, Listed, PEOPLE};
 use crate::history::{Answer, Call};
 use crate::people;
-use crate::workload::Desk;
+use crate::workload::Actor;
 
 const PAUSE: Duration = Duration::from_millis(300);
 /// It changes only its newest lookouts, so that each changes several times and then rests.
 const IN_HAND: usize = 4;
 
 /// `second` is the other person that a removal takes.
-pub(super) async fn work(mut desk: Desk, second: Client, listed: Listed) {
+pub(super) async fn work(mut actor: Actor, second: Client, listed: Listed) {
     let (mut in_hand, mut edition) = (Vec::<(String, u32)>::new(), 0);
-    while desk.next().await {
+    while actor.next().await {
         edition += 1;
-        match desk.rng.pick(&in_hand).cloned() {
-            Some((id, person)) if desk.rng.percent(65) => change(&mut desk, &second, &id, person, edition).await,
+        match actor.rng.pick(&in_hand).cloned() {
+            Some((id, person)) if actor.rng.percent(65) => change(&mut actor, &second, &id, person, edition).await,
             _ => {
-                let person = desk.rng.between(1, PEOPLE) as u32;
-                in_hand.extend(create(&mut desk, person, edition, &listed).await.map(|id| (id, person)));
+                let person = actor.rng.between(1, PEOPLE) as u32;
+                in_hand.extend(create(&mut actor, person, edition, &listed).await.map(|id| (id, person)));
                 if in_hand.len() > IN_HAND {
                     in_hand.remove(0);
                 }
@@ -34,15 +34,15 @@ pub(super) async fn work(mut desk: Desk, second: Client, listed: Listed) {
 }
 
 /// Returns the id, if its creator may see the lookout.
-async fn create(desk: &mut Desk, person: u32, edition: u64, listed: &Listed) -> Option<String> {
-    let (level, labels) = match desk.rng.below(10) {
-        _ if !desk.office.world.gated => ("1", Vec::new()),
+async fn create(actor: &mut Actor, person: u32, edition: u64, listed: &Listed) -> Option<String> {
+    let (level, labels) = match actor.rng.below(10) {
+        _ if !actor.shared.world.gated => ("1", Vec::new()),
         0 => ("3", vec![people::CLOSED_CLASS.to_string()]),
         1 | 2 => ("4", Vec::new()),
-        3 => ("4", vec![format!("U:{}", super::subscriber_of(&desk.office.world))]),
+        3 => ("4", vec![format!("U:{}", super::subscriber_of(&actor.shared.world))]),
         _ => ("1", Vec::new()),
     };
-    let request = desk.client.new_request_id();
+    let request = actor.client.new_request_id();
     let message = v1::CreateLookoutRequest {
         request_id: request.to_string(),
         lookout: Some(roster::lookout(person, FIRST_ACTION, edition)),
@@ -51,29 +51,29 @@ async fn create(desk: &mut Desk, person: u32, edition: u64, listed: &Listed) -> 
         ..Default::default()
     };
     let call = Call::Create { request, message: message.clone() };
-    let id = desk.call(&desk.client, call, desk.client.create_lookout(message), Answer::Changed).await?.id;
+    let id = actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await?.id;
     if level == "1" {
         listed.note(person, &id);
     }
     (level != "3").then_some(id)
 }
 
-async fn change(desk: &mut Desk, second: &Client, id: &str, person: u32, edition: u64) {
+async fn change(actor: &mut Actor, second: &Client, id: &str, person: u32, edition: u64) {
     let message = v1::GetLookoutRequest { id: id.into(), version: 0 };
-    let (call, reading) = (Call::Get { message: message.clone() }, desk.client.get_lookout(message));
-    let record = desk.call(&desk.client, call, reading, |it| Answer::Record(Box::new(it))).await;
+    let (call, reading) = (Call::Get { message: message.clone() }, actor.client.get_lookout(message));
+    let record = actor.call(&actor.client, call, reading, |it| Answer::Record(Box::new(it))).await;
     let Some(record) = record.filter(|record| record.state == "active") else { return };
     let now = record.lookout.unwrap_or_default();
     let is_corrected = now.names.first().is_none_or(|name| name.full != roster::name(person));
     // The action never goes back: the manual does not say whether one that was replaced before it was read counts as reported.
-    let lookout = match desk.rng.below(10) {
+    let lookout = match actor.rng.below(10) {
         _ if is_corrected => roster::lookout(person, &now.action, edition),
         0..=3 => roster::lookout(1 + person % PEOPLE as u32, &now.action, edition),
         4 | 5 => roster::lookout(person, "armed-and-dangerous", edition),
-        6 | 7 => return remove(desk, second, id).await,
+        6 | 7 => return remove(actor, second, id).await,
         _ => roster::lookout(person, &now.action, edition),
     };
-    let request = desk.client.new_request_id();
+    let request = actor.client.new_request_id();
     let message = v1::UpdateLookoutRequest {
         request_id: request.to_string(),
         id: id.into(),
@@ -81,17 +81,17 @@ async fn change(desk: &mut Desk, second: &Client, id: &str, person: u32, edition
         lookout: Some(lookout),
     };
     let call = Call::Update { request, message: message.clone() };
-    desk.call(&desk.client, call, desk.client.update_lookout(message), Answer::Changed).await;
+    actor.call(&actor.client, call, actor.client.update_lookout(message), Answer::Changed).await;
 }
 
 /// A lookout that only its creator sees goes at the first request, so the second person is never refused one.
-async fn remove(desk: &Desk, second: &Client, id: &str) {
-    for client in [&desk.client, second] {
+async fn remove(actor: &Actor, second: &Client, id: &str) {
+    for client in [&actor.client, second] {
         let request = client.new_request_id();
         let message = v1::RemoveLookoutRequest { request_id: request.to_string(), id: id.into(), ..Default::default() };
         let call = Call::Remove { request, message: message.clone() };
-        let told = desk.call(client, call, client.remove_lookout(message), Answer::Changed).await;
-        if told.is_none_or(|change| change.change == "removed") {
+        let result = actor.call(client, call, client.remove_lookout(message), Answer::Changed).await;
+        if result.is_none_or(|change| change.change == "removed") {
             return;
         }
     }

@@ -12,7 +12,7 @@ pub(crate) use oracle::judge;
 use super::{Bug, Topic, moves};
 use crate::people;
 use crate::rng::Rng;
-use crate::workload::{CALL_DEADLINE, Desk, Means, Office, client_of};
+use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, Shared, client_of};
 use crate::world::World;
 
 /// The slots over which the product spreads subscriptions.
@@ -67,13 +67,13 @@ fn subscriber_of(world: &World) -> String {
 }
 
 /// Starts both clients.
-pub(crate) fn start(office: &Office, means: &Means) {
-    let desk = |user: String, stream: u64| {
-        let client = client_of(&office.world, &user, means, CALL_DEADLINE)?;
-        Some(Desk { office: office.clone(), client, user, rng: Rng::new(office.world.seed, stream), calls: 0 })
+pub(crate) fn start(shared: &Shared, env: &ClientEnv) {
+    let actor = |user: String, stream: u64| {
+        let client = client_of(&shared.world, &user, env, CALL_DEADLINE)?;
+        Some(Actor { shared: shared.clone(), client, user, rng: Rng::new(shared.world.seed, stream), calls: 0 })
     };
-    let desks = desk(people::CONTROL[0].into(), STREAMS[0]).zip(desk(subscriber_of(&office.world), STREAMS[1]));
-    let Some((lister, subscriber)) = desks else { return office.trace.mark("a client without a configuration") };
+    let desks = actor(people::CONTROL[0].into(), STREAMS[0]).zip(actor(subscriber_of(&shared.world), STREAMS[1]));
+    let Some((lister, subscriber)) = desks else { return shared.trace.mark("a client without a configuration") };
     let listed = roster::Listed::default();
     drop(tokio::spawn(lister::work(lister, subscriber.client.clone(), listed.clone())));
     drop(tokio::spawn(subscriber::work(subscriber, listed)));

@@ -28,7 +28,7 @@ type Pair = (u32, RecordId);
 struct Subscription<'a> {
     rows: &'a [v1::SubscriptionRow],
     /// When it was first asked for, and when it was acknowledged.
-    asked_ms: u64,
+    requested_ms: u64,
     complete_ms: u64,
     /// Whether a cancellation was sent, and whether one was acknowledged.
     may_be_cancelled: bool,
@@ -56,16 +56,16 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     let lookouts = Lookouts { case, records: timeline::of(case, &[RecordKind::Lookout]), label };
     let (mut subscriptions, mut found) = (BTreeMap::<&str, Subscription<'_>>::new(), Vec::new());
     for (number, operation) in case.operations.iter().enumerate() {
-        let (Call::Vetting(request), Some((_, ended_ms, told))) = (&operation.call, &operation.ended) else { continue };
-        match (request, told) {
+        let (Call::Vetting(request), Some((_, ended_ms, result))) = (&operation.call, &operation.ended) else { continue };
+        match (request, result) {
             (Request::Subscribe { rows, .. }, Ok(Answer::Accepted(created))) => {
-                let asked_ms = case.operations.iter().find(|it| it.call == operation.call).map_or(0, |it| it.begun_ms);
-                let new = Subscription { rows, asked_ms, complete_ms: *ended_ms, ..Default::default() };
+                let requested_ms = case.operations.iter().find(|it| it.call == operation.call).map_or(0, |it| it.begun_ms);
+                let new = Subscription { rows, requested_ms, complete_ms: *ended_ms, ..Default::default() };
                 subscriptions.insert(&created.id, new);
             }
             (Request::Cancel { id }, _) => {
                 let subscription = subscriptions.entry(id).or_default();
-                (subscription.may_be_cancelled, subscription.is_cancelled) = (true, told.is_ok());
+                (subscription.may_be_cancelled, subscription.is_cancelled) = (true, result.is_ok());
             }
             (Request::Acknowledge { id, last }, Ok(_)) => subscriptions.entry(id).or_default().acknowledged = *last,
             (Request::Hits { id }, _) => {
@@ -139,7 +139,7 @@ impl<'a> Subscription<'a> {
         if !lookouts.is_visible(states) {
             wrong.push("names a hidden lookout");
         }
-        let allowed = self.reports_allowed(lookouts, pair, timeline::during(states, (self.asked_ms, time.1)));
+        let allowed = self.reports_allowed(lookouts, pair, timeline::during(states, (self.requested_ms, time.1)));
         if allowed == 0 {
             wrong.push("is no new match of an enrolled person");
         }

@@ -10,7 +10,7 @@ use crate::trace::Trace;
 
 /// The backup store of one node; clones share it.
 #[derive(Clone)]
-pub struct Vault {
+pub struct BackupStore {
     inner: Arc<Mutex<Inner>>,
     trace: Trace,
 }
@@ -30,8 +30,7 @@ struct Inner {
     deposited_ms: u64,
 }
 
-impl Vault {
-    /// An empty one.
+impl BackupStore {
     pub fn new(trace: Trace) -> Self {
         Self { inner: Arc::default(), trace }
     }
@@ -76,7 +75,7 @@ fn is_manifest(name: &str) -> bool {
     name.ends_with(".manifest")
 }
 
-impl node::backup::Vault for Vault {
+impl node::backup::Vault for BackupStore {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         let mut inner = self.inner();
         let file = inner.files.get(name).cloned();

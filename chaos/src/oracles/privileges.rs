@@ -80,18 +80,18 @@ pub struct Moment {
 
 /// All moments, in order.
 #[derive(Default)]
-pub struct Powers {
+pub struct Privileges {
     moments: Vec<Moment>,
     /// A cache of callers' grants, by the start position of the call, since several oracles need them.
-    sights: RefCell<BTreeMap<u64, Rc<[Grants]>>>,
+    possible_grants: RefCell<BTreeMap<u64, Rc<[Grants]>>>,
 }
 
-impl Powers {
+impl Privileges {
     /// Builds the history from the observed rows.
-    pub fn gather(case_powers: &[crate::monitor::SeenPrivileges]) -> Self {
+    pub fn gather(history: &[crate::monitor::SeenPrivileges]) -> Self {
         let mut rows = Rows::default();
         let mut moments: Vec<Moment> = Vec::new();
-        for seen in case_powers {
+        for seen in history {
             let mut touched: BTreeSet<u8> = BTreeSet::new();
             for (key, value) in &seen.rows {
                 touched.extend(key.first());
@@ -116,7 +116,7 @@ impl Powers {
             };
             moments.push(Moment { at_ms: seen.at_ms, accounts, sessions, curfews });
         }
-        Self { moments, sights: RefCell::default() }
+        Self { moments, possible_grants: RefCell::default() }
     }
 
     /// The directory's states between two times.
@@ -136,13 +136,13 @@ impl Powers {
             return self.between(0, ended);
         }
         // A machine that was suspended does not know its copy's age until it hears from a peer.
-        let stood = case
+        let suspensions = case
             .run
-            .stood
+            .suspensions
             .values()
             .flatten()
             .filter(|(from, to)| *from <= ended && operation.begun_ms <= to + BLIND_MS);
-        let blind: u64 = stood.map(|(from, to)| to - from).sum();
+        let blind: u64 = suspensions.map(|(from, to)| to - from).sum();
         self.between(operation.begun_ms.saturating_sub(DECISION_VALID_MS + SLACK_MS + blind), ended)
     }
 }
@@ -281,11 +281,11 @@ pub fn decided_at(case: &Case<'_>, operation: &Operation) -> UnixMillis {
 }
 
 /// The caller's distinct grants in the moments that allowed the call. Empty in a world without authentication.
-pub fn sights(case: &Case<'_>, operation: &Operation) -> Rc<[Grants]> {
-    let known = case.powers.sights.borrow().get(&operation.begun).cloned();
+pub fn possible_grants(case: &Case<'_>, operation: &Operation) -> Rc<[Grants]> {
+    let known = case.privileges.possible_grants.borrow().get(&operation.begun).cloned();
     known.unwrap_or_else(|| {
         let found: Rc<[Grants]> = seen_by(case, operation).into();
-        case.powers.sights.borrow_mut().insert(operation.begun, found.clone());
+        case.privileges.possible_grants.borrow_mut().insert(operation.begun, found.clone());
         found
     })
 }
@@ -297,18 +297,18 @@ fn seen_by(case: &Case<'_>, operation: &Operation) -> Vec<Grants> {
         return user.into_iter().zip(agency).map(|(user, agency)| Grants::none(user, agency)).collect();
     }
     let at = decided_at(case, operation);
-    let (mut sights, mut last): (Vec<Grants>, Option<&Moment>) = (Vec::new(), None);
-    for moment in case.powers.of_call(case, operation) {
+    let (mut possible_grants, mut last): (Vec<Grants>, Option<&Moment>) = (Vec::new(), None);
+    for moment in case.privileges.of_call(case, operation) {
         // Most moments differ only in their sessions.
         if last.replace(moment).is_some_and(|last| last.opens_the_same(moment)) {
             continue;
         }
         if moment.shuts(&operation.user, function, at).is_empty()
             && let Some(grants) = moment.grants(&operation.user, function, at)
-            && !sights.contains(&grants)
+            && !possible_grants.contains(&grants)
         {
-            sights.push(grants);
+            possible_grants.push(grants);
         }
     }
-    sights
+    possible_grants
 }

@@ -56,7 +56,7 @@ pub struct Kill {
 
 /// The kill switch of a process; clones share it.
 #[derive(Clone, Default)]
-pub struct Brink(Arc<Mutex<Inner>>);
+pub struct KillSwitch(Arc<Mutex<Inner>>);
 
 #[derive(Default)]
 struct Inner {
@@ -64,7 +64,7 @@ struct Inner {
     fallen: Option<Kill>,
 }
 
-impl Brink {
+impl KillSwitch {
     fn inner(&self) -> MutexGuard<'_, Inner> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -75,7 +75,7 @@ impl Brink {
     }
 
     /// Cancels the pending kill.
-    pub fn spare(&self) {
+    pub fn disarm(&self) {
         self.inner().armed = None;
     }
 
@@ -94,13 +94,13 @@ impl Brink {
 
     /// The hook through which the node reports its steps.
     pub fn steps(&self) -> Steps {
-        let brink = self.clone();
+        let kill_switch = self.clone();
         Steps::told(move |step| match step {
-            audit::Step::Drafted => brink.reached(Step::Drafted),
-            audit::Step::Queued => brink.reached(Step::Queued),
+            audit::Step::Drafted => kill_switch.reached(Step::Drafted),
+            audit::Step::Queued => kill_switch.reached(Step::Queued),
             audit::Step::Released => {
-                brink.reached(Step::Released);
-                brink.reached(Step::Answered);
+                kill_switch.reached(Step::Released);
+                kill_switch.reached(Step::Answered);
             }
         })
     }
@@ -123,9 +123,9 @@ mod tests {
 
     #[test]
     fn nothing_of_a_process_runs_after_the_millisecond_of_the_step_at_which_it_is_killed() {
-        let (brink, done) = (Brink::default(), Arc::new(AtomicU32::new(0)));
+        let (kill_switch, done) = (KillSwitch::default(), Arc::new(AtomicU32::new(0)));
         let mut process = Process::new("one".into(), Arc::new(WallClock::default()));
-        let (place, count) = (brink.clone(), done.clone());
+        let (place, count) = (kill_switch.clone(), done.clone());
         process.start(1, 1, async move {
             for _ in 0..3 {
                 let (place, count) = (place.clone(), count.clone());
@@ -142,9 +142,9 @@ mod tests {
         let mut killed = Vec::new();
         for now in 0..20 {
             if now == 4 {
-                brink.arm(kill);
+                kill_switch.arm(kill);
             }
-            killed.extend(brink.watch(|| process.tick(now)).map(|kill| (now, kill)));
+            killed.extend(kill_switch.watch(|| process.tick(now)).map(|kill| (now, kill)));
             if !killed.is_empty() {
                 break;
             }
@@ -156,11 +156,11 @@ mod tests {
 
     #[test]
     fn a_process_that_is_spared_or_misses_the_step_is_not_killed() {
-        let brink = Brink::default();
-        brink.arm(Kill { step: Step::Applied, left: Left::All, down_ms: 1 });
-        assert_eq!(brink.watch(|| brink.reached(Step::Queued)), None);
-        assert!(brink.awaits(Step::Applied));
-        brink.spare();
-        assert_eq!(brink.watch(|| brink.reached(Step::Applied)), None);
+        let kill_switch = KillSwitch::default();
+        kill_switch.arm(Kill { step: Step::Applied, left: Left::All, down_ms: 1 });
+        assert_eq!(kill_switch.watch(|| kill_switch.reached(Step::Queued)), None);
+        assert!(kill_switch.awaits(Step::Applied));
+        kill_switch.disarm();
+        assert_eq!(kill_switch.watch(|| kill_switch.reached(Step::Applied)), None);
     }
 }

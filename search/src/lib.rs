@@ -14,7 +14,7 @@
 //! - Reading: one way to split a name into tokens.
 //! - Significant word (`carries`): one that identifies, unlike a particle, title, initial or legal form.
 //! - Attested word: one in the table of name frequencies.
-//! - Skeleton (`bones`): the consonants of a word.
+//! - Skeleton ([`normalise::Token::bones`]): the consonants of a word.
 //! - Copy: a name with the same letters as another, apart from spaces, its starting word and a typo ([`Slip`]).
 //! - In field names, `asked` is the query's side, `held` the record's, `met` means matched and `left` unmatched.
 

@@ -35,6 +35,14 @@ pub struct Met {
 }
 
 impl Met {
+    pub(crate) fn asked_range(&self) -> Range<usize> {
+        self.asked.0..self.asked.0 + self.asked.1
+    }
+
+    pub(crate) fn held_range(&self) -> Range<usize> {
+        self.held.0..self.held.0 + self.held.1
+    }
+
     /// Whether the words match only when joined or stripped of a particle, and also differ in spelling.
     pub(crate) fn is_loose_join(&self) -> bool {
         self.likeness.how == How::Joined && self.likeness.cost > 0

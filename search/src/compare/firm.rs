@@ -123,12 +123,8 @@ impl<'a> Side<'a> {
         Self { words: tokens.iter().map(T::borrow).map(|token| (token, kind(token, tables))).collect(), taken: 0 }
     }
 
-    fn range(&self, (from, length): (usize, usize)) -> &[(&'a Token, Kind)] {
-        &self.words[from..from + length]
-    }
-
-    fn take(&mut self, (from, length): (usize, usize)) {
-        self.taken |= ((1 << length) - 1) << from;
+    fn take(&mut self, at: usize) {
+        self.taken |= 1 << at;
     }
 
     fn is_open(&self, at: usize) -> bool {
@@ -155,13 +151,13 @@ impl<'a> Side<'a> {
             }
             match other.spelling(&token.text) {
                 Some(run) if run.iter().all(|at| other.is_open(*at)) => {
-                    run.iter().for_each(|at| other.take((*at, 1)));
+                    run.iter().for_each(|at| other.take(*at));
                     words += run.len() as u32;
                 }
                 run if token.text.len() >= SHORT && (run.is_some() || self.spelling(&token.text).is_some()) => {}
                 _ => continue,
             }
-            self.take((at, 1));
+            self.take(at);
         }
         words
     }
@@ -197,9 +193,9 @@ impl Comparison {
     pub fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T], tables: &Tables) -> Self {
         let (mut asked, mut held, mut shared) = (Side::new(asked, tables), Side::new(held, tables), Shared::default());
         for met in &alignment.met {
-            if shared.add(met, asked.range(met.asked), held.range(met.held), tables) {
-                asked.take(met.asked);
-                held.take(met.held);
+            if shared.add(met, &asked.words[met.asked_range()], &held.words[met.held_range()], tables) {
+                met.asked_range().for_each(|at| asked.take(at));
+                met.held_range().for_each(|at| held.take(at));
             }
         }
         shared.abbreviated = asked.take_abbreviations(&mut held) + held.take_abbreviations(&mut asked);

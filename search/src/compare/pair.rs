@@ -161,15 +161,15 @@ impl QueryWord {
     }
 
     fn has_similar_skeleton(&self, listed: Shape<'_>) -> bool {
-        let (own, [.., bones]) = (Shape::of(&self.token), self.patterns());
+        let (own, [.., skeleton]) = (Shape::of(&self.token), self.patterns());
         own.folded.len().abs_diff(listed.folded.len()) <= VOWELS_MORE
-            && match own.bones.len().min(listed.bones.len()) {
+            && match own.skeleton.len().min(listed.skeleton.len()) {
                 ..SKELETON_FROM => false,
                 SKELETON_FROM => {
-                    equal(own.bones, listed.bones) && own.folded.as_bytes()[0] == listed.folded.as_bytes()[0]
+                    equal(own.skeleton, listed.skeleton) && own.folded.as_bytes()[0] == listed.folded.as_bytes()[0]
                 }
-                SKELETON_EDIT_FROM.. => bones.is_within(listed.bones, 1),
-                _ => equal(own.bones, listed.bones),
+                SKELETON_EDIT_FROM.. => skeleton.is_within(listed.skeleton, 1),
+                _ => equal(own.skeleton, listed.skeleton),
             }
     }
 }
@@ -353,7 +353,7 @@ pub struct Shape<'a> {
     pub text: &'a str,
     pub folded: &'a str,
     pub ocr_folded: &'a str,
-    pub bones: &'a str,
+    pub skeleton: &'a str,
     pub rarity: u16,
     pub has_variants: bool,
     pub sounds: Marks,
@@ -366,7 +366,7 @@ impl<'a> Shape<'a> {
             text: &token.text,
             folded: &token.folded,
             ocr_folded,
-            bones: &token.skeleton,
+            skeleton: &token.skeleton,
             rarity: token.rarity,
             has_variants,
             sounds: token.sounds.marks(),
@@ -425,7 +425,7 @@ const VOWELS_MORE: usize = 3;
 
 /// Whether a word of another script may be a transliteration of a Latin one.
 fn may_transliterate(native: &Token, latin: &Token, tables: &Tables) -> bool {
-    native.bones(tables).iter().any(|bones| equal(bones, &latin.skeleton))
+    native.bones(tables).iter().any(|skeleton| equal(skeleton, &latin.skeleton))
 }
 
 fn consonants_meet(a: &str, b: &str) -> bool {

@@ -40,17 +40,17 @@ fn explained(query: &Query, lookout: &Lookout) -> Explained {
 
 #[test]
 fn a_hit_is_explained_word_by_word() {
-    let told = explained(&asks("Jon Smyth"), &record(&["John Smith"], None, None));
-    assert_eq!(told.outcome, Outcome::Found);
-    assert_eq!(told.sentence, "Name in another spelling (Jon~John, Smyth~Smith).");
+    let explanation = explained(&asks("Jon Smyth"), &record(&["John Smith"], None, None));
+    assert_eq!(explanation.outcome, Outcome::Found);
+    assert_eq!(explanation.sentence, "Name in another spelling (Jon~John, Smyth~Smith).");
     assert!(
-        told.reason.starts_with("it scores 0.") && told.reason.ends_with("the threshold is 0.70"),
+        explanation.reason.starts_with("it scores 0.") && explanation.reason.ends_with("the threshold is 0.70"),
         "{}",
-        told.reason
+        explanation.reason
     );
-    let found: Vec<(&str, &str)> = told.words.iter().map(|word| (word.asked.as_str(), word.found.as_str())).collect();
+    let found: Vec<(&str, &str)> = explanation.words.iter().map(|word| (word.asked.as_str(), word.found.as_str())).collect();
     assert_eq!(found, [("Jon", "John"), ("Smyth", "Smith")]);
-    assert!(told.words.iter().all(|word| word.bits > 0) && told.bound >= Some(told.score) && told.supposed.is_empty());
+    assert!(explanation.words.iter().all(|word| word.bits > 0) && explanation.bound >= Some(explanation.score) && explanation.supposed.is_empty());
 }
 
 #[test]
@@ -217,15 +217,15 @@ fn explanations_agree_with_search_results() {
         let answered = answered(&query, &lookouts, &index, &tables);
         let prepared = PreparedQuery::new(&query, &tables);
         for (at, lookout) in lookouts.iter().enumerate() {
-            let told =
+            let explanation =
                 explain(&query, &prepared, (lookout, &PreparedRecord::new(lookout, &tables)), Weighing::ALL, &tables);
-            prop_assert_eq!(told.outcome == Outcome::Found, answered.contains(&at), "{:?}", told);
-            prop_assert!(!told.reason.is_empty());
-            if told.outcome != Outcome::NoCandidate && query.document.is_none() {
-                prop_assert!(told.bound >= Some(told.score), "{:?}", told);
+            prop_assert_eq!(explanation.outcome == Outcome::Found, answered.contains(&at), "{:?}", explanation);
+            prop_assert!(!explanation.reason.is_empty());
+            if explanation.outcome != Outcome::NoCandidate && query.document.is_none() {
+                prop_assert!(explanation.bound >= Some(explanation.score), "{:?}", explanation);
             }
-            let sum: i32 = told.evidence.iter().map(|part| part.weight).sum();
-            prop_assert_eq!(sum, told.score.parts() as i32);
+            let sum: i32 = explanation.evidence.iter().map(|part| part.weight).sum();
+            prop_assert_eq!(sum, explanation.score.parts() as i32);
         }
         Ok(())
     });

@@ -32,7 +32,7 @@ fn record(kind: NameKind, full: &str, (date, country, document): (&str, &str, &s
     lookout
 }
 
-fn told(asked: &str, (date, country, document): (&str, &str, &str), lookout: &Lookout) -> String {
+fn sentence_for(asked: &str, (date, country, document): (&str, &str, &str), lookout: &Lookout) -> String {
     let given = |text: &str| (!text.is_empty()).then(|| text.to_string());
     let query = Query {
         name: given(asked),
@@ -100,10 +100,10 @@ fn a_hit_is_described_in_one_sentence() {
         ("Παπαδόπουλος", none, "Papadopoulos", none, "Name in another script (Παπαδόπουλος~Papadopoulos)."),
         ("김정은", none, "김정은", none, "Same name."),
     ] {
-        let text = told(asked, with, &record(NameKind::Primary, held, of));
+        let text = sentence_for(asked, with, &record(NameKind::Primary, held, of));
         assert_eq!(text, expected, "{asked} / {held}");
     }
-    let weak = told("Ivan Petrov", none, &record(NameKind::WeakAlias, "Ivan Petrov", none));
+    let weak = sentence_for("Ivan Petrov", none, &record(NameKind::WeakAlias, "Ivan Petrov", none));
     assert_eq!(weak, "Matches a weak alias.");
 }
 
@@ -135,7 +135,7 @@ fn names_are_labelled_as_a_reader_would() {
 fn a_long_name_is_described_in_less_detail() {
     let asked = "Wickramasinghe Ramakrishnann Venkataraghavann Chernishevsky Hodorkovsky Lukashenko Krasnoyarsk Venkat";
     let held = "Vickramasinghe Ramakrishnan Venkataraghavan Chernyshevsky Khodorkovsky Lukashenka";
-    let text = told(asked, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, held, ("1970-03-04", "RUS", "")));
+    let text = sentence_for(asked, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, held, ("1970-03-04", "RUS", "")));
     assert!(text.chars().count() <= SENTENCE_CHARS_MAX, "{text}");
     assert!(text.starts_with("Name ") && text.ends_with("same date of birth, same nationality."), "{text}");
 }
@@ -163,13 +163,13 @@ fn every_birth_date_note_has_a_clause() {
         "1972/1973",
     ];
     let dates = dates.map(|date| date.parse::<BirthDate>().expect("a date"));
-    let mut told = std::collections::BTreeSet::new();
+    let mut clauses = std::collections::BTreeSet::new();
     for (a, b) in dates.iter().flat_map(|a| dates.iter().map(move |b| (a, b))) {
         let clause = birth_clause(birth::compare(*a, *b).note);
         assert!(!clause.starts_with("date of birth: "), "{clause}");
-        told.insert(clause);
+        clauses.insert(clause);
     }
-    assert!(told.len() >= 10, "{told:?}");
+    assert!(clauses.len() >= 10, "{clauses:?}");
 }
 
 proptest! {

@@ -89,8 +89,8 @@ impl<'a> WordTeller<'a> {
         let mut described: Vec<(usize, WordMet)> = Vec::new();
         let mut before: Option<usize> = None;
         for met in &alignment.met {
-            let (tokens, others) = (&asked[range(met.asked)], &name.tokens[range(met.held)]);
-            let (word, other) = (query_words[range(met.asked)].join(" "), listed_words[range(met.held)].join(" "));
+            let (tokens, others) = (&asked[met.asked_range()], &name.tokens[met.held_range()]);
+            let (word, other) = (query_words[met.asked_range()].join(" "), listed_words[met.held_range()].join(" "));
             let (how, edits) = how(met, tokens, &word, others, &other, tables);
             let counts = tokens.iter().any(|token| carries(asked, token));
             let swapped = counts && before.is_some_and(|before| met.held.0 < before);
@@ -163,10 +163,6 @@ fn of_copy(
     let before = same.iter().zip(0..).take_while(|(met, at)| met.asked.0 == *at).count();
     described.insert(before, WordMet { asked: word, found, how, edits, bits: 0, swapped });
     described
-}
-
-fn range((from, length): (usize, usize)) -> std::ops::Range<usize> {
-    from..from + length
 }
 
 /// The penalty for an unmatched word. `counted` is the number of words penalised so far.

@@ -13,7 +13,7 @@ fn lookout(full: &str, original: Option<&str>, family: Option<&str>) -> Lookout 
     lookout
 }
 
-fn told(asked: &str, lookout: &Lookout) -> (Scored, Vec<WordMet>) {
+fn matched_words(asked: &str, lookout: &Lookout) -> (Scored, Vec<WordMet>) {
     let query = Query { name: Some(asked.to_string()), ..Query::default() };
     let tables = Tables::shared();
     let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(lookout, tables));
@@ -58,7 +58,7 @@ fn words_meet_as_they_are_written() {
         ("Παπαδόπουλος", "Papadopoulos", "Παπαδόπουλος~Papadopoulos transliteration"),
         ("Гончаренка", "Гончаренко", "Гончаренка~Гончаренко typing-error 1"),
     ] {
-        let words = shown(&told(asked, &lookout(held, None, None)).1);
+        let words = shown(&matched_words(asked, &lookout(held, None, None)).1);
         assert_eq!(words, expected, "{asked} / {held}");
     }
 }
@@ -66,9 +66,9 @@ fn words_meet_as_they_are_written() {
 #[test]
 fn a_matched_original_form_and_an_omitted_family_name_are_shown() {
     let record = lookout("I. P.", Some("Иван Петров"), None);
-    assert_eq!(shown(&told("Иван Петров", &record).1), "Иван~Иван same; Петров~Петров same");
+    assert_eq!(shown(&matched_words("Иван Петров", &record).1), "Иван~Иван same; Петров~Петров same");
     let record = lookout("Ivan", None, Some("Petrov"));
-    assert_eq!(shown(&told("Petrov Ivan", &record).1), "Petrov~Petrov same; Ivan~Ivan same swapped");
+    assert_eq!(shown(&matched_words("Petrov Ivan", &record).1), "Petrov~Petrov same; Ivan~Ivan same swapped");
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn a_copy_shows_its_equal_words_and_the_rest_as_one_pair() {
         ("Adel Bensoltane", "Adel Ben Soltane", "Adel~Adel same; Bensoltane~Ben Soltane together-or-apart"),
         ("Wang Ti", "Di Wang", "Wang~Wang same; Ti~Di typing-error 1 swapped"),
     ] {
-        assert_eq!(shown(&told(asked, &lookout(held, None, None)).1), expected);
+        assert_eq!(shown(&matched_words(asked, &lookout(held, None, None)).1), expected);
     }
 }
 
@@ -106,11 +106,11 @@ proptest! {
         asked in "(Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Гончаренко|Escobar|Van|der|Berg)( (Ivan|John|Smyth|Zawahri|Ali|K|bin|Ltd|Escobar|Berg)){0,4}",
         held in "(Ivan|John|Smyth|Zawahri|Ali|K|bin|Honcharenko|Escobar|Vanderberg)( (Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Escobar|Berg)){0,8}",
     ) {
-        let (scored, words) = told(&asked, &lookout(&held, None, None));
+        let (scored, words) = matched_words(&asked, &lookout(&held, None, None));
         let Some(found) = &scored.name else { return Ok(()) };
         if found.explained_as_copy {
-            for (name, told) in [(&asked, words.iter().map(|word| &*word.asked).collect::<Vec<_>>()), (&held, words.iter().map(|word| &*word.found).collect())] {
-                prop_assert_eq!(told.concat().replace(' ', "").len(), name.replace(' ', "").len(), "{:?}", words);
+            for (name, parts) in [(&asked, words.iter().map(|word| &*word.asked).collect::<Vec<_>>()), (&held, words.iter().map(|word| &*word.found).collect())] {
+                prop_assert_eq!(parts.concat().replace(' ', "").len(), name.replace(' ', "").len(), "{:?}", words);
             }
             return Ok(());
         }

@@ -88,13 +88,13 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-type Question = (Option<String>, Option<String>, u32);
+type TestQuery = (Option<String>, Option<String>, u32);
 
-fn question() -> impl Strategy<Value = Question> {
+fn test_query() -> impl Strategy<Value = TestQuery> {
     (proptest::option::weighted(0.9, name()), number(), select(&[0, 50, 70, 90][..]))
 }
 
-fn prepared((name, document, threshold): &Question) -> PreparedQuery {
+fn prepared((name, document, threshold): &TestQuery) -> PreparedQuery {
     let threshold = Score::from_parts(threshold * 10_000);
     let query = Query { name: name.clone(), document: document.clone(), threshold, ..Query::default() };
     PreparedQuery::new(&query, &tables())
@@ -113,7 +113,7 @@ fn expected<'a>(
     expected
 }
 
-fn two_worlds(steps: Vec<Step>, asked: Vec<(Question, Grants)>) -> Result<(), TestCaseError> {
+fn two_worlds(steps: Vec<Step>, inputs: Vec<(TestQuery, Grants)>) -> Result<(), TestCaseError> {
     let both = memory();
     let (mut world, mut staged) = (BTreeMap::new(), Vec::new());
     for step in [Step::Commit].into_iter().chain(steps).chain([Step::Take]) {
@@ -132,8 +132,8 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Question, Grants)>) -> Result<(), Te
         }
     }
     let views = both.views();
-    for (question, grants) in asked {
-        let query = prepared(&question);
+    for (input, grants) in inputs {
+        let query = prepared(&input);
         let all = views.met(&query, Sought::All, &|| true).expect("answers");
         prop_assert_eq!(all, Met { shown: expected(world.iter(), &query), hidden: Vec::new() });
         let (shown, hidden): (Vec<_>, Vec<_>) = world.iter().partition(|(_, (_, labels))| visible(&grants, labels));
@@ -154,8 +154,8 @@ fn t04_what_is_hidden_changes_neither_order_nor_bounds_nor_what_is_found() {
     let cases = ProptestConfig::default().cases.div_ceil(2).clamp(1, 4_000);
     let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
     let steps = proptest::collection::vec(step(), 0..60);
-    let asked = proptest::collection::vec((question(), testing::grants()), 12);
-    let outcome = runner.run(&(steps, asked), |(steps, asked)| two_worlds(steps, asked));
+    let inputs = proptest::collection::vec((test_query(), testing::grants()), 12);
+    let outcome = runner.run(&(steps, inputs), |(steps, inputs)| two_worlds(steps, inputs));
     if let Err(error) = outcome {
         panic!("{error}");
     }

@@ -35,7 +35,7 @@ struct Known {
     folded: u8,
     ocr_folded: u8,
     /// The length of all its skeletons, each followed by a space.
-    bones: u16,
+    skeletons: u16,
     script: Script,
     class: Class,
     rarity: u16,
@@ -76,8 +76,8 @@ impl Page {
         // Skeletons are slow to compute, and every query with a similar word needs them.
         let all = if *script == Script::Latin { std::slice::from_ref(skeleton) } else { token.bones(tables) };
         let before = self.letters.len();
-        for bones in all {
-            self.letters.push_str(bones);
+        for skeleton in all {
+            self.letters.push_str(skeleton);
             self.letters.push(' ');
         }
         self.words.push(Known {
@@ -85,7 +85,7 @@ impl Page {
             text: length(text),
             folded: length(folded),
             ocr_folded: length(print),
-            bones: (self.letters.len() - before) as u16,
+            skeletons: (self.letters.len() - before) as u16,
             script: *script,
             class: *class,
             rarity: *rarity,
@@ -194,12 +194,12 @@ impl Dictionary {
         let (folded, rest) = rest.split_at(word.folded.into());
         let (ocr_folded, rest) = rest.split_at(word.ocr_folded.into());
         let ocr_folded = if ocr_folded.is_empty() { folded } else { ocr_folded };
-        let bones = if word.script == Script::Latin { &rest[..usize::from(word.bones) - 1] } else { "" };
+        let skeleton = if word.script == Script::Latin { &rest[..usize::from(word.skeletons) - 1] } else { "" };
         Shape {
             text,
             folded,
             ocr_folded,
-            bones,
+            skeleton,
             rarity: word.rarity,
             has_variants: word.has_variants,
             sounds: word.sounds,
@@ -217,14 +217,15 @@ impl Dictionary {
 
     fn new_token(&self, id: WordId, tables: &Tables) -> Token {
         let (word, letters) = self.word(id);
-        let Known { from, text, folded, ocr_folded, bones, script, class, rarity, letters_rarity, .. } = *word;
+        let Known { from, text, folded, ocr_folded, skeletons, script, class, rarity, letters_rarity, .. } = *word;
         let token = Token::known(self.shape(id).text.into(), script, class, letters_rarity, rarity, tables);
         if script == Script::Latin {
             return token;
         }
         let from =
             [text, folded, ocr_folded].into_iter().fold(from as usize, |from, length| from + usize::from(length));
-        token.with_skeletons(letters[from..from + usize::from(bones)].split_terminator(' ').map(Box::from).collect())
+        let skeletons = &letters[from..from + usize::from(skeletons)];
+        token.with_skeletons(skeletons.split_terminator(' ').map(Box::from).collect())
     }
 
     /// The likeness of a query word and a dictionary word.

@@ -129,7 +129,7 @@ pub fn of_listed(token: &Token, tables: &Tables) -> Vec<Key> {
             _ => {
                 of_variants(token, &mut keys);
                 natively(token, &mut keys);
-                token.bones(tables).iter().for_each(|bones| keys.push(key(Kind::StandsFor, bones)));
+                token.bones(tables).iter().for_each(|skeleton| keys.push(key(Kind::StandsFor, skeleton)));
             }
         }
     }
@@ -165,7 +165,7 @@ pub fn of_query(QueryWord { token, respelt, .. }: &QueryWord, tables: &Tables) -
             _ => {
                 of_variants(token, &mut keys);
                 natively(token, &mut keys);
-                token.bones(tables).iter().for_each(|bones| keys.push(key(Kind::StoodFor, bones)));
+                token.bones(tables).iter().for_each(|skeleton| keys.push(key(Kind::StoodFor, skeleton)));
             }
         }
     } else if token.class == Class::Particle {
@@ -205,15 +205,15 @@ fn spelt(token: &Token, keys: &mut Vec<Key>) {
 
 /// Two consonants select too little, so their key includes the first letter.
 fn of_skeleton(token: &Token, keys: &mut Vec<Key>) {
-    let bones = &*token.skeleton;
-    if bones.len() == SKELETON_FROM {
-        keys.push(more(empty(Kind::ShortSkeleton), token.folded.bytes().take(1).chain(bones.bytes())));
+    let skeleton = &*token.skeleton;
+    if skeleton.len() == SKELETON_FROM {
+        keys.push(more(empty(Kind::ShortSkeleton), token.folded.bytes().take(1).chain(skeleton.bytes())));
     }
-    if bones.len() > SKELETON_FROM {
-        keys.push(key(Kind::Skeleton, bones));
+    if skeleton.len() > SKELETON_FROM {
+        keys.push(key(Kind::Skeleton, skeleton));
     }
-    if bones.len() >= SKELETON_EDIT_FROM {
-        neighbours(Kind::SkeletonNeighbour, bones.as_bytes(), 1, keys);
+    if skeleton.len() >= SKELETON_EDIT_FROM {
+        neighbours(Kind::SkeletonNeighbour, skeleton.as_bytes(), 1, keys);
     }
 }
 

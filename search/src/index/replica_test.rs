@@ -127,14 +127,14 @@ enum Step {
 }
 
 /// A query: name, document, birth date, whether it has a nationality, threshold in hundredths.
-type Question = (Option<String>, Option<String>, Option<&'static str>, bool, u32);
+type TestQuery = (Option<String>, Option<String>, Option<&'static str>, bool, u32);
 
-fn question() -> impl Strategy<Value = Question> {
+fn test_query() -> impl Strategy<Value = TestQuery> {
     let threshold = proptest::sample::select(&[0, 20, 50, 70, 70, 90][..]);
     (proptest::option::weighted(0.9, name()), number(), date(), any::<bool>(), threshold)
 }
 
-fn prepared((name, document, date, national, threshold): Question, tables: &Tables) -> PreparedQuery {
+fn prepared((name, document, date, national, threshold): TestQuery, tables: &Tables) -> PreparedQuery {
     let query = Query {
         name,
         document,
@@ -161,7 +161,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-fn follows_the_predicate(steps: Vec<Step>, questions: Vec<Question>) -> Result<(), TestCaseError> {
+fn follows_the_predicate(steps: Vec<Step>, queries: Vec<TestQuery>) -> Result<(), TestCaseError> {
     let (index, tables) = memory();
     let mut world = BTreeMap::new();
     let mut staged = Vec::new();
@@ -183,7 +183,7 @@ fn follows_the_predicate(steps: Vec<Step>, questions: Vec<Question>) -> Result<(
             Step::Commit => index.write(&std::mem::take(&mut staged), 1).expect("writes"),
         }
     }
-    let queries = questions.into_iter().map(|question| prepared(question, &tables));
+    let queries = queries.into_iter().map(|input| prepared(input, &tables));
     for query in queries.flat_map(|query| [query.clone().with_namesakes().graded(), query]) {
         let found = |(id, record): (&RecordId, &Arc<PreparedRecord>)| {
             Some(Candidate { id: *id, most: candidate::most(&query, record, &tables)? })
@@ -202,8 +202,8 @@ fn the_index_is_the_predicate() {
     let cases = (ProptestConfig::default().cases / 5).clamp(1, 2_000);
     let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
     let steps = proptest::collection::vec(step(), 0..60);
-    let questions = proptest::collection::vec(question(), 1..12);
-    let outcome = runner.run(&(steps, questions), |(steps, questions)| follows_the_predicate(steps, questions));
+    let queries = proptest::collection::vec(test_query(), 1..12);
+    let outcome = runner.run(&(steps, queries), |(steps, queries)| follows_the_predicate(steps, queries));
     if let Err(error) = outcome {
         panic!("{error}");
     }
@@ -213,8 +213,8 @@ fn the_index_is_the_predicate() {
 fn a_character_of_han_is_no_initial() {
     let steps = vec![Step::Put(0, vec!["习近平".into()], None, None)];
     for steps in [steps.clone(), [steps, vec![Step::Commit]].concat()] {
-        let question = (Some("习近平 xi".into()), None, None, false, 0);
-        follows_the_predicate(steps, vec![question]).expect("the same candidates");
+        let input = (Some("习近平 xi".into()), None, None, false, 0);
+        follows_the_predicate(steps, vec![input]).expect("the same candidates");
     }
 }
 
@@ -237,9 +237,9 @@ fn outlines_distinguish_records_with_one_matching_word() {
     ];
     let steps = (0..).zip(names).map(|(n, name)| Step::Put(n, vec![name.into()], None, None));
     let ask = |name: &str| [20, 50, 70, 90, 98].map(|threshold| (Some(name.into()), None, None, false, threshold));
-    let questions =
+    let queries =
         ["Thomas Tomas", "Thomas Thomas", "Thomas", "Lili", "Lili Berg", "A. M. Ariyoshi"].map(ask).concat();
-    follows_the_predicate(steps.collect(), questions).expect("the same candidates");
+    follows_the_predicate(steps.collect(), queries).expect("the same candidates");
 }
 
 /// Too large for a property test: more than one chunk of records, and frequent words whose lists are only partly read.

@@ -11,7 +11,7 @@ use crate::tables::frozen::{Class, Tables};
 const PREFIXES: [&str; 6] = ["ben", "bel", "bou", "ait", "ould", "oulad"];
 const ARTICLES: [&str; 3] = ["el", "al", "ul"];
 /// `Eddine` with one `d`. [`compounds`] knows the spellings with two.
-const FAITH: [&str; 4] = ["edine", "edin", "edeen", "udeen"];
+const DIN_SPELLINGS: [&str; 4] = ["edine", "edin", "edeen", "udeen"];
 /// The fewest letters after a prefix, except in `Ali`: `Benson` is no `Ben Son`.
 const NAME_FROM: usize = 4;
 const ALI: [&str; 2] = ["ali", "aly"];
@@ -75,8 +75,8 @@ fn parts(word: &str, tables: &Tables) -> Option<String> {
 }
 
 fn usual_parts(word: &str, tables: &Tables) -> Option<String> {
-    let before_faith = |faith: &&str| {
-        let name = without_end(word, faith).filter(|name| name.len() >= PART_FROM && tables.is_attested(name))?;
+    let before_din = |din: &&str| {
+        let name = without_end(word, din).filter(|name| name.len() >= PART_FROM && tables.is_attested(name))?;
         Some(format!("{name} eddine"))
     };
     // Somali has `Abdi` for `Abd al`.
@@ -84,7 +84,7 @@ fn usual_parts(word: &str, tables: &Tables) -> Option<String> {
         let name = without_start(word, "abdi").or_else(|| without_start(word, "cabdi"))?;
         (name.len() >= NAME_FROM && tables.is_attested_after_abdul(name)).then(|| format!("abdul {name}"))
     };
-    FAITH.iter().find_map(before_faith).or_else(after_abdi)
+    DIN_SPELLINGS.iter().find_map(before_din).or_else(after_abdi)
 }
 
 #[cfg(test)]

@@ -36,7 +36,8 @@ pub fn lowercase(c: char, mut each: impl FnMut(char)) {
     }
 }
 
-/// The character in NFKC without its optional diacritics, if that is one character whichever of these surround it.
+/// The character in NFKC without its optional diacritics, if that is one character and does not combine with its
+/// neighbours.
 #[inline]
 pub fn unmarked(c: char) -> Option<char> {
     match c {

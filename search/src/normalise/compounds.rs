@@ -32,7 +32,7 @@ const SERVANT: [&str; 19] = [
     "абдель",
     "абдуль",
 ];
-const FAITH: [&str; 18] = [
+const DIN_SPELLINGS: [&str; 18] = [
     "din",
     "deen",
     "dine",
@@ -70,8 +70,8 @@ pub(crate) fn in_one_word(word: &str) -> Option<String> {
         return name.filter(|name| name.len() >= 3).map(|name| format!("abdul{name}"));
     }
     let vowel_off = |text: &str| text.strip_suffix(['a', 'e', 'i', 'o', 'u']).map(str::to_string);
-    for faith in ["dine", "din", "deen", "dean"] {
-        if let Some(stem) = without_end(word, faith).and_then(|stem| stem.strip_suffix(['d', 'l'])).and_then(vowel_off)
+    for din in ["dine", "din", "deen", "dean"] {
+        if let Some(stem) = without_end(word, din).and_then(|stem| stem.strip_suffix(['d', 'l'])).and_then(vowel_off)
         {
             return Some(stem).filter(|stem| stem.len() >= 3).map(|stem| stem + "uddin");
         }
@@ -93,7 +93,7 @@ pub(crate) fn ends_with(compound: &str, name: &str) -> bool {
 /// word in Arabic script, which is not part of the name.
 pub(crate) fn joined(words: Vec<Word>) -> Vec<Word> {
     let is = |list: &[&str], word: &Word| is_among(&word.0, list);
-    if !words.iter().any(|word| word.1 == Script::Arabic || is(&SERVANT, word) || is(&FAITH, word) || is(&GOD, word)) {
+    if !words.iter().any(|word| word.1 == Script::Arabic || is(&SERVANT, word) || is(&DIN_SPELLINGS, word) || is(&GOD, word)) {
         return words;
     }
     let mut made: Vec<Word> = Vec::with_capacity(words.len());
@@ -106,8 +106,8 @@ pub(crate) fn joined(words: Vec<Word>) -> Vec<Word> {
                 // Keep the article exactly once, however it is written.
                 let name = next.0.strip_prefix(ARABIC_ARTICLE).unwrap_or(&next.0);
                 word.0 = format!("عبدال{name}");
-            } else if let Some(faith) = rest.next_if(|next| matches!(next.0.as_str(), "الدين" | "الله")) {
-                word.0.push_str(&faith.0);
+            } else if let Some(din) = rest.next_if(|next| matches!(next.0.as_str(), "الدين" | "الله")) {
+                word.0.push_str(&din.0);
             }
             if let Some(bare) = word.0.strip_prefix(ARABIC_ARTICLE).filter(|bare| bare.chars().count() >= 3) {
                 word.0 = bare.to_string();
@@ -132,7 +132,7 @@ pub(crate) fn joined(words: Vec<Word>) -> Vec<Word> {
         }
         let last = made.len();
         let article = last >= 2 && is(&ARTICLES, &made[last - 1]);
-        let compound = (is(&FAITH, &word) || is(&GOD, &word)) && last > usize::from(article);
+        let compound = (is(&DIN_SPELLINGS, &word) || is(&GOD, &word)) && last > usize::from(article);
         let before = last.wrapping_sub(1 + usize::from(article));
         if compound && made[before].1 == word.1 && made[before].0.chars().count() > 2 {
             let end = match (is(&GOD, &word), cyrillic) {

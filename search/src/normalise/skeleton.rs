@@ -1,5 +1,5 @@
 //! Two forms of a Latin word that survive differences in spelling. The folded form merges the usual spellings of a
-//! sound. The skeleton (`bones`) keeps only its consonants, because Arabic and Hebrew write few vowels.
+//! sound. The skeleton keeps only its consonants, because Arabic and Hebrew write few vowels.
 //!
 //! These forms mainly select which words are compared (`compare::pair`); weights come from the learned tables.
 
@@ -45,35 +45,35 @@ pub fn fold_ocr(latin: &str) -> String {
 }
 
 /// The skeleton of a folded word: no vowels, no `w` and no repeated letters.
-pub fn bones(folded: &str) -> String {
-    let mut bones = String::with_capacity(folded.len());
-    skeleton_letters(folded.as_bytes()).for_each(|letter| bones.push(char::from(letter)));
-    bones
+pub fn of_folded(folded: &str) -> String {
+    let mut skeleton = String::with_capacity(folded.len());
+    skeleton_letters(folded.as_bytes()).for_each(|letter| skeleton.push(char::from(letter)));
+    skeleton
 }
 
 /// Appends the skeleton of a word that is not folded yet.
-pub fn append_skeleton(latin: &[u8], bones: &mut Vec<u8>) {
-    let from = bones.len();
-    fold_into(latin, bones);
+pub fn append_skeleton(latin: &[u8], skeleton: &mut Vec<u8>) {
+    let from = skeleton.len();
+    fold_into(latin, skeleton);
     let mut to = from;
-    for at in from..bones.len() {
-        let letter = bones[at];
-        if is_bone(letter) && (to == from || bones[to - 1] != letter) {
-            bones[to] = letter;
+    for at in from..skeleton.len() {
+        let letter = skeleton[at];
+        if is_kept(letter) && (to == from || skeleton[to - 1] != letter) {
+            skeleton[to] = letter;
             to += 1;
         }
     }
-    bones.truncate(to);
+    skeleton.truncate(to);
 }
 
-fn is_bone(letter: u8) -> bool {
+fn is_kept(letter: u8) -> bool {
     !vowel(letter) && letter != b'w'
 }
 
 fn skeleton_letters(folded: &[u8]) -> impl Iterator<Item = u8> {
     let mut last = 0;
-    let bone = |letter: &u8| is_bone(*letter);
-    folded.iter().copied().filter(bone).filter(move |letter| std::mem::replace(&mut last, *letter) != *letter)
+    let kept = |letter: &u8| is_kept(*letter);
+    folded.iter().copied().filter(kept).filter(move |letter| std::mem::replace(&mut last, *letter) != *letter)
 }
 
 /// Whether two words have the same consonants, and at least `least` of them.
@@ -107,7 +107,7 @@ mod tests {
             assert!(strsim::osa_distance(&a, &b) <= 1, "{a} {b}");
         }
         for (a, b) in [("hussein", "hosayn"), ("muhammad", "mohamed"), ("oualid", "walid"), ("chernov", "tchernov")] {
-            let (a, b) = (bones(&fold(a)), bones(&fold(b)));
+            let (a, b) = (of_folded(&fold(a)), of_folded(&fold(b)));
             assert!(a == b || strsim::osa_distance(&a, &b) <= 1, "{a} {b}");
         }
     }
@@ -116,14 +116,14 @@ mod tests {
         #[test]
         fn a_skeleton_is_no_longer_than_its_word(latin in "[a-z0-9]{0,60}") {
             let folded = fold(&latin);
-            prop_assert!(folded.len() <= latin.len() && bones(&folded).len() <= folded.len());
+            prop_assert!(folded.len() <= latin.len() && of_folded(&folded).len() <= folded.len());
         }
 
         #[test]
         fn an_appended_skeleton_ignores_what_precedes_it(latin in "[abchkowy1]{0,12}", before in "[abk]?") {
             let mut all = before.clone().into_bytes();
             append_skeleton(latin.as_bytes(), &mut all);
-            prop_assert_eq!(all, format!("{before}{}", bones(&fold(&latin))).into_bytes());
+            prop_assert_eq!(all, format!("{before}{}", of_folded(&fold(&latin))).into_bytes());
         }
     }
 }

@@ -59,7 +59,7 @@ pub struct Token {
     /// See [`Token::target`].
     target: Derived<Option<Box<Target>>>,
     /// See [`Token::bones`].
-    bones: Derived<Box<[Box<str>]>>,
+    skeletons: Derived<Box<[Box<str>]>>,
     /// The classes of equivalent names that the word belongs to.
     pub variants: Box<[Variant]>,
 }
@@ -81,7 +81,7 @@ impl Token {
     /// Han, those spellings themselves. Computed lazily, because that takes a thousand times longer than the rest of a
     /// token.
     pub fn bones(&self, tables: &Tables) -> &[Box<str>] {
-        self.bones.0.get_or_init(|| match (self.script, tables.channel(self.script)) {
+        self.skeletons.0.get_or_init(|| match (self.script, tables.channel(self.script)) {
             (Script::Latin, _) => Box::from([self.skeleton.clone()]),
             (_, None) => Box::default(),
             (Script::Han, Some(channel)) => tables.han_readings.with_learned(&self.text, channel),
@@ -104,7 +104,7 @@ impl Token {
     pub(crate) fn bare(text: String, script: Script, tables: &Tables) -> Self {
         let class = tables.class(&text);
         let (text, carries) = (text.into(), class.carries());
-        let (rarity, letters_rarity, folded, print, sounds, skeleton, letters, target, bones, variants) =
+        let (rarity, letters_rarity, folded, print, sounds, skeleton, letters, target, skeletons, variants) =
             Default::default();
         Self {
             text,
@@ -119,7 +119,7 @@ impl Token {
             skeleton,
             letters,
             target,
-            bones,
+            skeletons,
             variants,
         }
     }
@@ -151,16 +151,16 @@ impl Token {
         let (folded, print, skeleton, sounds) = match script {
             Script::Latin => {
                 let folded = skeleton::fold(&text);
-                let bones = skeleton::bones(&folded).into_boxed_str();
+                let consonants = skeleton::of_folded(&folded).into_boxed_str();
                 let confused = has_pair(&text, &[*b"rn", *b"cl", *b"vv"]);
                 let print = confused.then(|| skeleton::fold_ocr(&text).into_boxed_str());
-                (folded.into_boxed_str(), print, bones, Hashes::of(&text))
+                (folded.into_boxed_str(), print, consonants, Hashes::of(&text))
             }
             _ => (text.clone(), None, Box::default(), Hashes::default()),
         };
         let variants = if class == Class::Name { tables.variants(&text).collect() } else { Box::default() };
         let (carries, letters) = (class.carries(), text.chars().count() as u32);
-        let (target, bones) = Default::default();
+        let (target, skeletons) = Default::default();
         Self {
             text,
             script,
@@ -174,14 +174,14 @@ impl Token {
             skeleton,
             letters,
             target,
-            bones,
+            skeletons,
             variants,
         }
     }
 
     /// Sets skeletons that were computed before.
-    pub(crate) fn with_skeletons(self, bones: Box<[Box<str>]>) -> Self {
-        Self { bones: Derived(OnceLock::from(bones)), ..self }
+    pub(crate) fn with_skeletons(self, skeletons: Box<[Box<str>]>) -> Self {
+        Self { skeletons: Derived(OnceLock::from(skeletons)), ..self }
     }
 
     /// The folded form with OCR errors undone.

@@ -88,13 +88,13 @@ impl Reading {
             if let Some(token) = stripped(own, tables).or_else(|| with_abdul(own, tables)) {
                 let Word { from, len, .. } = words[from];
                 let asked = QueryWord::new(token, false, tables);
-                words.push(Word::made(asked, Kind::Stripped, (from, len)));
+                words.push(Word::derived(asked, Kind::Stripped, from, len));
             }
         }
         for (from, len) in runs(&tokens) {
             if let Some(token) = joined(&tokens[from..from + len], tables) {
                 let asked = QueryWord::new(token, true, tables);
-                words.push(Word::made(asked, Kind::Joined, (from, len)));
+                words.push(Word::derived(asked, Kind::Joined, from, len));
             }
         }
         for at in 0..words.len() {
@@ -110,7 +110,7 @@ impl Reading {
 
 impl Word {
     /// A word derived from the query's tokens.
-    fn made(asked: QueryWord, kind: Kind, (from, len): (usize, usize)) -> Self {
+    fn derived(asked: QueryWord, kind: Kind, from: usize, len: usize) -> Self {
         Self {
             asked,
             kind,

@@ -102,10 +102,10 @@ fn forms(token: &Token, tables: &Tables, each: &mut dyn FnMut(&str, u16)) {
     for (class, _) in &token.variants {
         add(&["variant ", &class.to_string()], SOUND);
     }
-    for bones in token.bones(tables).iter().take(FORMS_MAX) {
+    for skeleton in token.bones(tables).iter().take(FORMS_MAX) {
         match token.script {
-            Script::Han => add(&["folded ", &skeleton::fold(bones)], SOUND),
-            _ if bones.len() >= SKELETON_FROM => add(&["consonants ", bones], ROUGH),
+            Script::Han => add(&["folded ", &skeleton::fold(skeleton)], SOUND),
+            _ if skeleton.len() >= SKELETON_FROM => add(&["consonants ", skeleton], ROUGH),
             _ => {}
         }
     }

@@ -417,10 +417,10 @@ proptest! {
             if let Some((mut from_row, name)) = from_row {
                 let grader = Grader { prepared, issued: &Issued::default(), list_size, tables };
                 prop_assert_eq!(grader.grade_row(&lookout, &name, &from_row), grade);
-                let (mut teller, mut told) = (crate::WordTeller::new(&query, prepared, tables), scored);
-                teller.tell(&lookout, &record, told.name.as_ref(), &mut told.evidence);
+                let (mut teller, mut described) = (crate::WordTeller::new(&query, prepared, tables), scored);
+                teller.tell(&lookout, &record, described.name.as_ref(), &mut described.evidence);
                 teller.tell_row(&lookout, &name, from_row.name.as_ref(), &mut from_row.evidence);
-                prop_assert_eq!(from_row, told);
+                prop_assert_eq!(from_row, described);
             }
         }
     }

@@ -191,7 +191,7 @@ mod tests {
         fn the_search_finds_what_building_every_text_finds(word in "[а-я]{1,10}|[ب-غه]{1,7}|[α-ω]{1,8}|[王李明华国]{1,3}") {
             let script = Script::of(word.chars().next().expect("a letter"));
             let channel = Tables::shared().channel(script).expect("a channel");
-            let forms: [fn(&str) -> String; 2] = [str::to_string, |latin| skeleton::bones(&skeleton::fold(latin))];
+            let forms: [fn(&str) -> String; 2] = [str::to_string, |latin| skeleton::of_folded(&skeleton::fold(latin))];
             for form in forms {
                 prop_assert_eq!(channel.spellings(&word, form), reference_spellings(channel, &word, form));
             }

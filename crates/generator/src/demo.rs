@@ -2,7 +2,7 @@
 
 use crate::World;
 use crate::rng::Rng;
-use crate::travellers::{Traveller, Truth, under};
+use crate::travellers::{Traveller, Truth, traveller_for};
 use crate::vary::{Variation, likeness, misspell};
 
 /// Invented names of origins that the list does not draw from, with a date of birth and a nationality.
@@ -29,9 +29,9 @@ pub fn demo_travellers(world: &World) -> Vec<Traveller> {
         long && subject.lookout.birth_dates.first().is_some_and(|date| date.from.day().is_some())
     });
     let exact = clear.find(|subject| !subject.lookout.documents.is_empty());
-    let exact = exact.and_then(|subject| under(&subject, Variation::Exact, &mut rng));
+    let exact = exact.and_then(|subject| traveller_for(&subject, Variation::Exact, &mut rng));
     let misspelt = clear.next().and_then(|subject| {
-        let mut traveller = under(&subject, Variation::Exact, &mut rng)?;
+        let mut traveller = traveller_for(&subject, Variation::Exact, &mut rng)?;
         traveller.name = misspell(&traveller.name, &mut rng)?;
         traveller.document = None;
         traveller.truth.variation = Variation::Misspelt;

@@ -159,19 +159,14 @@ fn someone(rng: &mut Rng) -> Someone {
 impl Month {
     /// Generates an officer's day: the legitimate queries, and any others.
     fn shift(&mut self, who: usize, day: u64, rng: &mut Rng) {
-        let begins = if rng.percent(50) { 6 * 60 } else { 14 * 60 };
+        let begins = day * DAY_MINUTES + if rng.percent(50) { 6 * 60 } else { 14 * 60 };
         let at_the_lane = !who.is_multiple_of(3);
-        let questions = if at_the_lane { rng.between(40, 70) } else { rng.between(12, 30) };
-        for _ in 0..questions {
+        let queries = if at_the_lane { rng.between(40, 70) } else { rng.between(12, 30) };
+        for _ in 0..queries {
             let (terms, why) = self.traveller(at_the_lane, rng);
             let found = rng.percent(3).then(|| record(rng));
-            self.push(
-                (who, day * DAY_MINUTES + begins + rng.below(8 * 60) as u64),
-                at_the_lane,
-                (terms, found),
-                why,
-                rng,
-            );
+            let query = self.query(who, begins + rng.below(8 * 60) as u64, terms, why, rng);
+            self.uses.push(Use { at_the_lane, found, ..query });
         }
         // Queries out of curiosity, each kind about two or three times a month.
         for (why, percent) in [(Why::Himself, 10), (Why::Relation, 15), (Why::Colleague, 10), (Why::Famous, 15)] {
@@ -189,7 +184,8 @@ impl Month {
             };
             if let Some(about) = about {
                 let terms = curious(&about, rng);
-                self.push((who, day * DAY_MINUTES + begins + rng.below(8 * 60) as u64), false, (terms, None), why, rng);
+                let query = self.query(who, begins + rng.below(8 * 60) as u64, terms, why, rng);
+                self.uses.push(query);
             }
         }
     }
@@ -242,28 +238,20 @@ impl Month {
                         _ => vec![("name", someone(rng).name.full())],
                     };
                     let found = (why == Why::Returning).then_some(same);
-                    self.push((who, minute), false, (terms, found), why, rng);
+                    let mut query = Use { found, ..self.query(who, minute, terms, why, rng) };
                     if why == Why::Elsewhere && at == 1 {
-                        let own = self.officers[who].station;
-                        let other = STATIONS.into_iter().find(|station| *station != own);
-                        self.uses.last_mut().into_iter().zip(other).for_each(|(last, other)| last.port = other);
+                        query.port = STATIONS.into_iter().find(|station| *station != query.port).unwrap_or(query.port);
                     }
+                    self.uses.push(query);
                 }
             }
         }
     }
 
-    fn push(
-        &mut self,
-        (who, minute): (usize, u64),
-        at_the_lane: bool,
-        (terms, found): (Vec<(&'static str, String)>, Option<RecordId>),
-        why: Why,
-        rng: &mut Rng,
-    ) {
+    /// A casework query at the officer's own station that finds nothing, at a random moment of the minute.
+    fn query(&self, who: usize, minute: u64, terms: Vec<(&'static str, String)>, why: Why, rng: &mut Rng) -> Use {
         let at = UnixMillis(minute * MINUTE_MS + rng.below(MINUTE_MS as usize) as u64);
-        let port = self.officers[who].station;
-        self.uses.push(Use { at, who, port, at_the_lane, terms, found, why });
+        Use { at, who, port: self.officers[who].station, at_the_lane: false, terms, found: None, why }
     }
 
     /// The audit event that a node would record for a query, with its payload in plaintext.
@@ -299,7 +287,7 @@ fn curious(about: &Someone, rng: &mut Rng) -> Vec<(&'static str, String)> {
     if rng.percent(15) {
         return vec![("document", about.document.clone())];
     }
-    let writings = [
+    let variations = [
         Variation::Exact,
         Variation::Exact,
         Variation::Swapped,
@@ -308,8 +296,8 @@ fn curious(about: &Someone, rng: &mut Rng) -> Vec<(&'static str, String)> {
         Variation::Misspelt,
         Variation::OriginalScript,
     ];
-    let writing = writings[rng.below(writings.len())];
-    let name = vary(&about.name, &[], writing, rng).unwrap_or_else(|| about.name.full());
+    let variation = variations[rng.below(variations.len())];
+    let name = vary(&about.name, &[], variation, rng).unwrap_or_else(|| about.name.full());
     let mut terms = vec![("name", name)];
     if rng.percent(50) {
         terms.push(("birth_date", about.birth_date.clone()));

@@ -1,4 +1,4 @@
-//! Travellers and their truth: half are listed, each under one variation, half are not.
+//! Travellers with their ground truth. Half of them are listed, each with one variation of the name.
 
 use std::collections::BTreeSet;
 
@@ -55,7 +55,7 @@ pub(crate) fn travellers(world: World, population: Population) -> impl Iterator<
     (0..config.travellers()).map(move |row| {
         let mut rng = Rng::new(config.seed, DOMAIN, row as u64);
         if rng.percent(50) {
-            listed_one(&world, &population, &mut rng)
+            listed_traveller(&world, &population, &mut rng)
         } else {
             innocent(&listed, &population, &mut rng)
         }
@@ -71,11 +71,11 @@ pub(crate) fn hash(name: &str) -> u64 {
 }
 
 /// A listed person under a variation that its name allows.
-fn listed_one(world: &World, population: &Population, rng: &mut Rng) -> Traveller {
+fn listed_traveller(world: &World, population: &Population, rng: &mut Rng) -> Traveller {
     loop {
         let subject = population.subject(world.config().seed, rng.below(world.config().people));
         let variation = VARIATIONS[rng.below(VARIATIONS.len())];
-        if let Some(traveller) = under(&subject, variation, rng) {
+        if let Some(traveller) = traveller_for(&subject, variation, rng) {
             return traveller;
         }
         // A list without a single person has nobody to vary.
@@ -86,14 +86,14 @@ fn listed_one(world: &World, population: &Population, rng: &mut Rng) -> Travelle
 }
 
 /// The traveller who matches an entry under a variation; None if the entry's data does not allow it.
-pub(crate) fn under(subject: &Subject, variation: Variation, rng: &mut Rng) -> Option<Traveller> {
+pub(crate) fn traveller_for(subject: &Subject, variation: Variation, rng: &mut Rng) -> Option<Traveller> {
     let lookout = &subject.lookout;
     let aliases: Vec<String> = lookout.names.iter().skip(1).map(|name| name.full.clone()).collect();
     let name = vary(subject.name.as_ref()?, &aliases, variation, rng)?;
     let dob = match (lookout.birth_dates.first(), variation) {
         (Some(date), Variation::YearOnly) => Some(format!("{:04}", date.from.year())),
         (None, Variation::YearOnly) => return None,
-        (date, _) => date.map(|date| held(*date, rng)),
+        (date, _) => date.map(|date| passport_birth_date(*date, rng)),
     };
     let nationality = lookout.countries.iter().find(|country| country.role == CountryRole::Nationality);
     // A document would give the name away, so only the plain case shows it.
@@ -103,7 +103,7 @@ pub(crate) fn under(subject: &Subject, variation: Variation, rng: &mut Rng) -> O
 }
 
 /// The full date in the traveller's passport, consistent with the list's possibly partial date.
-fn held(date: BirthDate, rng: &mut Rng) -> String {
+fn passport_birth_date(date: BirthDate, rng: &mut Rng) -> String {
     let month = date.from.month().unwrap_or(rng.between(1, 12) as u8);
     let day = date.from.day().unwrap_or(rng.between(1, 28) as u8);
     let whole = PartialDate::new(date.from.year(), Some(month), Some(day));

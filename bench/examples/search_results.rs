@@ -150,12 +150,12 @@ impl World {
             let record = stages.time("prepare records", || PreparedRecord::new(lookout, tables));
             let mut scored = stages.time("score records", || scorer.score(lookout, &record));
             let grade = stages.time("score records", || grader.grade(lookout, &record, &scored));
-            let told = stages.time("explain hits", || {
+            let explained = stages.time("explain hits", || {
                 teller.tell(lookout, &record, scored.name.as_ref(), &mut scored.evidence);
                 sentence(&scored.evidence)
             });
             let name = scored.name.as_ref().map(|name| (name.name, name.bits, name.copy, &name.alignment));
-            writeln!(text, "{:?}", (lead.id, scored.score, grade, told, name, &scored.evidence))?;
+            writeln!(text, "{:?}", (lead.id, scored.score, grade, explained, name, &scored.evidence))?;
         }
         Ok(())
     }

@@ -70,7 +70,7 @@ struct Listed {
 }
 
 #[derive(Deserialize)]
-struct Asked {
+struct TestCase {
     id: String,
     kind: String,
     script: String,
@@ -130,7 +130,7 @@ fn main() -> std::process::ExitCode {
 
 fn run(arguments: &Arguments) -> Result<(), Failure> {
     let Arguments { data, set, part, .. } = arguments;
-    let mut queries: Vec<Asked> = rows(&data.join("queries.jsonl"))?;
+    let mut queries: Vec<TestCase> = rows(&data.join("queries.jsonl"))?;
     queries.retain(|query| query.set == *set && query.part == *part);
     let list = &queries.first().ok_or(Failure::NoQueries)?.list;
     let listed: Vec<Listed> = rows(&data.join("lists").join(format!("{list}.jsonl")))?;
@@ -205,17 +205,17 @@ impl<'a> Matcher<'a> {
 
     /// Writes a header, and then rows for each query's true record and its strongest candidates, scored by name alone
     /// and with all fields. A row has the query, whether the record is the true one, and the `features`.
-    fn write_features(&self, queries: &[Asked], path: &Path) -> Result<(), Failure> {
+    fn write_features(&self, queries: &[TestCase], path: &Path) -> Result<(), Failure> {
         let failed = |error| Failure::File(path.to_path_buf(), error);
         let (mut file, mut headed) = (BufWriter::new(File::create(path).map_err(failed)?), false);
         let ids: HashMap<&str, RecordId> = self.records.iter().map(|(id, (name, ..))| (*name, *id)).collect();
-        for asked in queries {
-            let query = self.query(asked)?;
+        for case in queries {
+            let query = self.query(case)?;
             let alone = Query { birth_date: None, nationality: None, ..query.clone() };
-            let truth = asked.truth.as_deref().and_then(|truth| ids.get(truth).copied());
+            let truth = case.truth.as_deref().and_then(|truth| ids.get(truth).copied());
             let mut rivals = BTreeSet::from_iter(truth);
-            let most = if asked.kind == RANKED { RIVALS_RANKED } else { RIVALS };
-            for query in [&alone, &query].into_iter().filter(|_| truth.is_none() || asked.kind == RANKED) {
+            let most = if case.kind == RANKED { RIVALS_RANKED } else { RIVALS };
+            for query in [&alone, &query].into_iter().filter(|_| truth.is_none() || case.kind == RANKED) {
                 let candidates = self.index.candidates(&PreparedQuery::new(query, &self.tables), Sought::All)?;
                 rivals.extend(candidates.iter().take(most).map(|candidate| candidate.id));
             }
@@ -227,25 +227,25 @@ impl<'a> Matcher<'a> {
                     writeln!(file, "id\ttrue\t{}", row.map(|(heading, _)| heading).join("\t")).map_err(failed)?;
                 }
                 let numbers = row.map(|(_, number)| number.to_string()).join("\t");
-                writeln!(file, "{}\t{}\t{numbers}", asked.id, u8::from(truth == Some(*id))).map_err(failed)?;
+                writeln!(file, "{}\t{}\t{numbers}", case.id, u8::from(truth == Some(*id))).map_err(failed)?;
             }
         }
         file.flush().map_err(failed)
     }
 
-    fn query(&self, asked: &Asked) -> Result<Query, Failure> {
-        let birth_date = asked.birth_date.as_deref().map(|text| date(&asked.id, text)).transpose()?;
-        let (name, nationality) = (Some(asked.name.clone()), asked.country.clone());
+    fn query(&self, case: &TestCase) -> Result<Query, Failure> {
+        let birth_date = case.birth_date.as_deref().map(|text| date(&case.id, text)).transpose()?;
+        let (name, nationality) = (Some(case.name.clone()), case.country.clone());
         Ok(Query { name, birth_date, nationality, limit: BEST, ..Query::default() })
     }
 
-    fn answer<'b>(&'b self, asked: &'b Asked) -> Result<Answer<'b>, Failure> {
-        let alone = Query { name: Some(asked.name.clone()), limit: BEST, ..Query::default() };
-        let full = self.query(asked)?;
-        let (name, by_name) = self.best(&alone, asked.truth.as_deref())?;
-        let (full, in_full) = self.best(&full, asked.truth.as_deref())?;
-        let truth = asked.truth.is_some().then_some((by_name.0, by_name.1, in_full.0, in_full.1));
-        Ok(Answer { id: &asked.id, name, full, truth })
+    fn answer<'b>(&'b self, case: &'b TestCase) -> Result<Answer<'b>, Failure> {
+        let alone = Query { name: Some(case.name.clone()), limit: BEST, ..Query::default() };
+        let full = self.query(case)?;
+        let (name, by_name) = self.best(&alone, case.truth.as_deref())?;
+        let (full, in_full) = self.best(&full, case.truth.as_deref())?;
+        let truth = case.truth.is_some().then_some((by_name.0, by_name.1, in_full.0, in_full.1));
+        Ok(Answer { id: &case.id, name, full, truth })
     }
 
     /// The best records, and the true record's rank and score. Its rank is the number of records that score at least as
@@ -284,7 +284,7 @@ impl<'a> Matcher<'a> {
 fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[(&'static str, i64); 28]> {
     let name = scored.name.as_ref()?;
     let (laid, copy) = (&name.alignment, name.copy);
-    let born = query.birth_date.and_then(|asked| birth::best(asked, &lookout.birth_dates));
+    let born = query.birth_date.and_then(|born| birth::best(born, &lookout.birth_dates));
     let country = scored.evidence.iter().find(|part| part.field == "nationality");
     Some([
         ("bits", name.bits.into()),

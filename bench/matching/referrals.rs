@@ -8,16 +8,16 @@ use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 use search::grade::{Grade, Grader, Issued};
 use search::{PreparedQuery, Scorer, Sought, is_candidate};
 
-use super::{Asked, Failure, Matcher};
+use super::{TestCase, Failure, Matcher};
 
 impl Matcher<'_> {
     /// Prints a Markdown row for each kind of query, by script and for all scripts.
-    pub(super) fn print_referrals(&self, set: &str, queries: &[Asked]) -> Result<(), Failure> {
+    pub(super) fn print_referrals(&self, set: &str, queries: &[TestCase]) -> Result<(), Failure> {
         let mut rows: BTreeMap<(&str, &str), Vec<[bool; 3]>> = BTreeMap::new();
-        for asked in queries {
-            let outcome = self.outcome(asked)?;
-            for script in [&asked.script, "all"] {
-                rows.entry((&asked.kind, script)).or_default().push(outcome);
+        for case in queries {
+            let outcome = self.outcome(case)?;
+            for script in [&case.script, "all"] {
+                rows.entry((&case.kind, script)).or_default().push(outcome);
             }
         }
         for ((kind, script), outcomes) in rows {
@@ -31,8 +31,8 @@ impl Matcher<'_> {
     }
 
     /// Whether the true record, or for an innocent any record, is a hit; is at least possible; reaches the threshold.
-    fn outcome(&self, asked: &Asked) -> Result<[bool; 3], Failure> {
-        let (query, tables) = (Query { threshold: THRESHOLD_DEFAULT, ..self.query(asked)? }, &*self.tables);
+    fn outcome(&self, case: &TestCase) -> Result<[bool; 3], Failure> {
+        let (query, tables) = (Query { threshold: THRESHOLD_DEFAULT, ..self.query(case)? }, &*self.tables);
         let prepared = &PreparedQuery::new(&query, tables).with_namesakes();
         let graded = prepared.clone().graded();
         let list_size = ListSize::of(self.records.len() as u64);
@@ -40,7 +40,7 @@ impl Matcher<'_> {
         let (mut scorer, [mut hit, mut shown, mut above]) = (Scorer::new(&query, prepared, tables), [false; 3]);
         for candidate in self.index.candidates(prepared, Sought::All)? {
             let Some((id, lookout, record)) = self.records.get(&candidate.id) else { continue };
-            if asked.truth.as_deref().is_none_or(|truth| truth == *id) {
+            if case.truth.as_deref().is_none_or(|truth| truth == *id) {
                 let scored = scorer.score(lookout, record);
                 let grade = grader.grade(lookout, record, &scored);
                 // A node's query is graded, which narrows its candidates.

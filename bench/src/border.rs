@@ -61,7 +61,7 @@ pub struct Rate {
 
 /// One in `every` of the day's calls, in a fixed shuffled order.
 pub fn shuffled_calls(border: Border, every: usize) -> Vec<v1::InspectRequest> {
-    let mut calls: Vec<_> = border.calls().step_by(every).map(|call| question(call.crossing)).enumerate().collect();
+    let mut calls: Vec<_> = border.calls().step_by(every).map(|call| inspect_request(call.crossing)).enumerate().collect();
     calls.sort_by_key(|(number, _)| (*number as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     calls.into_iter().map(|(_, call)| call).collect()
 }
@@ -136,7 +136,7 @@ pub fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Va
 }
 
 /// The inspection request of a call.
-pub fn question(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
+pub fn inspect_request(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
     let message =
         |Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }| v1::Traveller {
             mrz,
@@ -160,17 +160,17 @@ pub async fn at_rate(
     seconds: u64,
 ) -> Result<Rate, BenchError> {
     let delays = (0..u64::from(per_second) * seconds).map(|number| (Duration::from_secs(number) / per_second, ()));
-    let (mut schedule, mut asked) = (when_due(delays.collect()), JoinSet::new());
+    let (mut schedule, mut tasks) = (when_due(delays.collect()), JoinSet::new());
     for (call, lane) in calls.zip(lanes.iter().cycle().cloned()) {
         let Some((due, ())) = schedule.recv().await else { break };
-        asked.spawn(async move {
+        tasks.spawn(async move {
             let sent = Instant::now();
             (lane.inspect(call).await, due.elapsed(), sent.elapsed())
         });
     }
     let (mut took, mut errors, mut travellers, mut with_history) = (latencies()?, 0, 0, 0);
     let mut from_send = latencies()?;
-    for (answer, time, since_sent) in asked.join_all().await {
+    for (answer, time, since_sent) in tasks.join_all().await {
         let Some(answer) = answer.ok().filter(|answer| answer.unchecked.is_empty()) else {
             errors += 1;
             continue;

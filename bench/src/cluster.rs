@@ -60,7 +60,7 @@ struct Layout {
 
 /// How the cluster authenticates and rate-limits its users.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Manner {
+pub enum Mode {
     /// By certificate, at a thousand times the usual rates, so that one officer can represent all.
     Playground,
     /// The same, and each node keeps backups.
@@ -71,7 +71,7 @@ pub enum Manner {
     UsualRates,
 }
 
-impl Manner {
+impl Mode {
     fn flags(self) -> &'static [&'static str] {
         match self {
             Self::Playground => &["--no-portal"],
@@ -94,8 +94,8 @@ pub struct Cluster {
 
 impl Cluster {
     /// Starts a cluster on a directory that does not exist yet, and waits until all its groups lead and serve.
-    pub async fn start(program: &Path, dir: &Path, records_groups: u16, manner: Manner) -> Result<Self, BenchError> {
-        Self::start_sized(program, dir, NODES, records_groups, manner).await
+    pub async fn start(program: &Path, dir: &Path, records_groups: u16, mode: Mode) -> Result<Self, BenchError> {
+        Self::start_sized(program, dir, NODES, records_groups, mode).await
     }
 
     /// The same with any number of nodes. More than three share the groups between them.
@@ -104,19 +104,19 @@ impl Cluster {
         dir: &Path,
         nodes: usize,
         records_groups: u16,
-        manner: Manner,
+        mode: Mode,
     ) -> Result<Self, BenchError> {
         // An existing cluster would have its own records, which would distort the figures.
         std::fs::create_dir(dir).map_err(|error| BenchError::path(dir, error))?;
         let size = [format!("--nodes={nodes}"), format!("--records-groups={records_groups}")];
-        Self::launch(program, dir, &size, manner).await
+        Self::launch(program, dir, &size, mode).await
     }
 
     /// Starts a cluster again on its directory, and waits until all its nodes serve, added ones included.
-    pub async fn resume(program: &Path, dir: &Path, manner: Manner) -> Result<Self, BenchError> {
+    pub async fn resume(program: &Path, dir: &Path, mode: Mode) -> Result<Self, BenchError> {
         // Only a playground that had to be killed leaves it behind.
         let _ = std::fs::remove_file(ready_file(dir));
-        let cluster = Self::launch(program, dir, &[], manner).await?;
+        let cluster = Self::launch(program, dir, &[], mode).await?;
         cluster.until_all_serve(READY_MAX).await?;
         Ok(cluster)
     }
@@ -140,10 +140,10 @@ impl Cluster {
         let mut layout: serde_json::Value = parse("playground.json", &text)?;
         layout["rate_factor"] = 1.into();
         std::fs::write(&path, layout.to_string()).map_err(|error| BenchError::path(&path, error))?;
-        Self::resume(&program, &dir, Manner::UsualRates).await
+        Self::resume(&program, &dir, Mode::UsualRates).await
     }
 
-    async fn launch(program: &Path, dir: &Path, size: &[String], manner: Manner) -> Result<Self, BenchError> {
+    async fn launch(program: &Path, dir: &Path, size: &[String], mode: Mode) -> Result<Self, BenchError> {
         let dir = dir.canonicalize().map_err(|error| BenchError::path(dir, error))?;
         let log_path = log_file(&dir);
         let log = File::create(&log_path).map_err(|error| BenchError::path(&log_path, error))?;
@@ -151,7 +151,7 @@ impl Cluster {
         command
             .args(["playground", "--ready-within", &READY_MAX.as_secs().to_string()])
             .args(size)
-            .args(manner.flags());
+            .args(mode.flags());
         command.arg("--data-dir").arg(&dir).arg("--ready-file").arg(ready_file(&dir));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         bind_to_us(&mut command);
@@ -283,8 +283,8 @@ impl Cluster {
         let what = format!("portcullis {}", arguments.join(" "));
         let output = command.output().await.map_err(|error| BenchError::path(&self.program, error))?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stderr);
-            return Err(BenchError::read(what, format!("{}: {}", output.status, said.trim_end())));
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            return Err(BenchError::read(what, format!("{}: {}", output.status, stderr.trim_end())));
         }
         parse(&what, &String::from_utf8_lossy(&output.stdout))
     }

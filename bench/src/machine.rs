@@ -148,8 +148,8 @@ impl DiskProbe {
 
 /// The program and version of the node that is measured.
 fn node_version(node: &Path) -> Result<String, BenchError> {
-    let said = Command::new(node).arg("--version").output().map_err(|error| BenchError::path(node, error))?;
-    Ok(String::from_utf8_lossy(&said.stdout).trim().to_string())
+    let output = Command::new(node).arg("--version").output().map_err(|error| BenchError::path(node, error))?;
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_string())
 }
 
 fn text(path: &str) -> String {

@@ -8,7 +8,7 @@ mod clients;
 mod cluster;
 mod error;
 mod growth;
-mod kept;
+mod prepared;
 mod load;
 mod machine;
 mod metrics;
@@ -17,7 +17,7 @@ mod output;
 mod phases;
 mod process;
 mod report;
-mod room;
+mod headroom;
 mod run;
 mod sample;
 mod schedule;
@@ -42,7 +42,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[tokio::main]
 async fn main() -> ExitCode {
     let args = Args::parse();
-    room::allow_many_connections();
+    headroom::allow_many_connections();
     match until_interrupted(&args).await {
         Ok(0) => ExitCode::SUCCESS,
         Ok(errors) => {

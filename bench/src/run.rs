@@ -9,7 +9,7 @@ use tempfile::TempDir;
 use crate::args::{Args, Phase};
 use crate::bounds::leads;
 use crate::clients::client;
-use crate::cluster::{Cluster, Manner, NODES};
+use crate::cluster::{Cluster, Mode, NODES};
 use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
@@ -17,7 +17,7 @@ use crate::phases::{
     chips, day, import, manifest, memory, names, national, purge, scale, self_test, targets, timing, users,
 };
 use crate::report::Report;
-use crate::room::guarded;
+use crate::headroom::guarded;
 use crate::sample::Sample;
 use crate::settle::{rest_after_writes, settle, until_indexed};
 use crate::work::{Kind, Supply};
@@ -101,7 +101,7 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
 impl Run<'_> {
     async fn cluster(&self, name: &str) -> Result<Cluster, BenchError> {
         note(format!("starting a cluster of {NODES} nodes with {RECORDS_GROUPS} records groups"));
-        Cluster::start(&self.program, &self.dir.join(name), RECORDS_GROUPS, Manner::Playground).await
+        Cluster::start(&self.program, &self.dir.join(name), RECORDS_GROUPS, Mode::Playground).await
     }
 
     /// Where prepared clusters live.
@@ -186,7 +186,7 @@ impl Run<'_> {
     async fn day(&mut self) -> Result<(), BenchError> {
         note("starting a cluster that keeps backups, and a port");
         let mut cluster =
-            Cluster::start(&self.program, &self.dir.join("day"), RECORDS_GROUPS, Manner::BackedUp).await?;
+            Cluster::start(&self.program, &self.dir.join("day"), RECORDS_GROUPS, Mode::BackedUp).await?;
         let measured = day::measure(&mut cluster, &self.dir.join("border"), &self.supply, self.args).await?;
         self.output.text(&day::to_text(&measured))?;
         self.report.day = Some(measured);
@@ -244,7 +244,7 @@ impl Run<'_> {
     async fn names(&mut self) -> Result<(), BenchError> {
         let (nodes, dir) = (if self.args.single_node { 1 } else { NODES }, self.dir.join("names"));
         note(format!("starting a cluster with {RECORDS_GROUPS} records groups; nodes: {nodes}"));
-        let cluster = Cluster::start_sized(&self.program, &dir, nodes, RECORDS_GROUPS, Manner::Playground).await?;
+        let cluster = Cluster::start_sized(&self.program, &dir, nodes, RECORDS_GROUPS, Mode::Playground).await?;
         let measured = names::measure(&cluster, &self.dir, &self.population, self.args).await?;
         self.output.text(&names::to_text(&measured))?;
         self.report.name_search = Some(measured);
@@ -274,7 +274,7 @@ impl Run<'_> {
         rest_after_writes(&cluster).await?;
         // Otherwise the import's changes would share the time with the pass.
         drop(cluster);
-        let cluster = Cluster::resume(&self.program, &self.dir.join("self-test"), Manner::Playground).await?;
+        let cluster = Cluster::resume(&self.program, &self.dir.join("self-test"), Mode::Playground).await?;
         let measured = self_test::measure(&cluster, &self.supply, self.args).await?;
         self.output.text(&self_test::to_text(self.report.self_test.insert(measured)))
     }

@@ -94,7 +94,7 @@ impl Supply {
         };
         let traveller = &self.travellers[(client * self.stride + turn) % self.travellers.len()];
         let text = |value: &Option<String>| value.clone().unwrap_or_default();
-        let question = v1::ScreenRequest {
+        let request = v1::ScreenRequest {
             name: traveller.name.clone(),
             birth_date: text(&traveller.dob),
             nationality: text(&traveller.nationality),
@@ -102,7 +102,7 @@ impl Supply {
             freshness: freshness.to_string(),
             ..v1::ScreenRequest::default()
         };
-        Operation::Screen(Box::new(question), traveller)
+        Operation::Screen(Box::new(request), traveller)
     }
 
     /// A lookout that nobody has created yet.
@@ -119,8 +119,8 @@ impl Operation<'_> {
         let failed = |error: ClientError| (error.code.clone(), error.to_string());
         match self {
             Self::Write(request) => client.create_lookout(*request).await.map(|_| Answer::Done).map_err(failed),
-            Self::Screen(question, traveller) => {
-                let answer = client.screen(*question).await.map_err(failed)?;
+            Self::Screen(request, traveller) => {
+                let answer = client.screen(*request).await.map_err(failed)?;
                 if answer.partial {
                     return Err(("partial".to_string(), "a group did not answer".to_string()));
                 }
@@ -147,7 +147,7 @@ mod tests {
     fn queries_derive_from_the_seed_and_lookouts_never_repeat() {
         let supply = Supply::new(&Config { seed: 3, people: 200 }, &Population::default());
         let name = |client, turn| match supply.operation(Kind::Local, client, turn) {
-            Operation::Screen(question, _) => question.name,
+            Operation::Screen(request, _) => request.name,
             Operation::Write(_) => String::new(),
         };
         assert_eq!(name(0, 5), name(0, 5));

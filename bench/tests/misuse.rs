@@ -122,7 +122,7 @@ fn rule_of(why: Why) -> Option<(Rule, bool)> {
 }
 
 /// Planted queries and harvests.
-type Deeds = BTreeMap<Why, BTreeSet<u64>>;
+type Misuses = BTreeMap<Why, BTreeSet<u64>>;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
@@ -131,17 +131,17 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_always() {
     let month = month(&MonthConfig::default());
     let (log, rules) = (log(&month), rules(&month));
-    let (mut planted, mut found) = (Deeds::new(), Deeds::new());
+    let (mut planted, mut found) = (Misuses::new(), Misuses::new());
     // With an example of each.
     let mut for_nothing: BTreeMap<(Rule, Why), (usize, String)> = BTreeMap::new();
     // A harvest counts once, identified by officer and day.
-    let deed = |index: u64| {
+    let misuse = |index: u64| {
         let one = &month.uses[index as usize];
         let whole = rule_of(one.why).is_some_and(|(_, whole)| whole);
         if whole { one.at.0 / DAY_MS * 10_000 + one.who as u64 } else { index }
     };
     for (index, one) in month.uses.iter().enumerate().filter(|(_, one)| rule_of(one.why).is_some()) {
-        planted.entry(one.why).or_default().insert(deed(index as u64));
+        planted.entry(one.why).or_default().insert(misuse(index as u64));
     }
     for who in 0..month.officers.len() {
         for finding in findings(&month, &log, &rules, who) {
@@ -149,7 +149,7 @@ fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_a
             assert_eq!(finding.receipt, receipt, "no finding without its leaf");
             let why = month.uses[finding.index as usize].why;
             match rule_of(why).is_some_and(|(rule, _)| rule == finding.rule) {
-                true => drop(found.entry(why).or_default().insert(deed(finding.index))),
+                true => drop(found.entry(why).or_default().insert(misuse(finding.index))),
                 false => {
                     let (times, example) = for_nothing.entry((finding.rule, why)).or_default();
                     (*times, *example) = (*times + 1, finding.why);
@@ -157,27 +157,27 @@ fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_a
             }
         }
     }
-    let (mut told, mut wrong) = (String::new(), Vec::new());
-    let _ = writeln!(told, "\n{} questions of {} officers in a month", month.uses.len(), month.officers.len());
-    for (why, deeds) in &planted {
-        let met = found.get(why).map_or(0, |found| found.intersection(deeds).count());
-        let _ = writeln!(told, "  {why:?}: {met} of {} found", deeds.len());
-        let lost = deeds.iter().filter(|deed| !found.get(why).is_some_and(|found| found.contains(deed)));
-        for one in lost.take(5).filter_map(|deed| month.uses.get(*deed as usize)) {
-            let _ = writeln!(told, "    missed {:?}", one.terms);
+    let (mut report, mut wrong) = (String::new(), Vec::new());
+    let _ = writeln!(report, "\n{} questions of {} officers in a month", month.uses.len(), month.officers.len());
+    for (why, misuses) in &planted {
+        let met = found.get(why).map_or(0, |found| found.intersection(misuses).count());
+        let _ = writeln!(report, "  {why:?}: {met} of {} found", misuses.len());
+        let lost = misuses.iter().filter(|misuse| !found.get(why).is_some_and(|found| found.contains(misuse)));
+        for one in lost.take(5).filter_map(|misuse| month.uses.get(*misuse as usize)) {
+            let _ = writeln!(report, "    missed {:?}", one.terms);
         }
         let least = if matches!(why, Why::Relation | Why::Colleague | Why::Famous) { 95 } else { 100 };
-        if met * 100 < deeds.len() * least {
+        if met * 100 < misuses.len() * least {
             wrong.push(format!("{why:?}: less than {least} %"));
         }
     }
     let false_findings: usize = for_nothing.values().map(|(times, _)| times).sum();
-    let _ = writeln!(told, "  found for nothing: {false_findings}");
+    let _ = writeln!(report, "  found for nothing: {false_findings}");
     for ((rule, why), (times, example)) in &for_nothing {
-        let _ = writeln!(told, "    {times} by {rule} where it was {why:?}, such as: {example}");
+        let _ = writeln!(report, "    {times} by {rule} where it was {why:?}, such as: {example}");
     }
     // Bypass the test harness's output capture, so that passing runs print the figures too.
-    std::io::stderr().lock().write_all(told.as_bytes()).expect("stderr");
+    std::io::stderr().lock().write_all(report.as_bytes()).expect("stderr");
     // Reviewers must not be swamped: allow at most one false finding in two hundred queries.
     if false_findings * 200 > month.uses.len() {
         wrong.push(format!("{false_findings} findings for nothing"));

@@ -19,7 +19,7 @@ use crate::error::BenchError;
 use crate::load::{Latency, latencies};
 use crate::metrics::Scrape;
 use crate::output::{figure, measuring, note, table};
-use crate::room::file_bytes;
+use crate::headroom::file_bytes;
 use crate::settle::rest;
 
 const SOURCE: &str = "NAMES";
@@ -177,9 +177,9 @@ async fn search<'a>(
 ) -> Result<Searches, BenchError> {
     let (until, mut took) = (Instant::now() + time, latencies()?);
     let (mut found, mut incomplete, mut errors) = (0, 0, 0);
-    for (number, asked) in sought.take_while(|_| Instant::now() < until) {
+    for (number, text) in sought.take_while(|_| Instant::now() < until) {
         let id = RecordId::of_source(&format!("crossing CBP {SOURCE}"), &number.to_string()).to_string();
-        let question = Some(v1::ScreenRequest { name: asked.clone(), ..Default::default() });
+        let question = Some(v1::ScreenRequest { name: text.clone(), ..Default::default() });
         let begun = Instant::now();
         match officer.find(v1::FindRequest { question, ..Default::default() }).await {
             Ok(answer) => {

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, interval, sleep};
 
 use crate::args::Args;
-use crate::border::{crossing, load, question};
+use crate::border::{crossing, load, inspect_request};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -58,7 +58,7 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<S
     settle(cluster).await?;
 
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    let mut work = lanes.into_iter().cycle().zip(calls.into_iter().map(question).cycle());
+    let mut work = lanes.into_iter().cycle().zip(calls.into_iter().map(inspect_request).cycle());
     let rest = async |time| {
         sleep(time).await;
         Ok(0)
@@ -82,7 +82,7 @@ async fn span(
     lasts: impl Future<Output = Result<u64, BenchError>>,
 ) -> Result<Span, BenchError> {
     let _window = measuring(name);
-    let (begun, mut pace, mut asked) = (Instant::now(), interval(Duration::from_secs(1) / per_second), JoinSet::new());
+    let (begun, mut pace, mut tasks) = (Instant::now(), interval(Duration::from_secs(1) / per_second), JoinSet::new());
     let mut lasts = std::pin::pin!(lasts);
     let purged = loop {
         let due = tokio::select! {
@@ -90,11 +90,11 @@ async fn span(
             due = pace.tick() => due,
         };
         if let Some((lane, call)) = work.next() {
-            asked.spawn(async move { (lane.inspect(call).await.is_ok_and(|answer| !answer.partial), due.elapsed()) });
+            tasks.spawn(async move { (lane.inspect(call).await.is_ok_and(|answer| !answer.partial), due.elapsed()) });
         }
     };
     let (seconds, mut took, mut errors) = (begun.elapsed().as_secs_f64(), latencies()?, 0);
-    for (is_whole, time) in asked.join_all().await {
+    for (is_whole, time) in tasks.join_all().await {
         took.saturating_record(time.as_micros() as u64);
         errors += u64::from(!is_whole);
     }

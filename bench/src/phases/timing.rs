@@ -88,9 +88,9 @@ async fn time_pairs(
         let mut took = [0.0; 2];
         let first = rng.below(2);
         for at in [first, 1 - first] {
-            let question = v1::ScreenRequest { name: names[at].clone(), ..v1::ScreenRequest::default() };
+            let request = v1::ScreenRequest { name: names[at].clone(), ..v1::ScreenRequest::default() };
             let sent = Instant::now();
-            officer.screen(question).await?;
+            officer.screen(request).await?;
             took[at] = sent.elapsed().as_secs_f64() * 1e6;
         }
         samples[pair].push((took[0], took[1]));
@@ -176,8 +176,8 @@ mod tests {
         };
         // One test in twenty is a false positive.
         let beyond = |set: &u64| summarise(&drawn(*set, 0.0), &mut Rng::new(2, DOMAIN, 0)).signed_rank_z.abs() > 1.96;
-        let told_apart = (0..60).filter(beyond).count();
-        assert!(told_apart <= 8, "{told_apart} of 60");
+        let distinguished = (0..60).filter(beyond).count();
+        assert!(distinguished <= 8, "{distinguished} of 60");
         let slower = summarise(&drawn(0, 100.0), &mut Rng::new(2, DOMAIN, 0));
         assert!(slower.signed_rank_z > 1.96 && slower.difference_us_between.0 > 0.0, "{slower:?}");
         assert!((50.0..150.0).contains(&slower.difference_us), "{slower:?}");

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::port::Port;
 use crate::args::Args;
-use crate::border::question;
+use crate::border::inspect_request;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -44,9 +44,9 @@ impl Ceiling {
                 let mut done = 0;
                 while Instant::now() < end {
                     // Spread the calls over the whole day.
-                    let asked = question(calls[(done * CLIENTS + number) * 7_919 % calls.len()].crossing.clone());
-                    let answer = lane.inspect(asked.clone()).await?;
-                    lane.dispose(as_advised(asked, &answer)).await?;
+                    let request = inspect_request(calls[(done * CLIENTS + number) * 7_919 % calls.len()].crossing.clone());
+                    let answer = lane.inspect(request.clone()).await?;
+                    lane.dispose(as_advised(request, &answer)).await?;
                     done += 1;
                 }
                 Ok::<_, BenchError>(done)

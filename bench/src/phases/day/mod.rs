@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use crate::args::Args;
-use crate::border::{load_all, question, time_of};
+use crate::border::{load_all, inspect_request, time_of};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
@@ -132,7 +132,7 @@ async fn travellers(
     schedule: Vec<(Duration, usize)>,
     begun: Instant,
 ) -> Vec<Done> {
-    let mut asked = JoinSet::new();
+    let mut tasks = JoinSet::new();
     for (number, (due, call)) in schedule.into_iter().enumerate() {
         let Call { crossing, truth } = calls[call].clone();
         let (who, lane) = match number % PORT_SHARE {
@@ -140,21 +140,21 @@ async fn travellers(
             _ => (Who::Inland, lanes[number % lanes.len()].clone()),
         };
         sleep_until(begun + due).await;
-        asked.spawn(async move {
-            let question = question(crossing);
-            let answered = lane.inspect(question.clone()).await;
-            let told = answered.as_ref().map_err(code).and_then(|answer| whole(answer, &truth));
-            let mut done = vec![Done::now(who, begun, due, told.map(Some))];
+        tasks.spawn(async move {
+            let request = inspect_request(crossing);
+            let answered = lane.inspect(request.clone()).await;
+            let checked = answered.as_ref().map_err(code).and_then(|answer| whole(answer, &truth));
+            let mut done = vec![Done::now(who, begun, due, checked.map(Some))];
             // Only inland crossings are timed: an island queues its own for later delivery.
             if let (Ok(answer), Who::Inland) = (answered, who) {
                 let decided = begun.elapsed();
-                let recorded = lane.dispose(as_advised(question, &answer)).await;
+                let recorded = lane.dispose(as_advised(request, &answer)).await;
                 done.push(Done::now(Who::Crossing, begun, decided, written(recorded)));
             }
             done
         });
     }
-    asked.join_all().await.into_iter().flatten().collect()
+    tasks.join_all().await.into_iter().flatten().collect()
 }
 
 fn whole(answer: &v1::InspectResponse, truth: &[generator::border::Truth]) -> Result<Answer, String> {

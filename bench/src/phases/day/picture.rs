@@ -26,8 +26,8 @@ pub fn draw(done: &[Done], faults: &[Happened], day: Duration) -> String {
     }
     steps.iter_mut().for_each(|took| took.sort());
     let points = |height_of: &dyn Fn(&[Duration]) -> f64| -> String {
-        let asked = (0..).zip(&steps).filter(|(_, took)| !took.is_empty());
-        asked.map(|(at, took)| format!("{},{} ", x(step * at + step / 2), height_of(took))).collect()
+        let busy = (0..).zip(&steps).filter(|(_, took)| !took.is_empty());
+        busy.map(|(at, took)| format!("{},{} ", x(step * at + step / 2), height_of(took))).collect()
     };
     let most = steps.iter().map(Vec::len).max().unwrap_or(0).max(1) as f64;
     let load = points(&|took| (bottom - height * took.len() as f64 / most).round());

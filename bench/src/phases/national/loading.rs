@@ -17,7 +17,7 @@ use crate::output::{figure, measuring, note};
 use crate::phases::import;
 use crate::phases::users::{Roster, accounts};
 use crate::process::memory;
-use crate::room::{GB, Room, file_bytes};
+use crate::headroom::{GB, Headroom, file_bytes};
 use crate::settle::{rest_after_writes, until_indexed};
 
 /// Rows of one file, which is a source of its own.
@@ -138,9 +138,9 @@ fn stolen(row: u32) -> Value {
 async fn load_documents(cluster: &Cluster, args: &Args) -> Result<u32, BenchError> {
     let (total, file, mut loaded) = (args.national.documents, cluster.dir().join("documents.ndjson"), 0);
     while loaded < total {
-        let room = Room::at(cluster.dir(), args.reserve_gb)?;
-        if loaded > 0 && room.disk.min(room.memory) < HEADROOM {
-            let [disk, memory] = [room.disk, room.memory].map(|bytes| figure(bytes / GB));
+        let free = Headroom::at(cluster.dir(), args.reserve_gb)?;
+        if loaded > 0 && free.disk.min(free.memory) < HEADROOM {
+            let [disk, memory] = [free.disk, free.memory].map(|bytes| figure(bytes / GB));
             note(format!("{loaded} of {total} documents fit: {disk} GB of disk and {memory} GB of memory are left"));
             break;
         }

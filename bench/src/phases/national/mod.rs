@@ -19,7 +19,7 @@ use crate::args::Args;
 use crate::border::shuffled_calls;
 use crate::cluster::NODES;
 use crate::error::BenchError;
-use crate::kept::{Recipe, Store};
+use crate::prepared::{Recipe, Store};
 use crate::output::{measuring, note};
 use crate::phases::users::Roster;
 use crate::phases::users::sessions::Cards;

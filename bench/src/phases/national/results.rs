@@ -7,7 +7,7 @@ use super::windows::{Peak, Usage};
 use super::{Measured, NATIONAL, National, Size};
 use crate::output::{by_code, figure, figure_or_none, table};
 use crate::phases::users::shift::INSPECTION;
-use crate::room::GB;
+use crate::headroom::GB;
 
 const MEASURED: &str = "measured";
 const SCALED: &str = "SCALED";

@@ -23,7 +23,7 @@ use crate::output::note;
 /// A node's default.
 const HEARTBEAT: Duration = Duration::from_millis(250);
 /// Nodes that one rebalance may name.
-const AT_ONCE: usize = 64;
+const NODES_PER_REBALANCE: usize = 64;
 /// Above the ids of the playground's own nodes.
 const FIRST_ID: u64 = 32;
 /// The longest wait for one rebalance, and then for all ports to follow.
@@ -33,7 +33,7 @@ fn failed(error: impl ToString) -> BenchError {
     BenchError::read("a stand-in port", error)
 }
 
-/// They stop when this is dropped.
+/// The running stand-in ports, which stop when this is dropped.
 #[derive(Default)]
 pub struct StandIns {
     clients: Vec<MirrorClient>,
@@ -46,7 +46,7 @@ impl StandIns {
         note(format!("adding {} ports", numbers.len()));
         let (certificates, (id, keyring)) = (Certificates::of(cluster)?, cluster.secrets()?);
         let cores = Vec::from_iter(cluster.nodes()[..NODES].iter().map(|node| (NodeId(node.id), node.grpc.clone())));
-        let (operator, mut ports, mut added) = (at_the_leader(cluster).await?, Self::default(), Vec::new());
+        let (operator, mut ports, mut added) = (operator_at_leader(cluster).await?, Self::default(), Vec::new());
         for (node, number) in unused_ids(cluster, numbers.len() as u64)?.map(NodeId).zip(numbers) {
             let network = network(certificates.node(node)?)?;
             let listener = network.listen("127.0.0.1:0").await.map_err(failed)?;
@@ -60,7 +60,7 @@ impl StandIns {
             ports.tasks.spawn(describe::serve(listener, client.clone()));
             ports.clients.push(client);
         }
-        for (added, clients) in added.chunks(AT_ONCE).zip(ports.clients.chunks(AT_ONCE)) {
+        for (added, clients) in added.chunks(NODES_PER_REBALANCE).zip(ports.clients.chunks(NODES_PER_REBALANCE)) {
             for client in clients {
                 ports.tasks.spawn(client.clone().run(cores.clone()));
             }
@@ -94,7 +94,7 @@ impl StandIns {
     }
 }
 
-/// A removed node's id is spent, so a kept cluster remembers the next one.
+/// A removed node's id cannot be used again, so the next free id is saved with the cluster.
 fn unused_ids(cluster: &Cluster, count: u64) -> Result<Range<u64>, BenchError> {
     let file = cluster.dir().join("next-stand-in");
     let first = std::fs::read_to_string(&file).ok().and_then(|text| text.parse::<u64>().ok()).unwrap_or(FIRST_ID);
@@ -104,7 +104,7 @@ fn unused_ids(cluster: &Cluster, count: u64) -> Result<Range<u64>, BenchError> {
 
 /// An administrator at the directory's leader, which has connections to all ports during a rebalance. Another node would
 /// open hundreds at once, and would take a new port that answers its probe too late for a core node.
-async fn at_the_leader(cluster: &Cluster) -> Result<Client, BenchError> {
+async fn operator_at_leader(cluster: &Cluster) -> Result<Client, BenchError> {
     let id = leader(cluster, &GroupId::Directory.to_string()).await?;
     let node = cluster.nodes().iter().find(|node| node.id == id);
     let node = node.ok_or_else(|| BenchError::Cluster(format!("there is no node {id}")))?;
@@ -130,10 +130,10 @@ async fn rebalance(operator: &Client, request: v1::RebalanceRequest) -> Result<(
 
 /// Removes all stand-ins from a cluster.
 pub async fn drain(cluster: &Cluster) -> Result<(), BenchError> {
-    let operator = at_the_leader(cluster).await?;
+    let operator = operator_at_leader(cluster).await?;
     let nodes = operator.placement_status().await?.nodes;
     let ids = Vec::from_iter(nodes.iter().map(|it| it.node).filter(|id| *id >= FIRST_ID));
-    for ids in ids.chunks(AT_ONCE) {
+    for ids in ids.chunks(NODES_PER_REBALANCE) {
         rebalance(&operator, v1::RebalanceRequest { drain: ids.to_vec(), ..Default::default() }).await?;
     }
     Ok(())

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use crate::args::Args;
 use crate::border::{crossing, load};
-use crate::cluster::{Cluster, Manner, NODES};
+use crate::cluster::{Cluster, Mode, NODES};
 use crate::error::BenchError;
 use crate::growth::{rebalance, retry};
 use crate::output::note;
@@ -23,7 +23,7 @@ impl Setup<'_> {
     pub async fn cluster(&self, name: &str, nodes: usize, groups: u16) -> Result<Cluster, BenchError> {
         note(format!("{name}: starting {nodes} nodes with {groups} records groups"));
         let dir = self.dir.join(format!("scale-{name}-{nodes}"));
-        Cluster::start_sized(self.program, &dir, nodes, groups, Manner::Playground).await
+        Cluster::start_sized(self.program, &dir, nodes, groups, Mode::Playground).await
     }
 
     /// Three empty core nodes with a layout.

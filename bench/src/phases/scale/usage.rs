@@ -13,7 +13,7 @@ use crate::error::BenchError;
 use crate::metrics::Scrape;
 use crate::output::measuring;
 use crate::process::cpu_seconds;
-use crate::room::file_bytes;
+use crate::headroom::file_bytes;
 use crate::settle::settle;
 
 const STORED: &str = "portcullis_group_stored_bytes";

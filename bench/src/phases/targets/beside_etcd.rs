@@ -6,7 +6,7 @@ use super::etcd::{Beside, Comparison, Work};
 use super::figures::Quantity::{ClientCpuMs, EtcdCpuMs, EtcdPerSecond, NodeCpuMs, P99Ms, PerSecond, Refused};
 use super::{Build, CLIENTS, Row};
 use crate::error::BenchError;
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::settle::rest_after_writes;
 use crate::work::Supply;
 

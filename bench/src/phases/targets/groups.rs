@@ -16,7 +16,7 @@ use crate::clients::client_at;
 use crate::cluster::{Cluster, NODES, Node, cpu_of};
 use crate::error::BenchError;
 use crate::growth::{retry, shard_with_a_port};
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::output::measuring;
 use crate::settle::{rest, until_pointed};
 
@@ -45,9 +45,9 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
         let mut places = Vec::new();
         for (groups, cluster) in &clusters {
             let (core, port) = cluster.nodes().split_at(NODES);
-            let (asked, counted) = if name == "core" { (core, core) } else { (port, cluster.nodes()) };
+            let (called, counted) = if name == "core" { (core, core) } else { (port, cluster.nodes()) };
             // A lane knows one node only, so that failover cannot shift the work.
-            let lanes = asked.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], "officer", "primary"));
+            let lanes = called.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], "officer", "primary"));
             let (work, lanes) = (format!("groups-{groups}-{name}"), lanes.collect::<Result<_, _>>()?);
             places.push(Place { work, lanes, counted, cpu_seconds: 0.0, turns: Vec::new() });
             rest(cluster).await?;

@@ -14,7 +14,7 @@ use crate::border::{LANES, at_rate, load_all, shuffled_calls};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::output::{figure, measuring, note};
 use crate::settle::{rest, rest_after_writes};
 

@@ -15,7 +15,7 @@ use crate::args::Args;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::load;
 use crate::output::{measuring, note};
 use crate::phases::import::{self, Summary};

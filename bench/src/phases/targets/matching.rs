@@ -12,9 +12,9 @@ use tokio::task::JoinSet;
 use super::Build;
 use super::figures::Quantity::*;
 use super::lists::{Lists, with_list};
-use crate::cluster::{Cluster, Manner, Yente};
+use crate::cluster::{Cluster, Mode, Yente};
 use crate::error::BenchError;
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::load::{Latency, latencies};
 use crate::output::{measuring, note};
 use crate::process::cpu_seconds;
@@ -118,7 +118,7 @@ fn cpu(cluster: &Cluster) -> Result<[f64; 3], BenchError> {
 
 pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>) -> Result<(), BenchError> {
     let (list, (warm_up, time)) = (lists.of(SIZE)?, build.args.times());
-    let recipe = Recipe { manner: Manner::Portal, ..Recipe::new("match", format!("list {SIZE}")) };
+    let recipe = Recipe { mode: Mode::Portal, ..Recipe::new("match", format!("list {SIZE}")) };
     let cluster = with_list(build, &recipe, &list).await?;
     rest_after_writes(&cluster).await?;
     let (yente, queries) = (cluster.yente()?, Arc::new(Vec::from_iter(list.supply.travellers().iter().map(Query::of))));

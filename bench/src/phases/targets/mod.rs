@@ -28,9 +28,9 @@ use serde::Serialize;
 
 use crate::args::Args;
 use crate::error::BenchError;
-use crate::kept::Store;
+use crate::prepared::Store;
 use crate::output::{Output, figure, note};
-use crate::room::guarded;
+use crate::headroom::guarded;
 use crate::work::Supply;
 use figures::{Figures, Quantity};
 use flags::Row;

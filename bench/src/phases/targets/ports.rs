@@ -11,7 +11,7 @@ use super::{Build, LONG};
 use crate::cluster::{Cluster, NODES, cpu_of};
 use crate::error::BenchError;
 use crate::growth::{add_ports, leaders, restore_leaders, shard_with_a_port};
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::output::measuring;
 
 const GROUPS: u16 = 6;

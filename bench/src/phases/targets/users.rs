@@ -8,7 +8,7 @@ use super::inspections::{border_of, load_border};
 use super::lists::Lists;
 use crate::error::BenchError;
 use crate::growth::{leaders, restore_leaders};
-use crate::kept::Recipe;
+use crate::prepared::Recipe;
 use crate::output::{by_code, measuring, note};
 use crate::phases::users::sessions::Cards;
 use crate::phases::users::shift::{self, Calls, DISPOSITION, INSPECTION, Shift};

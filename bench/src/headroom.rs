@@ -12,16 +12,16 @@ use crate::output::{figure, note};
 pub const GB: f64 = 1e9;
 /// Bytes of memory that are left to the rest of the machine.
 const MEMORY_RESERVE: f64 = 0.5 * GB;
-const LOOK: Duration = Duration::from_millis(500);
+const POLL: Duration = Duration::from_millis(500);
 
 /// Bytes that a run may still use.
 #[derive(Debug, Clone, Copy)]
-pub struct Room {
+pub struct Headroom {
     pub disk: f64,
     pub memory: f64,
 }
 
-impl Room {
+impl Headroom {
     /// What is free on a directory's disk and in memory, less the reserves.
     pub fn at(dir: &Path, reserve_gb: u32) -> Result<Self, BenchError> {
         let disk = rustix::fs::statvfs(dir).map_err(|error| BenchError::path(dir, error.into()))?;
@@ -54,7 +54,7 @@ pub async fn guarded<T>(
 ) -> Result<T, BenchError> {
     let mut work = Box::pin(work);
     loop {
-        let Room { disk, memory } = Room::at(dir, reserve_gb)?;
+        let Headroom { disk, memory } = Headroom::at(dir, reserve_gb)?;
         if disk < 0.0 {
             return Err(BenchError::Cluster(format!(
                 "stopped before the disk fills: {} has {} GB free, and --reserve-gb is {reserve_gb}; \
@@ -66,7 +66,7 @@ pub async fn guarded<T>(
         if memory < 0.0 {
             return Err(BenchError::Cluster("stopped before the memory runs out; ask for less".into()));
         }
-        if let Ok(done) = tokio::time::timeout(LOOK, &mut work).await {
+        if let Ok(done) = tokio::time::timeout(POLL, &mut work).await {
             return done;
         }
     }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::args::Args;
 use crate::clients::administrator;
-use crate::cluster::{Cluster, Manner};
+use crate::cluster::{Cluster, Mode};
 use crate::error::BenchError;
 use crate::growth::{Leaders, leaders, restore_leaders};
 use crate::output::note;
@@ -22,7 +22,7 @@ use crate::run::RECORDS_GROUPS;
 pub struct Recipe {
     pub name: String,
     pub groups: u16,
-    pub manner: Manner,
+    pub mode: Mode,
     /// The settings that its data depends on, besides `--seed` and `--names`.
     pub contents: String,
 }
@@ -30,7 +30,7 @@ pub struct Recipe {
 impl Recipe {
     /// A playground with the usual number of records groups.
     pub fn new(name: impl Into<String>, contents: impl Into<String>) -> Self {
-        Self { name: name.into(), groups: RECORDS_GROUPS, manner: Manner::Playground, contents: contents.into() }
+        Self { name: name.into(), groups: RECORDS_GROUPS, mode: Mode::Playground, contents: contents.into() }
     }
 }
 
@@ -79,7 +79,7 @@ impl<'a> Store<'a> {
         let dir = self.dir.join(&recipe.name);
         note(format!("starting the prepared cluster in {}", dir.display()));
         self.used.insert(recipe.name.clone(), true);
-        let cluster = Cluster::resume(&self.program, &dir, recipe.manner).await?;
+        let cluster = Cluster::resume(&self.program, &dir, recipe.mode).await?;
         let levels = administrator(&cluster)?.upgrade_status().await?;
         if levels.nodes.iter().any(|node| node.level > levels.level) {
             note("it has an earlier feature level than this build, and is prepared again");
@@ -93,7 +93,7 @@ impl<'a> Store<'a> {
     pub async fn start(&mut self, recipe: &Recipe) -> Result<Cluster, BenchError> {
         let dir = self.claim(&recipe.name)?;
         note(format!("starting a cluster in {}", dir.display()));
-        Cluster::start(&self.program, &dir, recipe.groups, recipe.manner).await
+        Cluster::start(&self.program, &dir, recipe.groups, recipe.mode).await
     }
 
     fn claim(&mut self, name: &str) -> Result<PathBuf, BenchError> {

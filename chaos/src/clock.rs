@@ -23,7 +23,7 @@ pub struct WallClock {
     /// How much faster it runs, in parts per million.
     drift_ppm: AtomicI64,
     /// While the process is paused, the time at which it stopped, plus one.
-    stands_at: AtomicU64,
+    frozen_at: AtomicU64,
     has_uptime: bool,
 }
 
@@ -34,7 +34,7 @@ impl WallClock {
     }
 
     fn true_ms(&self) -> u64 {
-        match self.stands_at.load(Ordering::Relaxed) {
+        match self.frozen_at.load(Ordering::Relaxed) {
             0 => self.now_ms.load(Ordering::Relaxed),
             frozen => frozen - 1,
         }
@@ -59,7 +59,7 @@ impl WallClock {
 
     /// Stops the clock; `None` lets it run again, from the true time.
     pub fn freeze(&self, at_ms: Option<u64>) {
-        self.stands_at.store(at_ms.map_or(0, |at| at + 1), Ordering::Relaxed);
+        self.frozen_at.store(at_ms.map_or(0, |at| at + 1), Ordering::Relaxed);
     }
 }
 

@@ -181,7 +181,7 @@ pub const SHARDED: &[&str] = &[
     "the backups of several nodes were restored",
 ];
 
-/// Those that were not reached.
+/// The marks of [`MUST_REACH`] and [`RECORD_KEEPING`] that no run reached.
 pub fn missing(totals: &Totals) -> Vec<&'static str> {
     MUST_REACH.iter().chain(RECORD_KEEPING).copied().filter(|mark| !totals.marks.contains_key(*mark)).collect()
 }

@@ -29,7 +29,7 @@ pub const AGENCY: &str = "CBP";
 pub const STATION: &str = "2404";
 /// The stations of all ports.
 pub const STATIONS: [&str; 3] = [STATION, "2506", "2604"];
-/// The one-time secret of the ceremony.
+/// The one-time secret of the cluster bootstrap.
 pub const SECRET: &[u8] = b"the simulation's ceremony";
 /// The control officers, who assign functions and suspend accounts. The second is the first one's superior.
 pub const CONTROL: [&str; 2] = ["control-0", "control-1"];
@@ -129,7 +129,7 @@ pub fn accounts(world: &World) -> Vec<(String, &'static str)> {
     all.extend(world.outside.then(|| (LIAISON.to_string(), "liaison")));
     all.extend(world.passwords.then(|| (CLERK.to_string(), "clerk")));
     all.extend(many("port", world.islands().len() as u64));
-    // Where a ceremony has no room for a second person, changes that need one keep waiting.
+    // Where the bootstrap has no room for a second person, changes that need one keep waiting.
     let second_people = [
         (clients.analysts > 0).then(|| (SECOND_OPERATOR.to_string(), MAINTENANCE)),
         (world.edits && clients.supervisors > 0).then(|| (SECOND_CHIEF.to_string(), "supervisor")),

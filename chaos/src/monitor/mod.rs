@@ -289,7 +289,7 @@ impl Monitor {
             self.trace.mark("one row for several lookouts");
         }
         seen.adopted(group, batch);
-        let mut beside = Vec::new();
+        let mut other_keys = Vec::new();
         // Within a batch, later changes see the results of earlier ones.
         let mut fresh: BTreeMap<&[u8], Option<&[u8]>> = BTreeMap::new();
         for op in batch {
@@ -338,7 +338,7 @@ impl Monitor {
                         replica.time = position.time;
                     }
                 }
-                Some(0x11 | 0x12) => beside.extend(seen.version(group, value, &reported, now)),
+                Some(0x11 | 0x12) => other_keys.extend(seen.version(group, value, &reported, now)),
                 Some(0x40) => seen.leaf(node, group, key, value, now),
                 Some(0x53) => seen.policies_of(node, value, now),
                 Some(0x54) => {
@@ -363,7 +363,7 @@ impl Monitor {
         if replica.digest.is_some() {
             seen.privileges(group, batch, replica.applied, now);
         }
-        for key in beside {
+        for key in other_keys {
             if let Some(version) = seen.other_records.get_mut(&key).filter(|version| version.group == group) {
                 version.index = version.index.min(replica.applied);
             }

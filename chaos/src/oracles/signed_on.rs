@@ -28,7 +28,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     found.extend(twice(case));
     found.extend(never(case));
-    found.extend(unasked(case));
+    found.extend(unrequested_sessions(case));
     found.extend(unlocked(case));
     found
 }
@@ -98,7 +98,7 @@ fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
 
 /// Checks that the directory has no more sessions than codes were submitted, since a successful log-on may lose its
 /// response.
-fn unasked(case: &Case<'_>) -> Findings {
+fn unrequested_sessions(case: &Case<'_>) -> Findings {
     let mut begun: BTreeMap<[u8; 32], u64> = BTreeMap::new();
     for moment in &case.seen.privileges {
         let put = moment.rows.iter().filter(|(key, _)| key.first() == Some(&0x70)).filter_map(|(_, row)| row.as_ref());

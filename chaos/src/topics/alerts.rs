@@ -17,7 +17,7 @@ use super::{Topic, moves, names};
 use crate::history::{Answer, Call};
 use crate::oracles::Case;
 use crate::people;
-use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, client_of, lane};
+use crate::workload::{Actor, CALL_DEADLINE, ClientEnv, client_of, lane, person_lookout};
 use crate::world::World;
 
 const NAME: &str = "Evander Thrupplewick";
@@ -68,18 +68,8 @@ pub(crate) async fn raise_and_acknowledge(mut actor: Actor, env: ClientEnv) {
 }
 
 async fn enter_lookout(actor: &Actor) -> bool {
-    let lookout = Some(v1::Lookout {
-        subject: "person".into(),
-        names: vec![v1::Name { kind: "primary".into(), full: NAME.into(), ..Default::default() }],
-        birth_dates: vec![BIRTH_DATE.into()],
-        action: "armed-and-dangerous".into(),
-        reason: "expected at a lane".into(),
-        ..Default::default()
-    });
-    let request = actor.client.new_request_id();
-    let message = v1::CreateLookoutRequest { request_id: request.to_string(), lookout, ..Default::default() };
-    let call = Call::Create { request, message: message.clone() };
-    actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await.is_some()
+    let lookout = person_lookout(NAME, &[BIRTH_DATE], "armed-and-dangerous", "expected at a lane");
+    actor.create_lookout(lookout).await.is_some()
 }
 
 fn list() -> Call {

@@ -18,7 +18,7 @@ use crate::family::Family;
 use crate::history::{Answer, Call, Operation};
 use crate::oracles::Case;
 use crate::people;
-use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_of, lane};
+use crate::workload::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, client_of, lane, person_lookout};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.
@@ -111,18 +111,8 @@ pub(crate) async fn work(mut officer: Actor, env: ClientEnv) {
 
 async fn enter_lookout(actor: &mut Actor) -> Option<Listed> {
     while actor.next().await {
-        let lookout = Some(v1::Lookout {
-            subject: "person".into(),
-            names: vec![v1::Name { kind: "primary".into(), full: NAME.into(), ..Default::default() }],
-            birth_dates: BIRTH_DATES.map(String::from).to_vec(),
-            action: "refer".into(),
-            reason: "has namesakes".into(),
-            ..Default::default()
-        });
-        let request = actor.client.new_request_id();
-        let message = v1::CreateLookoutRequest { request_id: request.to_string(), lookout, ..Default::default() };
-        let call = Call::Create { request, message: message.clone() };
-        if let Some(made) = actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await {
+        let lookout = person_lookout(NAME, &BIRTH_DATES, "refer", "has namesakes");
+        if let Some(made) = actor.create_lookout(lookout).await {
             return Some(Listed { id: made.id.parse().ok()?, version: Arc::new(AtomicU64::new(made.version)) });
         }
     }

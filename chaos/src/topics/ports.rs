@@ -106,7 +106,7 @@ fn add_port_later(world: &mut World, rng: &mut Rng) {
     }
 }
 
-/// Makes a node a port, and makes room for its supervisor in the founding ceremony.
+/// Makes a node a port, and makes room for its supervisor in the bootstrap.
 fn enter(world: &mut World, node: u64) {
     world.further_ports.push(node);
     let savings: [fn(&mut World); 5] = [

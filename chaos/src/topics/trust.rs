@@ -115,7 +115,7 @@ async fn introduce(actor: &Actor, [first, second]: &[Client; 2], root: u64) -> O
     import(actor, first, root, [files, vec![link]].concat()).await.map(drop)
 }
 
-/// The first officer works a lane at each node, since a ceremony has no room for more accounts.
+/// The first officer works a lane at each node, since the bootstrap creates only a few accounts.
 pub(crate) fn start_lanes(actor: &Actor) {
     let clients = actor.client.per_endpoint(QUERY_DEADLINE);
     for (node, client) in (1..=actor.shared.world.nodes).zip(clients) {

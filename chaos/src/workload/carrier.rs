@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::v1;
 use futures_util::future::join;
 
-use super::{Actor, QUERY_DEADLINE};
+use super::{Actor, QUERY_DEADLINE, person_lookout};
 use crate::history::{Answer, Call};
 
 const FLIGHTS: u64 = 4;
@@ -106,19 +106,8 @@ async fn submit(actor: &Actor, flight: u64, action: &str, travellers: Vec<v1::Ma
 }
 
 async fn list(actor: &Actor, traveller: &v1::ManifestTraveller, action: &str) {
-    let lookout = v1::Lookout {
-        subject: "person".into(),
-        names: vec![v1::Name { kind: "primary".into(), full: full_name(traveller), ..Default::default() }],
-        birth_dates: vec![traveller.birth_date.clone()],
-        action: action.into(),
-        reason: "expected on a flight".into(),
-        ..Default::default()
-    };
-    let request = actor.client.new_request_id();
-    let message =
-        v1::CreateLookoutRequest { request_id: request.to_string(), lookout: Some(lookout), ..Default::default() };
-    let call = Call::Create { request, message: message.clone() };
-    actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await;
+    let lookout = person_lookout(&full_name(traveller), &[traveller.birth_date.as_str()], action, "expected on a flight");
+    actor.create_lookout(lookout).await;
 }
 
 async fn report(actor: &Actor, traveller: &v1::ManifestTraveller) {

@@ -64,7 +64,7 @@ fn passport(holder: u64, status: &str, edition: u64) -> v1::TravelDocument {
     }
 }
 
-/// The first agency is the issuer, and the first officer works the lanes: a ceremony has no room for more accounts.
+/// The first agency is the issuer, and the first officer works the lanes: the bootstrap creates only a few accounts.
 pub(super) fn start(role: Role, actor: &Actor, env: &ClientEnv) {
     let world = &actor.shared.world;
     if role == Role::Agency {

@@ -40,11 +40,7 @@ pub(super) async fn work(mut actor: Actor, supervisor: Client) {
 }
 
 async fn create_approved(actor: &Actor, supervisor: &Client, lookout: v1::Lookout) -> Option<String> {
-    let request = actor.client.new_request_id();
-    let message =
-        v1::CreateLookoutRequest { request_id: request.to_string(), lookout: Some(lookout), ..Default::default() };
-    let call = Call::Create { request, message: message.clone() };
-    let id = actor.call(&actor.client, call, actor.client.create_lookout(message), Answer::Changed).await?.id;
+    let id = actor.create_lookout(lookout).await?.id;
     advance(actor, supervisor, &id, "approve").await.then_some(id)
 }
 

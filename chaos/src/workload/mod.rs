@@ -206,6 +206,15 @@ impl Actor {
         result.ok()
     }
 
+    /// Creates a lookout with the default labels, and records the call.
+    pub(crate) async fn create_lookout(&self, lookout: v1::Lookout) -> Option<v1::ChangeResponse> {
+        let request = self.client.new_request_id();
+        let message =
+            v1::CreateLookoutRequest { request_id: request.to_string(), lookout: Some(lookout), ..Default::default() };
+        let call = Call::Create { request, message: message.clone() };
+        self.call(&self.client, call, self.client.create_lookout(message), Answer::Changed).await
+    }
+
     /// Records the start of an operation that is not a call on records.
     fn begin_operation(&self, what: String) -> usize {
         self.shared.history.begin(&self.user, CALL_DEADLINE.as_millis() as u64, Call::Operate { what })
@@ -215,6 +224,18 @@ impl Actor {
     fn end_operation<T>(&self, number: usize, result: Result<T, ClientError>) -> Result<T, ClientError> {
         self.shared.history.end(number, result.as_ref().map(|_| Answer::Done).map_err(Clone::clone));
         result
+    }
+}
+
+/// A lookout on a person with one name.
+pub(crate) fn person_lookout(name: &str, birth_dates: &[&str], action: &str, reason: &str) -> v1::Lookout {
+    v1::Lookout {
+        subject: "person".into(),
+        names: vec![v1::Name { kind: "primary".into(), full: name.into(), ..Default::default() }],
+        birth_dates: birth_dates.iter().map(ToString::to_string).collect(),
+        action: action.into(),
+        reason: reason.into(),
+        ..Default::default()
     }
 }
 

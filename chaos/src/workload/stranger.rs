@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use client::{Client, v1};
 
-use super::officer::{ask, draw_query};
-use super::{Actor, QUERY_DEADLINE};
+use super::officer::{ask, deadline, draw_query};
+use super::Actor;
 use crate::history::{Answer, Call};
 
 pub(super) async fn work(mut actor: Actor) {
@@ -99,10 +99,6 @@ async fn harvest(actor: &mut Actor) {
     if result.contains(&false) {
         actor.shared.trace.mark("harvested through all nodes");
     }
-}
-
-fn deadline() -> u64 {
-    QUERY_DEADLINE.as_millis() as u64
 }
 
 async fn get(actor: &Actor, client: &Client, id: String) -> bool {

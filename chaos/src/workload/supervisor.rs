@@ -5,6 +5,7 @@ use client::v1;
 use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 
+use super::agency::deadline;
 use super::{CALL_DEADLINE, Actor, Known, ClientEnv, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
@@ -39,10 +40,6 @@ pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
             _ => ask(&mut actor, known).await,
         }
     }
-}
-
-fn deadline() -> u64 {
-    CALL_DEADLINE.as_millis() as u64
 }
 
 /// The name that a lookout's subject shares with the namesakes; None for a vehicle.

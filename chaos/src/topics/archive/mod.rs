@@ -36,7 +36,7 @@ const SETTINGS_STREAM: u64 = 8_900;
 
 pub const TOPIC: Topic = Topic {
     name: "archive",
-    // An upgrade may not reach the level of the archive, and a ceremony has no room for another account.
+    // An upgrade may not reach the level of the archive, and the bootstrap has no room for another account.
     fits: |world| !world.upgraded && (!world.gated || world.clients.auditors > 0),
     draw,
     marks: &[

@@ -159,15 +159,15 @@ async fn operate(
     request: v1::PlanRecoveryRequest,
     end_ms: u64,
 ) -> Result<Plan, String> {
-    let (trace, mut planned, mut last_error) = (&stage.shared.trace, String::new(), String::new());
+    let (trace, mut planned, mut last_reply) = (&stage.shared.trace, String::new(), String::new());
     while trace.now_ms() < end_ms {
         if planned.is_empty() {
-            (planned, last_error) = match client.plan_recovery(request.clone()).await {
+            (planned, last_reply) = match client.plan_recovery(request.clone()).await {
                 Ok(answer) => (answer.plan, answer.progress),
                 Err(error) => (String::new(), error.to_string()),
             };
         } else {
-            last_error = match client.apply_recovery(v1::ApplyRecoveryRequest { plan: planned.clone() }).await {
+            last_reply = match client.apply_recovery(v1::ApplyRecoveryRequest { plan: planned.clone() }).await {
                 Ok(answer) if answer.done => {
                     let signed: SignedPlan = serde_json::from_str(&planned).map_err(|error| error.to_string())?;
                     return Ok(signed.plan);
@@ -181,10 +181,10 @@ async fn operate(
                 }
             };
         }
-        event!(trace, "recovery: {}", if last_error.is_empty() { &planned } else { &last_error });
+        event!(trace, "recovery: {}", if last_reply.is_empty() { &planned } else { &last_reply });
         pause(200).await;
     }
-    Err(format!("{} is not recovered after {RECOVERY_MS} ms: {last_error}", request.group))
+    Err(format!("{} is not recovered after {RECOVERY_MS} ms: {last_reply}", request.group))
 }
 
 /// Some time after a node has heard of the recovery, crashes the one that rebuilds the group. Returns when.

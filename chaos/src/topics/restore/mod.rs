@@ -52,7 +52,7 @@ fn fits(world: &World) -> bool {
 
 fn draw(world: &mut World, _: &mut Rng) {
     world.backed_up = true;
-    // The second signer takes an officer's place, since a ceremony has room for few accounts.
+    // The second signer takes an officer's place, since the bootstrap creates only a few accounts.
     if world.clients.auditors == 0 {
         (world.clients.auditors, world.clients.officers) = (1, world.clients.officers.max(2) - 1);
     }

@@ -60,7 +60,7 @@ pub(crate) fn is_in(world: &World) -> bool {
     world.has_topic(TOPIC.name)
 }
 
-/// The subscriber's name decides the slot. A ceremony has no room for another account, so a gated world uses one that is
+/// The subscriber's name decides the slot. The bootstrap creates only a few accounts, so a gated world uses one that is
 /// never suspended.
 fn subscriber_of(world: &World) -> String {
     if world.gated { people::CONTROL[1].to_string() } else { format!("subscriber-{}", world.seed % 64) }

@@ -23,7 +23,7 @@ pub struct WallClock {
     /// How much faster it runs, in parts per million.
     drift_ppm: AtomicI64,
     /// While the process is paused, the time at which it stopped, plus one.
-    stands_at: AtomicU64,
+    frozen_at: AtomicU64,
     has_uptime: bool,
 }
 
@@ -34,9 +34,9 @@ impl WallClock {
     }
 
     fn true_ms(&self) -> u64 {
-        match self.stands_at.load(Ordering::Relaxed) {
+        match self.frozen_at.load(Ordering::Relaxed) {
             0 => self.now_ms.load(Ordering::Relaxed),
-            stands => stands - 1,
+            frozen => frozen - 1,
         }
     }
 
@@ -58,8 +58,8 @@ impl WallClock {
     }
 
     /// Stops the clock; `None` lets it run again, from the true time.
-    pub fn stand(&self, at_ms: Option<u64>) {
-        self.stands_at.store(at_ms.map_or(0, |at| at + 1), Ordering::Relaxed);
+    pub fn freeze(&self, at_ms: Option<u64>) {
+        self.frozen_at.store(at_ms.map_or(0, |at| at + 1), Ordering::Relaxed);
     }
 }
 

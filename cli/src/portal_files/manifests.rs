@@ -12,7 +12,7 @@ pub fn read(file: &[u8], layout: &Layout) -> Result<ManifestList, FileError> {
         ListError::Table(error) => refusal(error),
         error => unusable(error),
     })?;
-    let traveller = |(_, traveller)| crate::messages::to_json("ManifestTraveller", &traveller);
+    let traveller = |(_, traveller)| crate::messages::to_json(&traveller);
     Ok(ManifestList {
         travellers: list.travellers.into_iter().map(traveller).collect::<Result<_, _>>()?,
         warnings: list.warnings.iter().map(|warning| without_flags(warning)).collect(),

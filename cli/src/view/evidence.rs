@@ -2,13 +2,18 @@
 
 use cli_base::text::wrapped;
 use client::v1;
-use serde_json::{Map, Value};
+use serde::Serialize;
 
-#[derive(Debug, Clone, Default)]
+/// Its JSON has the parts that are present, with the protocol's names.
+#[derive(Debug, Clone, Default, Serialize)]
 pub(crate) struct Evidence {
+    #[serde(skip_serializing_if = "Option::is_none")]
     chip: Option<v1::ChipCheck>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     seals: Vec<v1::SealCheck>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     visa: Option<v1::VisaStanding>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     stay: Option<v1::StayStanding>,
 }
 
@@ -16,18 +21,6 @@ impl Evidence {
     pub fn take(answer: &mut v1::TravellerAnswer) -> Self {
         let seals = std::mem::take(&mut answer.seals);
         Self { chip: answer.chip.take(), seals, visa: answer.visa.take(), stay: answer.stay.take() }
-    }
-
-    /// The parts that are present, with the protocol's names.
-    pub fn to_json(&self) -> Map<String, Value> {
-        let seals = self.seals.iter().map(|it| json("SealCheck", it));
-        let parts = [
-            ("chip", self.chip.as_ref().map(|it| json("ChipCheck", it))),
-            ("seals", (!self.seals.is_empty()).then(|| Value::from_iter(seals))),
-            ("visa", self.visa.as_ref().map(|it| json("VisaStanding", it))),
-            ("stay", self.stay.as_ref().map(|it| json("StayStanding", it))),
-        ];
-        parts.into_iter().filter_map(|(key, value)| Some((key.to_string(), value?))).collect()
     }
 
     pub fn write(&self, text: &mut String) {
@@ -58,11 +51,6 @@ impl Evidence {
             self.visa.iter().map(visa_line).chain(self.stay.iter().flat_map(stay_lines)).map(|it| wrapped(3, &it)),
         );
     }
-}
-
-/// The conversion fails only for a name that the protocol lacks, which the test below rules out.
-fn json(name: &str, message: &impl prost::Message) -> Value {
-    crate::messages::to_json_verbatim(name, message).unwrap_or_default()
 }
 
 /// Anything but `valid` stands out.
@@ -121,7 +109,7 @@ mod tests {
             visa: Some(Default::default()),
             stay: Some(Default::default()),
         };
-        let printed = Value::Object(evidence.to_json());
+        let printed = serde_json::json!(evidence);
         assert_eq!(printed["chip"]["signer"], "");
         assert_eq!(printed["seals"][0]["holder"], "");
         assert_eq!(printed["visa"]["entries_used"], 0);

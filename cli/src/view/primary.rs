@@ -80,7 +80,7 @@ struct TravellerJson<'a> {
     #[serde(flatten)]
     view: &'a Traveller,
     #[serde(flatten)]
-    evidence: serde_json::Map<String, serde_json::Value>,
+    evidence: Option<&'a Evidence>,
     #[serde(skip_serializing_if = "Option::is_none")]
     verdict: Option<&'a Verdict>,
 }
@@ -215,10 +215,9 @@ impl Inspection {
         &'a self,
         verdict: Option<&'a Verdict>,
         of_each: &'a [Option<Verdict>],
-        evidence: &[Evidence],
+        evidence: &'a [Evidence],
     ) -> InspectionJson<'a> {
         let verdict_at = |place: usize| of_each.get(place).and_then(Option::as_ref);
-        let evidence_at = |place: usize| evidence.get(place).map(Evidence::to_json).unwrap_or_default();
         let travellers = self.travellers.iter().enumerate();
         InspectionJson {
             encounter: &self.encounter,
@@ -228,7 +227,7 @@ impl Inspection {
             referral: self.referral.as_deref(),
             safety: &self.safety,
             travellers: travellers
-                .map(|(place, view)| TravellerJson { view, evidence: evidence_at(place), verdict: verdict_at(place) })
+                .map(|(place, view)| TravellerJson { view, evidence: evidence.get(place), verdict: verdict_at(place) })
                 .collect(),
             vehicle: &self.vehicle,
             more_vehicle_hits: self.more_vehicle_hits,

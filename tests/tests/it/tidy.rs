@@ -69,6 +69,7 @@ const MAY_DEPEND_ON: &[(&str, &[&str])] = &[
             "lists",
             "model",
             "portal",
+            "proto",
             "table",
             "verify",
         ],

@@ -260,7 +260,7 @@ fn review(proposal: &v1::Proposal) -> String {
 }
 
 fn rows(proposals: &[v1::Proposal]) -> Result<Vec<Value>, CliError> {
-    proposals.iter().map(|proposal| to_json("Proposal", proposal)).collect()
+    proposals.iter().map(to_json).collect()
 }
 
 /// Suggests `--all` only as far as it would sign these proposals.

@@ -26,7 +26,7 @@ pub(crate) async fn run(globals: &Globals, user: String) -> Result<(), CliError>
         }
         answer => answer.map_err(|error| naming_user(error, &user))?,
     };
-    globals.output.show(&messages::to_json("ReadinessResponse", &readiness)?, |_| to_text(&readiness))?;
+    globals.output.show(&messages::to_json(&readiness)?, |_| to_text(&readiness))?;
     match readiness.ready {
         true => Ok(()),
         false => Err(CliError::Failed(format!("{} cannot do their job", readiness.user))),

@@ -65,7 +65,7 @@ pub(crate) async fn run(globals: &Globals, Command::Team(verb): Command) -> Resu
     let (client, bundle) = match verb {
         Verb::Show => {
             let team = globals.client_for(Function::UserView)?.team().await?;
-            return globals.output.show(&to_json("TeamResponse", &team)?, |_| to_text(&team));
+            return globals.output.show(&to_json(&team)?, |_| to_text(&team));
         }
         Verb::Replace(args) => return replace::run(globals, args).await,
         Verb::Passkeys { setting: None } => {

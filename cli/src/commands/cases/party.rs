@@ -29,7 +29,7 @@ pub async fn step(
         Action::Review(step) => (step, true),
         _ => return Err(CliError::flag("--party", "does not apply to this command")),
     };
-    let own: v1::ChangeCaseRequest = from_json("ChangeCaseRequest", request)?;
+    let own: v1::ChangeCaseRequest = from_json(request)?;
     let party = case.party.clone().unwrap_or_default();
     if party.incomplete {
         note("warning: part of the cluster did not answer, so members of the party may be missing".to_string());
@@ -81,16 +81,16 @@ async fn is_officer(client: &Client) -> Result<bool, CliError> {
 
 /// `parties` and `escalations`.
 pub async fn queue(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
-    let request: v1::QueueRequest = from_json("QueueRequest", typed.fill(json!({ "page_size": PAGE_SHOWN }))?)?;
+    let request: v1::QueueRequest = from_json(typed.fill(json!({ "page_size": PAGE_SHOWN }))?)?;
     let client = globals.client_for(Function::SecondaryInspect)?;
     if typed.verb.action == Action::Parties {
-        return print(globals, "ListPartiesResponse", client.secondary_parties(request).await?, view::parties);
+        return print(globals, client.secondary_parties(request).await?, view::parties);
     }
     let page = match is_officer(&client).await? {
         true => client.secondary_escalations(request).await?,
         false => client.supervisor_escalations(request).await?,
     };
-    print(globals, "ListCasesResponse", page, view::list)
+    print(globals, page, view::list)
 }
 
 /// `escalate` and `decide`. Without a flag, the hit is the only one to which the command applies.
@@ -117,11 +117,11 @@ pub async fn hit(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
         }
     }
     let answer = if escalates {
-        client.escalate_hit(from_json("EscalateHitRequest", request)?).await?
+        client.escalate_hit(from_json(request)?).await?
     } else if is_officer(&client).await? {
-        client.decide_hit(from_json("DecideHitRequest", request)?).await?
+        client.decide_hit(from_json(request)?).await?
     } else {
-        client.decide_escalation(from_json("DecideHitRequest", request)?).await?
+        client.decide_escalation(from_json(request)?).await?
     };
     globals
         .output

@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::base::ids::RecordId;
 use model::records::case::{CaseState, StepKind};
 use model::records::record::RecordKind;
+use serde::Serialize;
 use serde_json::json;
 
 use super::KINDS;
@@ -21,13 +22,8 @@ fn reader(globals: &Globals, kind: RecordKind, function: Function) -> Result<Cli
     globals.client_for(if kind == RecordKind::Redress { Function::RedressCase } else { function })
 }
 
-pub fn print<M: prost::Message>(
-    globals: &Globals,
-    name: &str,
-    message: M,
-    text: fn(&M) -> String,
-) -> Result<(), CliError> {
-    globals.output.show(&to_json(name, &message)?, |_| text(&message))
+pub fn print<M: Serialize>(globals: &Globals, message: M, text: fn(&M) -> String) -> Result<(), CliError> {
+    globals.output.show(&to_json(&message)?, |_| text(&message))
 }
 
 /// Reads the case that an argument names.
@@ -100,14 +96,14 @@ pub fn describe(case: &v1::CaseRecord) -> String {
 
 /// `show`, `stops` and `letter`.
 pub async fn one(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
-    let mut request: v1::GetCaseRequest = from_json("GetCaseRequest", typed.fill(json!({}))?)?;
+    let mut request: v1::GetCaseRequest = from_json(typed.fill(json!({}))?)?;
     let client = reader(globals, typed.kind, Function::RecordView)?;
     let case = case_of(globals, &client, typed, request.version).await?;
     request.id = case.id.clone();
     match typed.verb.action {
-        Action::Stops => print(globals, "StopsResponse", client.redress_stops(request).await?, view::stops),
-        Action::Letter => print(globals, "RedressLetter", client.redress_letter(request).await?, view::letter),
-        _ => print(globals, "CaseRecord", case, describe),
+        Action::Stops => print(globals, client.redress_stops(request).await?, view::stops),
+        Action::Letter => print(globals, client.redress_letter(request).await?, view::letter),
+        _ => print(globals, case, describe),
     }
 }
 
@@ -117,27 +113,22 @@ pub async fn page(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     match typed.verb.action {
         Action::Timeline => {
             let page =
-                globals.client_for(Function::SubjectQuery)?.timeline(from_json("TimelineRequest", request)?).await?;
-            print(globals, "TimelineResponse", page, view::timeline)
+                globals.client_for(Function::SubjectQuery)?.timeline(from_json(request)?).await?;
+            print(globals, page, view::timeline)
         }
         Action::Queue => {
             let client = globals.client_for(Function::SecondaryInspect)?;
-            print(
-                globals,
-                "ListCasesResponse",
-                client.secondary_queue(from_json("QueueRequest", request)?).await?,
-                view::queue,
-            )
+            print(globals, client.secondary_queue(from_json(request)?).await?, view::queue)
         }
         action => {
             let client = reader(globals, typed.kind, Function::RecordList)?;
-            let mut request: v1::ListCasesRequest = from_json("ListCasesRequest", request)?;
+            let mut request: v1::ListCasesRequest = from_json(request)?;
             request.kind = typed.kind.to_string();
             if action == Action::Overstays {
                 request.state = CaseState::Overstay.to_string();
             }
             resolve_parent(globals, &client, Function::RecordList, &mut request.parent).await?;
-            print(globals, "ListCasesResponse", client.list_cases(request).await?, view::list)
+            print(globals, client.list_cases(request).await?, view::list)
         }
     }
 }

@@ -3,13 +3,12 @@
 use clap::Subcommand;
 use client::ClientError;
 use model::base::error::Invalid;
-use prost_reflect::DynamicMessage;
+use prost_reflect::{DescriptorPool, DynamicMessage};
 use serde_json::{Value, json};
 
 use super::flag::{Flag, Shape, place};
 use super::verb::{Action, Typed};
 use super::{Command, KINDS};
-use crate::messages::descriptor;
 
 fn typed(line: &str) -> Typed {
     let command = Command::augment_subcommands(clap::Command::new("portcullis").no_binary_name(true));
@@ -28,6 +27,8 @@ fn sample(flag: &Flag) -> Value {
 
 #[test]
 fn every_flag_fills_a_field_and_every_step_has_a_command() {
+    let pool = DescriptorPool::decode(client::v1::DESCRIPTORS).expect("decodes");
+    let descriptor = |name: &str| pool.get_message_by_name(&format!("portcullis.v1.{name}"));
     let mut steps = Vec::new();
     for (kind, verb) in KINDS.iter().flat_map(|kind| kind.verbs.iter().map(move |verb| (kind, verb))) {
         let message = match verb.action {

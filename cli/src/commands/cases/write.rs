@@ -35,7 +35,7 @@ pub fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), C
 }
 
 pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
-    let mut message: v1::CreateCaseRequest = from_json("CreateCaseRequest", typed.fill(json!({}))?)?;
+    let mut message: v1::CreateCaseRequest = from_json(typed.fill(json!({}))?)?;
     let (client, request_id) = client_of(globals, typed)?;
     resolve_parent(globals, &client, function_of(typed), &mut message.parent).await?;
     message.request_id = request_id.clone();
@@ -69,10 +69,10 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     }
     let (answer, allowed, step) = match typed.verb.action {
         Action::Review(step) => {
-            (client.review_case(from_json("ChangeCaseRequest", request)?).await, &case.review_steps, step)
+            (client.review_case(from_json(request)?).await, &case.review_steps, step)
         }
         Action::Step(step) => {
-            let message = from_json("ChangeCaseRequest", request)?;
+            let message = from_json(request)?;
             let answer = match typed.kind {
                 RecordKind::Secondary => client.change_secondary(message).await,
                 RecordKind::Redress => client.change_redress(message).await,
@@ -81,7 +81,7 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
             (answer, &case.steps, step)
         }
         _ => {
-            (client.override_match(from_json("OverrideMatchRequest", request)?).await, &case.steps, StepKind::Override)
+            (client.override_match(from_json(request)?).await, &case.steps, StepKind::Override)
         }
     };
     let answer = answer.map_err(|error| {
@@ -105,8 +105,8 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
 fn with_defaults(mut request: Value, typed: &Typed, case: &v1::CaseRecord) -> Result<Value, CliError> {
     let root = typed.verb.root(typed.kind);
     let (path, value) = match typed.verb.action {
-        Action::Step(StepKind::Revise) => (root, to_json("CaseRecord", case)?["details"][typed.kind.code()].take()),
-        Action::Step(StepKind::Correct) => (root, json!({ "people": to_json("CaseRecord", case)?["people"] })),
+        Action::Step(StepKind::Revise) => (root, to_json(case)?["details"][typed.kind.code()].take()),
+        Action::Step(StepKind::Correct) => (root, json!({ "people": to_json(case)?["people"] })),
         Action::Step(StepKind::Confirm | StepKind::Reject) => (root, json!({ "lookout": lookout_of(typed, case)? })),
         Action::Override => ("lookout".to_string(), lookout_of(typed, case)?.into()),
         _ if typed.verb.fields(typed.kind).iter().any(|(path, _)| *path == root) => (root, json!("")),

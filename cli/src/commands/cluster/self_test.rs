@@ -56,7 +56,7 @@ pub(crate) async fn run(globals: &Globals, Command::SelfTest(arguments): Command
         let found = globals.client_for(Function::RecordView)?.self_test_findings().await?;
         return globals
             .output
-            .show(&messages::to_json("SelfTestFindingsResponse", &found)?, |_| view::findings(&found));
+            .show(&messages::to_json(&found)?, |_| view::findings(&found));
     }
     let (response, within) = if arguments.last {
         (globals.client_for(Function::ClusterStatus)?.self_test().await?, Duration::MAX)
@@ -65,7 +65,7 @@ pub(crate) async fn run(globals: &Globals, Command::SelfTest(arguments): Command
         run_now(&client, Duration::from_secs(arguments.max_wait)).await?
     };
     let gaps = Vec::from_iter(response.nodes.iter().filter_map(|node| gap(node, within)));
-    let (report, mut json) = (view::report(&response, &gaps), messages::to_json("SelfTestResponse", &response)?);
+    let (report, mut json) = (view::report(&response, &gaps), messages::to_json(&response)?);
     (json["passed"], json["gaps"]) = (gaps.is_empty().into(), gaps.clone().into());
     globals.output.show(&json, |_| report.clone())?;
     if let Some(path) = &arguments.out {

@@ -38,8 +38,8 @@ pub(crate) async fn run(globals: &Globals, Command::Status: Command) -> Result<(
         answer => answer?,
     };
     // The overview has the problems of the self-test. Only its times may be missing.
-    let (mut json, self_test) = (messages::to_json("OverviewResponse", &overview)?, self_test.ok());
-    json["self_test"] = self_test.as_ref().map(|it| messages::to_json("SelfTestResponse", it)).transpose()?.into();
+    let (mut json, self_test) = (messages::to_json(&overview)?, self_test.ok());
+    json["self_test"] = self_test.as_ref().map(messages::to_json).transpose()?.into();
     globals.output.show(&json, |_| to_text(&overview, self_test.as_ref()))?;
     outcome(&overview.state)
 }

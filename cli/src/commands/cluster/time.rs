@@ -52,7 +52,7 @@ pub(crate) async fn run(globals: &Globals, Command::Time(action): Command) -> Re
             globals.client_for(Function::ClusterAdministration)?.confirm_time(request).await?
         }
     };
-    globals.output.show(&messages::to_json("TimeResponse", &time)?, |_| to_text(&time))
+    globals.output.show(&messages::to_json(&time)?, |_| to_text(&time))
 }
 
 fn to_text(time: &v1::TimeResponse) -> String {

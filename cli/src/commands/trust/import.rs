@@ -105,7 +105,7 @@ fn show(
     progress: Option<&Progress>,
     text: String,
 ) -> Result<(), CliError> {
-    let mut value = to_json("TrustImportResponse", report)?;
+    let mut value = to_json(report)?;
     value["proposal"] = json!(progress.map(|progress| &progress.proposal));
     globals.output.show(&value, |_| text)
 }

@@ -68,12 +68,12 @@ pub(super) async fn list(globals: &Globals, args: List) -> Result<(), CliError> 
         (true, false) => format!("The trust store has nothing of {state}."),
         (false, _) => columns(&["state", "kind", "standing", "until", "SHA-256", "name"], all.items.iter().map(row)),
     };
-    globals.output.show(&to_json("ListTrustResponse", &all)?, |_| text)
+    globals.output.show(&to_json(&all)?, |_| text)
 }
 
 pub(super) async fn status(globals: &Globals) -> Result<(), CliError> {
     let status = globals.client()?.trust_status().await?;
-    globals.output.show(&to_json("TrustStatusResponse", &status)?, |_| status_text(&status))
+    globals.output.show(&to_json(&status)?, |_| status_text(&status))
 }
 
 fn status_text(status: &v1::TrustStatusResponse) -> String {

@@ -142,7 +142,7 @@ fn list(text: String) -> Vec<String> {
 pub fn catalogue() -> Result<Vec<v1::Interface>, CliError> {
     let entries: Vec<Value> = serde_json::from_str(INTERFACE_CATALOGUE)
         .map_err(|error| CliError::Failed(format!("the catalogue is damaged: {error}")))?;
-    entries.into_iter().map(|entry| from_json("Interface", entry)).collect()
+    entries.into_iter().map(from_json).collect()
 }
 
 pub fn entry(name: &str) -> Result<v1::Interface, CliError> {
@@ -152,7 +152,7 @@ pub fn entry(name: &str) -> Result<v1::Interface, CliError> {
 }
 
 fn read(path: &Path) -> Result<v1::Interface, CliError> {
-    let declaration = from_json("Interface", cli_base::files::read_json(path)?);
+    let declaration = from_json(cli_base::files::read_json(path)?);
     declaration.map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
 }
 

@@ -41,7 +41,7 @@ pub async fn list(globals: &Globals, client: &Client, interface: String) -> Resu
         letters.append(&mut page.letters);
         if page.next_page_token.is_empty() {
             page.letters = letters;
-            return globals.output.show(&to_json("DeadLettersResponse", &page)?, |_| view::letters(&page.letters));
+            return globals.output.show(&to_json(&page)?, |_| view::letters(&page.letters));
         }
         request.page_token = page.next_page_token;
     }
@@ -50,7 +50,7 @@ pub async fn list(globals: &Globals, client: &Client, interface: String) -> Resu
 
 pub async fn show(globals: &Globals, client: &Client, interface: String, id: String) -> Result<(), CliError> {
     let found = client.get_dead_letter(v1::GetDeadLetterRequest { interface, id }).await?;
-    globals.output.show(&to_json("DeadLettersResponse", &found)?, |_| found.letters.iter().map(view::letter).collect())
+    globals.output.show(&to_json(&found)?, |_| found.letters.iter().map(view::letter).collect())
 }
 
 pub async fn replay(globals: &Globals, client: &Client, selection: Selection) -> Result<(), CliError> {
@@ -83,5 +83,5 @@ async fn resolve(
     done: &str,
 ) -> Result<(), CliError> {
     let answer = client.resolve_dead_letters(request).await?;
-    globals.output.show(&to_json("ResolveDeadLettersResponse", &answer)?, |_| format!("{} {done}", answer.count))
+    globals.output.show(&to_json(&answer)?, |_| format!("{} {done}", answer.count))
 }

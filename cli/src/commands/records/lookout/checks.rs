@@ -67,12 +67,12 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let client = globals.client_with(Function::QueryHistory, Function::RecordView).await?;
             let request = v1::LookoutTrialRequest { id, days, page_size, page_token, ..Default::default() };
             let trial = client.lookout_trial(request).await?;
-            globals.output.show(&to_json("LookoutTrialResponse", &trial)?, |_| trial_text(&trial))
+            globals.output.show(&to_json(&trial)?, |_| trial_text(&trial))
         }
         Command::Encounters(Encounters { id, page: Page { page_size, page_token } }) => {
             let client = globals.client_for(Function::RecordView)?;
             let found = client.lookout_encounters(v1::LookoutEncountersRequest { id, page_size, page_token }).await?;
-            globals.output.show(&to_json("LookoutEncountersResponse", &found)?, |_| encounters_text(&found))
+            globals.output.show(&to_json(&found)?, |_| encounters_text(&found))
         }
     }
 }

@@ -121,7 +121,7 @@ impl Report {
         };
         self.rows.push([&[place.to_string()][..], &identity(traveller), &[state]].concat());
         self.warnings.extend(traveller.problems.iter().cloned());
-        let mut value = crate::messages::to_json("ManifestTraveller", traveller)?;
+        let mut value = crate::messages::to_json(traveller)?;
         (value[unit], value["unchecked"], value["missing"]) = (json!(place), json!(unchecked), json!(missing));
         value["surname"] = json!(traveller.surname);
         self.travellers.push(value);

@@ -71,10 +71,7 @@ pub async fn list(globals: &Globals, args: List) -> Result<(), CliError> {
         [args.day, args.carrier, args.number, args.place].map(Option::unwrap_or_default);
     let Paging { page_size, page_token } = args.paging;
     let request = v1::ListFlightsRequest { day, carrier, number, place, page_size, page_token };
-    print(
-        globals,
-        "ListFlightsResponse",
-        &globals.client_for(ManifestView)?.list_flights(request).await?,
+    print(globals, &globals.client_for(ManifestView)?.list_flights(request).await?,
         view::flights,
     )
 }
@@ -82,17 +79,17 @@ pub async fn list(globals: &Globals, args: List) -> Result<(), CliError> {
 pub async fn show(globals: &Globals, args: Show) -> Result<(), CliError> {
     let Show { id, result, paging: Paging { page_size, page_token } } = args;
     let request = v1::GetFlightRequest { id, result: result.unwrap_or_default(), page_size, page_token };
-    print(globals, "GetFlightResponse", &globals.client_for(ManifestView)?.get_flight(request).await?, view::flight)
+    print(globals, &globals.client_for(ManifestView)?.get_flight(request).await?, view::flight)
 }
 
 pub async fn passenger(globals: &Globals, id: String) -> Result<(), CliError> {
     let answer = globals.client_for(ManifestView)?.get_passenger(v1::GetPassengerRequest { id }).await?;
-    print(globals, "GetPassengerResponse", &answer, view::passenger)
+    print(globals, &answer, view::passenger)
 }
 
 pub async fn hits(globals: &Globals, Paging { page_size, page_token }: Paging) -> Result<(), CliError> {
     let answer = globals.client_for(ManifestView)?.flight_hits(v1::FlightHitsRequest { page_size, page_token }).await?;
-    print(globals, "FlightHitsResponse", &answer, view::hits)
+    print(globals, &answer, view::hits)
 }
 
 pub async fn decide(globals: &Globals, args: Decide) -> Result<(), CliError> {
@@ -106,5 +103,5 @@ pub async fn decide(globals: &Globals, args: Decide) -> Result<(), CliError> {
 pub async fn quality(globals: &Globals, Quality { from, to }: Quality) -> Result<(), CliError> {
     let request = v1::CarrierQualityRequest { from: from.unwrap_or_default(), to: to.unwrap_or_default() };
     let answer = globals.client_for(ManifestView)?.carrier_quality(request).await?;
-    print(globals, "CarrierQualityResponse", &answer, view::quality)
+    print(globals, &answer, view::quality)
 }

@@ -83,15 +83,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-/// Prints the API message of this name.
-fn print<M: prost::Message>(
-    globals: &Globals,
-    name: &str,
-    message: &M,
-    text: fn(&M) -> String,
-) -> Result<(), CliError> {
+fn print<M: serde::Serialize>(globals: &Globals, message: &M, text: fn(&M) -> String) -> Result<(), CliError> {
     match globals.output.form() {
-        Form::Json => globals.output.line(&crate::messages::to_json(name, message)?.to_string()),
+        Form::Json => globals.output.line(&crate::messages::to_json(message)?.to_string()),
         Form::Text => globals.output.line(text(message).trim_end()),
     }
 }

@@ -52,7 +52,7 @@ pub async fn run(globals: &Globals, Args { step, paging }: Args) -> Result<(), C
     match step {
         None => {
             let request = v1::ListQuarantineRequest { page_size: paging.page_size, page_token: paging.page_token };
-            print(globals, "ListQuarantineResponse", &client.list_quarantine(request).await?, view::quarantine)
+            print(globals, &client.list_quarantine(request).await?, view::quarantine)
         }
         Some(Step::Show { id, out }) => {
             let mut answer = client.get_quarantined(v1::GetQuarantinedRequest { id }).await?;
@@ -60,16 +60,16 @@ pub async fn run(globals: &Globals, Args { step, paging }: Args) -> Result<(), C
                 cli_base::files::write_secret(&path, std::mem::take(&mut answer.edifact))?;
                 note(format!("saved {}", path.display()));
             }
-            print(globals, "GetQuarantinedResponse", &answer, view::quarantined)
+            print(globals, &answer, view::quarantined)
         }
         Some(Step::Resubmit { id, file }) => {
             let edifact = file.as_deref().map(read_file).transpose()?.unwrap_or_default();
             let answer = client.resubmit_quarantined(v1::ResubmitQuarantinedRequest { id, edifact }).await?;
-            print(globals, "SubmitManifestResponse", &answer, view::submitted)
+            print(globals, &answer, view::submitted)
         }
         Some(Step::Dismiss { id, reason }) => {
             let answer = client.dismiss_quarantined(v1::DismissQuarantinedRequest { id, reason }).await?;
-            print(globals, "DismissQuarantinedResponse", &answer, |_| "dismissed".into())
+            print(globals, &answer, |_| "dismissed".into())
         }
     }
 }

@@ -104,7 +104,7 @@ pub async fn run(globals: &Globals, Args { file, cusres, once, table, journey }:
     if let Some(path) = cusres {
         cli_base::files::write_atomically(&path, answer.cusres.as_bytes())?;
     }
-    print(globals, "SubmitManifestResponse", &answer, view::submitted)?;
+    print(globals, &answer, view::submitted)?;
     match answer.quarantined.as_str() {
         "" => Ok(()),
         id => Err(CliError::Failed(format!("{name}: quarantined as {id}: {}", answer.error))),
@@ -114,7 +114,7 @@ pub async fn run(globals: &Globals, Args { file, cusres, once, table, journey }:
 pub async fn updates(globals: &Globals, acknowledge: bool) -> Result<(), CliError> {
     let client = globals.client_for(Function::ManifestSubmit)?;
     let page = client.boarding_updates(v1::BoardingUpdatesRequest::default()).await?;
-    print(globals, "BoardingUpdatesResponse", &page, view::updates)?;
+    print(globals, &page, view::updates)?;
     if acknowledge && !page.updates.is_empty() {
         let ids = page.updates.into_iter().map(|update| update.id).collect();
         client.acknowledge_boarding(v1::AcknowledgeBoardingRequest { ids }).await?;

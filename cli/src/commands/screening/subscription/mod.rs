@@ -58,7 +58,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Create(args) => create::run(globals, &client, *args).await,
         Command::List => {
             let list = client.list_subscriptions(v1::ListSubscriptionsRequest {}).await?;
-            globals.output.show(&to_json("ListSubscriptionsResponse", &list)?, |_| list_text(&list.subscriptions))
+            globals.output.show(&to_json(&list)?, |_| list_text(&list.subscriptions))
         }
         Command::Hits { id, all } => hits(globals, &client, &id, all).await,
         Command::Extend { id, until } => {
@@ -80,7 +80,7 @@ async fn hits(globals: &Globals, client: &Client, id: &str, all: bool) -> Result
         let request = v1::SubscriptionHitsRequest { subscription: id.into(), after, page_size: 0 };
         let page = client.subscription_hits(request).await?;
         for hit in &page.hits {
-            globals.output.show(&to_json("SubscriptionHit", hit)?, |_| hit_text(hit))?;
+            globals.output.show(&to_json(hit)?, |_| hit_text(hit))?;
         }
         if page.withheld > 0 {
             note(format!("warning: hits withheld, since you can no longer see their records: {}", page.withheld));

@@ -88,33 +88,20 @@ pub struct Detail {
     #[serde(flatten)]
     crossing: Crossing,
     images: Vec<Image>,
-    biometrics: Vec<Biometric>,
+    biometrics: Vec<v1::BiometricReference>,
     #[serde(skip_serializing_if = "Option::is_none")]
     carrier_data: Option<CarrierData>,
     audit: Option<AuditRef>,
-}
-
-#[derive(Debug, Serialize)]
-struct Biometric {
-    id: String,
-    modality: String,
-    system: String,
-    reference: String,
-    recorded_at: String,
-    recorded_by: String,
 }
 
 impl From<v1::GetCrossingResponse> for Detail {
     fn from(
         v1::GetCrossingResponse { crossing, images, biometrics, carrier_data, audit }: v1::GetCrossingResponse,
     ) -> Self {
-        let biometric = |v1::BiometricReference { id, modality, system, reference, recorded_at, recorded_by }| {
-            Biometric { id, modality, system, reference, recorded_at, recorded_by }
-        };
         Self {
             crossing: crossing.unwrap_or_default().into(),
             images: images.into_iter().map(Image::from).collect(),
-            biometrics: biometrics.into_iter().map(biometric).collect(),
+            biometrics,
             carrier_data: carrier_data.map(CarrierData),
             audit: audit.map(AuditRef::from),
         }
@@ -132,7 +119,7 @@ impl Detail {
         for image in &self.images {
             let _ = writeln!(text, "photograph {}", image.to_line());
         }
-        for Biometric { id, modality, system, reference, recorded_at, recorded_by } in &self.biometrics {
+        for v1::BiometricReference { id, modality, system, reference, recorded_at, recorded_by } in &self.biometrics {
             let _ = writeln!(text, "biometric  {id}  {modality}, {system} {reference}, {recorded_at} by {recorded_by}");
         }
         text

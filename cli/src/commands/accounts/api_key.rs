@@ -57,27 +57,8 @@ struct Issued {
     expires: String,
 }
 
-#[derive(Serialize)]
-struct Listed {
-    sha256: String,
-    agency: String,
-    system: String,
-    purpose: String,
-    state: String,
-    issued_by: String,
-    issued_at: String,
-    expires: String,
-}
-
-impl Listed {
-    fn new(key: v1::ApiKeyInfo) -> Self {
-        let v1::ApiKeyInfo { sha256, agency, system, purpose, state, issued_by, issued_at, expires } = key;
-        Self { sha256, agency, system, purpose, state, issued_by, issued_at, expires }
-    }
-
-    fn to_line(&self) -> String {
-        format!("{}  {:<7}  expires {}  {} {}", self.sha256, self.state, self.expires, self.agency, self.system)
-    }
+fn key_line(key: &v1::ApiKeyInfo) -> String {
+    format!("{}  {:<7}  expires {}  {} {}", key.sha256, key.state, key.expires, key.agency, key.system)
 }
 
 /// Runs the subcommand.
@@ -110,8 +91,8 @@ pub(crate) async fn run_with(globals: &Globals, command: Command, source_ids: bo
             globals.output.show(&change, |_| format!("revoked {sha256}"))
         }
         Command::List => {
-            let page = Page::new(all_keys(&client).await?.into_iter().map(Listed::new), String::new(), None);
-            globals.output.show(&page, |page| page.to_text(Listed::to_line))
+            let page = Page::new(all_keys(&client).await?, String::new(), None);
+            globals.output.show(&page, |page| page.to_text(key_line))
         }
     }
 }

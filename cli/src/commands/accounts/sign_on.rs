@@ -150,17 +150,7 @@ impl Caller {
 
 #[derive(Serialize)]
 struct Sessions {
-    sessions: Vec<Row>,
-}
-
-#[derive(Serialize)]
-struct Row {
-    id: String,
-    station: String,
-    path: String,
-    begun_at: String,
-    seen_at: String,
-    state: String,
+    sessions: Vec<v1::SessionRow>,
 }
 
 pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
@@ -225,17 +215,9 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
                 None => globals.client()?,
                 Some(_) => globals.client_for(model::access::function::Function::SessionEnd)?,
             };
-            let rows = client.sessions(user.as_deref().unwrap_or_default()).await?.sessions.into_iter();
-            let row = |it: v1::SessionRow| Row {
-                id: it.id,
-                station: it.station,
-                path: it.path,
-                begun_at: it.begun_at,
-                seen_at: it.seen_at,
-                state: it.state,
-            };
-            globals.output.show(&Sessions { sessions: rows.map(row).collect() }, |all| {
-                let line = |it: &Row| {
+            let sessions = client.sessions(user.as_deref().unwrap_or_default()).await?.sessions;
+            globals.output.show(&Sessions { sessions }, |all| {
+                let line = |it: &v1::SessionRow| {
                     format!(
                         "{}  {:<5} at {}, started {}, last active {}",
                         it.id, it.state, it.station, it.begun_at, it.seen_at

@@ -121,7 +121,7 @@ Example:
 
 #[derive(Serialize)]
 struct Keys {
-    keys: Vec<Key>,
+    keys: Vec<v1::DataKey>,
     roots: Roots,
 }
 
@@ -134,39 +134,13 @@ struct Roots {
     since: String,
     oldest: u32,
     left: Vec<String>,
-    nodes: Vec<NodeRoots>,
-}
-
-#[derive(Serialize)]
-struct NodeRoots {
-    node: u64,
-    keys: Vec<u32>,
-}
-
-#[derive(Serialize)]
-struct Key {
-    id: u32,
-    set: String,
-    expires: String,
-    made_at: String,
-    replaced: bool,
-    root: u32,
+    nodes: Vec<v1::NodeRootKeys>,
 }
 
 impl From<v1::KeysResponse> for Keys {
     fn from(message: v1::KeysResponse) -> Self {
-        let key = |v1::DataKey { id, set, expires, made_at, replaced, root }| Key {
-            id,
-            set,
-            expires,
-            made_at,
-            replaced,
-            root,
-        };
         let v1::RootKeys { in_force, since, oldest, left, nodes } = message.roots.unwrap_or_default();
-        let nodes = nodes.into_iter().map(|v1::NodeRootKeys { node, keys }| NodeRoots { node, keys }).collect();
-        let roots = Roots { in_force, since, oldest, left, nodes };
-        Self { keys: message.keys.into_iter().map(key).collect(), roots }
+        Self { keys: message.keys, roots: Roots { in_force, since, oldest, left, nodes } }
     }
 }
 
@@ -180,7 +154,7 @@ impl Roots {
         } else if *in_force > 1 {
             lines.push("no data uses an earlier root key: nodes can start without those keys".to_string());
         }
-        let node = |NodeRoots { node, keys }: &NodeRoots| {
+        let node = |v1::NodeRootKeys { node, keys }: &v1::NodeRootKeys| {
             let keys: Vec<String> = keys.iter().map(ToString::to_string).collect();
             format!("node {node} has root key {}", keys.join(" and "))
         };
@@ -190,8 +164,8 @@ impl Roots {
 }
 
 impl Keys {
-    fn of_data(&self) -> String {
-        let line = |Key { id, set, expires, made_at, replaced, root }: &Key| {
+    fn data_keys_text(&self) -> String {
+        let line = |v1::DataKey { id, set, expires, made_at, replaced, root }: &v1::DataKey| {
             let replaced = if *replaced { ", replaced" } else { "" };
             let root =
                 if *root < self.roots.in_force { format!(", under root key {root} still") } else { String::new() };
@@ -201,7 +175,7 @@ impl Keys {
     }
 
     fn to_text(&self) -> String {
-        [self.of_data(), self.roots.to_text()].join("\n").trim_start().to_string()
+        [self.data_keys_text(), self.roots.to_text()].join("\n").trim_start().to_string()
     }
 }
 
@@ -235,17 +209,6 @@ impl Overview {
 struct Leader {
     group: String,
     leader: u64,
-}
-
-#[derive(Serialize)]
-struct Snapshots {
-    snapshots: Vec<Snapshot>,
-}
-
-#[derive(Serialize)]
-struct Snapshot {
-    group: String,
-    index: u64,
 }
 
 impl Command {
@@ -292,7 +255,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Keys => output.show(&Keys::from(client.list_keys().await?), Keys::to_text),
         Command::RotateKeys { set } => {
             let message = v1::RotateKeysRequest { set: set.unwrap_or_default() };
-            output.show(&Keys::from(client.rotate_keys(message).await?), Keys::of_data)
+            output.show(&Keys::from(client.rotate_keys(message).await?), Keys::data_keys_text)
         }
         Command::RotateRoot { key } => {
             let message = v1::RotateRootRequest { to: key };
@@ -300,9 +263,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         }
         Command::Snapshot { group } => {
             let group = group.map(|group| group.to_string()).unwrap_or_default();
-            let taken = client.snapshot(v1::SnapshotRequest { group }).await?.snapshots.into_iter();
-            let taken = taken.map(|v1::GroupSnapshot { group, index }| Snapshot { group, index });
-            output.show(&Snapshots { snapshots: taken.collect() }, |taken| {
+            output.show(&client.snapshot(v1::SnapshotRequest { group }).await?, |taken| {
                 let lines = taken.snapshots.iter().map(|one| format!("{} up to {}", one.group, one.index));
                 lines.collect::<Vec<_>>().join("\n")
             })

@@ -4,7 +4,8 @@ use cli_base::error::CliError;
 use model::access::function::Function;
 
 use crate::context::Globals;
-use crate::view::repair::Repair;
+use crate::messages::to_json;
+use crate::view::repair::to_text;
 
 /// The subcommand that `command_line` adds to `placement`.
 #[derive(Debug, clap::Subcommand)]
@@ -45,5 +46,5 @@ pub async fn run(globals: &Globals, Command::Repair(verb): Command) -> Result<()
         Verb::Pause => client.pause_repair().await?,
         Verb::Resume => client.resume_repair().await?,
     };
-    globals.output.show(&Repair::from(response), Repair::to_text)
+    globals.output.show(&to_json(&response)?, |_| to_text(&response))
 }

@@ -89,7 +89,7 @@ pub(crate) struct CompareArgs {
 #[derive(Serialize)]
 struct Saved {
     photographs: Vec<Photograph>,
-    gaps: Vec<Gap>,
+    gaps: Vec<v1::PhotographGap>,
     audit: Option<AuditRef>,
 }
 
@@ -101,14 +101,6 @@ struct Photograph {
     image: String,
     caption: String,
     attached_at: String,
-}
-
-#[derive(Serialize)]
-struct Gap {
-    source: String,
-    record: String,
-    code: String,
-    text: String,
 }
 
 #[derive(Serialize)]
@@ -181,8 +173,7 @@ async fn photographs(globals: &Globals, args: PhotographsArgs) -> Result<(), Cli
         write_secret(&file, content)?;
         photographs.push(Photograph { source, file: file.display().to_string(), record, image, caption, attached_at });
     }
-    let gap = |v1::PhotographGap { source, record, code, text }| Gap { source, record, code, text };
-    let (gaps, audit) = (answer.gaps.into_iter().map(gap).collect(), answer.audit.map(AuditRef::from));
+    let (gaps, audit) = (answer.gaps, answer.audit.map(AuditRef::from));
     globals.output.show(&Saved { photographs, gaps, audit }, Saved::to_text)
 }
 

@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use client::rpc::sessions;
 use client::v1;
+use model::base::error::RefusalCode;
 use serde_json::{Value, json};
 
 use super::{factors, oidc, passkey, refresh, resume, unless_offline};
@@ -74,7 +75,7 @@ async fn prove(cx: &Cx, factors: Option<v1::Factors>) -> Result<v1::ChangeRespon
 /// Continues after a re-authentication.
 pub(super) fn proved(cx: &Cx, answer: Result<v1::ChangeResponse, Error>, next: &str) -> Reply {
     match answer {
-        Err(Error::Api(error)) if error.code == "unknown-object" => return resume::sign_in_page(cx, next),
+        Err(Error::Api(error)) if error.code == RefusalCode::UnknownObject.code() => return resume::sign_in_page(cx, next),
         answer => answer?,
     };
     cx.visitor().session.iter_mut().for_each(|session| (session.locked, session.seen) = (false, cx.now()));

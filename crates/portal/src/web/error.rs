@@ -4,6 +4,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use client::{ClientError, ConfigError, ErrorKind};
 use model::base::error::Invalid;
+use model::base::error::RefusalCode;
 use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
 use serde_json::{Value, json};
@@ -85,7 +86,7 @@ impl Error {
             Self::Api(error) => match error.kind {
                 ErrorKind::Invalid => StatusCode::UNPROCESSABLE_ENTITY,
                 ErrorKind::NotFound => StatusCode::NOT_FOUND,
-                ErrorKind::Refused if error.code == "stale-version" => StatusCode::CONFLICT,
+                ErrorKind::Refused if error.code == RefusalCode::StaleVersion.code() => StatusCode::CONFLICT,
                 ErrorKind::Refused => StatusCode::FORBIDDEN,
                 ErrorKind::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
                 ErrorKind::Internal => StatusCode::BAD_GATEWAY,

@@ -13,7 +13,30 @@ use crate::web::{Cx, Error};
 /// How long before a requirement expires its renewal is listed.
 const NOTICE_MS: u64 = 30 * 24 * 60 * 60 * 1_000;
 
-/// The signed-in user's position towards accounts.
+/// An account's state. The API has it without the data of the model's `AccountState`.
+#[derive(Clone, Copy, PartialEq)]
+enum State {
+    Requested,
+    Active,
+    Suspended,
+    Closed,
+    /// A state of a later release.
+    Unknown,
+}
+
+impl State {
+    fn of(account: &UserRecord) -> Self {
+        match account.state.as_str() {
+            "requested" => Self::Requested,
+            "active" => Self::Active,
+            "suspended" => Self::Suspended,
+            "closed" => Self::Closed,
+            _ => Self::Unknown,
+        }
+    }
+}
+
+/// What the signed-in user may do to accounts.
 pub struct Authority {
     user: String,
     functions: Vec<String>,
@@ -42,11 +65,11 @@ impl Authority {
 
     /// Only an account's own page has its `file`.
     pub fn steps(&self, account: &UserRecord, file: Option<&PersonnelRecord>) -> Vec<&'static str> {
-        let state = account.state.as_str();
-        if account.user == self.user || state == "closed" {
+        let state = State::of(account);
+        if account.user == self.user || state == State::Closed {
             return Vec::new();
         }
-        let (active, frozen, operator) = (state == "active", account.frozen, self.agency.operator);
+        let (active, frozen, operator) = (state == State::Active, account.frozen, self.agency.operator);
         let national = self.agency.national.contains(&self.user) && (operator || self.agency.id == account.agency);
         let controls = account.control_officer == self.user;
         let above = controls || national;
@@ -73,7 +96,7 @@ impl Authority {
             ("extend", Function::FunctionGrant, operator && national && active && !frozen),
             ("confirm-extension", Function::UserApprove, operator && active && has_extension),
             ("remove-datasets", Function::FunctionGrant, above && account.datasets.len() > 1),
-            ("approve", Function::UserApprove, state == "requested" && approves),
+            ("approve", Function::UserApprove, state == State::Requested && approves),
             ("certify", Function::UserCertify, above && active),
             ("grant", Function::FunctionGrant, (controls || self.in_small_team) && active && !frozen),
             ("revoke", Function::FunctionGrant, above && has_grants),
@@ -87,7 +110,7 @@ impl Authority {
             ("end-sessions", Function::SessionEnd, active),
             ("suspend", Function::UserSuspend, above && active),
             ("suspend-opr", Function::UserSuspend, operator && active && may(Function::StandingRecord)),
-            ("reinstate", Function::UserReinstate, state == "suspended" && reinstates),
+            ("reinstate", Function::UserReinstate, state == State::Suspended && reinstates),
             ("close", Function::UserClose, above),
         ]
         .into_iter()
@@ -97,10 +120,10 @@ impl Authority {
 
     pub fn waiting(&self, account: &UserRecord, file: Option<&PersonnelRecord>) -> Option<Waiting> {
         let soon = self.now.after(NOTICE_MS);
-        let step = match account.state.as_str() {
-            "closed" => return None,
-            "requested" => missing_eligibility(account, file, self.now).unwrap_or("approve"),
-            "suspended" => "reinstate",
+        let step = match State::of(account) {
+            State::Closed => return None,
+            State::Requested => missing_eligibility(account, file, self.now).unwrap_or("approve"),
+            State::Suspended => "reinstate",
             _ if account.frozen => "affirm",
             _ if account.standing.as_ref().is_none_or(|it| has_lapsed(&it.certified_until, soon)) => "certify",
             _ if account.roles.is_empty() && account.functions.is_empty() && account.transactions.is_empty() => "grant",
@@ -121,7 +144,7 @@ fn missing_eligibility(account: &UserRecord, file: Option<&PersonnelRecord>, at:
     let is_excepted = nationality.foreign_service_national || !has_lapsed(&standing.exception_until, at);
     let renewal = if standing.exception_until.is_empty() { "nationality" } else { "exception" };
     let is_adjudicated = standing.background.is_some_and(|it| it.adjudicated);
-    let unapproved = file.filter(|_| account.state == "requested");
+    let unapproved = file.filter(|_| State::of(account) == State::Requested);
     [
         ("justify", unapproved.is_some_and(|file| file.needs_justification)),
         ("hold", standing.opr_hold),

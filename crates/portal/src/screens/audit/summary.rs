@@ -151,7 +151,7 @@ fn record_of(kind: Option<EventKind>, event: &v1::AuditEvent) -> String {
     };
     ids.dedup();
     match ids[..] {
-        [id] if is_id(id) && event.verdict == "answered" => id.into(),
+        [id] if is_id(id) && event.verdict == Verdict::Answered.code() => id.into(),
         _ => String::new(),
     }
 }

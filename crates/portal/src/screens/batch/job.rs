@@ -3,6 +3,7 @@
 
 use axum::http::StatusCode;
 use client::{Client, v1};
+use model::base::error::RefusalCode;
 use model::base::ids::{RecordId, to_hex};
 use model::records::job::{PART_BYTES_MAX, SUMMARY};
 use serde::de::DeserializeOwned;
@@ -79,7 +80,7 @@ fn decode<T: DeserializeOwned>(content: &[u8]) -> Result<T, Error> {
 
 /// Whether another request wrote the part first.
 pub fn is_conflict(error: &Error) -> bool {
-    matches!(error, Error::Api(error) if error.code == "stale-version")
+    matches!(error, Error::Api(error) if error.code == RefusalCode::StaleVersion.code())
 }
 
 impl Job {

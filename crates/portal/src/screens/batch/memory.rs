@@ -1,6 +1,7 @@
 //! Connects the decisions of a job with the false matches that the user's agency remembers.
 
 use client::{Client, ClientError, ErrorKind, v1};
+use model::base::error::RefusalCode;
 use model::screening::cleared::References;
 use serde_json::{Map, Value};
 
@@ -100,7 +101,7 @@ fn why_not_remembered(error: &ClientError) -> Option<&'static str> {
             Some("the listed entry has changed since this file was screened")
         }
         (ErrorKind::Invalid, Some("reference" | "queries")) => Some("the row cannot be told from a namesake"),
-        (ErrorKind::Refused, _) if error.code == "wrong-state" => Some("no more false matches can be stored"),
+        (ErrorKind::Refused, _) if error.code == RefusalCode::WrongState.code() => Some("no more false matches can be stored"),
         _ => None,
     }
 }

@@ -6,6 +6,7 @@ use client::{rpc, v1};
 use model::access::function::Function;
 use model::records::case::MatchVerdict;
 use model::records::kind::RecordKind;
+use model::records::record::RecordState;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -131,7 +132,7 @@ async fn lookouts(cx: &Cx, case: &v1::CaseRecord) -> Result<BTreeMap<String, Com
         let id = &found.lookout;
         let record = Part::of(cx.send(rpc::lookouts::GET, v1::GetLookoutRequest { id: id.clone(), version: 0 }).await)?;
         let mut compared = Compared { record, gallery: None, agreement: None };
-        if compared.record.content.as_ref().is_some_and(|it| it.state == "active") {
+        if compared.record.content.as_ref().is_some_and(|it| it.state == RecordState::Active.code()) {
             compared.gallery = Some(gallery(cx, id).await?);
             active.push(id.clone());
         }

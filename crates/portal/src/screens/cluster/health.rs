@@ -1,6 +1,7 @@
 //! Lists the problems that an operator should see first: those of the node's verdict, then those of its own report.
 
 use client::v1;
+use model::cluster::overview::State;
 use serde::Serialize;
 
 use crate::screens::accounts::input::Section;
@@ -40,7 +41,7 @@ pub fn of(
     let mut health = Health { is_at_risk, ..Health::default() };
     for found in overview.answer.iter().flat_map(|it| &it.problems) {
         let line = problem(&found.text, &found.next_step);
-        if found.severity == "unavailable" {
+        if found.severity == State::Unavailable.code() {
             health.outages.push(line);
             health.stalled.extend_from_slice(&found.groups);
         } else {

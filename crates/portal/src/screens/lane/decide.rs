@@ -5,6 +5,7 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use client::rpc::primary;
 use client::v1;
+use model::records::crossing::Direction;
 use serde::{Deserialize, Serialize};
 
 use super::classes::Admission;
@@ -105,7 +106,7 @@ pub fn admit_until(field: &str, text: &str) -> Result<String, Error> {
 fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<v1::Disposition, Error> {
     let [own, class, until] = ["decision", "class", "until"].map(|field| form.get(&format!("{field}-{place}")));
     let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
-        "admit" if encounter.direction == "outbound" => ("departed", "", ""),
+        "admit" if encounter.direction == Direction::Outbound.code() => ("departed", "", ""),
         "admit" => ("admitted", class, ""),
         "refer" => ("referred", "", form.get("referral")),
         "refuse" => ("refused", "", ""),

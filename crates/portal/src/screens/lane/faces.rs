@@ -7,6 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use client::rpc::faces;
 use client::v1;
 use model::access::function::Function;
+use model::records::lookout::Action;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -70,7 +71,7 @@ pub fn offer(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Re
             is_proved: own.chip.as_ref().is_some_and(|it| it.result == "valid"),
             differs: own.chip.as_ref().is_some_and(|it| it.zone == "differs"),
         });
-        let warnings = own.possible.iter().filter(|it| it.action == "armed-and-dangerous");
+        let warnings = own.possible.iter().filter(|it| it.action == Action::ArmedAndDangerous.code());
         // A hit without a reason is withheld.
         let hits = own.hits.iter().chain(warnings).filter(|it| opens && !it.reason.is_empty());
         let crossings = own.crossings.iter().filter(|_| opens && cx.may(Function::QueryHistory));

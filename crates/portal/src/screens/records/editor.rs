@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::identity::country;
 use model::records::change::ChangeKind;
 use model::records::lookout::SubjectKind;
+use model::records::record::RecordState;
 use serde_json::{Value, json};
 
 use super::duplicates::{self, Check};
@@ -124,7 +125,7 @@ impl Editor {
     async fn load(&mut self, cx: &Cx, version: u64) -> Result<(), Error> {
         let Some(record) = &self.record else { return Ok(()) };
         self.base = record.get(cx, version).await?;
-        if self.base["owner"] != cx.session()?.agency || self.base["state"] != "active" {
+        if self.base["owner"] != cx.session()?.agency || self.base["state"] != RecordState::Active.code() {
             return Err(Error::Http(
                 StatusCode::FORBIDDEN,
                 "Only an active record of your own agency can be edited.".into(),

@@ -4,6 +4,7 @@ use client::{rpc, v1};
 use model::access::function::Function;
 use model::records::change::ChangeKind;
 use model::records::life::{Stage, Step};
+use model::records::record::RecordState;
 use serde_json::Value;
 
 use super::record::Kind;
@@ -35,7 +36,7 @@ pub fn offered(cx: &Cx, kind: Kind, record: &Value) -> Result<Vec<&'static str>,
     let stage = Stage::from_code(text(&life["stage"])).unwrap_or(Stage::Approved);
     let is_held = !items(&life["holds"]).is_empty();
     let applies = |step: &str| match step {
-        _ if record["state"] != "active" => false,
+        _ if record["state"] != RecordState::Active.code() => false,
         _ if Step::from_code(step).is_some_and(|step| stage.after(step).is_none()) => false,
         _ if record["owner"] != me.agency => step == "off-primary" && cx.may(Function::LookoutApprove),
         "approve" | "recertify" => record["created_by"] != me.user && life["written_by"] != me.user,

@@ -4,6 +4,8 @@ use client::rpc::lookout_edits;
 use client::v1;
 use model::access::function::Function;
 use model::records::change::ChangeKind;
+use model::records::life::Stage;
+use model::records::record::RecordState;
 use serde_json::{Value, json};
 
 use super::record::Kind;
@@ -13,10 +15,13 @@ use crate::web::{Cx, Error};
 /// The pending edit of a lookout, or null. No call is made for one that cannot have any.
 pub async fn of(cx: &Cx, record: &Value) -> Result<Value, Error> {
     let life = &record["life"];
-    let never_approved =
-        life["stage"] == "draft" || (life["stage"] == "provisional" && life["since"] == record["created_at"]);
+    let never_approved = match Stage::from_code(text(&life["stage"])) {
+        Some(Stage::Draft) => true,
+        Some(Stage::Provisional) => life["since"] == record["created_at"],
+        _ => false,
+    };
     let is_ours = record["owner"] == cx.session()?.agency && cx.may(Function::RecordView);
-    if !is_ours || never_approved || record["version"] == 1 || record["state"] != "active" {
+    if !is_ours || never_approved || record["version"] == 1 || record["state"] != RecordState::Active.code() {
         return Ok(Value::Null);
     }
     let answer = match cx.send(lookout_edits::GET, v1::GetLookoutEditRequest { id: text(&record["id"]).into() }).await {

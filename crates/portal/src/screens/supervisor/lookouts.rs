@@ -2,6 +2,7 @@
 
 use client::rpc::{lookout_edits, lookouts};
 use client::v1;
+use model::records::life::Stage;
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -41,9 +42,9 @@ async fn load(cx: &Cx) -> Result<View, Error> {
     };
     let (queue, mut request) = (cx.param("queue").to_owned(), v1::ListLookoutsRequest::default());
     match queue.as_str() {
-        "approvals" => request.stage = "provisional".into(),
+        "approvals" => request.stage = Stage::Provisional.to_string(),
         "removals" => request.proposed_removal = true,
-        "expiring" => (request.stage, request.due_within_s) = ("approved".into(), days * DAY_SECONDS),
+        "expiring" => (request.stage, request.due_within_s) = (Stage::Approved.to_string(), days * DAY_SECONDS),
         _ => return Err(Error::not_found()),
     }
     let (is_approvals, mut token) = (queue == "approvals", cx.form().get("page"));

@@ -123,7 +123,7 @@ fn past_date(field: &str, value: &str, words: &[&str], now: UnixMillis) -> Resul
 }
 
 /// Refuses a date whose term has ended. `past_date` checks its form.
-fn current(field: &str, value: &str, (years, remedy): (u8, &str), now: UnixMillis) -> Result<(), Invalid> {
+fn current(field: &str, value: &str, years: u8, remedy: &str, now: UnixMillis) -> Result<(), Invalid> {
     if UnixMillis::read(field, value).is_ok_and(|date| date.years_later(years) <= now) {
         let term = if years == 1 { "a year".to_string() } else { format!("{years} years") };
         return Err(Invalid::new(field, format!("is more than {term} old; {remedy}")));
@@ -154,8 +154,8 @@ impl Invitee {
             one_of("investigation", &self.investigation, &investigations),
             past_date("investigated", &self.investigated, &[ATTESTED], now),
             past_date("course", &self.course, &[ATTESTED, NONE], now),
-            current("investigated", &self.investigated, (years, "the holder needs a new investigation"), now),
-            current("course", &self.course, (COURSE_YEARS, "give a later date, or none to take the course here"), now),
+            current("investigated", &self.investigated, years, "the holder needs a new investigation", now),
+            current("course", &self.course, COURSE_YEARS, "give a later date, or none to take the course here", now),
             past_date("ncic", &self.ncic, &[ATTESTED, NONE], now),
             one_of("nationality", &self.nationality, &["national", "foreign-service"]),
         ];

@@ -3,8 +3,7 @@
 use axum::http::StatusCode;
 use axum::response::Response;
 use client::{ClientError, ConfigError, ErrorKind};
-use model::base::error::Invalid;
-use model::base::error::RefusalCode;
+use model::base::error::{Invalid, RefusalCode};
 use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
 use serde_json::{Value, json};

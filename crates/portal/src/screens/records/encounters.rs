@@ -35,7 +35,8 @@ fn counts(encounters: &[v1::LookoutEncounter]) -> Value {
     let on_manifests = encounters.iter().filter(|it| it.kind == "manifest").count();
     json!({
         "at_ports": encounters.len() - on_manifests, "on_manifests": on_manifests,
-        "confirmed": with(|it| it.verdict == MatchVerdict::Confirmed.code()), "rejected": with(|it| it.verdict == MatchVerdict::Rejected.code()),
+        "confirmed": with(|it| it.verdict == MatchVerdict::Confirmed.code()),
+        "rejected": with(|it| it.verdict == MatchVerdict::Rejected.code()),
         "arrests": with(|it| it.arrest), "seizures": with(|it| it.kind == "seizure"),
         "is_limited": with(|it| it.result_only) > 0,
     })

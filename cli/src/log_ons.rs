@@ -10,10 +10,10 @@ use client::{SessionFile, SessionStore};
 /// A context file and one of its users.
 type LogOn = (PathBuf, String);
 
-static BEGUN: Mutex<BTreeSet<LogOn>> = Mutex::new(BTreeSet::new());
+static LOG_ONS: Mutex<BTreeSet<LogOn>> = Mutex::new(BTreeSet::new());
 
 fn begun() -> MutexGuard<'static, BTreeSet<LogOn>> {
-    BEGUN.lock().unwrap_or_else(PoisonError::into_inner)
+    LOG_ONS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The users of a context who were logged on since the last call, and have not been logged off.

@@ -55,12 +55,12 @@ mod tests {
         let dir = tempfile::tempdir().expect("directory");
         let (path, entropy) = (dir.path().join("a+b.key"), SystemEntropy::open().expect("entropy"));
         let name = |user: &str| key_name(ClusterId([7; 16]), &UserId::new(user).expect("code"));
-        let made = open(&path, &name("a+b"), SignatureKind::Log, &entropy).expect("makes");
+        let created = open(&path, &name("a+b"), SignatureKind::Log, &entropy).expect("makes");
         let again = open(&path, &name("a+b"), SignatureKind::Log, &entropy).expect("reads");
-        assert_eq!(made.verifier(), again.verifier());
+        assert_eq!(created.verifier(), again.verifier());
         assert!(open(&path, &name("b"), SignatureKind::Log, &entropy).is_err(), "somebody else's");
-        let text = made.verifier().to_string();
-        assert_eq!(public("--key", "a+b", &text).expect("his"), made.verifier().bytes());
+        let text = created.verifier().to_string();
+        assert_eq!(public("--key", "a+b", &text).expect("his"), created.verifier().bytes());
         for (user, text) in [("b", text.as_str()), ("a+b", "nothing")] {
             assert!(public("--key", user, text).is_err(), "{user}");
         }

@@ -169,13 +169,13 @@ pub(crate) async fn run(globals: &Globals, command: Command) -> Result<(), CliEr
         Command::Serve(args) => return serve::run(&args.config, &args.only, globals.output).await,
         Command::Init(args) => *args,
     };
-    let asks = args.controls.is_none() && args.profile == Profile::Border;
+    let prompts = args.controls.is_none() && args.profile == Profile::Border;
     let mut options = args.options()?;
     init::check(&options)?;
     if !options.is_screening() {
         note(attestation(&options));
     }
-    if asks {
+    if prompts {
         options.controls = ask_for_controls()?;
     }
     let founded = Box::pin(init::init(&options)).await?;

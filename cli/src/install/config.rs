@@ -199,7 +199,7 @@ impl Section {
     }
 
     /// The place of the setting that the program's complaint is about: the first that it names by flag or by path.
-    pub(super) fn blame(&self, dir: &Path, complaint: &str) -> String {
+    pub(super) fn locate_error(&self, dir: &Path, complaint: &str) -> String {
         let is_word = |c: char| c.is_ascii_alphanumeric() || c == '-';
         let flag = complaint.split(|c: char| !is_word(c)).find_map(|word| word.strip_prefix("--"));
         let names_path = |setting: &&Setting| {

@@ -24,8 +24,8 @@ pub(crate) fn has_terminal() -> bool {
 }
 
 /// Prints a question and reads a line.
-pub(crate) fn answer(question: &str) -> Result<String, CliError> {
-    note(question);
+pub(crate) fn answer(prompt: &str) -> Result<String, CliError> {
+    note(prompt);
     let mut line = String::new();
     io::stdin().read_line(&mut line).map_err(|error| CliError::io("stdin", error))?;
     Ok(line.trim().to_lowercase())

@@ -80,7 +80,7 @@ impl FirstStart {
         let cause = exit.cause();
         match exit.code {
             Some(2) => {
-                CliError::Usage(format!("{}: {cause}", without_line(&self.node.blame(&self.config.dir, &cause))))
+                CliError::Usage(format!("{}: {cause}", without_line(&self.node.locate_error(&self.config.dir, &cause))))
             }
             _ => CliError::Failed(format!("the node exited: {cause}")),
         }

@@ -35,7 +35,7 @@ pub(super) fn config(dir: &Path, text: &str) -> Result<Config, String> {
         let arguments = [OsString::from("portcullis")].into_iter().chain(section.arguments(dir));
         if let Err(error) = root.try_get_matches_from_mut(arguments) {
             let cause = complaint(&error.to_string());
-            return Err(format!("{}: {cause}", section.blame(dir, &cause)));
+            return Err(format!("{}: {cause}", section.locate_error(dir, &cause)));
         }
     }
     Ok(config)
@@ -215,10 +215,10 @@ mod tests {
     #[test]
     fn a_complaint_is_traced_to_its_key_by_flag_or_path() {
         let config = read(NODE).expect("valid");
-        let blame = |complaint| config.sections[0].blame(&config.dir, complaint);
-        assert_eq!(blame("--http: is not on loopback; pass --http-beyond-loopback"), "4: node.http");
-        assert_eq!(blame("/keys/root: No such file"), "6: node.key-file");
-        assert_eq!(blame("something else"), "1: [node]");
+        let locate_error = |complaint| config.sections[0].locate_error(&config.dir, complaint);
+        assert_eq!(locate_error("--http: is not on loopback; pass --http-beyond-loopback"), "4: node.http");
+        assert_eq!(locate_error("/keys/root: No such file"), "6: node.key-file");
+        assert_eq!(locate_error("something else"), "1: [node]");
     }
 
     #[test]

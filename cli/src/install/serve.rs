@@ -214,7 +214,7 @@ impl Supervisor<'_> {
             Event::NeedsOperator(exit) => {
                 self.set(kind, State::GivenUp);
                 let cause = exit.cause();
-                let place = self.config.section(kind).map(|section| section.blame(&self.config.dir, &cause));
+                let place = self.config.section(kind).map(|section| section.locate_error(&self.config.dir, &cause));
                 let fault = format!("{}:{}: {cause}", self.file.display(), place.unwrap_or_default());
                 if kind == Kind::Node || self.states.values().all(|(state, _)| *state == State::GivenUp) {
                     return Err(CliError::Usage(fault));
@@ -271,7 +271,7 @@ async fn keep_running(
 ) {
     let (label, mut backoff) = (program.label.as_str(), Backoff::default());
     // Nobody listens once `serve` is stopping.
-    let tell = |event: Event| {
+    let notify = |event: Event| {
         if let Some((kind, events)) = &report {
             let _ = events.try_send((*kind, event));
         }
@@ -283,11 +283,11 @@ async fn keep_running(
             Ok(process) => {
                 let (pid, mut is_first) = (process.id().unwrap_or_default(), true);
                 print_labelled("serve", &format!("started {label} (pid {pid})"));
-                tell(Event::Started(pid));
+                notify(Event::Started(pid));
                 let on_stdout = |line: String| {
                     print_labelled(label, &line);
                     if std::mem::take(&mut is_first) {
-                        tell(Event::Listening);
+                        notify(Event::Listening);
                     }
                 };
                 let exit = finish(process, stop.changed(), on_stdout, |line: &str| print_labelled(label, line)).await;
@@ -296,14 +296,14 @@ async fn keep_running(
                 }
                 if needs_operator(report.as_ref().map(|(kind, _)| *kind), exit.code) {
                     print_labelled("serve", &format!("{label} exited ({}) and needs an operator", exit.how));
-                    return tell(Event::NeedsOperator(exit));
+                    return notify(Event::NeedsOperator(exit));
                 }
                 format!("exited ({})", exit.how)
             }
         };
         let wait = backoff.after(begun.elapsed());
         print_labelled("serve", &format!("{label} {how}; restarting it in {:.1} s", wait.as_secs_f64()));
-        tell(Event::Exited);
+        notify(Event::Exited);
         if !pause(wait, &mut stop).await {
             return;
         }

@@ -123,7 +123,7 @@ pub(crate) fn expect_successor(context: &Path, leaving: &str, successor: &str) -
 }
 
 /// Makes the successor's the installation's default context, if that is the leaving administrator's.
-pub(crate) fn hand_over_default(context: &Path, leaving: &str, successor: &str) {
+pub(crate) fn transfer_default(context: &Path, leaving: &str, successor: &str) {
     let Some(file) = site::installation(context).map(|folder| folder.config()) else { return };
     let of = |user: &str| Path::new(ADMINS).join(user).join(CONTEXT);
     let text =
@@ -145,7 +145,7 @@ pub(crate) fn follow_if_closed(context: &Path, error: &CliError) {
     if let Ok(successor) = read_text(context.with_file_name(SUCCESSOR))
         && let Ok(own) = Context::read(context)
     {
-        hand_over_default(context, &own.user, successor.trim());
+        transfer_default(context, &own.user, successor.trim());
     }
 }
 
@@ -165,8 +165,8 @@ mod tests {
         std::fs::write(&file, text("ann")).expect("writes");
         expect_successor(&context, "ann", "cy").expect("writes");
 
-        hand_over_default(&context, "bob", "cy");
-        hand_over_default(&context, "ann", "../cy");
+        transfer_default(&context, "bob", "cy");
+        transfer_default(&context, "ann", "../cy");
         follow_if_closed(&context, &CliError::Failed("the account is suspended".into()));
         assert_eq!(read_text(&file).expect("reads"), text("ann"));
         follow_if_closed(&context, &CliError::Failed(format!("R23 SUSPEND: {CLOSED}")));

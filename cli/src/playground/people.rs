@@ -90,7 +90,7 @@ impl Person {
 use Function::*;
 
 /// Queries, and viewing their results.
-const ASKING: &[Function] =
+const QUERYING: &[Function] =
     &[PrimaryQuery, SubjectQuery, BatchVetting, RecordView, RecordHistory, RecordList, QueryHistory, MatchingCompare];
 const WRITING: &[Function] = &[LookoutCreate, LookoutUpdate, LookoutRemove, OverrideRecord, OverrideEnd, OverrideList];
 /// Subject records, links, documents, and what happened at the lane.
@@ -128,9 +128,9 @@ pub(super) const NCIC_ROLE: &str = "ncic";
 const NCIC_USERS: [&str; 2] = ["officer", "supervisor"];
 
 /// What control officers of a playground may assign, and so must hold (R21).
-const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
+const ASSIGNED: &[&[Function]] = &[QUERYING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
 const CONTROL_OFFICER: &[&[Function]] =
-    &[KEEPING, ASKING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
+    &[KEEPING, QUERYING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
 
 /// The users of the lane and of administration. The first is the cluster context's own user.
 pub const PEOPLE: [Person; 10] = [
@@ -139,7 +139,7 @@ pub const PEOPLE: [Person; 10] = [
         description: "Works the lane; as an analyst, searches, enters records and vets files",
         category: "general",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING, CASE_WORK, &[Print, ManifestView]],
+        duties: &[QUERYING, WRITING, RECORDING, IMPORTING, DISCLOSING, CASE_WORK, &[Print, ManifestView]],
     },
     Person {
         user: "supervisor",
@@ -147,7 +147,7 @@ pub const PEOPLE: [Person; 10] = [
         category: "supervisor",
         purpose: "primary",
         duties: &[
-            ASKING,
+            QUERYING,
             WRITING,
             RECORDING,
             APPROVING,

@@ -135,10 +135,10 @@ pub(crate) async fn run_for(
                 installed
             }
             Some((request, reply)) = requests.recv() => {
-                playground.meet(Waiting { request, reply, since: Instant::now() }).await;
+                playground.handle_request(Waiting { request, reply, since: Instant::now() }).await;
                 Ok(())
             }
-            Some(waiting) = waiting.recv() => { playground.meet(waiting).await; Ok(()) }
+            Some(waiting) = waiting.recv() => { playground.handle_request(waiting).await; Ok(()) }
             _ = probe.tick(), if !playground.serves => playground.check(started, owner.as_ref()).await,
         };
     }
@@ -215,8 +215,8 @@ impl Supervisor {
         let (pid, from, ran) = (running.pid, running.log_from, running.started.elapsed());
         self.running.remove(&id);
         let log = self.settings.dir.log(id);
-        let said = log_tail(&log, from);
-        let report = format!("node {id} (pid {pid}) ended: {how}; log: {}\n{said}", log.display());
+        let log_lines = log_tail(&log, from);
+        let report = format!("node {id} (pid {pid}) ended: {how}; log: {}\n{log_lines}", log.display());
         if !self.serves && (self.settings.fresh || self.running.is_empty()) {
             return Err(CliError::Failed(report.trim_end().to_string()));
         }
@@ -245,7 +245,7 @@ impl Supervisor {
 
     /// Answers a request. A node that is to be restarted may just have been killed, and its exit is reported a moment
     /// later.
-    async fn meet(&mut self, waiting: Waiting) {
+    async fn handle_request(&mut self, waiting: Waiting) {
         let Waiting { request, reply, since } = &waiting;
         let runs = matches!(request, Request::RestartNode { id } if self.running.contains_key(id));
         if runs && since.elapsed() < REAP.0 && !reply.is_closed() {

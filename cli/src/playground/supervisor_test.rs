@@ -55,13 +55,13 @@ async fn a_restart_after_a_kill_waits_for_the_exit_and_succeeds_without_the_read
     let (mut playground, mut exits, mut requests) = playground(dir.path());
     let killed = playground.pids[&1];
     let (request, mut answer) = restart(Instant::now());
-    playground.meet(request).await;
+    playground.handle_request(request).await;
     let again = requests.recv().await.expect("asked again");
     assert!(answer.try_recv().is_err(), "nothing is said while the process may be dying");
     let kill = std::process::Command::new("kill").args(["-9", &killed.to_string()]).status();
     assert!(kill.expect("runs").success());
     playground.ended(exits.recv().await.expect("heard")).expect("goes on");
-    playground.meet(again).await;
+    playground.handle_request(again).await;
     let Ok(Reply::Started { id: 1, pid, .. }) = answer.await else { panic!("it was not restarted") };
     assert_ne!(pid, killed);
     playground.stop_all(&mut exits).await;
@@ -72,7 +72,7 @@ async fn a_node_that_goes_on_running_is_not_restarted() {
     let dir = tempfile::tempdir().expect("directory");
     let (mut playground, mut exits, _requests) = playground(dir.path());
     let (request, answer) = restart(Instant::now().checked_sub(REAP.0).expect("a time"));
-    playground.meet(request).await;
+    playground.handle_request(request).await;
     assert!(matches!(answer.await, Ok(Reply::Error(text)) if text.contains("is running")));
     playground.stop_all(&mut exits).await;
 }

@@ -156,7 +156,7 @@ pub fn import(
     let job = Job {
         observer: &page,
         client,
-        manner: Manner {
+        settings: Manner {
             what: "import",
             source: list.source.clone(),
             remove_missing,

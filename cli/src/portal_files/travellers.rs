@@ -15,13 +15,13 @@ use table::{Input, OutputFormat};
 
 use super::columns::{self, shortened};
 
-const MANNER: QueryOptions = QueryOptions { linearizable: false, limit: HITS_DEFAULT, threshold: None };
+const QUERY_OPTIONS: QueryOptions = QueryOptions { linearizable: false, limit: HITS_DEFAULT, threshold: None };
 /// The maximum total size of cells and queries. A small workbook can unpack to much more.
 const TEXT_BYTES_MAX: usize = 16 << 20;
 const TOO_LARGE: &str = "split the file, or use `portcullis batch`";
 
 fn open(input: &Input, layout: &Layout) -> Result<Travellers, FileError> {
-    let travellers = Travellers::open(input, &columns::options(layout)?, MANNER).map_err(refusal)?;
+    let travellers = Travellers::open(input, &columns::options(layout)?, QUERY_OPTIONS).map_err(refusal)?;
     columns::check_width(&travellers.table)?;
     match travellers.table.row_count() {
         0 => Err(unusable("the file has a header but no rows")),

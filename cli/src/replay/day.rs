@@ -10,7 +10,7 @@ use model::records::lookout::Action;
 use super::scenes::Scene;
 
 /// The maximum number of examples listed for those stopped, and for those missed.
-const TOLD_MAX: usize = 12;
+const EXAMPLES_MAX: usize = 12;
 /// The states in which an issuer reports a document that must not be used.
 const REPORTED: [&str; 3] = ["lost", "stolen", "revoked"];
 
@@ -92,15 +92,15 @@ impl Day {
         if !truth.stop {
             return;
         }
-        let (count, told) = match reason {
+        let (count, examples) = match reason {
             Some(_) => (&mut self.true_hits, &mut self.stopped),
             None => (&mut self.missed, &mut self.let_go),
         };
         *count += 1;
-        if told.len() < TOLD_MAX {
+        if examples.len() < EXAMPLES_MAX {
             let Truth { who, record, .. } = truth.clone();
             let (at, port) = (crossing.at.clone(), crossing.port.clone());
-            told.push(Told { at, port, who, record, reason: reason.unwrap_or_default() });
+            examples.push(Told { at, port, who, record, reason: reason.unwrap_or_default() });
         }
     }
 

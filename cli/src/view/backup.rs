@@ -36,15 +36,15 @@ impl Kept {
         let time = |ms: u64| (ms > 0).then(|| UnixMillis(ms).rfc3339());
         match answer {
             Err(error) => Self { endpoint, failure: Some(error.to_string()), ..Self::default() },
-            Ok(told) => Self {
+            Ok(status) => Self {
                 endpoint,
-                node: Some(told.node),
-                keeps: told.keeps,
-                newest: optional(told.newest),
-                begun: time(told.begun_ms),
-                complete_until: time(told.complete_ms),
-                oldest: time(told.oldest_ms),
-                failure: optional(told.failure).or(optional(told.warning)),
+                node: Some(status.node),
+                keeps: status.keeps,
+                newest: optional(status.newest),
+                begun: time(status.begun_ms),
+                complete_until: time(status.complete_ms),
+                oldest: time(status.oldest_ms),
+                failure: optional(status.failure).or(optional(status.warning)),
             },
         }
     }
@@ -55,7 +55,7 @@ impl Backups {
     pub fn to_text(&self) -> String {
         let (mut rows, mut failures) = (Vec::new(), String::new());
         for Kept { endpoint, node, keeps, newest, complete_until, oldest, failure, .. } in &self.nodes {
-            let lacking = if node.is_none() {
+            let missing = if node.is_none() {
                 "DOES NOT ANSWER"
             } else if *keeps {
                 "NONE YET"
@@ -63,7 +63,7 @@ impl Backups {
                 "keeps none"
             };
             let (node, newest) =
-                (node.map_or("?".to_string(), |node| node.to_string()), newest.as_deref().unwrap_or(lacking));
+                (node.map_or("?".to_string(), |node| node.to_string()), newest.as_deref().unwrap_or(missing));
             let [until, oldest] = [complete_until, oldest].map(|time| time.as_deref().unwrap_or("-"));
             if let Some(failure) = failure {
                 let _ = writeln!(failures, "node {node} ({endpoint}): {failure}");
@@ -97,14 +97,14 @@ pub(crate) fn by_group<'a>(
 ) -> BTreeMap<String, (Vec<u64>, u64)> {
     let mut groups = BTreeMap::<String, (Vec<u64>, u64)>::new();
     let answers = Vec::from_iter(answers);
-    for told in answers.iter().flat_map(|answer| &answer.groups) {
-        groups.entry(told.group.clone()).or_default();
+    for status in answers.iter().flat_map(|answer| &answer.groups) {
+        groups.entry(status.group.clone()).or_default();
     }
     for (group, (nodes, until)) in &mut groups {
         for answer in answers.iter().filter(|answer| answer.keeps) {
             // An older node lists no groups, and backs up all of them.
             let unlisted = if answer.groups.is_empty() { answer.complete_ms } else { 0 };
-            let ms = answer.groups.iter().find(|told| told.group == *group).map_or(unlisted, |told| told.complete_ms);
+            let ms = answer.groups.iter().find(|status| status.group == *group).map_or(unlisted, |status| status.complete_ms);
             nodes.extend((ms > 0).then_some(answer.node));
             *until = ms.max(*until);
         }

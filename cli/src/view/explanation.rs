@@ -110,16 +110,16 @@ impl Explanation {
             let fields = supposed.fields.iter();
             let fields = fields.map(|field| format!("the {} {}", field.name(), field.value));
             let fields = fields.collect::<Vec<_>>().join(" and ");
-            let comes_up = if supposed.found { "and match" } else { "and still not match" };
+            let effect = if supposed.found { "and match" } else { "and still not match" };
             let _ =
-                writeln!(text, "  {:<12} With {fields} it would score {} % {comes_up}.", "", percent(supposed.score));
+                writeln!(text, "  {:<12} With {fields} it would score {} % {effect}.", "", percent(supposed.score));
         }
         write_reasons(&mut text, &self.sentence, &self.explanation);
-        let met: Vec<&WordMet> = self.explanation.iter().flat_map(|evidence| &evidence.words).collect();
-        if met.iter().all(|word| word.asked.is_none() || word.found.is_none()) {
+        let word_matches: Vec<&WordMet> = self.explanation.iter().flat_map(|evidence| &evidence.words).collect();
+        if word_matches.iter().all(|word| word.asked.is_none() || word.found.is_none()) {
             write_table(&mut text, self.words.iter().map(row_of_found).collect());
         } else {
-            write_table(&mut text, met.into_iter().map(row_of_met).collect());
+            write_table(&mut text, word_matches.into_iter().map(word_row).collect());
         }
         let indexed = match self.indexed || self.outcome == "not-in-force" {
             true => "",
@@ -147,7 +147,7 @@ impl Explanation {
 /// The query's value, the record's value, the kind of match, and its weight in bits.
 type Row = [String; 4];
 
-fn row_of_met(word: &WordMet) -> Row {
+fn word_row(word: &WordMet) -> Row {
     let mut how = word.how.replace('-', " ");
     if word.edits > 0 {
         let _ = write!(how, " of {} edit{}", word.edits, if word.edits == 1 { "" } else { "s" });

@@ -105,13 +105,13 @@ impl Graph {
         let place: BTreeMap<&str, usize> =
             self.nodes.iter().enumerate().map(|(at, node)| (node.id.as_str(), at)).collect();
         let mut branches: Vec<Vec<Branch<'_>>> = vec![Vec::new(); self.nodes.len()];
-        let mut met = BTreeSet::from([0]);
+        let mut visited = BTreeSet::from([0]);
         for edge in &self.edges {
             let ends = place.get(edge.from.as_str()).zip(place.get(edge.to.as_str()));
             let Some((from, to)) = ends else { continue };
             // The traversal reached the record with the lower index first.
             let (near, far) = (*from.min(to), *from.max(to));
-            branches[near].push((far, edge, met.insert(far)));
+            branches[near].push((far, edge, visited.insert(far)));
         }
         let mut lines: Vec<String> = self.nodes.first().map(Node::to_text).into_iter().collect();
         self.grow(0, 2, &branches, &mut lines);
@@ -126,11 +126,11 @@ impl Graph {
 
     /// Writes a record's subtree. A record that appears elsewhere in the tree is only named.
     fn grow(&self, at: usize, indent: usize, branches: &[Vec<Branch<'_>>], lines: &mut Vec<String>) {
-        for (far, edge, goes_on) in branches.get(at).into_iter().flatten() {
+        for (far, edge, continues) in branches.get(at).into_iter().flatten() {
             let node = &self.nodes[*far];
             let role = role(&edge.kind, edge.from == node.id);
             lines.push(format!("{:indent$}{role}: {} {}", "", node.to_text(), edge.to_text()));
-            if *goes_on {
+            if *continues {
                 self.grow(*far, indent + 2, branches, lines);
             }
         }

@@ -125,13 +125,13 @@ pub struct Traveller {
 }
 
 impl Traveller {
-    fn new(message: v1::TravellerAnswer, asked: Option<&v1::Traveller>) -> Self {
+    fn new(message: v1::TravellerAnswer, requested: Option<&v1::Traveller>) -> Self {
         let v1::TravellerAnswer {
             refer, reason, referral, hits, document, document_checks, warnings, crossings, ..
         } = message;
         let document_checks: Vec<DocumentCheck> = document_checks.into_iter().map(DocumentCheck::from).collect();
         let read = |field: &str| document_checks.iter().find(|check| check.field == field).map(|check| &check.value);
-        let typed = asked.map(|asked| [&asked.name, &asked.document]).into_iter().flatten();
+        let typed = requested.map(|requested| [&requested.name, &requested.document]).into_iter().flatten();
         let who = typed.chain(read("name")).chain(read("document_number")).find(|text| !text.trim().is_empty());
         let who = who.cloned().unwrap_or_default();
         Self {
@@ -174,7 +174,7 @@ impl Traveller {
 
 impl Inspection {
     /// Combines the response with the travellers in the request.
-    pub fn new(message: v1::InspectResponse, asked: &[v1::Traveller]) -> Self {
+    pub fn new(message: v1::InspectResponse, requested: &[v1::Traveller]) -> Self {
         let v1::InspectResponse { encounter, advice, refer, reason, referral, safety, travellers, vehicle, .. } =
             message;
         let travellers = travellers.into_iter().enumerate();
@@ -185,7 +185,7 @@ impl Inspection {
             reason,
             referral: optional(referral),
             safety,
-            travellers: travellers.map(|(place, answer)| Traveller::new(answer, asked.get(place))).collect(),
+            travellers: travellers.map(|(place, answer)| Traveller::new(answer, requested.get(place))).collect(),
             vehicle: vehicle.into_iter().map(Hit::from).collect(),
             more_vehicle_hits: message.more_vehicle_hits,
             vehicle_possible: message.vehicle_possible.into_iter().map(Hit::from).collect(),
@@ -271,11 +271,11 @@ impl Inspection {
 }
 
 impl AdvisedInspection {
-    pub fn new(mut message: v1::InspectResponse, asked: &[v1::Traveller]) -> Self {
+    pub fn new(mut message: v1::InspectResponse, requested: &[v1::Traveller]) -> Self {
         let verdict = message.verdict.take().map(Verdict::from);
         let traveller_verdicts = message.travellers.iter_mut().map(|it| it.verdict.take().map(Verdict::from)).collect();
         let evidence = message.travellers.iter_mut().map(Evidence::take).collect();
-        Self { view: Inspection::new(message, asked), verdict, traveller_verdicts, evidence }
+        Self { view: Inspection::new(message, requested), verdict, traveller_verdicts, evidence }
     }
 
     pub fn head(&self) -> (String, Colour) {
@@ -370,13 +370,13 @@ mod tests {
         }
     }
 
-    fn asked() -> [v1::Traveller; 1] {
+    fn requested() -> [v1::Traveller; 1] {
         [v1::Traveller { name: "Iwan Petrow".into(), ..Default::default() }]
     }
 
     #[test]
     fn the_first_line_says_what_to_do_and_the_rest_why_within_eighty_columns() {
-        let text = Inspection::new(answer("refer"), &asked()).to_text();
+        let text = Inspection::new(answer("refer"), &requested()).to_text();
         let expected = "\
 REFER (other)
 Armed and dangerous: keep your distance
@@ -392,14 +392,14 @@ Encounter 0e
 ";
         assert_eq!(text, expected);
         assert!(text.lines().all(|line| line.chars().count() <= 80));
-        assert_eq!(Inspection::new(answer("refer"), &asked()).head().1, Colour::Red);
+        assert_eq!(Inspection::new(answer("refer"), &requested()).head().1, Colour::Red);
     }
 
     #[test]
     fn f50_a_hit_whose_approval_is_overdue_says_so_at_the_lane() {
         let mut late = answer("refer");
         late.travellers[0].hits[0].overdue = true;
-        let text = Inspection::new(late, &asked()).to_text();
+        let text = Inspection::new(late, &requested()).to_text();
         assert!(text.contains("93 % Ivan PETROV, APPROVAL OVERDUE\n"), "{text}");
     }
 
@@ -427,7 +427,7 @@ Encounter 0e
         };
         let mut message = answer("go");
         (message.verdict, message.travellers[0].verdict) = (Some(verdict("compare")), Some(verdict("compare")));
-        let mut shown = AdvisedInspection::new(message, &asked());
+        let mut shown = AdvisedInspection::new(message, &requested());
         assert_shows(&shown, "compare", "COMPARE");
         shown.update(verdict("refer").into(), vec![verdict("refer")]);
         assert_shows(&shown, "refer", "REFER");
@@ -442,7 +442,7 @@ Encounter 0e
         let open = vec![v1::StayLine { admit_until: "2020-01-02".into(), days_over: 3, ..Default::default() }];
         message.travellers[0].chip = Some(chip);
         message.travellers[0].stay = Some(v1::StayStanding { open, ..Default::default() });
-        let shown = AdvisedInspection::new(message, &asked());
+        let shown = AdvisedInspection::new(message, &requested());
         let text = shown.to_text();
         assert!(
             text.contains("   Chip UNDETERMINED, matches the traveller's details\n     No revocation list\n"),
@@ -458,7 +458,7 @@ Encounter 0e
 
     #[test]
     fn json_is_the_contract() {
-        let json = cli_base::output::json(&Inspection::new(answer("go"), &asked())).expect("encodes");
+        let json = cli_base::output::json(&Inspection::new(answer("go"), &requested())).expect("encodes");
         let expected = concat!(
             r#"{"encounter":"0e","advice":"go","refer":false,"reason":"Armed and dangerous: keep your distance","#,
             r#""referral":null,"safety":[],"travellers":[{"who":"Iwan Petrow","refer":false,"#,

@@ -15,7 +15,7 @@ const DAY_MS: u64 = 24 * 3_600_000;
 /// A certificate that expires within this time should be renewed.
 const CERTIFICATE_MS: u64 = 7 * DAY_MS;
 /// An account that lapses within this time is to be renewed.
-const STANDING_MS: u64 = 30 * DAY_MS;
+const ACCOUNT_NOTICE_MS: u64 = 30 * DAY_MS;
 /// A clock that differs this much from the others is wrong, even allowing for network delay.
 const CLOCK_MS: i64 = 2_000;
 /// A replica or an index that lacks this many entries is far behind.
@@ -245,14 +245,14 @@ impl Diagnosis {
     /// Disk, memory, descriptors, clock, certificate.
     fn machine(&mut self, seen: &Seen, all: &[Seen]) {
         let (node, samples) = (Some(seen.node()), &seen.now.samples);
-        let ails = |ailment| samples.sum("node_ailing", &[("ailment", ailment)]) > 0.0;
+        let has_condition = |ailment| samples.sum("node_ailing", &[("ailment", ailment)]) > 0.0;
         let of =
             |resource| ["resource_used", "resource_limit"].map(|name| samples.sum(name, &[("resource", resource)]));
         let mebibytes = |resource| of(resource).map(|bytes| bytes as u64 >> 20);
         for resource in ["disk", "memory", "descriptors"].into_iter().filter(|resource| of(resource)[1] == 0.0) {
             self.unseen.push(format!("the {resource} of node {}: not reported by its operating system", seen.node()));
         }
-        if ails("disk-full") {
+        if has_condition("disk-full") {
             let [used, all] = mebibytes("disk");
             let what = format!(
                 "{} MiB of disk space is free, below the reserve; imports and loads are refused",
@@ -265,7 +265,7 @@ impl Diagnosis {
                 "free disk space or enlarge the device; do not delete files in the data directory",
             );
         }
-        if ails("disk-slow") {
+        if has_condition("disk-slow") {
             let what = "log syncs take more than 500 ms".to_string();
             self.fault(
                 "disk-slow",
@@ -274,7 +274,7 @@ impl Diagnosis {
                 "check the device and other processes using it; the node avoids leadership meanwhile",
             );
         }
-        if ails("memory") {
+        if has_condition("memory") {
             let [used, all] = mebibytes("memory");
             self.fault(
                 "memory",
@@ -284,7 +284,7 @@ impl Diagnosis {
             );
         }
         let [used, limit] = of("descriptors");
-        if ails("descriptors") || (1.0..DESCRIPTORS_LEAST).contains(&limit) {
+        if has_condition("descriptors") || (1.0..DESCRIPTORS_LEAST).contains(&limit) {
             let what = format!("it uses {used} of {limit} file descriptors");
             self.fault("descriptors", node, what, "raise its hard limit (LimitNOFILE=65536) and restart it");
         }
@@ -294,7 +294,7 @@ impl Diagnosis {
             (all.iter().filter(|it| (it.now.ahead_ms - ahead).abs() >= CLOCK_MS).count(), ahead.abs())
         });
         let off = seen.now.ahead_ms - clocks[0];
-        if off.abs() >= CLOCK_MS || ails("clock") {
+        if off.abs() >= CLOCK_MS || has_condition("clock") {
             self.fault(
                 "wrong-clock",
                 node,
@@ -437,9 +437,9 @@ impl Diagnosis {
 
     /// Level, placement, lists, backups.
     fn upkeep(&mut self, Cluster { seen, placement, list_days, .. }: &Cluster) {
-        let told = || seen.iter().map(|it| &it.now.told);
+        let reports = || seen.iter().map(|it| &it.now.told);
         let (level, newest) =
-            (told().map(|it| it.level).max().unwrap_or(0), told().map(|it| it.known_level).max().unwrap_or(0));
+            (reports().map(|it| it.level).max().unwrap_or(0), reports().map(|it| it.known_level).max().unwrap_or(0));
         let older: Vec<&Seen> = seen.iter().filter(|it| it.now.told.known_level < newest).collect();
         for it in &older {
             let what = format!(
@@ -475,7 +475,7 @@ impl Diagnosis {
             }
             Some(_) => {}
         }
-        let Some(latest) = told().max_by_key(|it| it.lists.iter().map(|list| list.begun_ms.max(list.ended_ms)).max())
+        let Some(latest) = reports().max_by_key(|it| it.lists.iter().map(|list| list.begun_ms.max(list.ended_ms)).max())
         else {
             return;
         };
@@ -498,7 +498,7 @@ impl Diagnosis {
                 "check the feed and import it again: entries added since then are not screened against",
             );
         }
-        let kept = || told().filter_map(|it| it.backups.as_ref()).filter(|backups| backups.keeps);
+        let kept = || reports().filter_map(|it| it.backups.as_ref()).filter(|backups| backups.keeps);
         if let Some(backups) = kept().find(|backups| !backups.warning.is_empty()) {
             self.fault(
                 "unrestorable-backup",
@@ -540,7 +540,7 @@ impl Diagnosis {
             let user = &account.user;
             let what = match UnixMillis::read("renew_by", &account.renew_by) {
                 _ if !account.lacks.is_empty() => format!("{user} is blocked by {}", account.lacks.join(", ")),
-                Ok(until) if until.0.saturating_sub(now_ms) < STANDING_MS => {
+                Ok(until) if until.0.saturating_sub(now_ms) < ACCOUNT_NOTICE_MS => {
                     format!("{user} lapses at {}", until.rfc3339_seconds())
                 }
                 _ => continue,

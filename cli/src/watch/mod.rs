@@ -35,7 +35,7 @@ pub type Round = Vec<(String, Result<Report, ClientError>)>;
 
 /// Queries all nodes concurrently.
 pub async fn round(nodes: &[Client]) -> Round {
-    let ask = async |node: &Client| {
+    let fetch_report = async |node: &Client| {
         node.report().await.map(|mut told| Report {
             ahead_ms: told.now_ms as i64 - SystemClock.now().0 as i64,
             status: told.status.take().unwrap_or_default(),
@@ -43,7 +43,7 @@ pub async fn round(nodes: &[Client]) -> Round {
             told,
         })
     };
-    let reports = ask_all(nodes.iter().map(ask)).await;
+    let reports = ask_all(nodes.iter().map(fetch_report)).await;
     nodes.iter().map(|node| node.config().endpoints.concat()).zip(reports).collect()
 }
 

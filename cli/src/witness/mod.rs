@@ -77,13 +77,13 @@ impl Witness {
 
     /// Decides one request; what is cosigned is on disk before this returns.
     pub fn add(&self, body: &[u8], now_seconds: u64) -> Result<Signature, NotCosigned> {
-        let asks = AddCheckpoint::parse(body)?;
-        let origin = asks.checkpoint()?.origin;
+        let request = AddCheckpoint::parse(body)?;
+        let origin = request.checkpoint()?.origin;
         let log = self.log(&origin).ok_or(Refused::UnknownLog)?;
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        let next = asks.decide(&log, latest.get(&origin))?;
-        let signature = self.key.sign(&asks.note.text, now_seconds);
-        let kept = Note { signatures: vec![signature.clone()], text: asks.note.text };
+        let next = request.decide(&log, latest.get(&origin))?;
+        let signature = self.key.sign(&request.note.text, now_seconds);
+        let kept = Note { signatures: vec![signature.clone()], text: request.note.text };
         write_atomically(&self.dir.join(file_of(&origin)), kept.to_string().as_bytes())
             .map_err(|error| NotCosigned::Disk(error.to_string()))?;
         latest.insert(origin, next);

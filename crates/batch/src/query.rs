@@ -165,8 +165,8 @@ mod tests {
 
     #[test]
     fn a_year_alone_and_a_country_by_name_will_do() {
-        let question = QueryInput { dob: Some("1970".into()), nationality: Some("ru".into()), ..named(" Ivan ") };
-        let message = question.to_message(OPTIONS).expect("valid");
+        let input = QueryInput { dob: Some("1970".into()), nationality: Some("ru".into()), ..named(" Ivan ") };
+        let message = input.to_message(OPTIONS).expect("valid");
         assert_eq!((message.name.as_str(), message.birth_date.as_str()), ("Ivan", "1970"));
         assert_eq!((message.nationality.as_str(), message.freshness.as_str()), ("RUS", "local"));
         assert_eq!(message.threshold, None);
@@ -193,26 +193,26 @@ mod tests {
             ("1970-13", false, true),
             ("1971-02-29", false, true),
         ] {
-            let (question, invalid) = QueryInput { dob: Some(dob.into()), ..named("Li") }.usable();
+            let (input, invalid) = QueryInput { dob: Some(dob.into()), ..named("Li") }.usable();
             assert_eq!(invalid.iter().map(|one| one.field.as_str()).eq(["dob"]), left_out, "{dob}");
-            assert_eq!(question.to_message(OPTIONS).is_err(), refused, "{dob}");
+            assert_eq!(input.to_message(OPTIONS).is_err(), refused, "{dob}");
         }
-        let (question, invalid) = QueryInput { nationality: Some("Atlantis".into()), ..named("Li") }.usable();
-        assert!(question.to_message(OPTIONS).is_ok() && invalid[0].field == "nationality");
+        let (input, invalid) = QueryInput { nationality: Some("Atlantis".into()), ..named("Li") }.usable();
+        assert!(input.to_message(OPTIONS).is_ok() && invalid[0].field == "nationality");
     }
 
     #[test]
     fn a_number_written_as_for_create_is_sent_whole() {
         let options = QueryOptions { linearizable: false, limit: 10, threshold: None };
-        for (field, question) in [
+        for (field, input) in [
             ("document", QueryInput { document: Some("passport:P1234567:RUS".into()), ..QueryInput::default() }),
             ("plate", QueryInput { plate: Some("AB 1234:TX".into()), ..QueryInput::default() }),
             ("registration", QueryInput { registration: Some("imo:9074729".into()), ..QueryInput::default() }),
         ] {
-            let message = question.to_message(options).expect(field);
+            let message = input.to_message(options).expect(field);
             assert_eq!(
                 Some([message.document, message.plate, message.registration].concat()),
-                question.document.or(question.plate).or(question.registration)
+                input.document.or(input.plate).or(input.registration)
             );
         }
     }
@@ -226,8 +226,8 @@ mod tests {
             (named(&"x".repeat(100_000)), "name: has 100000 characters"),
             (named("a\u{7}b"), "control character U+0007"),
         ];
-        for (question, text) in cases {
-            let error = question.to_message(OPTIONS).expect_err(text).to_string();
+        for (input, text) in cases {
+            let error = input.to_message(OPTIONS).expect_err(text).to_string();
             assert!(error.contains(text), "{error}");
         }
         for threshold in [-0.1, 1.1, f64::NAN] {

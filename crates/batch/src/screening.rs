@@ -52,7 +52,7 @@ fn request(traveller: &Traveller, at: usize) -> v1::ScreenPersonRequest {
 }
 
 /// Whether the node found that a query from a side column holds nothing but a title or a placeholder.
-pub(crate) fn names_nobody(query: &v1::ScreenRequest, refusal: &str) -> bool {
+pub(crate) fn has_no_name(query: &v1::ScreenRequest, refusal: &str) -> bool {
     let numbers = [&query.document, &query.plate, &query.registration, &query.mrz];
     let is_no_name = matches!(refusal.strip_prefix("name: "), Some(ONLY_A_TITLE | ONLY_A_PLACEHOLDER));
     is_no_name && numbers.iter().all(|number| number.is_empty())
@@ -91,7 +91,7 @@ async fn collect(
             }
             Some(Err(error)) if error.kind == ErrorKind::Invalid => {
                 let refusal = error.to_string();
-                match traveller.columns.get(&at).filter(|_| !answers.is_empty() && names_nobody(query, &refusal)) {
+                match traveller.columns.get(&at).filter(|_| !answers.is_empty() && has_no_name(query, &refusal)) {
                     Some(column) => add(&mut traveller.notes, format!("column “{column}” names nobody")),
                     None => add(&mut traveller.gaps, refusal),
                 }
@@ -162,14 +162,14 @@ fn merge(mut all: Answer, other: Answer) -> Answer {
 
 /// Keeps the most severe match of each lookout, and puts the most severe lookout first.
 fn merge_hits(hits: &mut Vec<Hit>, others: Vec<Hit>) {
-    let mildness = |hit: &Hit| {
+    let severity_rank = |hit: &Hit| {
         let is = |action| hit.action == action;
         (hit.overridden.is_some(), !is("armed-and-dangerous"), hit.document_state.is_none(), is("information-only"))
     };
     let is_weak =
         |hit: &Hit| hit.explanation.iter().any(|it| it.note.contains(model::screening::screen::ONLY_WEAK_ALIAS));
     hits.extend(others);
-    hits.sort_by(|a, b| (mildness(a), is_weak(a)).cmp(&(mildness(b), is_weak(b))).then(b.score.total_cmp(&a.score)));
+    hits.sort_by(|a, b| (severity_rank(a), is_weak(a)).cmp(&(severity_rank(b), is_weak(b))).then(b.score.total_cmp(&a.score)));
     let mut seen = std::collections::HashSet::new();
     hits.retain(|hit| seen.insert(hit.id.clone()));
 }

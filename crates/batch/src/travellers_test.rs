@@ -6,7 +6,7 @@ use table::Input;
 
 use super::travellers::{Traveller, Travellers};
 use crate::query::QueryOptions;
-use crate::screening::names_nobody;
+use crate::screening::has_no_name;
 
 fn read(input: &Input) -> Vec<Traveller> {
     let options = QueryOptions { linearizable: false, limit: 10, threshold: None };
@@ -90,9 +90,9 @@ fn a_wallet_is_screened_as_written_and_a_shortened_one_is_never_clear() {
 #[test]
 fn a_title_in_a_side_column_is_no_gap_unless_its_query_has_a_number() {
     let named = client::v1::ScreenRequest { name: "PANI".into(), ..Default::default() };
-    assert!(names_nobody(&named, "name: is only a title"));
-    assert!(!names_nobody(&named, "name: has unreadable characters"));
-    assert!(!names_nobody(&client::v1::ScreenRequest { document: "X1".into(), ..named }, "name: is only a title"));
+    assert!(has_no_name(&named, "name: is only a title"));
+    assert!(!has_no_name(&named, "name: has unreadable characters"));
+    assert!(!has_no_name(&client::v1::ScreenRequest { document: "X1".into(), ..named }, "name: is only a title"));
 }
 
 #[test]

@@ -126,11 +126,11 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, CliError> {
 
 /// Asks for confirmation if run at a terminal. Any answer but yes is an error.
 #[doc(hidden)]
-pub fn confirm(question: &str) -> Result<(), CliError> {
+pub fn confirm(prompt: &str) -> Result<(), CliError> {
     if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
         return Ok(());
     }
-    let _ = write!(io::stderr(), "{} [y/N] ", printable(question));
+    let _ = write!(io::stderr(), "{} [y/N] ", printable(prompt));
     let mut answer = String::new();
     io::stdin().read_line(&mut answer).map_err(|error| CliError::io("stdin", error))?;
     match answer.trim().to_lowercase().as_str() {

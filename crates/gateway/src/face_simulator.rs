@@ -46,8 +46,8 @@ pub async fn serve(mut listener: Box<dyn Listener>) -> io::Result<()> {
 async fn respond(request: Request<Incoming>) -> Result<Response<String>, Infallible> {
     let is_comparison = request.uri().path().ends_with("/compare");
     let body = Limited::new(request.into_body(), REQUEST_BYTES_MAX).collect().await.ok().map(|it| it.to_bytes());
-    let asked = body.filter(|_| is_comparison).and_then(|body| serde_json::from_slice::<Comparison>(&body).ok());
-    let Some(Comparison { id, live, reference }) = asked else {
+    let comparison = body.filter(|_| is_comparison).and_then(|body| serde_json::from_slice::<Comparison>(&body).ok());
+    let Some(Comparison { id, live, reference }) = comparison else {
         let mut refusal = Response::new("expected a comparison, posted to /compare\n".to_string());
         *refusal.status_mut() = StatusCode::BAD_REQUEST;
         return Ok(refusal);

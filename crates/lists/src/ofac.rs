@@ -277,14 +277,14 @@ fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, cut:
     program.split("] [").for_each(|code| party.program(code.trim_matches(['[', ']', ' '])));
     add_name(&mut party.lookout, NameKind::Primary, full);
     details.aliases.iter().for_each(|(kind, text)| add_name(&mut party.lookout, *kind, text));
-    let said = [
+    let remark_fields = [
         ("Title", title),
         ("Vessel type", vessel_type),
         ("Tonnage", tonnage),
         ("Gross registered tonnage", grt),
         ("Owner", owner),
     ];
-    said.iter().for_each(|(label, text)| party.note(label, text));
+    remark_fields.iter().for_each(|(label, text)| party.note(label, text));
     let (lookout, mut rest) = (&mut party.lookout, Vec::new());
     if !call_sign.is_empty() {
         lookout.registrations.push(Registration { kind: RegistrationKind::CallSign, number: call_sign.clone() });

@@ -128,12 +128,12 @@ fn document(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
     if !prose::has_digit(number) || number.chars().count() > NUMBER_CHARS_MAX || number.starts_with("issued ") {
         return Taken::Nothing;
     }
-    let said = left_over.is_empty() || code_of(left_over).is_some();
+    let is_explained = left_over.is_empty() || code_of(left_over).is_some();
     let document = Document { kind, number: number.to_string(), country: issuer, state: None };
     if !lookout.documents.contains(&document) {
         lookout.documents.push(document);
     }
-    if said { Taken::Whole } else { Taken::Part }
+    if is_explained { Taken::Whole } else { Taken::Part }
 }
 
 /// Takes issuers in parentheses off the end, `22839 (Jalisco) (Mexico)`: the last one that is a country, or the last. A

@@ -38,14 +38,14 @@ pub(super) fn read(node: &Node) -> (Option<Document>, Option<String>) {
     let issuer = issuer.filter(|text| document.is_none() || code_of(text).is_none() && long(text));
     let kind2 = kind2.filter(|text| kind.as_ref().is_none_or(|kind| !kind.eq_ignore_ascii_case(text)));
     let written = written.filter(|text| text != known);
-    let mut said: Vec<String> = Vec::new();
+    let mut distinct: Vec<String> = Vec::new();
     for text in [kind2, written, issuer, note].into_iter().flatten() {
-        if !said.contains(&text) {
-            said.push(text);
+        if !distinct.contains(&text) {
+            distinct.push(text);
         }
     }
     let label = format!("{} {known}", kind.as_deref().unwrap_or("Document"));
-    let remark = (!said.is_empty()).then(|| format!("{}: {}", label.trim(), said.join(", ")));
+    let remark = (!distinct.is_empty()).then(|| format!("{}: {}", label.trim(), distinct.join(", ")));
     (document, remark)
 }
 

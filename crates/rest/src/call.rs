@@ -55,8 +55,8 @@ pub async fn make(
     let (mut grpc, codec) =
         (Grpc::new(services).max_decoding_message_size(MESSAGE_BYTES_MAX), Reading(method.output()));
     if streams {
-        let (tell, unread) = oneshot::channel();
-        let messages = messages(parser, method.input(), body, tell);
+        let (problem_sender, unread) = oneshot::channel();
+        let messages = messages(parser, method.input(), body, problem_sender);
         let answers = grpc.streaming(call.map(|()| messages), path, codec).await?.into_inner();
         let frames = lines(answers, unread).map(|line| Ok::<_, Infallible>(Frame::data(line)));
         return Ok(json::response(StatusCode::OK, JSON_LINES, StreamBody::new(frames)));
@@ -68,11 +68,11 @@ pub async fn make(
     } else {
         // The service asks for the message only after it has authenticated the caller.
         call.extensions_mut().insert(LargeBody);
-        let (tell, mut unread) = oneshot::channel();
+        let (problem_sender, mut unread) = oneshot::channel();
         let document = Arc::new(Mutex::new(document));
         let (rest, kind) = (document.clone(), method.input());
         let message = stream::once(async move {
-            document.lock().await.message(&parser, kind).await.map_err(|problem| drop(tell.send(problem))).ok()
+            document.lock().await.message(&parser, kind).await.map_err(|problem| drop(problem_sender.send(problem))).ok()
         });
         let answer = grpc.client_streaming(call.map(|()| message.filter_map(ready)), path, codec).await;
         if answer.is_err()
@@ -88,8 +88,8 @@ pub async fn make(
 /// A cross-site form cannot send these content types, so it cannot make a browser send a request with its user's
 /// certificate.
 fn expect_type(headers: &HeaderMap, wanted: &str) -> Result<(), Problem> {
-    let said = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()?.split(';').next());
-    if said.is_some_and(|said| said.trim().eq_ignore_ascii_case(wanted)) {
+    let header_value = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()?.split(';').next());
+    if header_value.is_some_and(|header_value| header_value.trim().eq_ignore_ascii_case(wanted)) {
         return Ok(());
     }
     Err(Problem::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "invalid", format!("send `Content-Type: {wanted}`")))
@@ -105,8 +105,8 @@ fn deadline(headers: &HeaderMap) -> Result<Option<Duration>, Problem> {
     if headers.contains_key("grpc-timeout") {
         return Err(Problem::invalid(Some("grpc-timeout".into()), format!("is for gRPC: send {DEADLINE}")));
     }
-    let Some(said) = headers.get(DEADLINE) else { return Ok(None) };
-    match said.to_str().ok().and_then(|ms| ms.parse().ok()) {
+    let Some(header_value) = headers.get(DEADLINE) else { return Ok(None) };
+    match header_value.to_str().ok().and_then(|ms| ms.parse().ok()) {
         Some(ms @ 1..=DEADLINE_MAX_MS) => Ok(Some(Duration::from_millis(ms))),
         _ => Err(Problem::invalid(Some(DEADLINE.into()), format!("expected 1 to {DEADLINE_MAX_MS} milliseconds"))),
     }

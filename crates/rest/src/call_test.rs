@@ -74,9 +74,9 @@ fn screen(
         status.metadata_mut().insert(metadata::RETRY_MS, "1200".parse().expect("text"));
         return Err(status);
     }
-    let said = |key| request.metadata().get(key).map(|value| value.to_str().expect("text").to_string());
+    let metadata_of = |key| request.metadata().get(key).map(|value| value.to_str().expect("text").to_string());
     let remote = request.extensions().get::<Remote>().map(|remote| remote.address.clone());
-    let arrived = [Some(question.name), said(metadata::USER), said("grpc-timeout"), said("cookie"), remote];
+    let arrived = [Some(question.name), metadata_of(metadata::USER), metadata_of("grpc-timeout"), metadata_of("cookie"), remote];
     let warnings = arrived.into_iter().flatten().map(|text| v1::Warning { text, ..Default::default() }).collect();
     Ok(tonic::Response::new(answer_of(method, &v1::ScreenResponse { warnings, ..Default::default() })))
 }
@@ -157,7 +157,7 @@ async fn a_malformed_request_is_refused_with_its_cause() {
 
 #[tokio::test]
 async fn a_stream_is_answered_line_by_line_up_to_what_cannot_be_read_or_served() {
-    let told = async |body: &'static str| {
+    let answers_to = async |body: &'static str| {
         let (status, _, lines) = ask(post(BATCH, JSON_LINES), body).await;
         assert_eq!(status, 200);
         let short = |line: &Value| match line.get("problem") {
@@ -166,9 +166,9 @@ async fn a_stream_is_answered_line_by_line_up_to_what_cannot_be_read_or_served()
         };
         json!(lines.iter().map(short).collect::<Vec<_>>())
     };
-    assert_eq!(told("{\"row\": 1}\r\n\n{\"row\": \"2\"}").await, json!(["1", "2"]));
-    assert_eq!(told("{\"row\": 1}\n\n{\"row\": \n{\"row\": 3}\n").await, json!(["1", [400, 3]]));
-    assert_eq!(told("{\"row\": 1}\n{\"row\": 13}\n{\"row\": 3}\n").await, json!(["1", [503, null]]));
+    assert_eq!(answers_to("{\"row\": 1}\r\n\n{\"row\": \"2\"}").await, json!(["1", "2"]));
+    assert_eq!(answers_to("{\"row\": 1}\n\n{\"row\": \n{\"row\": 3}\n").await, json!(["1", [400, 3]]));
+    assert_eq!(answers_to("{\"row\": 1}\n{\"row\": 13}\n{\"row\": 3}\n").await, json!(["1", [503, null]]));
 }
 
 #[tokio::test]

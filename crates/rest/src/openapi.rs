@@ -154,13 +154,13 @@ fn problem() -> Value {
 }
 
 /// Adds the leading and trailing comments of the item at a path in its file, if it has any.
-fn described(mut thing: Value, file: &FileDescriptor, path: &[i32]) -> Value {
+fn described(mut object: Value, file: &FileDescriptor, path: &[i32]) -> Value {
     let places = file.file_descriptor_proto().source_code_info.iter().flat_map(|source| &source.location);
     let comments =
         places.filter(|place| place.path == path).flat_map(|it| [&it.leading_comments, &it.trailing_comments]);
     let words: Vec<&str> = comments.flatten().flat_map(|comment| comment.split_whitespace()).collect();
     if !words.is_empty() {
-        thing["description"] = words.join(" ").into();
+        object["description"] = words.join(" ").into();
     }
-    thing
+    object
 }

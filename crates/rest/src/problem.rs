@@ -76,15 +76,15 @@ impl Problem {
 
 impl From<Status> for Problem {
     fn from(status: Status) -> Self {
-        let said = |key| status.metadata().get(key).and_then(|value| value.to_str().ok()).map(str::to_string);
+        let metadata_of = |key| status.metadata().get(key).and_then(|value| value.to_str().ok()).map(str::to_string);
         let http = status_of(status.code());
         // Errors from the transport have no Portcullis error code.
         let unnamed = if http.is_client_error() { "invalid" } else { "internal" };
-        let code = said(metadata::CODE).unwrap_or_else(|| unnamed.to_string());
+        let code = metadata_of(metadata::CODE).unwrap_or_else(|| unnamed.to_string());
         let hints = Hints {
-            field: said(metadata::FIELD),
-            outcome: said(metadata::OUTCOME),
-            retry_ms: said(metadata::RETRY_MS).and_then(|ms| ms.parse().ok()),
+            field: metadata_of(metadata::FIELD),
+            outcome: metadata_of(metadata::OUTCOME),
+            retry_ms: metadata_of(metadata::RETRY_MS).and_then(|ms| ms.parse().ok()),
             ..Hints::default()
         };
         Self { status: http.as_u16(), code, detail: status.message().to_string(), hints: Box::new(hints) }

@@ -40,7 +40,7 @@ pub struct Records<R> {
     delimiter: u8,
     /// None: each cell is UTF-8, or else Windows-1252.
     encoding: Option<Encoding>,
-    met_windows_1252: bool,
+    saw_windows_1252: bool,
     number: u64,
     consumed: u64,
     last_byte: u8,
@@ -88,7 +88,7 @@ impl<R: Read> Records<R> {
             parser,
             delimiter,
             encoding,
-            met_windows_1252: false,
+            saw_windows_1252: false,
             number: 0,
             consumed: 0,
             last_byte: 0,
@@ -104,7 +104,7 @@ impl<R: Read> Records<R> {
 
     /// The encoding of the rows read so far.
     pub fn encoding(&self) -> Encoding {
-        self.encoding.unwrap_or(if self.met_windows_1252 { Encoding::WINDOWS_1252 } else { Encoding::UTF_8 })
+        self.encoding.unwrap_or(if self.saw_windows_1252 { Encoding::WINDOWS_1252 } else { Encoding::UTF_8 })
     }
 
     /// The next row that is not a blank line or the DOS end-of-file mark; none at the end.
@@ -156,10 +156,10 @@ impl<R: Read> Records<R> {
         let (start, mut cell) = (self.consumed, Vec::new());
         loop {
             let (stop, written) = self.step()?;
-            let goes_on = matches!(stop, Stop::InCell | Stop::CellEnd);
-            record.ended = goes_on || stop == Stop::RowEnd;
+            let continues = matches!(stop, Stop::InCell | Stop::CellEnd);
+            record.ended = continues || stop == Stop::RowEnd;
             if self.consumed - start > ROW_BYTES_MAX as u64 || record.cells.len() == COLUMNS_MAX {
-                self.skipping = goes_on;
+                self.skipping = continues;
                 return Ok(Record { flaw: Some(Flaw::TooLong), ..record });
             }
             cell.extend_from_slice(&self.block[..written]);
@@ -173,7 +173,7 @@ impl<R: Read> Records<R> {
             if stop == Stop::InputEndInQuotes {
                 record.flaw = Some(Flaw::OpenQuote);
             }
-            if !goes_on {
+            if !continues {
                 return Ok(record);
             }
         }
@@ -226,7 +226,7 @@ impl<R: Read> Records<R> {
             Ok(text) => Ok(text),
             Err(error) => {
                 let western = self.encoding.is_none().then(|| encoding::western(error.as_bytes())).flatten();
-                self.met_windows_1252 |= western.is_some();
+                self.saw_windows_1252 |= western.is_some();
                 western.ok_or_else(|| String::from_utf8_lossy(error.as_bytes()).into_owned())
             }
         }

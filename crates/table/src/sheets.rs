@@ -54,8 +54,8 @@ pub(crate) fn tables(
             Err(error) => return Err(error),
         }
     }
-    if found.iter().any(|(_, grid)| !is_aside(grid, vocabulary)) {
-        others.extend(found.extract_if(.., |(_, grid)| is_aside(grid, vocabulary)).map(|(sheet, _)| sheet));
+    if found.iter().any(|(_, grid)| !is_auxiliary(grid, vocabulary)) {
+        others.extend(found.extract_if(.., |(_, grid)| is_auxiliary(grid, vocabulary)).map(|(sheet, _)| sheet));
     }
     if found.len() > 1 && vocabulary.schema.purpose == Purpose::Storing {
         return Err(Error::SeveralSheets(listed(found.iter().map(|(sheet, _)| &sheet.name))));
@@ -79,7 +79,7 @@ fn has_word(text: &str, list: &str) -> bool {
 }
 
 /// Whether what was taken for a table is a column of labels: the fields of the form, or the details of the voyage.
-fn is_aside(grid: &Grid, vocabulary: &Vocabulary) -> bool {
+fn is_auxiliary(grid: &Grid, vocabulary: &Vocabulary) -> bool {
     let at = grid.header.cells.iter().position(|cell| vocabulary.recognise(cell).is_some()).unwrap_or(0);
     let labels = grid.sample.iter().filter(|row| row.cells.get(at).is_some_and(|cell| is_label(cell, vocabulary)));
     grid.score == 1 && 2 * labels.count() > grid.sample.len()

@@ -195,8 +195,8 @@ async fn step(globals: &Globals, named: Named, step: &str) -> Result<(), CliErro
         let message = v1::AdvanceAgreementRequest { request_id, agency, agreement, step, expected_version };
         client.advance_agreement(message).await
     };
-    let told = |put: &crate::view::record::Change| named.confirmation(&format!("{step} of"), put.version);
-    named.versioned.send(globals, &client, expected_version, send, told).await
+    let confirmation = |put: &crate::view::record::Change| named.confirmation(&format!("{step} of"), put.version);
+    named.versioned.send(globals, &client, expected_version, send, confirmation).await
 }
 
 impl Named {

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::proposal::{Progress, get, list, paragraphs};
 use crate::context::Globals;
-use crate::install::succession::hand_over_default;
+use crate::install::succession::transfer_default;
 use crate::messages::to_json;
 use crate::view::columns;
 
@@ -83,7 +83,7 @@ pub(crate) async fn run(globals: &Globals, Command::Approve(args): Command) -> R
     }
     proposals.iter().try_for_each(|proposal| check_open(proposal, &args))?;
     if !args.reject && !args.withdraw && !proposals.is_empty() {
-        ask(&client, &proposals, args.yes)?;
+        confirm_approval(&client, &proposals, args.yes)?;
     }
     let (mut done, mut failure) = (Vec::new(), None);
     for proposal in proposals {
@@ -92,7 +92,7 @@ pub(crate) async fn run(globals: &Globals, Command::Approve(args): Command) -> R
         match decide(&client, proposal, &args).await {
             Ok(progress) => {
                 if let ([leaving, successor], "approved") = (replaced.as_slice(), progress.state.as_str()) {
-                    hand_over_default(globals.context_path()?, leaving, successor);
+                    transfer_default(globals.context_path()?, leaving, successor);
                 }
                 done.push(progress);
             }
@@ -179,7 +179,7 @@ fn check_open(proposal: &v1::Proposal, args: &Args) -> Result<(), ClientError> {
 }
 
 /// Shows what will be signed, beside the question.
-fn ask(client: &Client, proposals: &[v1::Proposal], is_agreed: bool) -> Result<(), CliError> {
+fn confirm_approval(client: &Client, proposals: &[v1::Proposal], is_agreed: bool) -> Result<(), CliError> {
     proposals.iter().for_each(|proposal| note(format!("{}\n", review(proposal))));
     if is_agreed {
         return Ok(());

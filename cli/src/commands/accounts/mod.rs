@@ -73,11 +73,11 @@ impl Versioned {
         client: &Client,
         version: u64,
         send: impl AsyncFnOnce(String) -> Result<v1::ChangeResponse, ClientError>,
-        told: impl FnOnce(&Change) -> String,
+        confirmation: impl FnOnce(&Change) -> String,
     ) -> Result<(), CliError> {
         let request_id = self.request_id.unwrap_or_else(|| client.new_request_id()).to_string();
         match send(request_id.clone()).await {
-            Ok(response) => globals.output.show(&Change::new(response, request_id), told),
+            Ok(response) => globals.output.show(&Change::new(response, request_id), confirmation),
             Err(error) => {
                 if error.outcome_unknown {
                     note(format!("repeat it with --request-id {request_id} --expected-version {version}"));

@@ -163,10 +163,10 @@ pub async fn change(globals: &Globals, args: ChangedPersonal) -> Result<(), CliE
         let message = v1::SetPersonalRequest { request_id, user, expected_version, personal: Some(personal) };
         client.set_personal(message).await
     };
-    let told = |change: &crate::view::record::Change| {
+    let confirmation = |change: &crate::view::record::Change| {
         format!("recorded personal details of {whom}, version {}", change.version)
     };
-    versioned.send(globals, &client, expected_version, send, told).await
+    versioned.send(globals, &client, expected_version, send, confirmation).await
 }
 
 #[cfg(test)]

@@ -142,7 +142,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
 
 async fn record(globals: &Globals, Account { user, versioned }: Account, fact: Fact) -> Result<(), CliError> {
     let client = versioned.client(globals, recorder(&fact_from(fact.clone())?), Function::UserView).await?;
-    let told = match fact {
+    let summary = match fact {
         Fact::ProposeExtension(_) => format!("proposed for {user}: an approver must repeat it with --confirm"),
         _ => format!("recorded in the file of {user}"),
     };
@@ -152,5 +152,5 @@ async fn record(globals: &Globals, Account { user, versioned }: Account, fact: F
     let send = async |request_id| {
         client.record_personnel(v1::RecordPersonnelRequest { request_id, user, expected_version, fact }).await
     };
-    versioned.send(globals, &client, expected_version, send, |_| told).await
+    versioned.send(globals, &client, expected_version, send, |_| summary).await
 }

@@ -153,10 +153,10 @@ async fn propose(globals: &Globals, args: Propose) -> Result<(), CliError> {
     let send = async |request_id| {
         client.propose_access_policies(v1::ProposeAccessPoliciesRequest { request_id, text, expected_version }).await
     };
-    let told = |put: &crate::view::record::Change| {
+    let confirmation = |put: &crate::view::record::Change| {
         format!("proposed version {}, SHA-256 {sha256}: another person must approve it", put.version)
     };
-    versioned.send(globals, &client, expected_version, send, told).await
+    versioned.send(globals, &client, expected_version, send, confirmation).await
 }
 
 async fn answer(client: &Client) -> Result<v1::AccessPoliciesResponse, client::ClientError> {

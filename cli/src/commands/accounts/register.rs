@@ -203,8 +203,8 @@ async fn put(globals: &Globals, client: &Client, item: Item, versioned: Versione
     let item = Some(v1::RegisterItem { item: Some(item) });
     let send =
         async |request_id| client.put_register(v1::PutRegisterRequest { request_id, item, expected_version }).await;
-    let told = |put: &Change| format!("{}: {} is at version {}", key.section, key.name, put.version);
-    versioned.send(globals, client, expected_version, send, told).await
+    let confirmation = |put: &Change| format!("{}: {} is at version {}", key.section, key.name, put.version);
+    versioned.send(globals, client, expected_version, send, confirmation).await
 }
 
 fn named(flag: &str, codes: &[String]) -> Result<Vec<String>, CliError> {

@@ -71,13 +71,13 @@ Examples:
   portcullis account session unlock --password";
 
 #[derive(Serialize)]
-struct Proved {
+struct SessionState {
     user: String,
     state: &'static str,
 }
 
 #[derive(Serialize)]
-struct Begun {
+struct StartedSession {
     user: String,
     ends_at: String,
     idle_seconds: u32,
@@ -171,13 +171,13 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
             banner.sha256
         }
     };
-    let begun = client.log_on(&digest, args.factors.read()?).await?;
+    let started = client.log_on(&digest, args.factors.read()?).await?;
     if is_first {
         consent::remember(file, &digest)?;
     }
     let user = client.config().user.clone();
-    let begun = Begun { user, ends_at: begun.ends_at, idle_seconds: begun.idle_seconds };
-    globals.output.show(&begun, |begun| format!("{} is logged on until {} at the latest", begun.user, begun.ends_at))
+    let started = StartedSession { user, ends_at: started.ends_at, idle_seconds: started.idle_seconds };
+    globals.output.show(&started, |started| format!("{} is logged on until {} at the latest", started.user, started.ends_at))
 }
 
 fn acknowledged(digest: &str) -> Result<(), CliError> {
@@ -230,7 +230,7 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
         SessionCommand::Lock => {
             let client = globals.client()?;
             client.lock_session().await?;
-            let locked = Proved { user: client.config().user.clone(), state: "locked" };
+            let locked = SessionState { user: client.config().user.clone(), state: "locked" };
             globals
                 .output
                 .show(&locked, |it| format!("the session of {} is locked: portcullis account session unlock", it.user))
@@ -238,8 +238,8 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
         SessionCommand::Unlock(factors) => {
             let client = globals.client()?;
             client.prove(factors.read()?).await?;
-            let proved = Proved { user: client.config().user.clone(), state: "live" };
-            globals.output.show(&proved, |it| {
+            let unlocked = SessionState { user: client.config().user.clone(), state: "live" };
+            globals.output.show(&unlocked, |it| {
                 format!("{} is re-authenticated; privileged commands are allowed for 5 minutes", it.user)
             })
         }

@@ -29,7 +29,7 @@ pub struct OfUser {
 
 /// Flags of `user standing`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = STANDING_HELP, group(clap::ArgGroup::new("fact").required(true)))]
+#[command(after_help = ELIGIBILITY_HELP, group(clap::ArgGroup::new("fact").required(true)))]
 pub struct Standing {
     /// The user.
     pub user: String,
@@ -66,7 +66,7 @@ pub enum NationalityFlag {
     None,
 }
 
-const STANDING_HELP: &str = r#"Records one item at a time. Requires the function standing-record; you cannot change your own account. Dates are
+const ELIGIBILITY_HELP: &str = r#"Records one item at a time. Requires the function standing-record; you cannot change your own account. Dates are
 YYYY-MM-DD (00:00 UTC).
 Examples:
   portcullis user standing officer --background bi --completed 2026-05-01 --adjudicated
@@ -253,8 +253,8 @@ pub async fn suspend(globals: &Globals, args: Suspend) -> Result<(), CliError> {
 
 /// Agrees to lift a suspension.
 pub async fn reinstate(globals: &Globals, args: OfUser) -> Result<(), CliError> {
-    let told = "recorded your approval to reinstate";
-    change(globals, args.user, Wanted::Reinstate(v1::Nothing {}), &args.versioned, told).await
+    let summary = "recorded your approval to reinstate";
+    change(globals, args.user, Wanted::Reinstate(v1::Nothing {}), &args.versioned, summary).await
 }
 
 /// Unlocks an account that was locked by failed attempts or disuse.
@@ -271,9 +271,9 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     // Create the file first: a secret that cannot be saved would have to be reissued.
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
-    let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis account password \
+    let summary = "the secret is single-use, valid for 3 days and only for the account holder (portcullis account password \
          --enrolment); issued to";
-    let issued = change(globals, args.user, wanted, &args.versioned, told).await;
+    let issued = change(globals, args.user, wanted, &args.versioned, summary).await;
     if matches!(&issued, Err(CliError::Client(error)) if error.code == "second-person") {
         // Only the second person's secret will work.
         std::fs::remove_file(&args.secret).map_err(|error| CliError::path(&args.secret, error))?;
@@ -342,8 +342,8 @@ pub async fn affirm(globals: &Globals, args: OfUser) -> Result<(), CliError> {
 pub async fn assign(globals: &Globals, args: Assign) -> Result<(), CliError> {
     let rights = args.right.iter().map(|text| right(text)).collect::<Result<_, _>>()?;
     let wanted = Wanted::Assign(v1::AssignRights { rights });
-    let told = "recorded your approval (two are required; see `user show`) of the assignment rights of";
-    change(globals, args.user, wanted, &args.versioned, told).await
+    let summary = "recorded your approval (two are required; see `user show`) of the assignment rights of";
+    change(globals, args.user, wanted, &args.versioned, summary).await
 }
 
 /// Parses `FUNCTION:AGENCY:DATASET`. Agencies and datasets contain no colon.
@@ -362,7 +362,7 @@ async fn change(
     user: String,
     wanted: Wanted,
     versioned: &Versioned,
-    told: &str,
+    summary: &str,
 ) -> Result<(), CliError> {
     // Validate locally, so that a bad flag is reported by name.
     let function = convert::people::change_from(Some(wanted.clone()))?.function();
@@ -375,8 +375,8 @@ async fn change(
         let (user, change) = (user.clone(), Some(wanted));
         client.change_user(v1::ChangeUserRequest { request_id, user, expected_version, change }).await
     };
-    let told = |change: &crate::view::record::Change| format!("{told} {user}, version {}", change.version);
-    versioned.send(globals, &client, expected_version, send, told).await?;
+    let summary = |change: &crate::view::record::Change| format!("{summary} {user}, version {}", change.version);
+    versioned.send(globals, &client, expected_version, send, summary).await?;
     if report_status
         && let Ok(account) = client.get_user(v1::GetUserRequest { user: user.clone() }).await
         && account.version > expected_version

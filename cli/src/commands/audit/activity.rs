@@ -49,7 +49,7 @@ Example:
   portcullis audit activity officer --since 2026-11-01 --until 2026-12-01";
 
 /// The query fields that identify a subject.
-const ASKED: [&str; 11] = [
+const QUERY_FIELDS: [&str; 11] = [
     "name",
     "birth_date",
     "document",
@@ -81,7 +81,7 @@ pub struct Activity {
     denied: Vec<Found>,
     changed: Vec<Changed>,
     #[serde(skip)]
-    asked_times: BTreeMap<(String, String), u64>,
+    query_counts: BTreeMap<(String, String), u64>,
     #[serde(skip)]
     found_times: BTreeMap<String, u64>,
     #[serde(skip)]
@@ -187,8 +187,8 @@ impl Activity {
                 code: event.code.clone(),
             });
         }
-        for term in event.terms.iter().filter(|term| ASKED.contains(&term.field.as_str())) {
-            *self.asked_times.entry((term.field.clone(), term.value.clone())).or_default() += 1;
+        for term in event.terms.iter().filter(|term| QUERY_FIELDS.contains(&term.field.as_str())) {
+            *self.query_counts.entry((term.field.clone(), term.value.clone())).or_default() += 1;
         }
         let found = event.results.iter().map(|result| &result.id).chain(&event.records_shown);
         let found: BTreeSet<&str> = found.map(String::as_str).collect();
@@ -209,7 +209,7 @@ impl Activity {
     }
 
     fn finish(mut self) -> Self {
-        let asked = std::mem::take(&mut self.asked_times).into_iter();
+        let asked = std::mem::take(&mut self.query_counts).into_iter();
         self.asked = asked.map(|((field, value), times)| QueriedValue { field, value, times }).collect();
         self.asked.sort_by_key(|asked| std::cmp::Reverse(asked.times));
         self.found = most_often_first(std::mem::take(&mut self.found_times));
@@ -285,7 +285,7 @@ fn most_often_first(times: BTreeMap<String, u64>) -> Vec<Found> {
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { user, group, since, until } = args;
     let client = globals.client_for(Function::AuditRead)?;
-    let question = Question {
+    let filter = Question {
         group,
         user: Some(user.clone()),
         port: None,
@@ -299,7 +299,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         until: until.clone(),
     };
     let mut activity = Activity { user, since, until, ..Activity::default() };
-    let mut events = Events::of(&client, &question, None).await?;
+    let mut events = Events::of(&client, &filter, None).await?;
     while let Some(event) = events.next().await? {
         activity.take(event.into());
     }

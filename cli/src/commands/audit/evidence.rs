@@ -80,7 +80,7 @@ pub(super) async fn write(
     let client = globals.client_for(Function::AuditRead)?;
     let (trust, group) = (chosen_policy(globals, None)?, one_group(&client, question.group).await?);
     let years = Years::of(&client, &group.to_string()).await?;
-    let asked = Search {
+    let search = Search {
         format: Search::FORMAT,
         cluster_id: super::cluster_id(&client, &group.to_string()).await?,
         group: group.to_string(),
@@ -89,16 +89,16 @@ pub(super) async fn write(
         end: years.end(),
         limit: limit.unwrap_or(EVENTS_MAX).min(EVENTS_MAX),
     };
-    let mut writer = Writer::open(out, asked)?;
+    let mut writer = Writer::open(out, search)?;
     let Search { from, end, limit, .. } = *writer.asked();
     let mut progress = Progress::new("search", end.saturating_sub(from));
     let mut pages = Pages::new(&client, (group, question), Some(writer.next()), Some(end));
     let mut next = None;
     while let Some(events) = pages.next().await? {
         let mut indexes: Vec<u64> = events.iter().map(|event| event.index).collect();
-        let room = usize::try_from(limit - writer.events()).unwrap_or(usize::MAX);
-        next = indexes.get(room).copied();
-        indexes.truncate(room);
+        let remaining = usize::try_from(limit - writer.events()).unwrap_or(usize::MAX);
+        next = indexes.get(remaining).copied();
+        indexes.truncate(remaining);
         for (log, year_end, indexes) in years.each(&indexes) {
             if !indexes.is_empty() {
                 prepare(&client, log, year_end.min(end), trust.as_ref(), &mut writer).await?;
@@ -209,16 +209,16 @@ impl VerifiedLog {
 
 /// Verifies a directory of events and prints the result.
 pub(super) fn verify(globals: &Globals, dir: &Path, trust: Option<&Trust>) -> Result<(), CliError> {
-    let evidence::Verified { asked, events, logs } = match evidence::verify(dir, trust) {
+    let evidence::Verified { asked: search, events, logs } = match evidence::verify(dir, trust) {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
         verified => verified?,
     };
-    let logs = logs.into_values().map(|(stated, believed)| VerifiedLog {
+    let logs = logs.into_values().map(|(stated, trusted)| VerifiedLog {
         log: stated.origin,
         size: stated.size,
-        signed: believed.as_ref().map(Signed::of),
+        signed: trusted.as_ref().map(Signed::of),
     });
-    let verified = Verified { ok: true, events, question: asked.question, logs: logs.collect() };
+    let verified = Verified { ok: true, events, question: search.question, logs: logs.collect() };
     globals.output.show(&verified, |Verified { events, question, logs, .. }| {
         let question: Vec<String> = question.iter().map(|(field, value)| format!("{field} `{value}`")).collect();
         let verify = if *events == 1 { "event verifies" } else { "events verify" };

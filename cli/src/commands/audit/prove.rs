@@ -74,21 +74,21 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         None => online(globals, &args, trust.as_ref()).await?,
     };
     check_leaf(&raw, SystemClock.now()).map_err(|error| CliError::Verification(error.to_string()))?;
-    let asked_for = match (&args.receipt, args.index) {
+    let wanted = match (&args.receipt, args.index) {
         (Some(receipt), _) => {
             hash(receipt).is_some_and(|it| [receipt_of(&raw.leaf), leaf_hash(&raw.leaf)].contains(&it))
         }
         (None, index) => index == Some(raw.index),
     };
     // A position in the tree counts the events of one year; an index counts those of all years.
-    if !asked_for || proof.index > raw.index {
+    if !wanted || proof.index > raw.index {
         return Err(CliError::Verification("the log returned a different event from the one requested".into()));
     }
     // Check the files as their recipient will, as far as the policy is known here.
     let size = match trust {
         Some(trust) => {
-            let believed = proof.verify(&raw.leaf, &trust);
-            believed.map_err(|error| CliError::Verification(error.to_string()))?.checkpoint.size
+            let trusted = proof.verify(&raw.leaf, &trust);
+            trusted.map_err(|error| CliError::Verification(error.to_string()))?.checkpoint.size
         }
         None => {
             let wrong = |error: &dyn std::fmt::Display| CliError::Verification(error.to_string());
@@ -132,8 +132,8 @@ async fn online(globals: &Globals, args: &Args, trust: Option<&Trust>) -> Result
     let started = Instant::now();
     loop {
         let (raw, proof) = read_proof(client.prove_event(message.clone()).await?)?;
-        let believed = trust.map(|trust| trust.check(&proof.checkpoint));
-        if !matches!(believed, Some(Err(TrustError::Witnesses { .. }))) || started.elapsed() >= COSIGNED_MAX {
+        let trusted = trust.map(|trust| trust.check(&proof.checkpoint));
+        if !matches!(trusted, Some(Err(TrustError::Witnesses { .. }))) || started.elapsed() >= COSIGNED_MAX {
             return Ok((raw, proof));
         }
         tokio::time::sleep(ASK_AGAIN).await;

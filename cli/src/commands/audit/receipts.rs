@@ -44,7 +44,7 @@ pub(super) async fn run(
     state: Option<&Path>,
     trust: Option<&Trust>,
 ) -> Result<(), CliError> {
-    let mut sought = match file {
+    let mut receipt_check = match file {
         Some(file) => ReceiptCheck::read(file)?,
         None => ReceiptCheck::read(&beside(globals.context_path()?))?,
     };
@@ -54,22 +54,22 @@ pub(super) async fn run(
             let text = format!("{} holds a search export, not a full year of events", dir.display());
             return Err(CliError::flag("--dir", text));
         }
-        (Some(dir), _) => offline(dir, state, trust, Some(&mut sought)).map(|read| vec![read.log()]),
+        (Some(dir), _) => offline(dir, state, trust, Some(&mut receipt_check)).map(|read| vec![read.log()]),
         (None, Some(dir)) => {
-            let read = stopped_node(dir, LogChoice { group: &group, year: args.year }, state, trust, Some(&mut sought));
+            let read = stopped_node(dir, LogChoice { group: &group, year: args.year }, state, trust, Some(&mut receipt_check));
             read.map(|read| vec![read.log()])
         }
         (None, None) if args.year.is_some() => {
             return Err(CliError::flag("--year", "receipts are checked against all years"));
         }
-        (None, None) => online(globals, args.group, state, trust, &mut sought).await,
+        (None, None) => online(globals, args.group, state, trust, &mut receipt_check).await,
     };
     let logs = match looked {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
         looked => looked?,
     };
-    let missing = sought.missing();
-    let ReceiptCheck { receipts, standing, too_new, elsewhere, unreadable, .. } = sought;
+    let missing = receipt_check.missing();
+    let ReceiptCheck { receipts, standing, too_new, elsewhere, unreadable, .. } = receipt_check;
     let ok = missing.is_empty();
     let checked = Checked { ok, receipts, standing, too_new, elsewhere, unreadable, missing, logs };
     globals.output.show(&checked, Checked::to_text)?;
@@ -85,29 +85,29 @@ async fn online(
     group: Option<GroupId>,
     state: Option<&Path>,
     trust: Option<&Trust>,
-    sought: &mut ReceiptCheck,
+    receipt_check: &mut ReceiptCheck,
 ) -> Result<Vec<VerifiedLog>, CliError> {
     let remembered = state.map(SavedCheckpoints::read).transpose()?;
     let client = globals.client_for(Function::AuditRead)?;
     let cluster = super::cluster_id(&client, &group.map(|group| group.to_string()).unwrap_or_default()).await?;
     match group {
-        Some(group) => sought.of_log(&cluster, &group.to_string()),
-        None => sought.of_cluster(&cluster),
+        Some(group) => receipt_check.of_log(&cluster, &group.to_string()),
+        None => receipt_check.of_cluster(&cluster),
     }
-    let (total, mut logs) = (sought.left().count() as u64, Vec::new());
+    let (total, mut logs) = (receipt_check.left().count() as u64, Vec::new());
     let mut progress = Progress::new("receipts", total);
-    for (group, mut wanted) in sought.by_group() {
+    for (group, mut wanted) in receipt_check.by_group() {
         for log in YearLog::all(&client, &group.to_string()).await?.into_iter().rev() {
             let seen = remembered.as_ref().and_then(|remembered| remembered.get(&cluster, &log.name()));
             let (now, signed) = tree(&client, &log, seen, trust).await?;
             let covered = signed.as_ref().map_or(now.size, |signed| signed.size);
             for page in wanted.chunks(RECEIPTS_MAX) {
-                prove(&client, &log, now, page, |leaf, place| sought.meet(leaf, place, covered)).await?;
-                let found = total - sought.left().count() as u64;
+                prove(&client, &log, now, page, |leaf, place| receipt_check.meet(leaf, place, covered)).await?;
+                let found = total - receipt_check.left().count() as u64;
                 progress.set(found, || format!("{found} of {total} found"));
             }
             logs.push(VerifiedLog { log: log.name(), size: now.size, signed });
-            wanted.retain(|receipt| sought.seeks(receipt));
+            wanted.retain(|receipt| receipt_check.seeks(receipt));
             if wanted.is_empty() {
                 break;
             }
@@ -126,13 +126,13 @@ async fn tree(
     let size = size_now(client, log, seen.map_or(0, |seen| seen.size)).await?;
     let now = checkpoint(client, log, size, seen).await?;
     let Some(trust) = trust else { return Ok((now, None)) };
-    let mut believed = published(client, log, trust, now).await?;
-    if believed.size < size {
+    let mut trusted = published(client, log, trust, now).await?;
+    if trusted.size < size {
         // A recent answer is covered only once witnesses have cosigned it.
         signed(client, log, size).await?;
-        believed = published(client, log, trust, now).await?;
+        trusted = published(client, log, trust, now).await?;
     }
-    Ok((now, Some(believed)))
+    Ok((now, Some(trusted)))
 }
 
 /// Fetches the leaves of receipts, and passes on each proven one with its position in the tree.

@@ -56,7 +56,7 @@ pub struct Question {
 #[command(after_help = HELP)]
 pub struct Args {
     #[command(flatten)]
-    question: Question,
+    filter: Question,
     /// Maximum number of events [default: all].
     #[arg(long, value_name = "N")]
     limit: Option<u64>,
@@ -127,10 +127,10 @@ impl Question {
 /// Prints what is found.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if let Some(out) = &args.out {
-        return super::evidence::write(globals, &args.question, args.from, args.limit, out).await;
+        return super::evidence::write(globals, &args.filter, args.from, args.limit, out).await;
     }
     let client = globals.client_for(Function::AuditRead)?;
-    let mut events = Events::of(&client, &args.question, args.from).await?;
+    let mut events = Events::of(&client, &args.filter, args.from).await?;
     for _ in 0..args.limit.unwrap_or(u64::MAX) {
         let Some(event) = events.next().await? else { break };
         globals.output.show(&Event::from(event), Event::to_text)?;
@@ -143,12 +143,12 @@ pub struct Events<'a>(Vec<(Pages<'a>, VecDeque<v1::AuditEvent>)>);
 
 impl<'a> Events<'a> {
     /// Searches all logs, or one log starting at an index.
-    pub async fn of(client: &'a Client, question: &Question, from: Option<u64>) -> Result<Self, CliError> {
+    pub async fn of(client: &'a Client, filter: &Question, from: Option<u64>) -> Result<Self, CliError> {
         let groups = match from {
-            Some(_) => vec![one_group(client, question.group).await?],
-            None => groups(client, question.group).await?,
+            Some(_) => vec![one_group(client, filter.group).await?],
+            None => groups(client, filter.group).await?,
         };
-        let of = |group| (Pages::new(client, (group, question), from, None), VecDeque::new());
+        let of = |group| (Pages::new(client, (group, filter), from, None), VecDeque::new());
         Ok(Self(groups.into_iter().map(of).collect()))
     }
 
@@ -179,11 +179,11 @@ impl<'a> Pages<'a> {
     /// Searches a range of log indexes. Without an end, it stops at the log's current size.
     pub fn new(
         client: &'a Client,
-        (group, question): (GroupId, &Question),
+        (group, filter): (GroupId, &Question),
         from: Option<u64>,
         end: Option<u64>,
     ) -> Self {
-        Self { client, next: Some(v1::SearchAuditRequest { from, ..question.to_message(group) }), end }
+        Self { client, next: Some(v1::SearchAuditRequest { from, ..filter.to_message(group) }), end }
     }
 
     /// The events of the next page, which may be empty; None after the last page.
@@ -191,8 +191,8 @@ impl<'a> Pages<'a> {
         let Some(message) = self.next.take() else { return Ok(None) };
         let page = self.client.search_audit(message.clone()).await?;
         let end = *self.end.get_or_insert(page.size);
-        let goes_on = page.next.filter(|next| *next < end);
-        self.next = goes_on.map(|next| v1::SearchAuditRequest { from: Some(next), ..message });
+        let next_index = page.next.filter(|next| *next < end);
+        self.next = next_index.map(|next| v1::SearchAuditRequest { from: Some(next), ..message });
         Ok(Some(page.events.into_iter().filter(|event| event.index < end).collect()))
     }
 }

@@ -119,7 +119,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     };
     let minute = UnixMillis::read("--at", &at)?.0 / MINUTE_MS * MINUTE_MS;
     let (from, to) = (UnixMillis(minute), UnixMillis(minute + MINUTE_MS));
-    let question = Question {
+    let filter = Question {
         group,
         user,
         port: Some(port),
@@ -132,7 +132,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         since: Some(from.before(CLOCKS_DIFFER_MS).rfc3339()),
         until: Some(to.after(RECORDED_WITHIN_MS + CLOCKS_DIFFER_MS).rfc3339()),
     };
-    let (mut events, mut any) = (Events::of(&client, &question, None).await?, false);
+    let (mut events, mut any) = (Events::of(&client, &filter, None).await?, false);
     while let Some(v1::AuditEvent { group, index, at, .. }) = events.next().await? {
         if (from..to).contains(&UnixMillis::read("at", &at)?) {
             any = true;

@@ -233,7 +233,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
                     .await
             }
         };
-        let told = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
+        let outcome = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
         {
             Ok(verified) => globals.output.show(&Verified { replicas, ..verified }, Verified::to_text),
             Err(CliError::Verification(error)) if all.len() > 1 => {
@@ -242,7 +242,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             Err(CliError::Verification(error)) => not_verified(globals, error, &replicas),
             Err(other) => Err(other),
         };
-        failed.extend(told.err());
+        failed.extend(outcome.err());
     }
     // An unreachable log must not hide the result of another. The exit code is that of the worst result.
     failed.sort_by_key(|error| matches!(error, CliError::Verification(_)));
@@ -321,13 +321,13 @@ fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust
     let read = |path: &Path| cli_base::files::read(path).map_err(|error| CliError::path(path, error));
     let (proof, leaf) = (read(proof)?, read(event)?);
     let checked = Proof::parse(&proof).and_then(|proof| proof.verify(&leaf, trust));
-    let shown = checked.map_err(|error| error.to_string()).and_then(|believed| {
+    let shown = checked.map_err(|error| error.to_string()).and_then(|trusted| {
         // The proof has a position in its year's tree; the event has an index in the whole log.
         let Leaf { index, recorded_ms, header, .. } = Leaf::read(&leaf).map_err(|error| error.to_string())?;
         Ok(OneEvent {
             ok: true,
             index,
-            signed: Signed::of(&believed),
+            signed: Signed::of(&trusted),
             event: Event {
                 recorded_at: UnixMillis(recorded_ms).rfc3339(),
                 kind: header.kind().map_or(header.kind.to_string(), |kind| kind.to_string()),
@@ -357,9 +357,9 @@ fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust
 }
 
 impl Signed {
-    pub fn of(believed: &Believed) -> Self {
-        let witnesses = believed.cosigned.iter().map(|(name, _)| name.clone()).collect();
-        Self { size: believed.checkpoint.size, witnesses }
+    pub fn of(trusted: &Believed) -> Self {
+        let witnesses = trusted.cosigned.iter().map(|(name, _)| name.clone()).collect();
+        Self { size: trusted.checkpoint.size, witnesses }
     }
 
     pub fn to_text(&self) -> String {
@@ -432,7 +432,7 @@ pub(super) async fn published(
     now: Checkpoint,
 ) -> Result<Signed, CliError> {
     let started = Instant::now();
-    let believed = loop {
+    let trusted = loop {
         let message = v1::PublishedRequest { group: log.group.clone(), year: log.year.into() };
         let published = client.published(message).await?;
         let newest = [published.witnessed, published.latest].into_iter().find(|note| !note.is_empty());
@@ -443,13 +443,13 @@ pub(super) async fn published(
             policy::check(trust, &note)
         });
         match checked {
-            Ok(believed) => break believed,
+            Ok(trusted) => break trusted,
             // A restarted cluster signs nothing until it has heard from its witnesses.
             Err(_) if started.elapsed() < SIGNED_MAX => tokio::time::sleep(ASK_AGAIN).await,
             Err(error) => return Err(error),
         }
     };
-    let stated = Checkpoint { size: believed.checkpoint.size, root: believed.checkpoint.root };
+    let stated = Checkpoint { size: trusted.checkpoint.size, root: trusted.checkpoint.root };
     let (smaller, larger) = if stated.size <= now.size { (stated, now) } else { (now, stated) };
     let proven = checkpoint(client, log, larger.size, Some(smaller)).await?;
     if proven.root != larger.root {
@@ -457,7 +457,7 @@ pub(super) async fn published(
             "the signed checkpoint belongs to a different log than the one that was read".into(),
         ));
     }
-    Ok(Signed::of(&believed))
+    Ok(Signed::of(&trusted))
 }
 
 /// The earlier checkpoint that the log extends, and the one that is saved now.
@@ -474,7 +474,7 @@ pub(super) fn offline(
     dir: &Path,
     state: Option<&Path>,
     trust: Option<&Trust>,
-    sought: Option<&mut ReceiptCheck>,
+    receipt_check: Option<&mut ReceiptCheck>,
 ) -> Result<Verified, CliError> {
     let remembered = state.map(SavedCheckpoints::read).transpose()?;
     let seen = |manifest: &verify::manifest::Manifest| {
@@ -486,11 +486,11 @@ pub(super) fn offline(
     let signed = signed.as_ref().map(Signed::of);
     let (earlier, memory) = grown_from(&chain, seen(&manifest))?;
     let (now, summary) = read_offline(&chain, &manifest.cluster_id, &manifest.group, remembered.as_ref())?;
-    if let Some(sought) = sought {
-        sought.of_log(&manifest.cluster_id, &manifest.group);
+    if let Some(receipt_check) = receipt_check {
+        receipt_check.of_log(&manifest.cluster_id, &manifest.group);
         let receipts = directory::receipts(dir, &manifest)?;
-        (0..).zip(&receipts).for_each(|(place, leaf)| sought.meet(leaf, place, chain.size()));
-        sought.settle(chain.span(), chain.first() > 0);
+        (0..).zip(&receipts).for_each(|(place, leaf)| receipt_check.meet(leaf, place, chain.size()));
+        receipt_check.settle(chain.span(), chain.first() > 0);
     }
     Ok(Verified { signed, ..verified(manifest.group, now, summary, earlier, memory) })
 }
@@ -521,18 +521,18 @@ pub(super) fn stopped_node(
     log: LogChoice<'_>,
     state: Option<&Path>,
     trust: Option<&Trust>,
-    sought: Option<&mut ReceiptCheck>,
+    receipt_check: Option<&mut ReceiptCheck>,
 ) -> Result<Verified, CliError> {
     let remembered = state.map(SavedCheckpoints::read).transpose()?;
-    let (mut seen, mut met) = (None, Vec::new());
+    let (mut seen, mut receipt_leaves) = (None, Vec::new());
     let watch = |cluster: &str, group: &str| {
         seen = remembered.as_ref().and_then(|remembered| remembered.get(cluster, group));
         seen.map(|seen| seen.size)
     };
     let read = stopped::verify(dir, (log.group, log.year), watch, |raw| {
-        if let Some(sought) = &sought {
+        if let Some(receipt_check) = &receipt_check {
             let leaf = receipt_of(&raw.leaf);
-            met.extend(sought.seeks(&leaf).then_some((raw.index, leaf)));
+            receipt_leaves.extend(receipt_check.seeks(&leaf).then_some((raw.index, leaf)));
         }
     })?;
     let chain = read.chain;
@@ -554,11 +554,11 @@ pub(super) fn stopped_node(
     }
     let (earlier, memory) = grown_from(&chain, seen)?;
     let (now, summary) = read_offline(&chain, &read.cluster, &read.group, remembered.as_ref())?;
-    if let Some(sought) = sought {
-        sought.of_log(&read.cluster, &read.group);
+    if let Some(receipt_check) = receipt_check {
+        receipt_check.of_log(&read.cluster, &read.group);
         let covered = signed.as_ref().map_or(chain.size(), |signed| signed.size);
-        met.iter().for_each(|(index, leaf)| sought.meet(leaf, index - chain.first(), covered));
-        sought.settle(chain.span(), chain.first() > 0);
+        receipt_leaves.iter().for_each(|(index, leaf)| receipt_check.meet(leaf, index - chain.first(), covered));
+        receipt_check.settle(chain.span(), chain.first() > 0);
     }
     Ok(Verified { signed, ..verified(read.group, now, summary, earlier, memory) })
 }
@@ -655,7 +655,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("directory");
         let key = |seed| SignerKey::new("log.example", SignatureKind::Log, &[seed; 32]).expect("named");
         let trust = Trust::of_log(key(1).verifier());
-        for (seed, believed) in [(1, true), (2, false)] {
+        for (seed, trusted) in [(1, true), (2, false)] {
             let out = dir.path().join(format!("out-{seed}"));
             let (mut writer, mut chain) = (directory::Writer::create(&out).expect("creates"), Chain::default());
             for leaf in log(4 + seed) {
@@ -670,8 +670,8 @@ mod tests {
                     .contains("Signatures were not checked")
             );
             match offline(&out, None, Some(&trust), None) {
-                Ok(verified) => assert_eq!((believed, verified.signed.map(|signed| signed.size)), (true, Some(5))),
-                Err(error) => assert!(!believed && matches!(error, CliError::Verification(_)), "{error}"),
+                Ok(verified) => assert_eq!((trusted, verified.signed.map(|signed| signed.size)), (true, Some(5))),
+                Err(error) => assert!(!trusted && matches!(error, CliError::Verification(_)), "{error}"),
             }
         }
     }

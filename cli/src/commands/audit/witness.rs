@@ -65,23 +65,23 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let logs = args.log.iter().map(parse).collect::<Result<Vec<_>, _>>()?;
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     let witness = Arc::new(Witness::open(&args.dir, &args.name, logs.clone(), &entropy)?);
-    let mut told = WitnessInfo {
+    let mut info = WitnessInfo {
         name: args.name,
         key: witness.key().to_string(),
         address: None,
         logs: logs.iter().map(|log| log.name().to_string()).collect(),
     };
     let Some(listen) = args.listen else {
-        return globals.output.show(&told, |told| told.key.clone());
+        return globals.output.show(&info, |info| info.key.clone());
     };
     let listener = TcpListener::bind(&listen).await.map_err(|error| CliError::io(&listen, error))?;
-    told.address = listener.local_addr().ok().map(|address| address.to_string());
-    globals.output.show(&told, |told| {
+    info.address = listener.local_addr().ok().map(|address| address.to_string());
+    globals.output.show(&info, |info| {
         format!(
             "witness {} listens on {} and watches {}",
-            told.key,
-            told.address.as_deref().unwrap_or(&listen),
-            told.logs.join(", ")
+            info.key,
+            info.address.as_deref().unwrap_or(&listen),
+            info.logs.join(", ")
         )
     })?;
     let on = |kind| signal(kind).map_err(|error| CliError::io("signals", error));

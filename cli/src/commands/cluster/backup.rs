@@ -90,12 +90,12 @@ async fn now(members: &[Client], wait: u64) -> Result<Coverage, CliError> {
         return Err(CliError::Failed("no reachable node keeps backups: start one with --backup-dir".to_string()));
     }
     let (begun, mut progress) = (Instant::now(), Progress::new("backup", waiting.len() as u64));
-    for (done, (node, asked)) in (0..).zip(waiting) {
+    for (done, (node, requested_ms)) in (0..).zip(waiting) {
         loop {
             match node.backup_status().await {
-                Ok(told) if told.begun_ms >= asked => break,
-                Ok(told) if told.failed_ms >= asked => {
-                    return Err(CliError::Failed(format!("the backup of node {} failed: {}", told.node, told.failure)));
+                Ok(status) if status.begun_ms >= requested_ms => break,
+                Ok(status) if status.failed_ms >= requested_ms => {
+                    return Err(CliError::Failed(format!("the backup of node {} failed: {}", status.node, status.failure)));
                 }
                 Err(error) if error.counts_against_account() => return Err(error.into()),
                 _ if begun.elapsed().as_secs() >= wait => {

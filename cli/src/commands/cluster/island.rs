@@ -143,10 +143,10 @@ async fn show_status(globals: &Globals) -> Result<(), CliError> {
     let (restored_to, take_back_done) =
         (restored.nodes.first().copied(), problems.iter().any(|it| it.code == "take-back-done"));
     globals.output.show(&Superseded { backlog, restored_to, take_back_done }, |it| {
-        let said =
+        let notes =
             Vec::from_iter(problems.iter().map(|problem| format!("{}.\n{}.\n", problem.text, problem.next_step)));
         let (status, spooled) = (it.backlog.status.to_text(), it.backlog.decisions_spooled);
-        format!("{}{status}Decisions to deliver: {spooled} on this node.", said.concat())
+        format!("{}{status}Decisions to deliver: {spooled} on this node.", notes.concat())
     })
 }
 

@@ -193,7 +193,7 @@ impl Overview {
         let (status, mut shares) = (Status::from(client.status().await?), None);
         if status.groups.iter().any(|it| it.voters.len() + it.learners.len() < status.nodes.len()) {
             match client.shares().await {
-                Ok(told) => shares = Some(told.into()),
+                Ok(response) => shares = Some(response.into()),
                 Err(error) => cli_base::output::note(format!("the nodes' shares are unavailable: {error}")),
             }
         }

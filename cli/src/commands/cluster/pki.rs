@@ -177,9 +177,9 @@ pub fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Init { dir, cluster } => {
             let cluster = cluster.unwrap_or_else(|| ClusterId(entropy.sixteen()));
             let authority = Authority::create(&dir, cluster, now)?;
-            let made =
+            let created =
                 CreatedAuthority { cluster_id: cluster, authority: authority.certificate(), revoked: authority.list() };
-            globals.output.show(&made, |made| format!("authority of cluster {} in {}", made.cluster_id, dir.display()))
+            globals.output.show(&created, |created| format!("authority of cluster {} in {}", created.cluster_id, dir.display()))
         }
         Command::Issue { dir, to } => {
             let (mut authority, order) = (Authority::open(&dir)?, to.order()?);

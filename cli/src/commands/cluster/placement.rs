@@ -188,11 +188,11 @@ pub(super) async fn follow(
     let (mut progress, mut left) = (Progress::new("placement", all), String::new());
     let nodes = context.client(path)?.per_endpoint(Duration::from_secs(5));
     while begun.elapsed().as_secs() < wait {
-        let told = discovery::ask_all(nodes.iter().map(Client::placement_status)).await;
-        discovery::refusal(&told)?;
-        let told = told.into_iter().flatten().map(Placement::from).filter(|now| now.id == applied.id);
+        let statuses = discovery::ask_all(nodes.iter().map(Client::placement_status)).await;
+        discovery::refusal(&statuses)?;
+        let statuses = statuses.into_iter().flatten().map(Placement::from).filter(|now| now.id == applied.id);
         let is_over = |now: &Placement| matches!(now.state.as_str(), "reached" | "degraded");
-        if let Some(now) = told.min_by_key(|now| (!is_over(now), now.steps.len())) {
+        if let Some(now) = statuses.min_by_key(|now| (!is_over(now), now.steps.len())) {
             if is_over(&now) {
                 return Ok(now);
             }
@@ -221,9 +221,9 @@ async fn add_audit_group(
         now.groups.iter().any(|it| it.group == group && it.leader != 0 && has_all(it))
     };
     let is_done = async || {
-        let told = client.placement_status().await;
-        discovery::refusal([&told])?;
-        Ok::<_, CliError>(told.is_ok_and(is_whole))
+        let status = client.placement_status().await;
+        discovery::refusal([&status])?;
+        Ok::<_, CliError>(status.is_ok_and(is_whole))
     };
     while waits && !is_done().await? {
         if begun.elapsed().as_secs() >= wait {

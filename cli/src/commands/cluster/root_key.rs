@@ -93,8 +93,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         }
     }
     let ids: Vec<u32> = keys.ids().collect();
-    let told = serde_json::json!({ "file": out, "kept_by_service": service.is_some(), "keys": ids });
-    globals.output.show(&told, |_| {
+    let summary = serde_json::json!({ "file": out, "kept_by_service": service.is_some(), "keys": ids });
+    globals.output.show(&summary, |_| {
         let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
         let (file, ids) = (out.display(), ids.join(" and "));
         match service {

@@ -99,17 +99,17 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let slots = match command {
         Command::Status => client.slots_status().await?.into(),
         Command::AddGroup { group, wait } => {
-            let told = client.add_group(v1::AddGroupRequest { group: group.clone() }).await?;
+            let response = client.add_group(v1::AddGroupRequest { group: group.clone() }).await?;
             let is_fit = |now: &Slots| now.groups.iter().any(|it| it.group == group && it.waits.is_none());
-            watch(&client, told.into(), wait, is_fit).await?
+            watch(&client, response.into(), wait, is_fit).await?
         }
         Command::Move { to, slots, rate, dry_run: plan, wait } => {
             let message = v1::MoveSlotsRequest { to, slots: slots.unwrap_or_default(), rate: rate.unwrap_or(0), plan };
             watch(&client, client.move_slots(message).await?.into(), wait, |now| !now.is_moving()).await?
         }
         Command::Split { group, wait } => {
-            let told = client.split_group(v1::SplitGroupRequest { group }).await?;
-            watch(&client, told.into(), wait, |now| !now.is_moving()).await?
+            let response = client.split_group(v1::SplitGroupRequest { group }).await?;
+            watch(&client, response.into(), wait, |now| !now.is_moving()).await?
         }
         Command::RemoveGroup { group, discard_notices } => {
             client.remove_group(v1::RemoveGroupRequest { group, discard_notices }).await?.into()
@@ -136,12 +136,12 @@ async fn watch(
             )));
         }
         tokio::time::sleep(LOOK).await;
-        let told = client.slots_status().await;
-        crate::discovery::refusal([&told])?;
-        let Ok(told) = told.map(Slots::from) else { continue };
+        let response = client.slots_status().await;
+        crate::discovery::refusal([&response])?;
+        let Ok(response) = response.map(Slots::from) else { continue };
         // A lagging node may still report the previous move.
-        if ordered.as_ref().is_none_or(|ordered| told.last.as_ref().is_some_and(|last| last.id >= ordered.id)) {
-            now = told;
+        if ordered.as_ref().is_none_or(|ordered| response.last.as_ref().is_some_and(|last| last.id >= ordered.id)) {
+            now = response;
         }
         if let (Some(progress), Some(last)) = (&mut progress, &now.last) {
             progress.set(last.moved.into(), || last.state.clone());

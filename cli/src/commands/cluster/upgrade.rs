@@ -31,11 +31,11 @@ JSON: {\"level\",\"nodes\":[{\"node\",\"address\",\"level\"|null,\"version\"|nul
 
 /// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
-    let told = match command {
+    let response = match command {
         Command::Status => globals.client_for(Function::ClusterStatus)?.upgrade_status().await?,
         Command::Raise { level } => {
             globals.client_for(Function::ClusterAdministration)?.raise_level(v1::RaiseLevelRequest { level }).await?
         }
     };
-    globals.output.show(&Programs::from(told), Programs::to_text)
+    globals.output.show(&Programs::from(response), Programs::to_text)
 }

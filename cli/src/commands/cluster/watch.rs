@@ -200,9 +200,9 @@ fn of_directory(dir: &Path, node: Option<u64>) -> Result<Diagnosis, CliError> {
     let program = node_program()?;
     let ran = std::process::Command::new(&program).args(["inspect", "--check", "--data-dir"]).arg(dir).output();
     let ran = ran.map_err(|error| CliError::path(&program, error))?;
-    let said =
+    let parse_error =
         |_| CliError::Failed(String::from_utf8_lossy(&ran.stderr).trim().trim_start_matches("error: ").to_string());
-    Ok(Diagnosis::of_directory(serde_json::from_slice(&ran.stdout).map_err(said)?, node))
+    Ok(Diagnosis::of_directory(serde_json::from_slice(&ran.stdout).map_err(parse_error)?, node))
 }
 
 /// An event of a node.
@@ -230,17 +230,17 @@ pub async fn events(globals: &Globals, Events { since, kind: kinds, follow }: Ev
     let since = since.map(|text| UnixMillis::read("--since", &text)).transpose()?.unwrap_or_default();
     let nodes = nodes(globals, Members::WithReplicas).await?;
     // The last event seen from each endpoint; None while it is unreachable.
-    let mut told: BTreeMap<usize, Option<BTreeSet<(u64, String)>>> = BTreeMap::new();
+    let mut printed: BTreeMap<usize, Option<BTreeSet<(u64, String)>>> = BTreeMap::new();
     loop {
         let answers =
             discovery::ask_all(nodes.iter().map(|node| node.events(v1::NodeEventsRequest { since_ms: since.0 }))).await;
         discovery::refusal(&answers)?;
-        if told.is_empty() {
+        if printed.is_empty() {
             discovery::check(&answers)?;
         }
         let mut new = Vec::new();
         for (at, answer) in answers.into_iter().enumerate() {
-            let before = told.remove(&at);
+            let before = printed.remove(&at);
             let Ok(v1::NodeEventsResponse { node, events }) = answer else {
                 if before != Some(None) {
                     note(format!(
@@ -248,10 +248,10 @@ pub async fn events(globals: &Globals, Events { since, kind: kinds, follow }: Ev
                         nodes[at].config().endpoints.concat()
                     ));
                 }
-                told.insert(at, None);
+                printed.insert(at, None);
                 continue;
             };
-            told.insert(at, Some(events.iter().map(|event| (event.at_ms, event.text.clone())).collect()));
+            printed.insert(at, Some(events.iter().map(|event| (event.at_ms, event.text.clone())).collect()));
             let before = before.flatten().unwrap_or_default();
             let is_new = |it: &v1::NodeEvent| {
                 !before.contains(&(it.at_ms, it.text.clone())) && (kinds.is_empty() || kinds.contains(&it.kind))

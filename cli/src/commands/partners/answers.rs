@@ -16,7 +16,7 @@ use crate::view::partners::Federated;
 use crate::view::primary::{AdvisedInspection, Inspection};
 
 /// Longer than any partner's deadline.
-const PATIENCE: Duration = Duration::from_secs(60);
+const WAIT_MAX: Duration = Duration::from_secs(60);
 /// After a node returned without news, as a busy one does at once.
 const PAUSE: Duration = Duration::from_millis(250);
 const OLD_NODE: &str = "This node does not include partners in its advice; upgrade it";
@@ -70,36 +70,36 @@ impl Follower {
     }
 
     async fn poll(&mut self, client: &Client, source: &Source) -> Result<(), CliError> {
-        let (end, mut seen) = (Instant::now() + PATIENCE, 0);
+        let (end, mut seen) = (Instant::now() + WAIT_MAX, 0);
         while Instant::now() < end {
             let result = self.read(client, source, seen).await?;
-            let has_news = std::mem::replace(&mut seen, result.progress) != result.progress;
+            let has_progressed = std::mem::replace(&mut seen, result.progress) != result.progress;
             self.result = result.into();
-            self.print_news()?;
+            self.print_updates()?;
             if !self.result.pending {
                 return Ok(());
             }
-            if !has_news {
+            if !has_progressed {
                 tokio::time::sleep(PAUSE).await;
             }
         }
         self.result.give_up(status::TIMEOUT, "");
-        self.print_news()
+        self.print_updates()
     }
 
     /// A failure of the cluster leaves the partners unchecked, and the local result standing.
     async fn await_verdict(&mut self, client: &Client, token: String, obstacle: Option<&str>) -> Result<(), CliError> {
         if token.is_empty() {
             self.result.give_up(obstacle.unwrap_or(status::FAILED), "");
-            return self.print_news();
+            return self.print_updates();
         }
         let followed = self.poll(client, &Source::Verdict(token)).await;
         let Err(CliError::Client(error)) = &followed else { return followed };
         self.result.give_up(status::FAILED, &error.text);
-        self.print_news()
+        self.print_updates()
     }
 
-    fn print_news(&mut self) -> Result<(), CliError> {
+    fn print_updates(&mut self) -> Result<(), CliError> {
         for text in self.result.partners.iter().filter(|it| it.status != status::PENDING).map(|it| it.to_text()) {
             if self.output.form() == Form::Text && self.printed.insert(text.clone()) {
                 self.output.line(text.trim_end())?;
@@ -115,8 +115,8 @@ impl Follower {
 }
 
 /// The same query for partners.
-pub fn request_of(question: v1::ScreenRequest) -> v1::AskPartnersRequest {
-    let v1::ScreenRequest { name, birth_date, nationality, document, mrz, plate, registration, .. } = question;
+pub fn request_of(query: v1::ScreenRequest) -> v1::AskPartnersRequest {
+    let v1::ScreenRequest { name, birth_date, nationality, document, mrz, plate, registration, .. } = query;
     let has_person = [&name, &document, &mrz].iter().any(|it| !it.trim().is_empty());
     let person =
         has_person.then(|| v1::Traveller { name, birth_date, nationality, document, mrz, ..Default::default() });

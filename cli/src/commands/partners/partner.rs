@@ -78,7 +78,7 @@ pub struct Ask {
 
 impl Ask {
     fn into_request(self) -> Result<v1::AskPartnersRequest, CliError> {
-        let question = v1::ScreenRequest {
+        let query = v1::ScreenRequest {
             name: self.name.unwrap_or_default(),
             birth_date: self.dob.unwrap_or_default(),
             nationality: self.nationality.unwrap_or_default(),
@@ -89,7 +89,7 @@ impl Ask {
             ..Default::default()
         };
         let (purpose_code, reason) = (self.purpose_code.unwrap_or_default(), self.reason.unwrap_or_default());
-        Ok(v1::AskPartnersRequest { partners: self.partner, purpose_code, reason, ..request_of(question) })
+        Ok(v1::AskPartnersRequest { partners: self.partner, purpose_code, reason, ..request_of(query) })
     }
 }
 

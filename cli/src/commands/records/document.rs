@@ -324,7 +324,7 @@ async fn check(globals: &Globals, args: Check) -> Result<(), CliError> {
 pub(crate) async fn import(globals: &Globals, args: Import) -> Result<ImportReport, CliError> {
     let Import { source, partial, remove_missing, path, guards, options } = args;
     source_of(&source)?;
-    let manner = Manner { what: "document import", source, remove_missing, partial, started: Instant::now() };
+    let settings = Manner { what: "document import", source, remove_missing, partial, started: Instant::now() };
     let client = globals.client_for(Function::DocumentFeed)?;
-    Job { observer: &super::import::observer::Terminal, client, manner, guards, options }.feed(path).await
+    Job { observer: &super::import::observer::Terminal, client, settings, guards, options }.feed(path).await
 }

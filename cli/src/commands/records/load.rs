@@ -60,6 +60,6 @@ pub async fn run_with<C: Content<Sent = v1::LoadEntry>>(
     let client = globals.client_for(Function::ListImport)?;
     let reader = blocking(move || open(&path, &options)).await?;
     let session = client.begin_load(&source, &import_id(&source, &reader.digest())).await?;
-    let manner = Manner { what: "load", source, remove_missing: false, partial: true, started };
-    unguarded(globals, reader, session, &manner, checks).await
+    let settings = Manner { what: "load", source, remove_missing: false, partial: true, started };
+    unguarded(globals, reader, session, &settings, checks).await
 }

@@ -107,10 +107,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         return Err(CliError::Usage("give --report FILE for a spreadsheet, --out FILE for JSON lines, or both".into()));
     }
     prepare_outputs(&input, out, options.report.as_deref())?;
-    let manner = QueryOptions { linearizable: false, limit, threshold };
+    let query_options = QueryOptions { linearizable: false, limit, threshold };
     // A wrong flag would otherwise be the error of each row.
-    QueryInput { name: Some("probe".into()), ..QueryInput::default() }.to_message(manner)?;
-    let (mut travellers, binding) = open(&input, &options.table, manner)?;
+    QueryInput { name: Some("probe".into()), ..QueryInput::default() }.to_message(query_options)?;
+    let (mut travellers, binding) = open(&input, &options.table, query_options)?;
     // Inspection lanes take priority.
     let client = globals.client_for(Function::BatchVetting)?.giving_way();
     let report = options.report.as_ref().map(|path| Report::create(path, &travellers.table)).transpose()?;
@@ -166,12 +166,12 @@ fn prepare_outputs(input: &Path, out: Option<&Path>, report: Option<&Path>) -> R
 pub(super) fn open(
     path: &Path,
     options: &TableOptions,
-    manner: QueryOptions,
+    query_options: QueryOptions,
 ) -> Result<(Travellers, String), CliError> {
     let read = || -> Result<_, table::Error> {
         let mut input = Input::open(path)?;
-        let mut travellers = Travellers::open(&input, options, manner)?;
-        let flags = serde_json::json!([options.fingerprint(), manner.limit, manner.threshold]);
+        let mut travellers = Travellers::open(&input, options, query_options)?;
+        let flags = serde_json::json!([options.fingerprint(), query_options.limit, query_options.threshold]);
         let (mut hash, mut block) = (Sha256::new_with_prefix(flags.to_string()), vec![0; 64 << 10]);
         let mut content = Sha256::new();
         while let length @ 1.. = input.read(&mut block)? {

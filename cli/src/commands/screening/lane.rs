@@ -65,10 +65,10 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
     let is_terminal = std::io::stdin().is_terminal();
     let strict = strict || is_terminal;
     check_code("lane", &lane)?;
-    let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
+    let (inspector, recorder) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
     note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
-    let nobody = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
-    let (mut waiting_party, mut entered) = (nobody.clone(), Vec::<String>::new());
+    let empty_party = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
+    let (mut waiting_party, mut entered) = (empty_party.clone(), Vec::<String>::new());
     note("\nNext:");
     let mut last_line = Instant::now();
     while let Some(line) = next_line().await? {
@@ -85,8 +85,8 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
             continue;
         }
         take_all(&mut waiting_party, &std::mem::take(&mut entered));
-        if waiting_party != nobody {
-            match serve(globals, &asks, &records, std::mem::replace(&mut waiting_party, nobody.clone()), strict).await {
+        if waiting_party != empty_party {
+            match serve(globals, &inspector, &recorder, std::mem::replace(&mut waiting_party, empty_party.clone()), strict).await {
                 // Each further attempt would count towards a suspension.
                 Err(CliError::Client(error)) if error.counts_against_account() => {
                     return Err(ClientError { text: format!("NOT CHECKED: {}", error.text), ..error }.into());
@@ -98,7 +98,7 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
         }
     }
     take_all(&mut waiting_party, &entered);
-    if waiting_party != nobody {
+    if waiting_party != empty_party {
         return Err(CliError::Failed(
             "NOT CHECKED: the input ended before the empty line that submits the query".into(),
         ));
@@ -201,24 +201,24 @@ fn lacks_a_line(zone: &str) -> bool {
 
 async fn serve(
     globals: &Globals,
-    asks: &Client,
-    records: &Client,
+    inspector: &Client,
+    recorder: &Client,
     waiting_party: v1::InspectRequest,
     strict: bool,
 ) -> Result<(), CliError> {
-    let answer = asks.following_partners().inspect(waiting_party.clone()).await?;
+    let answer = inspector.following_partners().inspect(waiting_party.clone()).await?;
     let v1::InspectRequest { lane, direction, mode, travellers, plate, .. } = waiting_party;
     let encounter = answer.encounter.clone();
     let has_bad_field =
         answer.travellers.iter().flat_map(|one| &one.warnings).any(|it| it.text.starts_with(Warning::NOT_CHECKED));
     let inspection =
-        crate::commands::partners::answers::inspected(globals.output, asks, &travellers, &plate, answer).await?;
+        crate::commands::partners::answers::inspected(globals.output, inspector, &travellers, &plate, answer).await?;
     if has_bad_field {
         note(CORRECT);
         return Ok(());
     }
     // All attempts share one id, so that retrying after an unknown outcome records no second crossing.
-    let request_id = records.new_request_id().to_string();
+    let request_id = recorder.new_request_id().to_string();
     let message = v1::DisposeRequest {
         request_id: request_id.clone(),
         encounter,
@@ -231,7 +231,7 @@ async fn serve(
     let mut has_failed = false;
     while let Some(travellers) = decisions(&inspection, &travellers).await? {
         let decided = v1::DisposeRequest { travellers, ..message.clone() };
-        let Some(answer) = record(records, decided, &inspection, strict).await? else { break };
+        let Some(answer) = record(recorder, decided, &inspection, strict).await? else { break };
         match answer {
             Ok(answer) => {
                 return globals.output.show(&Recorded::new(answer, request_id), Recorded::to_text);
@@ -261,16 +261,16 @@ async fn serve(
 
 /// Sends a decision, and prompts for each class and reason that the node still requires. None if the officer cancels.
 async fn record(
-    records: &Client,
+    recorder: &Client,
     mut message: v1::DisposeRequest,
     inspection: &Inspection,
     strict: bool,
 ) -> Result<Option<Result<v1::DisposeResponse, ClientError>>, CliError> {
     if !strict {
-        return Ok(Some(records.dispose(message).await));
+        return Ok(Some(recorder.dispose(message).await));
     }
     loop {
-        let error = match records.decide(message.clone()).await {
+        let error = match recorder.decide(message.clone()).await {
             Ok(answer) => return Ok(Some(Ok(answer))),
             Err(error) => error,
         };
@@ -279,14 +279,14 @@ async fn record(
             let place: usize = place.parse().ok()?;
             Some((message.travellers.get_mut(place)?, &inspection.travellers.get(place)?.who, field))
         });
-        let (value, question) = match at_fault {
+        let (value, prompt) = match at_fault {
             Some((it, who, "class_of_admission")) => {
                 (&mut it.class_of_admission, format!("Class of admission of {who}"))
             }
             Some((it, who, "comment")) => (&mut it.comment, format!("Reason for {who}")),
             _ => return Ok(Some(Err(error))),
         };
-        note(format!("{error}\n{question} [- records nothing]:"));
+        note(format!("{error}\n{prompt} [- records nothing]:"));
         let Some(line) = next_line().await?.filter(|line| line != "-") else { return Ok(None) };
         *value = line;
     }

@@ -170,15 +170,15 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
     let mut rows = Rows::new(file, QueryOptions { linearizable: false, limit: LIMIT, threshold: None })?;
     let rows = std::iter::from_fn(move || rows.next_row().transpose());
     let purpose = purpose.unwrap_or_default();
-    let asked = futures_util::stream::iter(rows).map(|row| {
+    let comparisons = futures_util::stream::iter(rows).map(|row| {
         let (first, second, purpose) = (first.clone(), second.clone(), purpose.clone());
         async move {
             let Row { number, question } = row?;
-            Ok((number, ask(client, number, question, first, second, purpose).await?))
+            Ok((number, screen_with_both(client, number, question, first, second, purpose).await?))
         }
     });
     let at_once = globals.at_once(client, Function::MatchingCompare, CONCURRENCY).await;
-    let mut answers = std::pin::pin!(asked.buffered(at_once));
+    let mut answers = std::pin::pin!(comparisons.buffered(at_once));
     let (mut summary, mut progress) = (Summary::default(), Progress::new("compare", 0));
     while let Some(answer) = answers.next().await {
         let (row, difference) = answer.map_err(|error: CliError| error)?;
@@ -215,7 +215,7 @@ async fn compare(globals: &Globals, client: &Client, args: CompareArgs) -> Resul
 }
 
 /// The difference for a row, or its error. The outer error is one that would affect every row.
-async fn ask(
+async fn screen_with_both(
     client: &Client,
     row: u64,
     question: Result<RowQuery, String>,
@@ -224,7 +224,7 @@ async fn ask(
     purpose: String,
 ) -> Result<Result<Difference, String>, CliError> {
     let question = match question {
-        Ok(asked) => asked.message,
+        Ok(query) => query.message,
         Err(error) => return Ok(Err(error)),
     };
     let about = [&question.name, &question.birth_date, &question.nationality, &question.document];

@@ -321,8 +321,8 @@ mod tests {
         let error = travellers(&family).expect_err("a nationality of one of two");
         assert!(error.contains("--nationality: is given 1 times for 2 travellers"), "{error}");
         let all = travellers(&family[..10]).expect("a family");
-        let told: Vec<_> = all.iter().map(|one| (&*one.mrz, &*one.name, &*one.birth_date)).collect();
-        assert_eq!(told, [("P<UTO", "", ""), ("", "Ann", "1970"), ("", "Ben", "")]);
+        let fields: Vec<_> = all.iter().map(|one| (&*one.mrz, &*one.name, &*one.birth_date)).collect();
+        assert_eq!(fields, [("P<UTO", "", ""), ("", "Ann", "1970"), ("", "Ben", "")]);
         let documents = travellers(&["--document", "X1", "--document", "X2"]).expect("two documents");
         assert_eq!(documents.iter().map(|one| &*one.document).collect::<Vec<_>>(), ["X1", "X2"]);
         assert_eq!(

@@ -87,16 +87,16 @@ impl Args {
     /// The validated request.
     pub fn to_message(self) -> Result<v1::ScreenRequest, CliError> {
         let redress_number = self.redress_number.clone().unwrap_or_default();
-        let (question, manner) = self.parts()?;
-        Ok(v1::ScreenRequest { redress_number, ..question.to_message(manner)? })
+        let (query, options) = self.parts()?;
+        Ok(v1::ScreenRequest { redress_number, ..query.to_message(options)? })
     }
 
     fn parts(self) -> Result<(QueryInput, QueryOptions), CliError> {
         let Self { name, dob, nationality, document, plate, registration, mrz, freshness, limit, threshold, .. } = self;
         let mrz = mrz.as_deref().map(zone::text_of).transpose()?;
-        let question = QueryInput { name, dob, nationality, document, plate, registration, mrz };
-        let manner = QueryOptions { linearizable: freshness == Freshness::Linearizable, limit, threshold };
-        Ok((question, manner))
+        let query = QueryInput { name, dob, nationality, document, plate, registration, mrz };
+        let options = QueryOptions { linearizable: freshness == Freshness::Linearizable, limit, threshold };
+        Ok((query, options))
     }
 }
 
@@ -111,8 +111,8 @@ pub(crate) async fn run_with(
     particulars: Option<v1::Particulars>,
 ) -> Result<(), CliError> {
     let redress_number = args.redress_number.clone().unwrap_or_default();
-    let (question, manner) = args.parts()?;
-    let message = v1::ScreenRequest { redress_number, ..question.to_lenient_message(manner)? };
+    let (query, options) = args.parts()?;
+    let message = v1::ScreenRequest { redress_number, ..query.to_lenient_message(options)? };
     let client = globals.client_for(Function::PrimaryQuery)?;
     let following = client.following_partners();
     let answer = match particulars {
@@ -124,15 +124,15 @@ pub(crate) async fn run_with(
     let answer = match answer {
         // The node names a field; this error names the flag.
         Err(error) if error.kind == client::ErrorKind::Invalid => {
-            question.to_message(manner)?;
+            query.to_message(options)?;
             return Err(error.into());
         }
         answer => answer?,
     };
     // A script would take exit code 0 without a hit as clear, so a bad flag is an error then.
     if answer.hits.is_empty() && answer.document_state.is_empty() {
-        question.to_message(manner)?;
-        question.check_colon_forms(&answer.unchecked)?;
+        query.to_message(options)?;
+        query.check_colon_forms(&answer.unchecked)?;
     }
     crate::commands::partners::answers::screened(globals.output, &client, answer).await
 }

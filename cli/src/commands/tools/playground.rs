@@ -104,11 +104,11 @@ struct Added {
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     match args.command {
         None => start(globals, args, None).await,
-        Some(command) => ask(globals, command).await,
+        Some(command) => send_command(globals, command).await,
     }
 }
 
-async fn ask(globals: &Globals, command: Command) -> Result<(), CliError> {
+async fn send_command(globals: &Globals, command: Command) -> Result<(), CliError> {
     let path = globals.context_path()?;
     let playground = Context::read(path)?.playground;
     let control = playground
@@ -173,13 +173,13 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     let temporary = match &data_dir {
         Some(_) => None,
         None => {
-            let made = tempfile::Builder::new().prefix("portcullis-").tempdir();
-            Some(made.map_err(|error| CliError::io("temporary directory", error))?)
+            let created = tempfile::Builder::new().prefix("portcullis-").tempdir();
+            Some(created.map_err(|error| CliError::io("temporary directory", error))?)
         }
     };
     let path = match (&data_dir, &temporary) {
         (Some(path), _) => path.clone(),
-        (None, Some(made)) => made.path().to_path_buf(),
+        (None, Some(created)) => created.path().to_path_buf(),
         (None, None) => return Err(CliError::Failed("no directory".to_string())),
     };
     if temporary.is_some() {
@@ -217,13 +217,13 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     let short = match dir.control() {
         Some(_) => None,
         None => {
-            let made = tempfile::Builder::new().prefix("portcullis-").tempdir_in("/tmp");
-            Some(made.map_err(|error| CliError::io("directory of the control socket", error))?)
+            let created = tempfile::Builder::new().prefix("portcullis-").tempdir_in("/tmp");
+            Some(created.map_err(|error| CliError::io("directory of the control socket", error))?)
         }
     };
     let control = match (dir.control(), &short) {
         (Some(path), _) => path,
-        (None, Some(made)) => made.path().join("control.sock"),
+        (None, Some(created)) => created.path().join("control.sock"),
         (None, None) => return Err(CliError::Failed("no usable directory for the control socket".to_string())),
     };
     let (sender, requests) = mpsc::channel(8);

@@ -34,7 +34,7 @@ const INSPECTIONS_AT_ONCE: usize = 4;
 /// The share of listed travellers that must be stopped.
 const FOUND_LEAST: f64 = 0.995;
 /// The number of failures printed. As many in a row end the replay, since the cluster must be down.
-const FAILURES_TOLD_MAX: u64 = 20;
+const FAILURES_SHOWN_MAX: u64 = 20;
 const FAILURES_IN_A_ROW_MAX: u64 = 100;
 /// The allowed range of speeds.
 const SPEEDS: std::ops::RangeInclusive<f64> = 0.01..=100_000.0;
@@ -131,7 +131,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             if in_a_row == FAILURES_IN_A_ROW_MAX || error.counts_against_account() {
                 return Err(error.into());
             }
-            if day.errors <= FAILURES_TOLD_MAX {
+            if day.errors <= FAILURES_SHOWN_MAX {
                 progress.note(&format!("{} {}: {error}", scene.crossing.at, scene.crossing.port));
             }
         }
@@ -178,7 +178,7 @@ async fn work(globals: &Globals, referrals: &[Referral], errors: &mut u64) -> Re
     while let Some(result) = inspections.next().await {
         match result {
             Ok(records) => records.into_iter().for_each(|record| outcomes.count(record)),
-            Err(error) if failures == FAILURES_TOLD_MAX || error.counts_against_account() => return Err(error.into()),
+            Err(error) if failures == FAILURES_SHOWN_MAX || error.counts_against_account() => return Err(error.into()),
             Err(error) => {
                 failures += 1;
                 progress.note(&format!("secondary inspection: {error}"));

@@ -177,9 +177,9 @@ async fn enrol(plan: &Plan, by: [&Client; 2], founder: &Founder, entropy: &Syste
         let request_id = String::new();
         change_by_both(by, v1::ChangeUserRequest { request_id, user: user.clone(), expected_version, change }).await?;
         let station = founder.stations.first().map_or("", String::as_str);
-        let made = portal::invitation::link(&portal, &user, &plan.options.agency, station, &secret);
-        write_secret(&dir.join(INVITATION), format!("{made}\n"))?;
-        link = Some(made);
+        let invitation_link = portal::invitation::link(&portal, &user, &plan.options.agency, station, &secret);
+        write_secret(&dir.join(INVITATION), format!("{invitation_link}\n"))?;
+        link = Some(invitation_link);
     }
     Ok(Person { user, context: dir.join(CONTEXT), signing_key: dir.join(SIGNING_KEY), link })
 }

@@ -65,7 +65,7 @@ pub(crate) struct Person {
 /// An installation that has its credentials. Its node has not run, and its file is not written.
 pub(crate) struct Draft {
     plan: Plan,
-    made: CreatedCredentials,
+    created: CreatedCredentials,
     entropy: SystemEntropy,
 }
 
@@ -78,17 +78,17 @@ impl Draft {
 
     async fn of(plan: Plan) -> Result<Self, CliError> {
         let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
-        let made = credentials::create(&plan, &entropy).await?;
+        let created = credentials::create(&plan, &entropy).await?;
         for key in ["backup-dir", "archive", "archive-copy"] {
             if let Some(dir) = plan.config.path(Kind::Node, key).filter(|place| place.is_absolute()) {
                 create_private(&dir)?;
             }
         }
-        Ok(Self { plan, made, entropy })
+        Ok(Self { plan, created, entropy })
     }
 
     pub(crate) fn cluster(&self) -> ClusterId {
-        self.made.cluster
+        self.created.cluster
     }
 
     pub(crate) fn config(&self) -> &Config {
@@ -148,15 +148,15 @@ pub(crate) async fn init(options: &Options) -> Result<Founded, CliError> {
 async fn create(plan: Plan) -> Result<Founded, CliError> {
     let draft = Draft::of(plan).await?;
     let mut administrators = found::cluster(&draft).await?;
-    let Draft { plan, made, .. } = draft;
+    let Draft { plan, created, .. } = draft;
     let Plan { options, config, .. } = &plan;
     let founders = administrators.split_off(options.administrators.len());
     Ok(Founded {
         config: plan.folder.config(),
-        cluster_id: made.cluster,
+        cluster_id: created.cluster,
         node: plan.node.clone(),
         portal: config.section(Kind::Portal).and_then(sections::url),
-        portal_sha256: made.portal_sha256,
+        portal_sha256: created.portal_sha256,
         root_key: plan.path(Kind::Node, "key-file"),
         backups: config.path(Kind::Node, "backup-dir"),
         authority: config.section(Kind::Authority).is_some(),

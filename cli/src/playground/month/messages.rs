@@ -29,7 +29,7 @@ fn traveller(person: &Person) -> v1::Traveller {
     }
 }
 
-pub(super) fn question(journey: &Journey) -> v1::InspectRequest {
+pub(super) fn inspect_request(journey: &Journey) -> v1::InspectRequest {
     v1::InspectRequest {
         lane: journey.lane.to_string(),
         direction: direction(journey),

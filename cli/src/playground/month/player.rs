@@ -104,10 +104,10 @@ fn all_accepted(batch: Acknowledged<v1::LoadEntry>) -> Result<(), CliError> {
 
 /// Asks about a party, and returns the answer with the decision that lets everyone go on.
 async fn inspect(client: &Client, journey: &Journey) -> Result<(v1::InspectResponse, v1::DisposeRequest), CliError> {
-    let question = messages::question(journey);
-    let answer = client.inspect(question.clone()).await?;
+    let inspect_request = messages::inspect_request(journey);
+    let answer = client.inspect(inspect_request.clone()).await?;
     let travellers = journey.people.iter().map(|person| messages::passing(journey, person)).collect();
-    let decision = v1::DisposeRequest { travellers, ..client::as_advised(question, &answer) };
+    let decision = v1::DisposeRequest { travellers, ..client::as_advised(inspect_request, &answer) };
     Ok((answer, decision))
 }
 

@@ -97,7 +97,7 @@ impl PublicKey {
         if good { Check::Good } else { Check::Bad }
     }
 
-    pub fn made(&self, signature: &Signature) -> bool {
+    pub fn verifies(&self, signature: &Signature) -> bool {
         self.check(signature) == Check::Good
     }
 }

@@ -113,11 +113,11 @@ impl Certificate {
 
     /// By names and key identifiers alone.
     pub fn is_self_issued(&self) -> bool {
-        self.subject.id == self.issued.by.id && self.may_have_made(&self.issued)
+        self.subject.id == self.issued.by.id && self.may_have_issued(&self.issued)
     }
 
     pub fn is_self_signed(&self) -> bool {
-        self.subject.id == self.issued.by.id && self.key.made(&self.issued.signature)
+        self.subject.id == self.issued.by.id && self.key.verifies(&self.issued.signature)
     }
 
     /// Whether it presents itself as a CSCA's. Some early ones lack one of the two extensions, or both.
@@ -140,7 +140,7 @@ impl Certificate {
     }
 
     /// By key identifier, or by name where either side has none.
-    pub fn may_have_made(&self, issued: &Issued) -> bool {
+    pub fn may_have_issued(&self, issued: &Issued) -> bool {
         if self.key_id.is_empty() || issued.key_id.is_empty() {
             self.subject.id == issued.by.id
         } else {

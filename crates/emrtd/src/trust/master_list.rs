@@ -77,7 +77,7 @@ fn check_signature(signed: &SignedData<'_>, info: &SignerInfo<'_>, signer: &Cert
     if hash.of(&signed.content) != attributes.digest {
         return Err("The list was changed after it was signed.");
     }
-    if signer.key.made(&info.signature) { Ok(()) } else { Err("The list's signature does not verify.") }
+    if signer.key.verifies(&info.signature) { Ok(()) } else { Err("The list's signature does not verify.") }
 }
 
 fn check_signer<'a>(signer: &Certificate, carried: impl Iterator<Item = &'a Item>) -> Result<(), &'static str> {
@@ -85,8 +85,8 @@ fn check_signer<'a>(signer: &Certificate, carried: impl Iterator<Item = &'a Item
         return Err("The signer's certificate is not one for master lists.");
     }
     let issuers =
-        carried.filter_map(Item::certificate).filter(|it| it.looks_like_csca() && it.may_have_made(&signer.issued));
-    if issuers.take(MAX_ISSUERS).any(|it| it.key.made(&signer.issued.signature)) {
+        carried.filter_map(Item::certificate).filter(|it| it.looks_like_csca() && it.may_have_issued(&signer.issued));
+    if issuers.take(MAX_ISSUERS).any(|it| it.key.verifies(&signer.issued.signature)) {
         Ok(())
     } else {
         Err("The signer's certificate was not issued by a CSCA in the list.")

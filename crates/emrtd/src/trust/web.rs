@@ -83,7 +83,7 @@ impl Web {
                 let (kept, merged) = (a.family, b.family);
                 let (link, issuer) = (&a.certificate, &b.certificate);
                 let same = || link.subject.id == issuer.subject.id || link.key == issuer.key || a.parent == Some(other);
-                let renamed = || issuer.may_have_made(&link.issued) && issuer.key.made(&link.issued.signature);
+                let renamed = || issuer.may_have_issued(&link.issued) && issuer.key.verifies(&link.issued.signature);
                 if kept != merged && (same() || renamed()) {
                     self.cscas.iter_mut().filter(|it| it.family == merged).for_each(|it| it.family = kept);
                 }
@@ -95,7 +95,7 @@ impl Web {
     pub fn issuer(&self, issued: &Issued) -> Result<usize, Untrusted> {
         let (mut failure, mut tried) = (Untrusted::Unknown, Vec::new());
         for (at, Csca { certificate, .. }) in self.cscas.iter().enumerate() {
-            if !certificate.may_have_made(issued) || tried.contains(&&certificate.key) {
+            if !certificate.may_have_issued(issued) || tried.contains(&&certificate.key) {
                 continue;
             }
             tried.push(&certificate.key);
@@ -155,7 +155,7 @@ fn follow_links(material: &Material) -> Vec<Csca> {
         let (certificate, until, parent) = waiting.swap_remove(next);
         let at = cscas.len();
         let issued = |link: &mut &Arc<Certificate>| {
-            certificate.may_have_made(&link.issued) && certificate.key.made(&link.issued.signature)
+            certificate.may_have_issued(&link.issued) && certificate.key.verifies(&link.issued.signature)
         };
         waiting.extend(links.extract_if(.., issued).map(|link| (link, until.min(link.not_after), Some(at))));
         cscas.push(Csca { certificate: certificate.clone(), until, revoked: false, family: at, parent });

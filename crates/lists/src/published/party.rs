@@ -233,8 +233,8 @@ impl Party {
             return;
         }
         let name = code_of(country).and_then(name_of).unwrap_or(country);
-        let is_said = is_placeholder(country) || text.rsplit(',').next().is_some_and(|last| last.trim() == name);
-        let address = if is_said { text } else { format!("{text}, {name}") };
+        let is_redundant = is_placeholder(country) || text.rsplit(',').next().is_some_and(|last| last.trim() == name);
+        let address = if is_redundant { text } else { format!("{text}, {name}") };
         if !collect(&mut self.addresses, address) {
             self.warn(format!("addresses: only the first {COLLECTED_MAX} were read; see the list for the others"));
         }

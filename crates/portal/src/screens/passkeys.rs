@@ -74,8 +74,8 @@ async fn remove(cx: Cx) -> Reply {
 async fn propose(cx: Cx) -> Reply {
     let required = cx.form().get("required") == "yes";
     let request = v1::ProposePasskeyRequirementRequest { required, ..Default::default() };
-    let made = cx.send(passkey_requirement::PROPOSE, request).await;
+    let proposed = cx.send(passkey_requirement::PROPOSE, request).await;
     let message = "The change is proposed. Another national control officer must approve it.";
-    let reply = made.and_then(|made| cx.done(&approvals::path_of(&made.id), message));
+    let reply = proposed.and_then(|proposed| cx.done(&approvals::path_of(&proposed.id), message));
     or_again(&cx, reply).await
 }

@@ -107,6 +107,6 @@ async fn propose(cx: Cx) -> Reply {
     let unreadable = |_| Error::Http(StatusCode::BAD_REQUEST, "The form is incomplete. Import the files again.".into());
     let roots = serde_json::from_str(cx.form().raw("roots")).map_err(unreadable)?;
     let bundle = Some(v1::propose_request::Bundle::TrustRoots(v1::ProposedTrustRoots { roots }));
-    let made = cx.send(proposals::PROPOSE, v1::ProposeRequest { request_id: String::new(), bundle }).await?;
-    cx.done(&approvals::path_of(&made.id), "The roots are proposed. A second person approves them on this page.")
+    let proposed = cx.send(proposals::PROPOSE, v1::ProposeRequest { request_id: String::new(), bundle }).await?;
+    cx.done(&approvals::path_of(&proposed.id), "The roots are proposed. A second person approves them on this page.")
 }

@@ -62,8 +62,8 @@ pub(super) async fn unlock(cx: Cx) -> Reply {
     let attempt = match cx.session()?.method {
         Method::Provider(name) => oidc::start(&cx, &name, None, next).await,
         Method::Password if !cx.form().get("passkey").is_empty() => passkey::unlock(&cx, next).await,
-        Method::Password => proved(&cx, prove(&cx, Some(factors(&cx))).await, next),
-        Method::Sample => proved(&cx, prove(&cx, None).await, next),
+        Method::Password => after_reauthentication(&cx, prove(&cx, Some(factors(&cx))).await, next),
+        Method::Sample => after_reauthentication(&cx, prove(&cx, None).await, next),
     };
     attempt.or_else(|error| cx.page_with_error(UNLOCK, values(&cx, next), error))
 }
@@ -73,7 +73,7 @@ async fn prove(cx: &Cx, factors: Option<v1::Factors>) -> Result<v1::ChangeRespon
 }
 
 /// Continues after a re-authentication.
-pub(super) fn proved(cx: &Cx, answer: Result<v1::ChangeResponse, Error>, next: &str) -> Reply {
+pub(super) fn after_reauthentication(cx: &Cx, answer: Result<v1::ChangeResponse, Error>, next: &str) -> Reply {
     match answer {
         Err(Error::Api(error)) if error.code == RefusalCode::UnknownObject.code() => return resume::sign_in_page(cx, next),
         answer => answer?,

@@ -215,7 +215,7 @@ async fn exchange(cx: &Cx, flow: Option<Flow>, next: &str) -> Reply {
         v1::SingleSignOnRequest { id_token: token.clone(), nonce_secret: flow.nonce_secret, ..Default::default() };
     let kind = dialect.kind;
     let mut response = match flow.station {
-        None => lock::proved(cx, cx.send(single_sign_on::PROVE, request).await, next)?,
+        None => lock::after_reauthentication(cx, cx.send(single_sign_on::PROVE, request).await, next)?,
         Some(station) => {
             let user = account(cx, &provider, dialect, &token).await?;
             let session = claimed(cx, [&user, &provider.agency, station.as_str()], Method::Provider(flow.provider));

@@ -70,7 +70,7 @@ pub(super) async fn unlock(cx: &Cx, next: &str) -> Reply {
         return prompt(cx, &answer, &["next"], json!({ "cancel": "/" }));
     }
     let request = assertion(cx)?;
-    lock::proved(cx, cx.send(passkeys::PROVE, request).await, next)
+    lock::after_reauthentication(cx, cx.send(passkeys::PROVE, request).await, next)
 }
 
 #[cfg(test)]

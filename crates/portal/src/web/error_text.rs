@@ -50,8 +50,8 @@ pub(super) fn of(error: &ClientError) -> String {
     }
     if let Some(denial) = Denial::from_code(&error.code) {
         text = text.strip_prefix(&format!("{} {denial}: ", denial.rule())).unwrap_or(text);
-        if let Some(lacking) = what_is_lacking(denial, text) {
-            return lacking;
+        if let Some(missing) = missing_requirement(denial, text) {
+            return missing;
         }
     }
     if let Some((value, table)) = text.split_once("is not an active code in the table ") {
@@ -64,7 +64,7 @@ pub(super) fn of(error: &ClientError) -> String {
 }
 
 /// For a denial that names the function or dataset that was needed.
-fn what_is_lacking(denial: Denial, text: &str) -> Option<String> {
+fn missing_requirement(denial: Denial, text: &str) -> Option<String> {
     let (code, remedy) = text.split_once("(needed: ")?.1.split_once(')')?;
     let needed = match Function::from_code(code) {
         Some(_) => format!("the function “{}”", function_name(code)),

@@ -29,7 +29,7 @@ use crate::view::columns;
 
 const POLL_EVERY: Duration = Duration::from_millis(500);
 /// Longer than any partner's deadline.
-const ANSWER_PATIENCE: Duration = Duration::from_secs(40);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(40);
 const KEY_VARIABLE: &str = "PORTCULLIS_API_KEY";
 
 pub(super) const HELP: &str = r#"No sample stores a record. A carrier's is a manifest that is marked as a test, and a feed's is a message without items.
@@ -312,10 +312,10 @@ impl Tester<'_> {
             steps.skip(name, "query", "this service answers only for a real case or employee");
             return Some(());
         }
-        let (way, answer) = match self.globals.may_use(&self.client, Function::NcicQuery).await {
-            true => ("through the cluster", self.ask_through_cluster(name).await.map_err(|error| error.to_string())),
+        let (route, answer) = match self.globals.may_use(&self.client, Function::NcicQuery).await {
+            true => ("through the cluster", self.query_through_cluster(name).await.map_err(|error| error.to_string())),
             false if service == "other" => {
-                ("from this machine, since you lack ncic-query", self.ask_directly(interface).await)
+                ("from this machine, since you lack ncic-query", self.query_directly(interface).await)
             }
             // Every query of a police system needs a certified person and an audit event (R10).
             false => {
@@ -323,17 +323,17 @@ impl Tester<'_> {
             }
         };
         let finding = answer.and_then(|(state, detail)| match state == status::CHECKED {
-            true => Ok(format!("the partner answered, asked {way}")),
-            false => Err(format!("{state}, asked {way}: {detail}")),
+            true => Ok(format!("the partner answered, asked {route}")),
+            false => Err(format!("{state}, asked {route}: {detail}")),
         });
         steps.add(name, "query", finding)
     }
 
     /// The partner's status and its detail.
-    async fn ask_through_cluster(&self, name: &str) -> Result<(String, String), CliError> {
-        let question = v1::ScreenRequest { name: sample::NAME.into(), ..Default::default() };
-        let request = v1::AskPartnersRequest { partners: vec![name.into()], ..request_of(question) };
-        let (id, end) = (self.client.ask_partners(request).await?.id, Instant::now() + ANSWER_PATIENCE);
+    async fn query_through_cluster(&self, name: &str) -> Result<(String, String), CliError> {
+        let query = v1::ScreenRequest { name: sample::NAME.into(), ..Default::default() };
+        let request = v1::AskPartnersRequest { partners: vec![name.into()], ..request_of(query) };
+        let (id, end) = (self.client.ask_partners(request).await?.id, Instant::now() + ANSWER_TIMEOUT);
         loop {
             let request = v1::GetFederatedRequest { id: id.clone(), wait_ms: WAIT_MS_MAX, seen: 0 };
             let result = self.client.federated_result(request).await?;
@@ -346,7 +346,7 @@ impl Tester<'_> {
     }
 
     /// Calls the partner with the gateway's code and secrets.
-    async fn ask_directly(&self, interface: &v1::Interface) -> Result<(String, String), String> {
+    async fn query_directly(&self, interface: &v1::Interface) -> Result<(String, String), String> {
         let config = self.client.config();
         let task = v1::PartnerTask {
             id: format!("query-{}", self.reference),

@@ -21,7 +21,7 @@ const PREVIEW_ATTEMPTS: u32 = 3;
 pub struct Job<'a> {
     pub observer: &'a dyn Observer,
     pub client: Client,
-    pub manner: Manner,
+    pub settings: Manner,
     pub guards: Guards,
     pub options: ReadOptions,
 }
@@ -45,15 +45,15 @@ impl Report {
 impl Job<'_> {
     /// Imports a list of lookouts.
     pub async fn list(&self, format: Format, path: PathBuf) -> Result<Report, CliError> {
-        let begin = async |id: &str| self.client.begin_import(&self.manner.source, id).await;
+        let begin = async |id: &str| self.client.begin_import(&self.settings.source, id).await;
         self.run(move |options| open_with(format, &path, options), begin).await
     }
 
     /// Imports a feed of travel documents.
     pub async fn feed(&self, path: PathBuf) -> Result<Report, CliError> {
-        let begin = async |id: &str| match self.manner.partial {
-            true => self.client.feed_document_changes(&self.manner.source, id).await,
-            false => self.client.feed_documents(&self.manner.source, id).await,
+        let begin = async |id: &str| match self.settings.partial {
+            true => self.client.feed_document_changes(&self.settings.source, id).await,
+            false => self.client.feed_documents(&self.settings.source, id).await,
         };
         self.run(move |options| open_documents_with(&path, options), begin).await
     }
@@ -92,7 +92,7 @@ impl Job<'_> {
             }),
         };
         let id = self.id(&digest);
-        let (mut attempt, mut removes_nothing) = (1, self.manner.partial);
+        let (mut attempt, mut removes_nothing) = (1, self.settings.partial);
         let (pass, preview) = loop {
             match self.preview(&id, &mut reader, &mut finish, removes_nothing).await {
                 Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable && attempt < PREVIEW_ATTEMPTS => {
@@ -139,39 +139,39 @@ impl Job<'_> {
                 } else {
                     "dry run: nothing is changed; the import would be held for approval"
                 });
-                report(pass, &self.manner, self.guards.checks, self.observer)?
+                report(pass, &self.settings, self.guards.checks, self.observer)?
             }
             Some(mut pass) if preview.completed => {
                 pass.summary.unchanged = preview.change.unwrap_or_default().unchanged;
-                report(pass, &self.manner, self.guards.checks, self.observer)?
+                report(pass, &self.settings, self.guards.checks, self.observer)?
             }
             mut pass => {
                 change.iter().try_for_each(|change| self.observer.allow(&change.counts))?;
                 if change.as_ref().is_some_and(|change| change.large) && !self.guards.yes && !preview.approved {
                     let notes =
                         pass.iter().flat_map(|pass| &pass.summary.notes).map(|text| format!("WARNING {text}\n"));
-                    let question = match preview.held.is_empty() {
+                    let prompt = match preview.held.is_empty() {
                         true => "Apply this change?",
                         false => "This change needs approval. Apply its additions now?",
                     };
-                    confirm(&format!("{}{question}", notes.collect::<String>()))?;
+                    confirm(&format!("{}{prompt}", notes.collect::<String>()))?;
                 }
-                let (manner, checks) = (&self.manner, self.guards.checks);
+                let (settings, checks) = (&self.settings, self.guards.checks);
                 let recording = pass.as_mut().and_then(Pass::take_recording);
                 match pass.zip(recording) {
                     Some((pass, recording)) => {
                         let mut session = begin(&id).await?;
-                        let pass = pass.replay(recording, &mut session, self.observer.pass(manner.what, bytes)).await?;
-                        conclude(pass, session, manner, checks, self.observer).await?
+                        let pass = pass.replay(recording, &mut session, self.observer.pass(settings.what, bytes)).await?;
+                        conclude(pass, session, settings, checks, self.observer).await?
                     }
                     None => {
                         let (reader, mut session) = (reader().await?, begin(&id).await?);
-                        let progress = self.observer.pass(manner.what, reader.bytes_total());
-                        let mut pass = Pass::over(reader, &mut session, progress, manner, checks).await?;
+                        let progress = self.observer.pass(settings.what, reader.bytes_total());
+                        let mut pass = Pass::over(reader, &mut session, progress, settings, checks).await?;
                         if removes_nothing {
-                            pass.excuse_line_end();
+                            pass.allow_missing_line_end();
                         }
-                        conclude(pass, session, manner, checks, self.observer).await?
+                        conclude(pass, session, settings, checks, self.observer).await?
                     }
                 }
             }
@@ -183,7 +183,7 @@ impl Job<'_> {
 
     /// The same file is another import when it is partial.
     fn id(&self, digest: &[u8; 32]) -> String {
-        let Manner { source, partial, .. } = &self.manner;
+        let Manner { source, partial, .. } = &self.settings;
         import_id(&format!("{}{source}", if *partial { "changes of " } else { "" }), digest)
     }
 
@@ -195,7 +195,7 @@ impl Job<'_> {
         finish: &mut v1::PreviewFinish,
         removes_nothing: bool,
     ) -> Result<(Option<Pass>, v1::PreviewResponse), CliError> {
-        let Some(mut preview) = self.client.begin_preview::<C::Sent>(&self.manner.source, id).await? else {
+        let Some(mut preview) = self.client.begin_preview::<C::Sent>(&self.settings.source, id).await? else {
             if self.guards.dry_run {
                 return Err(CliError::flag("--dry-run", "the node is too old for it; upgrade the cluster"));
             }
@@ -208,11 +208,11 @@ impl Job<'_> {
             false => {
                 let reader = reader().await?;
                 let progress = self.observer.pass(COMPARE, reader.bytes_total());
-                Some(Pass::over(reader, &mut preview, progress, &self.manner, self.guards.checks).await?)
+                Some(Pass::over(reader, &mut preview, progress, &self.settings, self.guards.checks).await?)
             }
         };
-        pass.iter_mut().filter(|_| removes_nothing).for_each(Pass::excuse_line_end);
-        finish.removes = !self.manner.partial && pass.as_ref().is_some_and(|pass| pass.ends(&self.manner));
+        pass.iter_mut().filter(|_| removes_nothing).for_each(Pass::allow_missing_line_end);
+        finish.removes = !self.settings.partial && pass.as_ref().is_some_and(|pass| pass.ends(&self.settings));
         Ok((pass, preview.finish(finish.clone()).await?))
     }
 
@@ -240,7 +240,7 @@ impl Job<'_> {
             warnings.push(format!("an empty status would lift {count} lost, stolen or revoked reports; they are kept. Write `valid` to lift one"));
         }
         if let Some(Change { counts, .. }) = change.filter(|change| change.large) {
-            let source = format!("{}{}", if is_feed { "documents:" } else { "" }, self.manner.source);
+            let source = format!("{}{}", if is_feed { "documents:" } else { "" }, self.settings.source);
             let hint = match (counts.removed + counts.replaced, is_feed && counts.removed > 0) {
                 (0, _) => "",
                 (_, true) => " If the file lists only changes, use --partial.",
@@ -279,29 +279,29 @@ pub async fn unguarded<C: Content>(
     globals: &Globals,
     reader: Reader<C>,
     mut session: ImportSession<C::Sent>,
-    manner: &Manner,
+    settings: &Manner,
     checks: Checks,
 ) -> Result<(), CliError> {
     reader.findings().columns.iter().for_each(note);
     reader.preview().iter().for_each(note);
-    let progress = Terminal.pass(manner.what, reader.bytes_total());
-    let mut pass = Pass::over(reader, &mut session, progress, manner, checks).await?;
-    if manner.partial {
-        pass.excuse_line_end();
+    let progress = Terminal.pass(settings.what, reader.bytes_total());
+    let mut pass = Pass::over(reader, &mut session, progress, settings, checks).await?;
+    if settings.partial {
+        pass.allow_missing_line_end();
     }
-    conclude(pass, session, manner, checks, &Terminal).await?.show(globals.output)
+    conclude(pass, session, settings, checks, &Terminal).await?.show(globals.output)
 }
 
 /// Ends the import if the whole list was sent.
 async fn conclude<E: Entry>(
     mut pass: Pass,
     mut session: ImportSession<E>,
-    manner: &Manner,
+    settings: &Manner,
     checks: Checks,
     observer: &dyn Observer,
 ) -> Result<Report, CliError> {
     pass.messages.drain(..).for_each(|text| observer.note(&text));
-    if pass.ends(manner) {
+    if pass.ends(settings) {
         pass.summary.removed = session.finish().await?.removed;
     }
     if let Some(text) = pass.held.take() {
@@ -310,10 +310,10 @@ async fn conclude<E: Entry>(
     if session.repeated() {
         observer.warn("some batches were retried: the created, updated and removed counts may be too low");
     }
-    report(pass, manner, checks, observer)
+    report(pass, settings, checks, observer)
 }
 
-fn report(mut pass: Pass, manner: &Manner, checks: Checks, observer: &dyn Observer) -> Result<Report, CliError> {
+fn report(mut pass: Pass, settings: &Manner, checks: Checks, observer: &dyn Observer) -> Result<Report, CliError> {
     pass.messages.drain(..).for_each(|text| observer.note(&text));
     if let Some(error) = pass.error {
         let Summary { created, updated, unchanged, rejected, .. } = pass.summary;
@@ -322,11 +322,11 @@ fn report(mut pass: Pass, manner: &Manner, checks: Checks, observer: &dyn Observ
         ));
         return Err(error.into());
     }
-    let (is_complete, failure) = (pass.ends(manner), pass.failure(checks));
+    let (is_complete, failure) = (pass.ends(settings), pass.failure(checks));
     if !is_complete && failure.is_none() {
         observer.note("nothing was removed, since rows were rejected; fix them, or add --remove-missing");
     }
-    pass.summary.seconds = (manner.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
+    pass.summary.seconds = (settings.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
     Ok(Report { summary: pass.summary, is_complete, failure })
 }
 

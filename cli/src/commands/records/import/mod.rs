@@ -97,9 +97,9 @@ pub(crate) async fn import(globals: &Globals, args: Args) -> Result<Report, CliE
     let format = if format == Format::Auto { lists::detect(&path)? } else { format };
     let source = source.unwrap_or_else(|| format.source_for(&path));
     check_code("--source", &source)?;
-    let manner = Manner { what: "import", source, remove_missing, partial: false, started };
+    let settings = Manner { what: "import", source, remove_missing, partial: false, started };
     let client = globals.client_for(Function::ListImport)?;
-    let job = Job { observer: &observer::Terminal, client, manner, guards, options };
+    let job = Job { observer: &observer::Terminal, client, settings, guards, options };
     let refusal = match job.list(format, path.clone()).await {
         Err(refusal) => refusal,
         report => return report,
@@ -124,9 +124,9 @@ pub async fn bring_in<C: Content>(
     globals: &Globals,
     reader: Reader<C>,
     session: ImportSession<C::Sent>,
-    manner: Manner,
+    settings: Manner,
 ) -> Result<(), CliError> {
-    unguarded(globals, reader, session, &manner, Checks::default()).await
+    unguarded(globals, reader, session, &settings, Checks::default()).await
 }
 
 /// Runs blocking file reads off the async threads.

@@ -81,15 +81,15 @@ impl Pass {
         mut reader: Reader<C>,
         to: &mut D,
         mut progress: Meter<'_>,
-        manner: &Manner,
+        settings: &Manner,
         checks: Checks,
     ) -> Result<Self, CliError> {
-        let summary = Summary { source: manner.source.clone(), ..Summary::default() };
+        let summary = Summary { source: settings.source.clone(), ..Summary::default() };
         let mut pass =
-            Self { summary, file: reader.place().0, remove_missing: manner.remove_missing, ..Self::default() };
+            Self { summary, file: reader.place().0, remove_missing: settings.remove_missing, ..Self::default() };
         pass.has_further_lookouts = !matches!(reader.format(), Format::Csv | Format::Ndjson);
         pass.recording = D::IS_PREVIEW.then(Recording::default);
-        let mut order = SlotOrder::<C::Sent>::new(C::source_of_ids(&manner.source));
+        let mut order = SlotOrder::<C::Sent>::new(C::source_of_ids(&settings.source));
         let (pieces, mut received) = mpsc::channel(8);
         let reading = tokio::task::spawn_blocking(move || (batches::read_from(&mut reader, &pieces), reader));
         while let Some(piece) = received.recv().await {
@@ -128,7 +128,7 @@ impl Pass {
     }
 
     /// Makes a missing last line break a warning. Only for an import that removes nothing.
-    pub fn excuse_line_end(&mut self) {
+    pub fn allow_missing_line_end(&mut self) {
         if self.lacks_only_line_end
             && let Some(reason) = self.incomplete.take()
         {
@@ -166,9 +166,9 @@ impl Pass {
     }
 
     /// Whether the import is ended, which for a whole list removes the entries that it did not name.
-    pub fn ends(&self, manner: &Manner) -> bool {
+    pub fn ends(&self, settings: &Manner) -> bool {
         let is_whole = self.error.is_none() && self.incomplete.is_none() && self.accepted > 0;
-        is_whole && (manner.partial || self.summary.rejected == 0 || self.remove_missing)
+        is_whole && (settings.partial || self.summary.rejected == 0 || self.remove_missing)
     }
 
     /// Why the command fails although the file was read to its end.
@@ -300,7 +300,7 @@ mod tests {
     fn only_a_missing_line_end_is_excused() {
         for lacks_only_line_end in [true, false] {
             let mut pass = Pass { accepted: 1, incomplete: Some("cut".into()), lacks_only_line_end, ..import(false) };
-            pass.excuse_line_end();
+            pass.allow_missing_line_end();
             assert_eq!(pass.failure(Checks::default()).is_none(), lacks_only_line_end);
         }
     }

@@ -65,10 +65,10 @@ pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), C
     loop {
         let mut refusal = None;
         let forwarded = forward(globals, client, &webhook, &secret, &mut refusal).await;
-        let asked = refusal
+        let retry_after = refusal
             .as_ref()
             .and_then(|reply| seconds_until(reply.retry_after.as_deref()?, SystemClock.now().0 / 1_000));
-        let pause = asked.unwrap_or(0).clamp(args.every, PAUSE_MAX);
+        let pause = retry_after.unwrap_or(0).clamp(args.every, PAUSE_MAX);
         match forwarded {
             ended if args.once || refusal.is_some_and(|reply| reply.status == GONE) => return ended,
             Ok(()) => {}

@@ -75,8 +75,8 @@ async fn preview_page(client: &Client, request: v1::PreviewPurgeRequest) -> Resu
 
 /// Previews, asks, orders the purge and waits for its certificate.
 pub async fn run(globals: &Globals, client: &Client, Args { scope, yes, wait, why }: Args) -> Result<(), CliError> {
-    let can_ask = std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
-    if !yes && !can_ask {
+    let can_prompt = std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
+    if !yes && !can_prompt {
         return Err(CliError::flag("--yes", "is required without a terminal, because a purge cannot be undone"));
     }
     let (on, schedule_version) = if yes {

@@ -198,8 +198,8 @@ mod tests {
 
     #[test]
     fn a_flag_replaces_its_field_and_the_narrative_is_kept() {
-        let told = |text: &str| Narrative { text: text.into(), ..Narrative::default() };
-        let mut subject = Subject { narratives: vec![told("first")], phones: vec!["1".into()], ..Subject::default() };
+        let narrative_of = |text: &str| Narrative { text: text.into(), ..Narrative::default() };
+        let mut subject = Subject { narratives: vec![narrative_of("first")], phones: vec!["1".into()], ..Subject::default() };
         let looks = Looks { eyes: Some("BRO".into()), caution: vec!["medical".into()], ..Looks::default() };
         let fields = SubjectFields {
             looks,
@@ -211,7 +211,7 @@ mod tests {
         fields.apply(&mut subject).expect("valid");
         let person = subject.person.as_ref().expect("looks like somebody");
         assert_eq!((person.eyes.as_str(), subject.vehicle.is_none(), subject.phones.len()), ("BRO", true, 1));
-        assert_eq!(subject.narratives, [told("first"), told("second")]);
+        assert_eq!(subject.narratives, [narrative_of("first"), narrative_of("second")]);
         assert_eq!((subject.licences[0].expires.as_str(), subject.licences[1].number.as_str()), ("2030", "D2"));
         let violation = &subject.violations[0];
         assert_eq!((violation.place.as_str(), violation.text.as_str()), ("2404", "undeclared: 3 watches"));

@@ -127,8 +127,8 @@ async fn import(globals: &Globals, args: Import) -> Result<(), CliError> {
     };
     match client.put_table(message).await {
         Ok(response) => {
-            let told = |put: &Change| format!("put {name}, version {}", put.version);
-            globals.output.show(&Change::new(response, request_id), told)
+            let confirmation = |put: &Change| format!("put {name}, version {}", put.version);
+            globals.output.show(&Change::new(response, request_id), confirmation)
         }
         Err(error) => {
             if error.outcome_unknown {

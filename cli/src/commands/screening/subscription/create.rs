@@ -44,10 +44,10 @@ pub struct Args {
 
 pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), CliError> {
     let Args { input, until, answers, name, threshold, limit, table } = args;
-    let manner = QueryOptions { linearizable: false, limit, threshold };
+    let query_options = QueryOptions { linearizable: false, limit, threshold };
     // A wrong flag would otherwise be the error of each row.
-    QueryInput { name: Some("probe".into()), ..QueryInput::default() }.to_message(manner)?;
-    let (mut travellers, binding) = open(&input, &table, manner)?;
+    QueryInput { name: Some("probe".into()), ..QueryInput::default() }.to_message(query_options)?;
+    let (mut travellers, binding) = open(&input, &table, query_options)?;
     let count = travellers.table.row_count();
     if count > ROWS_MAX as u64 {
         return Err(CliError::flag("--in", format!("has {count} rows and a subscription takes {ROWS_MAX}; split it")));

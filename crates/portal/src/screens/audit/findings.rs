@@ -6,7 +6,7 @@ use model::audit::event::EventKind;
 use serde::Serialize;
 use serde_json::json;
 
-use super::kinds::Deed;
+use super::kinds::Activity;
 use super::terms::is_id;
 use crate::screens::accounts::input::codes;
 use crate::screens::search::dates;
@@ -62,7 +62,7 @@ async fn page(cx: &Cx, since: &str) -> Result<Page, Error> {
 
 /// Adds what was done in a finding's event, and moves a record's ID from its reason to a field for a link.
 pub(super) fn put_in_words(mut finding: v1::Finding) -> WordedFinding {
-    let deed = EventKind::from_code(&finding.kind).map(|kind| Deed::of(kind).text(true));
+    let deed = EventKind::from_code(&finding.kind).map(|kind| Activity::of(kind).text(true));
     let id = finding.why.split_once(" to record ").and_then(|(_, rest)| rest.split(',').next());
     let record = id.filter(|id| is_id(id)).map(String::from);
     if let Some(id) = &record {

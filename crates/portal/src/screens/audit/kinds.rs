@@ -38,20 +38,20 @@ impl Topic {
 
     /// The codes of its kinds of event.
     pub fn kinds(self) -> Vec<&'static str> {
-        EventKind::ALL.iter().filter(|kind| Deed::of(**kind).topic == self).map(|kind| kind.code()).collect()
+        EventKind::ALL.iter().filter(|kind| Activity::of(**kind).topic == self).map(|kind| kind.code()).collect()
     }
 }
 
 /// What was done in an event.
-pub struct Deed {
+pub struct Activity {
     pub topic: Topic,
     /// It starts with a verb in the infinitive, or is a statement that starts with a capital.
     pub(super) phrase: &'static str,
-    /// The word that leads to a name or number; None if the deed has no such object.
+    /// The word that leads to a name or number; None if the activity has no such object.
     pub link: Option<&'static str>,
 }
 
-impl Deed {
+impl Activity {
     /// In the past tense, or as an attempt.
     pub fn text(&self, is_done: bool) -> String {
         let (verb, rest) = self.phrase.split_at(self.phrase.find(' ').unwrap_or(self.phrase.len()));
@@ -224,12 +224,12 @@ mod tests {
 
     #[test]
     fn an_action_is_worded_in_the_past_tense_or_as_an_attempt() {
-        let told = |kind, is_done| Deed::of(kind).text(is_done);
-        assert_eq!(told(EventKind::Inspect, true), "checked");
-        assert_eq!(told(EventKind::Create, true), "created a record");
-        assert_eq!(told(EventKind::ManifestSubmit, true), "submitted a manifest");
-        assert_eq!(told(EventKind::LogOn, false), "tried to sign in");
-        assert_eq!(told(EventKind::Excess, false), "Too many requests were turned away");
+        let phrase_of = |kind, is_done| Activity::of(kind).text(is_done);
+        assert_eq!(phrase_of(EventKind::Inspect, true), "checked");
+        assert_eq!(phrase_of(EventKind::Create, true), "created a record");
+        assert_eq!(phrase_of(EventKind::ManifestSubmit, true), "submitted a manifest");
+        assert_eq!(phrase_of(EventKind::LogOn, false), "tried to sign in");
+        assert_eq!(phrase_of(EventKind::Excess, false), "Too many requests were turned away");
     }
 
     #[test]

@@ -9,8 +9,8 @@ use model::screening::primary::Ground;
 use model::screening::verdict::{Findings, State};
 use serde::Serialize;
 
-use super::kinds::{Deed, Topic};
-use super::shared_kinds::deed_of;
+use super::kinds::{Activity, Topic};
+use super::shared_kinds::activity_of;
 use super::terms::{Fact, facts, flags, is_id, values};
 use crate::screens::search::references::{is_case_number, is_flight_number};
 use crate::web::LocalTime;
@@ -53,13 +53,13 @@ impl Summary {
     /// `is_partial` says that a screening lacked a records group, which its event does not show.
     pub fn of(event: &v1::AuditEvent, is_partial: bool, time: &LocalTime) -> Self {
         let (kind, verdict) = (EventKind::from_code(&event.kind), Verdict::from_code(&event.verdict));
-        let (deed, facts) = (kind.map(|kind| deed_of(kind, event)), facts(event, time));
+        let (activity, facts) = (kind.map(|kind| activity_of(kind, event)), facts(event, time));
         let is_done = !matches!(verdict, Some(Verdict::Refused | Verdict::Failed));
-        let named = deed.as_ref().map(|deed| subjects(deed, &facts)).unwrap_or_default();
-        let action = match &deed {
+        let named = activity.as_ref().map(|activity| subjects(activity, &facts)).unwrap_or_default();
+        let action = match &activity {
             None => "An event that needs a newer portal".into(),
-            Some(deed) if named.is_empty() => deed.text(is_done),
-            Some(deed) => format!("{} {}", deed.text(is_done), deed.link.unwrap_or_default()),
+            Some(activity) if named.is_empty() => activity.text(is_done),
+            Some(activity) => format!("{} {}", activity.text(is_done), activity.link.unwrap_or_default()),
         };
         let mut subject = named[..named.len().min(NAMED_MAX)].join(", ");
         if named.len() > NAMED_MAX {
@@ -91,15 +91,15 @@ impl Summary {
         };
         let is_brief = |fact: &&Fact| !MINOR.split(' ').any(|it| it == fact.field) && !named.contains(&fact.value);
         let brief = facts.iter().filter(is_brief).take(BRIEF_MAX).cloned().collect();
-        let (topic, action) = (deed.map(|deed| deed.topic), capitalised(action.trim_end()));
+        let (topic, action) = (activity.map(|activity| activity.topic), capitalised(action.trim_end()));
         Self { topic, action, subject, result, tone, reason, record: record_of(kind, event), facts, brief }
     }
 }
 
 /// One name or number for each traveller, or else the event's own.
-fn subjects(deed: &Deed, facts: &[Fact]) -> Vec<String> {
-    let fields: &[&str] = match deed.topic {
-        _ if deed.link.is_none() => &[],
+fn subjects(activity: &Activity, facts: &[Fact]) -> Vec<String> {
+    let fields: &[&str] = match activity.topic {
+        _ if activity.link.is_none() => &[],
         Topic::Access | Topic::Sessions => &["user"],
         _ => &NAMING,
     };

@@ -20,19 +20,19 @@ pub async fn plan_for(cx: &Cx, file: &[u8]) -> Result<Option<Plan>, Error> {
         let Some(job) = Job::listed(cx, info)?.filter(|job| job.summary.started_at.is_some()) else { continue };
         let plan = job.plan().await?;
         let layout = plan.layout.clone();
-        let way = [layout.sheet.clone(), layout.encoding.clone(), layout.header_row.clone()];
-        let is_corrected = !layout.columns.is_empty() || !layout.date_order.is_empty() || !way.concat().is_empty();
+        let read_options = [layout.sheet.clone(), layout.encoding.clone(), layout.header_row.clone()];
+        let is_corrected = !layout.columns.is_empty() || !layout.date_order.is_empty() || !read_options.concat().is_empty();
         let earlier = Vec::from_iter(plan.headers.iter().map(|header| header.trim().to_string()));
         // Without headers, nothing shows that the columns are the same.
         if !is_corrected || earlier.iter().all(String::is_empty) {
             continue;
         }
-        if found.len() < LAYOUTS_MAX && !found.iter().any(|(tried, _)| *tried == way) {
+        if found.len() < LAYOUTS_MAX && !found.iter().any(|(tried, _)| *tried == read_options) {
             let file = file.to_vec();
             let table = with_files(cx, move |files| files.describe_travellers(file, &layout)).await?;
-            found.push((way.clone(), table.columns.into_iter().map(|column| column.header).collect()));
+            found.push((read_options.clone(), table.columns.into_iter().map(|column| column.header).collect()));
         }
-        if found.contains(&(way, earlier)) {
+        if found.contains(&(read_options, earlier)) {
             return Ok(Some(plan));
         }
     }

@@ -35,10 +35,10 @@ impl Classes {
 /// Asks for the table in the background, if the copy is old.
 pub fn refresh(cx: &Cx) {
     let is_due = {
-        let asked = &mut cx.portal.classes.lock().1;
-        asked.take_if(|at| at.elapsed() >= REFRESH);
-        let is_due = asked.is_none();
-        asked.get_or_insert_with(Instant::now);
+        let last_request = &mut cx.portal.classes.lock().1;
+        last_request.take_if(|at| at.elapsed() >= REFRESH);
+        let is_due = last_request.is_none();
+        last_request.get_or_insert_with(Instant::now);
         is_due
     };
     let Some(client) = is_due.then(|| cx.client().ok()).flatten() else { return };

@@ -16,8 +16,8 @@ pub(super) fn coverage(answer: &v1::InspectResponse) -> Option<&v1::PartnerCover
 /// The panel, if partners have a part in the answer.
 pub fn panel(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Result<Option<Panel>, Error> {
     // Partners are not asked about flights and vessels.
-    let is_asked = !encounter.party.travellers.is_empty() || !encounter.party.plate.is_empty();
-    coverage(answer).filter(|_| is_asked).map(|coverage| lane_panel(cx, coverage, encounter)).transpose()
+    let has_query = !encounter.party.travellers.is_empty() || !encounter.party.plate.is_empty();
+    coverage(answer).filter(|_| has_query).map(|coverage| lane_panel(cx, coverage, encounter)).transpose()
 }
 
 /// What changes on the lane's page with a response of `Federation.Follow`.

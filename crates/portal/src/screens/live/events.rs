@@ -39,9 +39,9 @@ impl Follower {
         let answer = self.client.wait_for_work(self.request.clone()).await;
         match answer {
             Ok(state) => {
-                for asked in &mut self.request.topics {
-                    let found = state.topics.iter().find(|it| it.name == asked.name);
-                    asked.token = found.map(|it| it.token.clone()).unwrap_or_default();
+                for subscribed in &mut self.request.topics {
+                    let found = state.topics.iter().find(|it| it.name == subscribed.name);
+                    subscribed.token = found.map(|it| it.token.clone()).unwrap_or_default();
                 }
                 (self.request.wait_ms, self.pause) = (WAIT_MS, PAUSE);
                 let mut topics = Map::new();
@@ -74,8 +74,8 @@ pub async fn follow(cx: Cx) -> Reply {
     };
     let events = stream::unfold(Some(follower), |follower: Option<Follower>| async move {
         let mut follower = follower?;
-        let (event, goes_on) = follower.next_event().await;
-        Some((format!("data: {event}\n\n"), goes_on.then_some(follower)))
+        let (event, continues) = follower.next_event().await;
+        Some((format!("data: {event}\n\n"), continues.then_some(follower)))
     });
     // It ends when the session would lock. The browser then connects again, with a cookie that shows any later activity.
     let left = cx.portal.settings.idle_lock.saturating_sub(Duration::from_millis(cx.now().since(session.seen)));

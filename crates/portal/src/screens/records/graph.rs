@@ -10,7 +10,7 @@ const COLUMN: usize = 380;
 const ROW: usize = 84;
 const MARGIN: usize = 8;
 /// How far a link within one column curves out.
-const BULGE: usize = 80;
+const CURVE_OFFSET: usize = 80;
 const LABEL_HEIGHT: usize = 15;
 
 /// Positions for the `nodes` and `edges` of a `LinksResponse`. A node's position is the middle of its left side.
@@ -33,14 +33,14 @@ pub fn lay_out(nodes: &[v1::LinkedRecord], edges: &[v1::LinkRecord]) -> Value {
         };
         let side = |own, other| if own <= other { own + BOX_WIDTH } else { own };
         let ((x1, y1), (x2, y2)) = ((side(start.0, end.0), start.1), (side(end.0, start.0), end.1));
-        let bend = if x1 == x2 { x1 + BULGE } else { (x1 + x2) / 2 };
+        let bend = if x1 == x2 { x1 + CURVE_OFFSET } else { (x1 + x2) / 2 };
         let (x, y) = ((x1 + x2 + 6 * bend) / 8, (y1 + y2) / 2);
         // Labels that would fall on one spot are stacked.
         let above = *labels.entry((x, y)).and_modify(|count| *count += 1).or_insert(0);
         let path = format!("M{x1} {y1}C{bend} {y1} {bend} {y2} {x2} {y2}");
         lines
             .push(json!({ "link": edge, "from": from, "to": to, "path": path, "x": x, "y": y + above * LABEL_HEIGHT }));
-        width = width.max(x + BULGE);
+        width = width.max(x + CURVE_OFFSET);
     }
     json!({ "width": width, "height": height, "box_width": BOX_WIDTH, "nodes": boxes, "edges": lines })
 }

@@ -25,7 +25,7 @@ spec:
       containers:
         - name: gateway
           image: portcullis
-          command: [portcullis, gateway]
+          command: [portcullis, service, gateway]
           args:
             - --endpoints=$(ENDPOINTS)
             - --http=0.0.0.0:8081

@@ -40,7 +40,7 @@ if (create instanceof HTMLButtonElement && save instanceof HTMLAnchorElement && 
       status.textContent = `The key is saved as ${save.download}. Check that you have the file before you continue.`;
     } catch {
       status.className = "usa-error-message";
-      status.textContent = "This browser cannot create Ed25519 keys. Use a newer one, or run portcullis signing-key.";
+      status.textContent = "This browser cannot create Ed25519 keys. Use a newer one, or run portcullis account signing-key.";
     }
   });
 }

@@ -71,7 +71,7 @@ pub fn of(
         && matches!(island.spools.as_str(), "spools-forked" | "spools-full" | "copy-too-old")
     {
         let fault = format!("Node {} cannot serve offline: {}", island.node, offline_obstacle(&island.spools));
-        health.warnings.push(problem(fault, "Run `portcullis island status`"));
+        health.warnings.push(problem(fault, "Run `portcullis cluster island status`"));
     }
     health
 }

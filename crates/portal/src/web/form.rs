@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, StatusCode, header};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use table::OutputFormat;
 
 use super::Error;
 
@@ -63,6 +64,15 @@ impl Form {
     /// As [`Self::number`], for a 32-bit field.
     pub fn small_number(&self, name: &str) -> Result<u32, Error> {
         self.number(name)?.try_into().map_err(|_| Error::invalid(name, "is too large"))
+    }
+
+    /// The file format that the field `format` names, and its media type.
+    pub fn download_format(&self) -> Result<(OutputFormat, &'static str), Error> {
+        match self.get("format") {
+            "csv" => Ok((OutputFormat::Csv, "text/csv; charset=utf-8")),
+            "xlsx" => Ok((OutputFormat::Xlsx, "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet")),
+            _ => Err(Error::invalid("format", "must be xlsx or csv")),
+        }
     }
 
     pub(super) fn parse(encoded: &[u8]) -> Result<Self, Error> {

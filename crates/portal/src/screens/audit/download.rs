@@ -27,11 +27,7 @@ const COLUMNS: [(&str, u16); 12] = [
 
 pub async fn file(cx: Cx) -> Reply {
     let extension = cx.form().get("format");
-    let (format, media_type) = match extension {
-        "csv" => (OutputFormat::Csv, "text/csv; charset=utf-8"),
-        "xlsx" => (OutputFormat::Xlsx, "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
-        _ => return Err(Error::invalid("format", "must be xlsx or csv")),
-    };
+    let (format, media_type) = cx.form().download_format()?;
     let query: Query = cx.unseal(PURPOSE, cx.form().get("q"))?;
     let events = query.read(&cx, Limits { rows: ROWS_MAX, calls: CALLS_MAX }, extension).await?;
     let (time, now, user) = (cx.local_time(), cx.now().rfc3339(), cx.session()?.user);

@@ -6,24 +6,19 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use axum::response::IntoResponse;
 use client::{rpc, v1};
 use model::base::limits::PAGE_MAX;
-use table::OutputFormat;
 
 use super::job::Job;
 use super::reading::with_files;
 use super::results::{Filter, Row, records};
 use crate::files::ReportRow;
-use crate::web::{Cx, Error, Reply};
+use crate::web::{Cx, Reply};
 
 const WITHHELD: &str = "the result is not shown, because it is stored with a record that you may no longer see";
 const UNFINISHED: &str = "the job has not screened this row yet";
 
 pub async fn report(cx: Cx) -> Reply {
     let extension = cx.form().get("format");
-    let (format, media_type) = match extension {
-        "csv" => (OutputFormat::Csv, "text/csv; charset=utf-8"),
-        "xlsx" => (OutputFormat::Xlsx, "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
-        _ => return Err(Error::invalid("format", "must be xlsx or csv")),
-    };
+    let (format, media_type) = cx.form().download_format()?;
     let job = Job::open(&cx).await?;
     if job.summary.started_at.is_none() {
         return cx.redirect(&job.url());

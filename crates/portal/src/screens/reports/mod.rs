@@ -12,7 +12,6 @@ use model::access::reference::TableName;
 use model::records::report::{Grouping, ReportKind};
 use serde::Serialize;
 use serde_json::{Value, json};
-use table::OutputFormat;
 
 use self::choice::Choice;
 use super::cases::after_upgrade;
@@ -128,11 +127,7 @@ async fn print(cx: Cx) -> Reply {
 
 async fn download(cx: Cx) -> Reply {
     let extension = cx.form().get("format");
-    let (format, media_type) = match extension {
-        "csv" => (OutputFormat::Csv, "text/csv; charset=utf-8"),
-        "xlsx" => (OutputFormat::Xlsx, "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
-        _ => return Err(Error::invalid("format", "must be xlsx or csv")),
-    };
+    let (format, media_type) = cx.form().download_format()?;
     let (choice, client) = (Choice::of(&cx)?, cx.client()?);
     let report = if choice.is_local() {
         let answer = client.local_report(choice.request(extension)).await?;

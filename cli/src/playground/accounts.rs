@@ -38,7 +38,7 @@ pub(super) async fn create(dir: &Dir, cluster: ClusterId, [first, second]: [&Cli
         accounts.push(Account { person, version: versions.get(person.user).copied().unwrap_or_default(), by });
     }
     try_join(try_join_all(accounts.iter_mut().map(Account::grant)), name_national_officers(first, second)).await?;
-    // Under the profile, even the key of somebody who approves nothing would take both of them.
+    // Under the profile, both administrators would have to approve every signing key.
     set_profile(first, second, false).await?;
     try_join_all(accounts.iter_mut().map(|account| account.register_key(dir))).await.map(drop)
 }

@@ -139,7 +139,7 @@ mod tests {
         read(Bounded::new(input))
     }
 
-    /// Every text of so many bytes from an alphabet.
+    /// Every text of `length` bytes from an alphabet.
     fn texts(alphabet: &'static [u8], length: u32) -> impl Iterator<Item = Vec<u8>> {
         let count = alphabet.len().pow(length);
         (0..count).map(move |n| (0..length).map(|at| alphabet[n / alphabet.len().pow(at) % alphabet.len()]).collect())

@@ -11,7 +11,7 @@ const PARTS: [(Part, &str); 3] = [
     (Part::Year, "year|yyyy|yy|y|annee|jahr|ano|año|год"),
 ];
 
-/// What a column holds of a birth date.
+/// The part of a birth date that a column holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Part {
     Day,
@@ -24,7 +24,7 @@ impl Part {
     pub(crate) fn of(header: &str) -> Option<Self> {
         let words = words(header);
         let has = |list| words.iter().any(|word| among(list, word));
-        // The group may show the whole format: `DOB (dd/mm/yyyy) Day`.
+        // The last word counts, because the header may show the whole format: `DOB (dd/mm/yyyy) Day`.
         let part = words.iter().rev().find_map(|word| PARTS.iter().find(|(_, list)| among(list, word)))?.0;
         has(BIRTH).then_some(part)
     }
@@ -40,7 +40,7 @@ pub(crate) fn columns(headers: &[String]) -> Option<[usize; 3]> {
     Some([only(Part::Day)?, only(Part::Month)?, only(Part::Year)?])
 }
 
-/// One date of day, month and year. What is not a date stays text, so that it is reported.
+/// Joins day, month and year into one date. Invalid parts are kept, so that the date is reported as invalid.
 pub(crate) fn join(parts: [&str; 3]) -> String {
     if let Some(lost) = parts.iter().find(|part| cell::lost(cell::trim(part), Kind::BirthDate).is_some()) {
         return lost.to_string();

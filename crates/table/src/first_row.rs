@@ -5,7 +5,7 @@ use crate::header::{Vocabulary, among, filled, words};
 use crate::topic::Topic;
 use crate::{Kind, Record, cell, unused};
 
-/// So many signs make a row a header, whatever else it holds.
+/// This many signs make a row a header, whatever else it holds.
 const SIGNS_SURE: usize = 3;
 /// A header of several words has one of these. `State Bank` and `Hotel Group` are names.
 const HEAD_WORDS: &str = "name|names|no|id|date|code|type";

@@ -178,7 +178,7 @@ fn check_open(proposal: &v1::Proposal, args: &Args) -> Result<(), ClientError> {
     })
 }
 
-/// Shows what will be signed, beside the question.
+/// Shows what will be signed, beside the prompt.
 fn confirm_approval(client: &Client, proposals: &[v1::Proposal], is_agreed: bool) -> Result<(), CliError> {
     proposals.iter().for_each(|proposal| note(format!("{}\n", review(proposal))));
     if is_agreed {
@@ -242,7 +242,7 @@ fn status(proposal: &v1::Proposal) -> String {
     }
 }
 
-/// A proposal in full. The signed text comes last, next to the question.
+/// A proposal in full. The signed text comes last, next to the prompt.
 fn review(proposal: &v1::Proposal) -> String {
     let mut lines = vec![format!("Proposal {}: {}", proposal.id, proposal.summary)];
     lines.extend(proposal.changes.iter().map(|change| format!("  {}", change.replace('\n', " "))));

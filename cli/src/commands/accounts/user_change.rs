@@ -271,8 +271,8 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     // Create the file first: a secret that cannot be saved would have to be reissued.
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
-    let summary = "the secret is single-use, valid for 3 days and only for the account holder (portcullis account password \
-         --enrolment); issued to";
+    let summary = "the secret is single-use, valid for 3 days and only for the account holder \
+         (portcullis account password --enrolment); issued to";
     let issued = change(globals, args.user, wanted, &args.versioned, summary).await;
     if matches!(&issued, Err(CliError::Client(error)) if error.code == "second-person") {
         // Only the second person's secret will work.

@@ -237,7 +237,7 @@ async fn remove(client: &Client, now: &Placement, node: u64) -> Result<Option<Pl
 /// How a node leaves a fully replicated cluster.
 #[derive(Debug, PartialEq, Eq)]
 struct Route {
-    /// By a placement with so many voters. None: directly, and no other node changes.
+    /// The number of voters, if a placement makes the change. None: it is made directly, and no other node changes.
     placed_voters: Option<u32>,
     /// The number of remaining voters, if it is lower than before.
     fewer_voters: Option<u32>,

@@ -147,7 +147,7 @@ impl Wait {
     }
 }
 
-/// Waiting for a change polls its status, which is a function of its own.
+/// Waiting for a change polls its status, which needs a separate permission.
 pub(super) async fn check_wait(globals: &Globals, client: &Client, seconds: u64) -> Result<(), CliError> {
     if seconds == 0 {
         return Ok(());

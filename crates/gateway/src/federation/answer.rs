@@ -66,7 +66,7 @@ pub fn checked() -> v1::PartnerAnswer {
     v1::PartnerAnswer { status: status::CHECKED.into(), ..Default::default() }
 }
 
-/// The answer to a query about so many subjects. `gap` says why it is incomplete, if it is.
+/// The answer to a query about a number of `subjects`. `gap` says why it is incomplete, if it is.
 pub fn found(mut hits: Vec<v1::PartnerHit>, subjects: usize, gap: Option<String>) -> v1::PartnerAnswer {
     for hit in &mut hits {
         let fields = [&mut hit.reference, &mut hit.category, &mut hit.name, &mut hit.birth_date, &mut hit.agency];

@@ -29,7 +29,7 @@ impl<'a> Outlet<'a> {
         Self { link, endpoint: None, broker: None }
     }
 
-    /// Sends a message of so many items, and returns once the partner's side has it.
+    /// Sends a message of `items` items, and returns once the partner's side has it.
     pub async fn send(&mut self, id: &str, body: &[u8], items: usize) -> Result<(), Fault> {
         let link = self.link;
         match link.transport {

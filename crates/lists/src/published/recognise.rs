@@ -17,7 +17,7 @@ use crate::{Format, ImportError, packed, shown, un, xml};
 /// A table's header must be within this many bytes.
 pub const HEADER_BYTES_MAX: usize = 64 * 1024;
 
-/// Opens a regular file, and unpacks up to so many bytes of it. Opening a pipe would wait for its writer.
+/// Opens a regular file, and unpacks up to `wanted` bytes of it. Opening a pipe would wait for its writer.
 pub fn peek(path: &Path, wanted: u64) -> io::Result<BufReader<File>> {
     if !std::fs::metadata(path)?.is_file() {
         let reason = "is a pipe or a device, expected a file; write the list to a file and import that";

@@ -19,7 +19,7 @@ use model::base::time::{Entropy, UnixMillis};
 use model::records::record::Dataset;
 pub use sheet::{Sheet, SheetError, links_file, read};
 
-/// Stands for a date that the signer who records standing vouches for.
+/// Given instead of a date when the signer who records eligibility vouches for it.
 const ATTESTED: &str = "attested";
 const NONE: &str = "none";
 

@@ -78,7 +78,7 @@ mod tests {
 
     use super::*;
 
-    /// The batches for so many rows, which the reader passes on in groups.
+    /// The batches for `rows` rows, which the reader passes on in groups.
     fn batches(source: Option<&str>, rows: u64, group: usize, remarks: usize) -> Vec<Vec<ImportEntry>> {
         let lookout = Some(Lookout { remarks: "x".repeat(remarks), ..Default::default() });
         let entry = |row: &u64| ImportEntry { row: *row, source_ref: format!("r{row}"), lookout: lookout.clone() };

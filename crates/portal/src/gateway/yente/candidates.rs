@@ -137,7 +137,7 @@ impl Candidates {
         ranked
     }
 
-    /// Fails if a page with so many results and matches would look complete although the nodes left lookouts out.
+    /// Fails if a page with these counts would look complete although the nodes left lookouts out.
     pub fn check_page(&self, results: usize, matches: usize, limit: usize) -> Result<(), Problem> {
         if (self.more_matches && matches < limit) || (self.more_weak && results == 0) {
             let detail =

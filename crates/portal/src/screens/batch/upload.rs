@@ -11,20 +11,20 @@ use crate::web::{Cx, Error, Reply};
 const NAME_CHARS_MAX: usize = 255;
 
 pub async fn create(cx: Cx) -> Reply {
-    let mut is_known = false;
+    let mut has_known_headers = false;
     let created = match cx.form().files.as_slice() {
         [file] if file.content.is_empty() => Err(Error::invalid("file", "is empty; export it again")),
         [file] if file.name.chars().count() > NAME_CHARS_MAX => Err(Error::invalid("file", "needs a shorter name")),
         [file] => {
-            // Without it, the columns are detected as for any file.
+            // If no earlier job had these headers, or that cannot be read, the columns are detected.
             let plan = super::earlier::plan_for(&cx, &file.content).await.ok().flatten();
-            is_known = plan.is_some();
+            has_known_headers = plan.is_some();
             Job::create(&cx, &file.name, &file.content, plan).await
         }
         _ => Err(Error::invalid("file", "choose one file")),
     };
     match created {
-        Ok(job) if is_known => {
+        Ok(job) if has_known_headers => {
             cx.done(&format!("{}/columns", job.url()), "The columns are set as for your last file with these headers.")
         }
         Ok(job) => cx.redirect(&format!("{}/columns", job.url())),
@@ -44,7 +44,7 @@ pub async fn columns(cx: Cx) -> Reply {
     if job.summary.started_at.is_some() {
         return cx.redirect(&job.url());
     }
-    // It needs as much memory as an upload.
+    // Reading the file again needs as much memory as an upload.
     let _permit = cx.portal.uploads.acquire().await.map_err(Error::internal)?;
     columns_page(&cx, &job, job.plan().await?.layout, None).await
 }

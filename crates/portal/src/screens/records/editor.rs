@@ -112,7 +112,7 @@ impl Editor {
         if record.is_none() && kind == Kind::Document {
             return Err(Error::not_found());
         }
-        require(cx, if record.is_some() { kind.to_update() } else { kind.to_create() })?;
+        require(cx, if record.is_some() { kind.update_function() } else { kind.create_function() })?;
         let class = SubjectKind::from_code(cx.form().get("class")).unwrap_or(SubjectKind::Person);
         Ok(Self {
             kind,

@@ -77,7 +77,7 @@ pub async fn attach_as(cx: &Cx, id: &str, caption: &str) -> Result<v1::ChangeRes
 
 pub async fn attach(cx: Cx) -> Reply {
     let record = Target::of(&cx)?;
-    require(&cx, record.to_update())?;
+    require(&cx, record.update_function())?;
     match attach_to(&cx, record.id()).await {
         Ok(_) => cx.done(&format!("{}/images", record.url()), "The image was attached."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
@@ -86,7 +86,7 @@ pub async fn attach(cx: Cx) -> Reply {
 
 pub async fn detach(cx: Cx) -> Reply {
     let record = Target::of(&cx)?;
-    require(&cx, record.to_update())?;
+    require(&cx, record.update_function())?;
     let image = cx.param("image").into();
     let request = v1::DetachImageRequest { record: record.id().into(), image, ..Default::default() };
     match cx.send(rpc::images::DETACH, request).await {

@@ -14,7 +14,7 @@ pub const OVERVIEW: &str = "records/overview.html";
 pub async fn frame(cx: &Cx, record: &Record) -> Result<Value, Error> {
     let newest = record.get(cx, 0).await?;
     let may_change =
-        newest["owner"] == cx.session()?.agency && newest["state"] == RecordState::Active.code() && cx.may(record.kind.to_update());
+        newest["owner"] == cx.session()?.agency && newest["state"] == RecordState::Active.code() && cx.may(record.kind.update_function());
     Ok(json!({ "kind": record.kind.code(), "here": record.url(), "record": newest, "may_change": may_change }))
 }
 

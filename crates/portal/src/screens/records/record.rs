@@ -36,11 +36,11 @@ impl Kind {
         }
     }
 
-    pub fn to_create(self) -> Function {
+    pub fn create_function(self) -> Function {
         if self == Self::Lookout { Function::LookoutCreate } else { Function::RecordCreate }
     }
 
-    pub fn to_update(self) -> Function {
+    pub fn update_function(self) -> Function {
         if self == Self::Lookout { Function::LookoutUpdate } else { Function::RecordUpdate }
     }
 }
@@ -80,7 +80,7 @@ impl Record {
         Ok(self.get(cx, version).await?[self.kind.body()].take())
     }
 
-    /// Versions, newest first, and the one before which the next page starts.
+    /// A page of versions, newest first, and the `before_version` of the next page.
     pub async fn history(&self, cx: &Cx, before_version: u64, page_size: u32) -> Result<(Value, u64), Error> {
         let id = self.id.clone();
         Ok(match self.kind {

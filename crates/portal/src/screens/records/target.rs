@@ -31,9 +31,9 @@ impl Target {
         }
     }
 
-    pub fn to_update(&self) -> Function {
+    pub fn update_function(&self) -> Function {
         match self {
-            Self::Record(record) => record.kind.to_update(),
+            Self::Record(record) => record.kind.update_function(),
             Self::Case(_) => Function::CaseWrite,
         }
     }

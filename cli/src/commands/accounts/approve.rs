@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::proposal::{Progress, get, list, paragraphs};
 use crate::context::Globals;
-use crate::install::succession::hand_over_default;
+use crate::install::succession::transfer_default;
 use crate::messages::to_json;
 use crate::view::columns;
 
@@ -83,7 +83,7 @@ pub(crate) async fn run(globals: &Globals, Command::Approve(args): Command) -> R
     }
     proposals.iter().try_for_each(|proposal| check_open(proposal, &args))?;
     if !args.reject && !args.withdraw && !proposals.is_empty() {
-        ask(&client, &proposals, args.yes)?;
+        confirm_approval(&client, &proposals, args.yes)?;
     }
     let (mut done, mut failure) = (Vec::new(), None);
     for proposal in proposals {
@@ -92,7 +92,7 @@ pub(crate) async fn run(globals: &Globals, Command::Approve(args): Command) -> R
         match decide(&client, proposal, &args).await {
             Ok(progress) => {
                 if let ([leaving, successor], "approved") = (replaced.as_slice(), progress.state.as_str()) {
-                    hand_over_default(globals.context_path()?, leaving, successor);
+                    transfer_default(globals.context_path()?, leaving, successor);
                 }
                 done.push(progress);
             }
@@ -178,8 +178,8 @@ fn check_open(proposal: &v1::Proposal, args: &Args) -> Result<(), ClientError> {
     })
 }
 
-/// Shows what will be signed, beside the question.
-fn ask(client: &Client, proposals: &[v1::Proposal], is_agreed: bool) -> Result<(), CliError> {
+/// Shows what will be signed, beside the prompt.
+fn confirm_approval(client: &Client, proposals: &[v1::Proposal], is_agreed: bool) -> Result<(), CliError> {
     proposals.iter().for_each(|proposal| note(format!("{}\n", review(proposal))));
     if is_agreed {
         return Ok(());
@@ -242,7 +242,7 @@ fn status(proposal: &v1::Proposal) -> String {
     }
 }
 
-/// A proposal in full. The signed text comes last, next to the question.
+/// A proposal in full. The signed text comes last, next to the prompt.
 fn review(proposal: &v1::Proposal) -> String {
     let mut lines = vec![format!("Proposal {}: {}", proposal.id, proposal.summary)];
     lines.extend(proposal.changes.iter().map(|change| format!("  {}", change.replace('\n', " "))));
@@ -260,7 +260,7 @@ fn review(proposal: &v1::Proposal) -> String {
 }
 
 fn rows(proposals: &[v1::Proposal]) -> Result<Vec<Value>, CliError> {
-    proposals.iter().map(|proposal| to_json("Proposal", proposal)).collect()
+    proposals.iter().map(to_json).collect()
 }
 
 /// Suggests `--all` only as far as it would sign these proposals.

@@ -71,13 +71,13 @@ Examples:
   portcullis account session unlock --password";
 
 #[derive(Serialize)]
-struct Proved {
+struct SessionState {
     user: String,
     state: &'static str,
 }
 
 #[derive(Serialize)]
-struct Begun {
+struct StartedSession {
     user: String,
     ends_at: String,
     idle_seconds: u32,
@@ -150,17 +150,7 @@ impl Caller {
 
 #[derive(Serialize)]
 struct Sessions {
-    sessions: Vec<Row>,
-}
-
-#[derive(Serialize)]
-struct Row {
-    id: String,
-    station: String,
-    path: String,
-    begun_at: String,
-    seen_at: String,
-    state: String,
+    sessions: Vec<v1::SessionRow>,
 }
 
 pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
@@ -181,13 +171,13 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
             banner.sha256
         }
     };
-    let begun = client.log_on(&digest, args.factors.read()?).await?;
+    let started = client.log_on(&digest, args.factors.read()?).await?;
     if is_first {
         consent::remember(file, &digest)?;
     }
     let user = client.config().user.clone();
-    let begun = Begun { user, ends_at: begun.ends_at, idle_seconds: begun.idle_seconds };
-    globals.output.show(&begun, |begun| format!("{} is logged on until {} at the latest", begun.user, begun.ends_at))
+    let started = StartedSession { user, ends_at: started.ends_at, idle_seconds: started.idle_seconds };
+    globals.output.show(&started, |started| format!("{} is logged on until {} at the latest", started.user, started.ends_at))
 }
 
 fn acknowledged(digest: &str) -> Result<(), CliError> {
@@ -225,17 +215,9 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
                 None => globals.client()?,
                 Some(_) => globals.client_for(model::access::function::Function::SessionEnd)?,
             };
-            let rows = client.sessions(user.as_deref().unwrap_or_default()).await?.sessions.into_iter();
-            let row = |it: v1::SessionRow| Row {
-                id: it.id,
-                station: it.station,
-                path: it.path,
-                begun_at: it.begun_at,
-                seen_at: it.seen_at,
-                state: it.state,
-            };
-            globals.output.show(&Sessions { sessions: rows.map(row).collect() }, |all| {
-                let line = |it: &Row| {
+            let sessions = client.sessions(user.as_deref().unwrap_or_default()).await?.sessions;
+            globals.output.show(&Sessions { sessions }, |all| {
+                let line = |it: &v1::SessionRow| {
                     format!(
                         "{}  {:<5} at {}, started {}, last active {}",
                         it.id, it.state, it.station, it.begun_at, it.seen_at
@@ -248,7 +230,7 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
         SessionCommand::Lock => {
             let client = globals.client()?;
             client.lock_session().await?;
-            let locked = Proved { user: client.config().user.clone(), state: "locked" };
+            let locked = SessionState { user: client.config().user.clone(), state: "locked" };
             globals
                 .output
                 .show(&locked, |it| format!("the session of {} is locked: portcullis account session unlock", it.user))
@@ -256,8 +238,8 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
         SessionCommand::Unlock(factors) => {
             let client = globals.client()?;
             client.prove(factors.read()?).await?;
-            let proved = Proved { user: client.config().user.clone(), state: "live" };
-            globals.output.show(&proved, |it| {
+            let unlocked = SessionState { user: client.config().user.clone(), state: "live" };
+            globals.output.show(&unlocked, |it| {
                 format!("{} is re-authenticated; privileged commands are allowed for 5 minutes", it.user)
             })
         }

@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::identity::country;
 use model::records::change::ChangeKind;
 use model::records::lookout::SubjectKind;
+use model::records::record::RecordState;
 use serde_json::{Value, json};
 
 use super::duplicates::{self, Check};
@@ -111,7 +112,7 @@ impl Editor {
         if record.is_none() && kind == Kind::Document {
             return Err(Error::not_found());
         }
-        require(cx, if record.is_some() { kind.to_update() } else { kind.to_create() })?;
+        require(cx, if record.is_some() { kind.update_function() } else { kind.create_function() })?;
         let class = SubjectKind::from_code(cx.form().get("class")).unwrap_or(SubjectKind::Person);
         Ok(Self {
             kind,
@@ -124,7 +125,7 @@ impl Editor {
     async fn load(&mut self, cx: &Cx, version: u64) -> Result<(), Error> {
         let Some(record) = &self.record else { return Ok(()) };
         self.base = record.get(cx, version).await?;
-        if self.base["owner"] != cx.session()?.agency || self.base["state"] != "active" {
+        if self.base["owner"] != cx.session()?.agency || self.base["state"] != RecordState::Active.code() {
             return Err(Error::Http(
                 StatusCode::FORBIDDEN,
                 "Only an active record of your own agency can be edited.".into(),

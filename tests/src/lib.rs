@@ -30,7 +30,7 @@ pub use api::{a_year_from_now, client_as, client_of, days_from_now, question, qu
 pub use cli::{Cli, Ran};
 pub use context::Context;
 pub use events::Events;
-pub use forgetful::{Disk, Survives, forgetful_disks};
+pub use forgetful::{Disk, Survives};
 pub use generator::Rng;
 pub use ill_machine::IllMachine;
 pub use installation::Installation;

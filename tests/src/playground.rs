@@ -120,7 +120,7 @@ impl Playground {
         let mut playground = Self { options, child: None, disks: Vec::new(), temp, ports: PortBlock::claim() };
         for id in (1..=playground.options.nodes).filter(|_| playground.options.forgetful) {
             std::fs::create_dir_all(playground.node_dir(id)).expect("a directory");
-            playground.disks.push(Disk::mount(&playground.node_dir(id)).expect("a file system of ours"));
+            playground.disks.push(Disk::mount(&playground.node_dir(id)).expect("FUSE is available"));
         }
         playground
     }

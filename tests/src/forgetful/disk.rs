@@ -1,6 +1,6 @@
 //! A test's handle to a disk, which it can mount, power off and power on again.
 
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -16,18 +16,6 @@ pub struct Disk {
     directory: PathBuf,
     shared: Shared,
     mounted: Mutex<Option<BackgroundSession>>,
-}
-
-/// Whether such disks are available here. If not, prints a notice that bypasses the test output capture, so that
-/// skipped tests are seen and counted.
-pub fn forgetful_disks() -> bool {
-    let directory = tempfile::tempdir().expect("a directory");
-    let Err(error) = Disk::mount(directory.path()) else { return true };
-    let test = std::thread::current().name().unwrap_or("a test").to_string();
-    let reason =
-        format!("skipped: {test}: no file system can be mounted by FUSE (needs root and /dev/fuse): {error}\n");
-    std::io::stderr().write_all(reason.as_bytes()).expect("stderr");
-    false
 }
 
 impl Disk {

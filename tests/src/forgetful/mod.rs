@@ -9,14 +9,14 @@
 //! is not simulated: RocksDB treats such a log as damaged, and the node stops.
 //!
 //! [`Tree`](tree::Tree) is the in-memory file system, `mount.rs` its kernel interface, and [`Disk`] a test's handle.
-//! Tests run without FUSE where they can; [`forgetful_disks`] reports when it is unavailable.
+//! Mounting needs `/dev/fuse`, and root or `fusermount3`, so tests that mount are ignored unless `scripts/test` finds those.
 
 mod content;
 mod disk;
 mod mount;
 mod tree;
 
-pub use disk::{Disk, forgetful_disks};
+pub use disk::Disk;
 
 /// Which unsynced changes survive a power cut, in addition to everything that was synced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

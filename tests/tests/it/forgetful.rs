@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-use portcullis_tests::{Disk, Rng, Survives, forgetful_disks};
+use portcullis_tests::{Disk, Rng, Survives};
 use tempfile::TempDir;
 
 /// A mounted disk.
@@ -14,13 +14,9 @@ struct Mounted {
 }
 
 impl Mounted {
-    /// None where there is no FUSE.
-    fn new() -> Option<Self> {
-        if !forgetful_disks() {
-            return None;
-        }
+    fn new() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        Some(Self { disk: Disk::mount(directory.path()).unwrap(), directory })
+        Self { disk: Disk::mount(directory.path()).expect("FUSE is available"), directory }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -51,8 +47,9 @@ fn sync(path: &Path) {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn through_the_kernel_it_forgets_what_was_not_synced_and_nothing_else() {
-    let Some(mounted) = Mounted::new() else { return };
+    let mounted = Mounted::new();
     let root = mounted.path("");
     fs::write(mounted.path("unsynced"), "gone").unwrap();
     fs::write(mounted.path("without-name"), "gone").unwrap();
@@ -88,8 +85,9 @@ fn through_the_kernel_it_forgets_what_was_not_synced_and_nothing_else() {
 }
 
 #[test]
+#[ignore = "needs FUSE"]
 fn it_supports_the_usual_file_system_operations() {
-    let Some(mounted) = Mounted::new() else { return };
+    let mounted = Mounted::new();
     let directory = mounted.path("directory");
     fs::create_dir(&directory).unwrap();
     // More names than one directory read returns, removed while they are listed.
@@ -139,8 +137,9 @@ fn it_supports_the_usual_file_system_operations() {
 
 /// The cut happens at the chosen change, not when the test next polls.
 #[test]
+#[ignore = "needs FUSE"]
 fn the_power_is_cut_at_the_chosen_change() {
-    let Some(mounted) = Mounted::new() else { return };
+    let mounted = Mounted::new();
     let mut file = File::create_new(mounted.path("file")).unwrap();
     sync(&mounted.path(""));
     mounted.disk.power_off_after(3);

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::to_hex;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, metric, polled, program_with_flags, question_named,
+    Playground, PlaygroundOptions, Rng, Survives, metric, polled, program_with_flags, question_named,
     seed, wait_for, wanted, without_event,
 };
 use serde_json::{Value, json};
@@ -221,11 +221,8 @@ impl Watcher {
     }
 }
 
-/// A playground on simulated disks, with the lookout that all queries seek. None if such disks are unavailable.
-async fn forgetful_playground(program: Option<PathBuf>) -> Option<Playground> {
-    if !forgetful_disks() {
-        return None;
-    }
+/// A playground on simulated disks, with the lookout that all queries seek.
+async fn forgetful_playground(program: Option<PathBuf>) -> Playground {
     let options = PlaygroundOptions { node_program: program, forgetful: true, ..Default::default() };
     let playground = Playground::start_with(options);
     let client = playground.client();
@@ -233,7 +230,7 @@ async fn forgetful_playground(program: Option<PathBuf>) -> Option<Playground> {
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
     // The answer's event is logged before it arrives, so a checkpoint exists.
     client.screen(question_named(ALWAYS_THERE, "linearizable")).await.unwrap();
-    Some(playground)
+    playground
 }
 
 /// Waits for a node, which must have repaired nothing: a rebuilt store would hide that a power cut damaged it.
@@ -271,10 +268,10 @@ fn cut_all(playground: &mut Playground, rng: &mut Rng) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "long: scripts/test --full"]
+#[ignore = "needs FUSE, and is long: scripts/test --full power-cuts"]
 async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_grows() {
     let dir = tempfile::tempdir().unwrap();
-    let Some(mut playground) = forgetful_playground(Some(program_with_flags(dir.path(), FLAGS))).await else { return };
+    let mut playground = forgetful_playground(Some(program_with_flags(dir.path(), FLAGS))).await;
     let cuts =
         std::env::var(CUTS.0).map_or(CUTS.1, |text| text.parse().unwrap_or_else(|_| panic!("{} is no number", CUTS.0)));
     let (mut rng, begun) = (Rng::from_state(seed()), Instant::now());
@@ -329,8 +326,9 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
 /// before its absence is noticed, it must not keep leading: it would write other entries at the same indexes, and the
 /// replicas would diverge permanently.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs FUSE"]
 async fn a_leader_that_lost_replicated_entries_does_not_keep_leading() {
-    let Some(playground) = forgetful_playground(None).await else { return };
+    let playground = forgetful_playground(None).await;
     let (client, mut rng) = (playground.client(), Rng::from_state(1));
     let watcher = Watcher::new(&playground);
     let mut written = Vec::new();
@@ -385,9 +383,9 @@ async fn create(client: &Client, documents: &str) -> Vec<Written> {
 
 /// Shows that the checks can fail: nothing is durable on disks that ignore syncs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "long: scripts/test --full"]
+#[ignore = "needs FUSE, and is long: scripts/test --full power-cuts"]
 async fn disks_that_lie_about_syncs_are_detected_by_the_same_checks() {
-    let Some(mut playground) = forgetful_playground(None).await else { return };
+    let mut playground = forgetful_playground(None).await;
     let client = playground.client();
     let clients = [client.clone()];
     let honest = create(&client, "H").await;

@@ -1,6 +1,5 @@
 //! Round trips, bad rows, bad messages and schema validation.
 
-use std::io::Write;
 use std::process::Command;
 
 use serde_json::{Value, json};
@@ -162,12 +161,9 @@ fn a_traveller_and_its_removal_are_written_as_paxlst() {
 }
 
 #[test]
+#[ignore = "needs xmllint, and the NIEM 5.2 release in PORTCULLIS_NIEM"]
 fn niem_is_valid_against_the_published_schemas() {
-    let Some(release) = std::env::var_os("PORTCULLIS_NIEM") else {
-        // The test harness would hide the output of `eprintln!`.
-        let notice = b"SKIPPED: NIEM validation needs xmllint, and the NIEM 5.2 release in PORTCULLIS_NIEM\n";
-        return std::io::stderr().write_all(notice).expect("writes");
-    };
+    let release = std::env::var_os("PORTCULLIS_NIEM").expect("PORTCULLIS_NIEM is set");
     let dir = tempfile::tempdir().expect("a directory");
     let release = std::fs::canonicalize(release).expect("PORTCULLIS_NIEM names a folder");
     std::os::unix::fs::symlink(release, dir.path().join("niem")).expect("links");

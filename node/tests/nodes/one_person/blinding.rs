@@ -60,7 +60,8 @@ fn one_person_stops_no_lookout_from_referring() {
 }
 
 #[test]
-fn a_removal_that_its_requester_completes_is_caught() {
+#[ignore = "needs the injectable bugs of a build with --workspace"]
+fn the_injected_bug_of_a_removal_that_its_requester_completes_is_caught() {
     catches(TEST, "remover-is-second-person", "standard/analyst", "stopped referring after Lookouts/Remove");
 }
 

@@ -161,8 +161,7 @@ fn print_outcomes(reports: &[(World, Report)]) {
 /// starts a new one.
 fn catches(test: &str, bug: &str, world: &str, finding: &str) {
     if !known_bugs::COMPILED_IN {
-        eprintln!("skipped: only a build with --workspace has the bug {bug}");
-        return;
+        panic!("only a build with --workspace has the bug {bug}");
     }
     let mut command = Command::new(env::current_exe().unwrap());
     command.arg(test).envs([(BUG, bug), (WORLD, world), (SEED, "1")]).env_remove(LONG).env_remove(STEPS);

@@ -50,7 +50,8 @@ fn an_auditor_finds_every_record_that_one_person_was_shown() {
 }
 
 #[test]
-fn an_event_that_leaves_out_a_result_is_caught() {
+#[ignore = "needs the injectable bugs of a build with --workspace"]
+fn the_injected_bug_of_an_event_that_leaves_out_a_result_is_caught() {
     catches(TEST, "event-names-first-record-only", "/data-manager", "Lookouts/List showed");
 }
 

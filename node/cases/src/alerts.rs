@@ -153,7 +153,7 @@ impl AlertService {
         admitted: &Admitted,
         request: message::AcknowledgeSafetyAlertRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, asked) = (request_id(&request.request_id)?, request.encode_to_vec());
+        let (own, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
         bounded("inspections", request.inspections.len(), INSPECTIONS_MAX)?;
         if request.inspections.is_empty() {
             return Err(Invalid::new("inspections", "is empty: give those of an alert".into()).into());
@@ -161,7 +161,7 @@ impl AlertService {
         // After a conflict, the next attempt finds the colleague's acknowledgement. The deadline limits the loop.
         loop {
             let batch = self.acknowledgement_batch(admitted, &request.inspections).await?;
-            match self.writer.write_entries_audited(admitted, EventKind::CaseWrite, own, &asked[..], batch).await {
+            match self.writer.write_entries_audited(admitted, EventKind::CaseWrite, own, &request_bytes[..], batch).await {
                 Err(error) if is_conflict(&error) => {}
                 written => return Ok(Released::by_outbox(&written?, Vec::new())),
             }

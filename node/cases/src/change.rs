@@ -114,12 +114,12 @@ impl CaseService {
         admitted: &Admitted,
         seen: &SeenCase,
         file: CaseFile,
-        asked: &message::CaseStep,
+        requested: &message::CaseStep,
         actor: &Actor,
         roster: &mut Roster,
     ) -> Result<CaseFile, ApiError> {
         let case = &file.case;
-        let mut step = step_from(asked, &actor.stamp)?;
+        let mut step = step_from(requested, &actor.stamp)?;
         let name = step.kind().field();
         self.check_codes(&mut step).map_err(|error| within(error, &name))?;
         self.case_reader.check_admission(case, &mut step, admitted.at).map_err(|error| within(error, &name))?;

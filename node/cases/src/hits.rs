@@ -76,12 +76,12 @@ impl CaseService {
             && file.is_assigned(&actor(admitted, seen, Function::SecondaryInspect));
         let escalates = is_assigned && self.inspector.stores_annexes()?;
         let actions = |hit: HitId, is_seen: bool| {
-            let asked = file.escalated().find(|it| it.hit == hit).map(|it| &it.asked);
+            let escalation = file.escalated().find(|it| it.hit == hit).map(|it| &it.asked);
             Some(message::HitActions {
-                escalated_by: asked.map(|it| it.by.to_string()).unwrap_or_default(),
-                escalated_at: asked.map(|it| it.at.rfc3339_seconds()).unwrap_or_default(),
-                can_decide: is_seen && (is_assigned || (is_newest && asked.is_some())),
-                can_escalate: !is_seen && escalates && asked.is_none(),
+                escalated_by: escalation.map(|it| it.by.to_string()).unwrap_or_default(),
+                escalated_at: escalation.map(|it| it.at.rfc3339_seconds()).unwrap_or_default(),
+                can_decide: is_seen && (is_assigned || (is_newest && escalation.is_some())),
+                can_escalate: !is_seen && escalates && escalation.is_none(),
             })
         };
         for found in &seen.case.matches {

@@ -87,13 +87,13 @@ impl CaseService {
         let worker = self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         self.may_work(&worker, &seen, function)?;
         let (second, mut file) = (follow_up(own, lookout), seen.file());
-        let (asked, id) =
+        let (override_request, id) =
             (self.override_for(admitted, second, lookout, &file.case, &request).await?, OverrideId::of_request(second));
         if is_current(&seen, request.expected_version)? {
             if self.case_reader.override_in_force(admitted, file.case.match_mut(lookout)?).await?.is_some() {
                 return Err(Invalid::new("lookout", "already has an override from this case".into()).into());
             }
-            file = file.after(Step::Override(lookout, id, asked.reason.clone()), &actor(admitted, &seen, function))?;
+            file = file.after(Step::Override(lookout, id, override_request.reason.clone()), &actor(admitted, &seen, function))?;
         }
         let draft = self.case_writer.file_draft(&worker, Heading::after(seen.header), &file).await?;
         let outcome = self
@@ -109,8 +109,8 @@ impl CaseService {
         // A late retry must not undo a later decision.
         if file.case.matches.iter().any(|it| (it.override_id, it.verdict) == (Some(id), MatchVerdict::Rejected)) {
             let mut admitted = admitted.clone();
-            admitted.terms = asked.terms();
-            (_, warnings) = self.overrides.propose_override(&admitted, asked).await?;
+            admitted.terms = override_request.terms();
+            (_, warnings) = self.overrides.propose_override(&admitted, override_request).await?;
         }
         change_answer(outcome, warnings)
     }
@@ -132,7 +132,7 @@ impl CaseService {
         }
         let (wanted, person) =
             (self.records.open(&record)?, self.case_reader.shown_people(case).await?.pop().unwrap_or_default());
-        let mut asked = message::RecordOverrideRequest {
+        let mut override_request = message::RecordOverrideRequest {
             request_id: own.to_string(),
             lookout: lookout.to_string(),
             expected_version: record.header.version,
@@ -143,17 +143,17 @@ impl CaseService {
             reason: reason("reason", &request.reason)?,
             expires: given(&request.expires).map_or_else(|| own.time().years_later(1).rfc3339_seconds(), String::from),
         };
-        let check = |asked: &message::RecordOverrideRequest| {
-            let content = override_from(asked)?;
+        let check = |override_request: &message::RecordOverrideRequest| {
+            let content = override_from(override_request)?;
             check_expiry(content.expires, admitted.at)?;
             content.check_distinct(&wanted)
         };
         // A date of birth that the wanted person may share cannot tell the two apart, but the document can.
-        if !asked.documents.is_empty() && check(&asked).is_err() {
-            asked.birth_date.clear();
+        if !override_request.documents.is_empty() && check(&override_request).is_err() {
+            override_request.birth_date.clear();
         }
-        check(&asked)?;
-        Ok(asked)
+        check(&override_request)?;
+        Ok(override_request)
     }
 
     /// As [`Self::notify_owners`] after a stored change, when a failure is only a warning.

@@ -20,7 +20,7 @@ use node_core::services::requests::request_id;
 use node_core::services::writing::change_answer;
 use node_core::services::writing::handlers::Reply;
 use proto::v1 as message;
-use proto::v1::case_step::Step as Asked;
+use proto::v1::case_step::Step as RequestedStep;
 
 use crate::change::{actor, is_current};
 use crate::hits::has_vehicle_hit;
@@ -35,7 +35,7 @@ type Records = Vec<(Draft, Option<u64>)>;
 
 /// A pending change to one case.
 struct Change<'a> {
-    asked: &'a message::MemberChange,
+    requested: &'a message::MemberChange,
     /// Its place in a request about a party.
     place: Option<usize>,
     seen: SeenCase,
@@ -44,24 +44,24 @@ struct Change<'a> {
 }
 
 impl Change<'_> {
-    fn has(&self, is_wanted: fn(&Asked) -> bool) -> bool {
-        self.asked.steps.iter().filter_map(|it| it.step.as_ref()).any(is_wanted)
+    fn has(&self, is_wanted: fn(&RequestedStep) -> bool) -> bool {
+        self.requested.steps.iter().filter_map(|it| it.step.as_ref()).any(is_wanted)
     }
 
     /// Whether it concludes or signs off an inspection.
     fn finishes(&self, function: Function) -> bool {
         match (self.seen.inspection().map(|_| self.seen.case.state), function) {
             (Some(CaseState::InProgress), Function::SecondaryInspect) => {
-                self.has(|it| matches!(it, Asked::Conclude(_)))
+                self.has(|it| matches!(it, RequestedStep::Conclude(_)))
             }
-            (Some(CaseState::Submitted), Function::CaseApprove) => self.has(|it| matches!(it, Asked::SignOff(_))),
+            (Some(CaseState::Submitted), Function::CaseApprove) => self.has(|it| matches!(it, RequestedStep::SignOff(_))),
             _ => false,
         }
     }
 
     fn needs_party(&self, function: Function) -> bool {
-        let decides = has_vehicle_hit(&self.file) && self.has(|it| matches!(it, Asked::Confirm(_) | Asked::Reject(_)));
-        let screens = self.has(|it| matches!(it, Asked::Take(_) | Asked::Correct(_)));
+        let decides = has_vehicle_hit(&self.file) && self.has(|it| matches!(it, RequestedStep::Confirm(_) | RequestedStep::Reject(_)));
+        let screens = self.has(|it| matches!(it, RequestedStep::Take(_) | RequestedStep::Correct(_)));
         self.is_current && self.seen.inspection().is_some() && (decides || screens || self.finishes(function))
     }
 
@@ -131,8 +131,8 @@ impl CaseService {
             return Err(Invalid::new("members", format!("give 1 to {TRAVELLERS_MAX} inspections")).into());
         }
         let (mut changes, mut ids) = (Vec::<Change<'_>>::new(), BTreeSet::new());
-        for (place, asked) in request.members.iter().enumerate() {
-            let change = self.begin_change(function, admitted, asked, Some(place)).await;
+        for (place, requested) in request.members.iter().enumerate() {
+            let change = self.begin_change(function, admitted, requested, Some(place)).await;
             let change = change.map_err(|error| of_member(error, Some(place)))?;
             if !change.seen.travels_with(&changes.first().unwrap_or(&change).seen) || !ids.insert(change.seen.header.id)
             {
@@ -152,8 +152,8 @@ impl CaseService {
     ) -> Reply<message::ChangeResponse> {
         let (own, content) = (request_id(&request.request_id)?, self.case_writer.request_digest(&request));
         let message::ChangeCaseRequest { id, expected_version, steps, .. } = request;
-        let asked = message::MemberChange { id, expected_version, steps };
-        let change = self.begin_change(function, admitted, &asked, None).await?;
+        let requested = message::MemberChange { id, expected_version, steps };
+        let change = self.begin_change(function, admitted, &requested, None).await?;
         Box::pin(self.apply_changes(function, admitted, own, content, vec![change])).await
     }
 
@@ -161,18 +161,18 @@ impl CaseService {
         &self,
         function: Function,
         admitted: &Admitted,
-        asked: &'a message::MemberChange,
+        requested: &'a message::MemberChange,
         place: Option<usize>,
     ) -> Result<Change<'a>, ApiError> {
-        if !(1..=STEPS_MAX).contains(&asked.steps.len()) {
+        if !(1..=STEPS_MAX).contains(&requested.steps.len()) {
             return Err(Invalid::new("steps", format!("give 1 to {STEPS_MAX} steps")).into());
         }
-        let mut seen = self.case_reader.case_by_id(admitted, record_id(&asked.id)?).await?;
+        let mut seen = self.case_reader.case_by_id(admitted, record_id(&requested.id)?).await?;
         self.may_work(admitted, &seen, function)?;
-        if asked.steps.iter().any(|it| matches!(it.step, Some(Asked::Depart(_) | Asked::Reopen(_)))) {
+        if requested.steps.iter().any(|it| matches!(it.step, Some(RequestedStep::Depart(_) | RequestedStep::Reopen(_)))) {
             seen = self.case_reader.with_departure(admitted, seen).await?;
         }
-        Ok(Change { asked, place, file: seen.file(), is_current: is_current(&seen, asked.expected_version)?, seen })
+        Ok(Change { requested, place, file: seen.file(), is_current: is_current(&seen, requested.expected_version)?, seen })
     }
 
     async fn apply_changes(
@@ -192,13 +192,13 @@ impl CaseService {
         let mut batches = batches(changes);
         let mut warnings = self.check_partners(admitted, function, &mut roster, &mut batches).await?;
         for change in batches.iter_mut().flatten() {
-            let (actor, steps) = (actor(admitted, &change.seen, function), &change.asked.steps);
-            for (at, asked) in steps.iter().enumerate().filter(|_| change.is_current) {
-                let next = self.take_step(admitted, &change.seen, change.file.clone(), asked, &actor, &mut roster);
+            let (actor, steps) = (actor(admitted, &change.seen, function), &change.requested.steps);
+            for (at, requested) in steps.iter().enumerate().filter(|_| change.is_current) {
+                let next = self.take_step(admitted, &change.seen, change.file.clone(), requested, &actor, &mut roster);
                 let next = Box::pin(next).await;
                 // Callers of the call for one case get a warning at sign-off instead.
-                let next = next.and_then(|file| match asked.step {
-                    Some(Asked::Conclude(_)) if change.place.is_some() => require_class(&file.case).map(|()| file),
+                let next = next.and_then(|file| match requested.step {
+                    Some(RequestedStep::Conclude(_)) if change.place.is_some() => require_class(&file.case).map(|()| file),
                     _ => Ok(file),
                 });
                 change.file = next.map_err(|error| of_member(within(error, &format!("steps[{at}]")), change.place))?;
@@ -269,7 +269,7 @@ impl CaseService {
         &self,
         admitted: &Admitted,
         request: RequestId,
-        Change { asked, seen, file, .. }: &Change<'_>,
+        Change { requested, seen, file, .. }: &Change<'_>,
     ) -> Result<(Records, Vec<message::Warning>), ApiError> {
         let (case, mut others, mut warnings) = (&file.case, Vec::new(), Vec::new());
         if seen.inspection().is_some() && case.state == CaseState::Closed && seen.case.state != CaseState::Closed {
@@ -287,17 +287,17 @@ impl CaseService {
         }
         let draft = self.case_writer.file_draft(admitted, Heading::after(seen.header.clone()), file).await?;
         let others = others.into_iter().map(|draft| (draft, None));
-        Ok(([(draft, Some(asked.expected_version))].into_iter().chain(others).collect(), warnings))
+        Ok(([(draft, Some(requested.expected_version))].into_iter().chain(others).collect(), warnings))
     }
 
     /// What follows a stored change: owners' notices, and warnings.
     async fn follow_change(&self, admitted: &Admitted, change: &Change<'_>) -> Vec<message::Warning> {
         let (case, mut warnings) = (&change.file.case, Vec::new());
-        if change.has(|it| matches!(it, Asked::SendBack(_))) && case.matches.iter().any(|it| it.override_id.is_some()) {
+        if change.has(|it| matches!(it, RequestedStep::SendBack(_))) && case.matches.iter().any(|it| it.override_id.is_some()) {
             let text = "an override from this inspection stays in force until it is ended".into();
             warnings.push(message::Warning { field: "send_back".into(), text });
         }
-        if change.seen.inspection().is_some() && change.has(|it| matches!(it, Asked::Confirm(_))) {
+        if change.seen.inspection().is_some() && change.has(|it| matches!(it, RequestedStep::Confirm(_))) {
             warnings.extend(self.notify_or_warn(admitted, case).await);
         }
         warnings

@@ -154,8 +154,8 @@ impl DisclosureService {
         let record = admitted.visibility.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
         disclosure.records.push(self.as_disclosed(record.get())?);
         // Digest only the request, so that a retry matches even if the record or the clock has changed.
-        let said = message::RecordDisclosureRequest { request_id: String::new(), ..request };
-        let content = self.records.keys().ring().content(&said.encode_to_vec());
+        let without_id = message::RecordDisclosureRequest { request_id: String::new(), ..request };
+        let content = self.records.keys().ring().content(&without_id.encode_to_vec());
         // The disclosure has already happened, so it is accounted for even if unauthorised. The event and the response
         // say so.
         let fault = self.writer.transfer_fault(admitted, &record.get().header, &disclosure.to.agency, None)?;
@@ -291,7 +291,7 @@ impl DisclosureService {
         }
         let (case, text) = self.case(admitted, id("case", &request.case)?).await?;
         let body = message::DisclosureCaseRecord { case: Some(case_to(&case, &text)), audit: None };
-        self.people.release_powers(call, admitted, body, vec![of(&case)]).await
+        self.people.release_objects(call, admitted, body, vec![of(&case)]).await
     }
 
     async fn list_cases(
@@ -316,7 +316,7 @@ impl DisclosureService {
             next_page_token: next.map(|id| id.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_powers(call, admitted, body, found.iter().map(of).collect()).await
+        self.people.release_objects(call, admitted, body, found.iter().map(of).collect()).await
     }
 
     async fn get_scope(&self, admitted: &Admitted) -> Result<Released<message::DisclosureScopeRecord>, ApiError> {
@@ -333,7 +333,7 @@ impl DisclosureService {
             version: found.as_ref().map_or(0, |it| it.version),
             audit: None,
         };
-        self.people.release_powers(call, admitted, body, Vec::new()).await
+        self.people.release_objects(call, admitted, body, Vec::new()).await
     }
 
     async fn set_scope(

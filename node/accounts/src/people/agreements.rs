@@ -106,7 +106,7 @@ impl AgreementService {
             false => return Err(ApiError::NoRecord),
         };
         let body = message::AgreementRecord { agreement: Some(agreement_to(&found, admitted.at)), audit: None };
-        self.people.release_powers(AGREEMENT_GET, admitted, body, vec![of(&found)]).await
+        self.people.release_objects(AGREEMENT_GET, admitted, body, vec![of(&found)]).await
     }
 
     async fn list_agreements(
@@ -122,6 +122,6 @@ impl AgreementService {
         let found = self.shards.directory(admitted, |state| state.agreements(&agency)).await?;
         let agreements = found.iter().map(|agreement| agreement_to(agreement, admitted.at)).collect();
         let body = message::ListAgreementsResponse { agreements, audit: None };
-        self.people.release_powers(AGREEMENT_LIST, admitted, body, found.iter().map(of).collect()).await
+        self.people.release_objects(AGREEMENT_LIST, admitted, body, found.iter().map(of).collect()).await
     }
 }

@@ -113,9 +113,9 @@ mod tests {
             Change::Assign(message::AssignRights::default()),
         ];
         for change in changes {
-            let asked = change_from(Some(change.clone())).expect("reads").function();
+            let required = change_from(Some(change.clone())).expect("reads").function();
             let call = of_change(&message::ChangeUserRequest { change: Some(change), ..Default::default() });
-            assert_eq!(function(call), Some(asked), "{}", call.name);
+            assert_eq!(function(call), Some(required), "{}", call.name);
         }
         for step in AgreementStep::ALL {
             assert_eq!(function(of_agreement_step(step.code())), Some(step.function()), "{step}");

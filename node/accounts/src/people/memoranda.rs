@@ -85,7 +85,7 @@ impl AgreementService {
         let found = found.filter(|found| reader.viewer().sees_memorandum(found, admitted.at));
         let found = found.ok_or(ApiError::NoRecord)?;
         let body = message::MemorandumRecord { memorandum: Some(memorandum_to(&found, admitted.at)), audit: None };
-        self.people.release_powers(MEMORANDUM_GET, admitted, body, vec![of(&found)]).await
+        self.people.release_objects(MEMORANDUM_GET, admitted, body, vec![of(&found)]).await
     }
 
     async fn list_memoranda(
@@ -108,6 +108,6 @@ impl AgreementService {
             next_page_token: next.map(|id| id.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_powers(MEMORANDUM_LIST, admitted, body, found.iter().map(of).collect()).await
+        self.people.release_objects(MEMORANDUM_LIST, admitted, body, found.iter().map(of).collect()).await
     }
 }

@@ -88,7 +88,7 @@ impl PeopleReader {
     }
 
     /// Releases what was read, with the objects that it holds.
-    pub(crate) async fn release_powers<T: Answer>(
+    pub(crate) async fn release_objects<T: Answer>(
         &self,
         call: Call,
         admitted: &Admitted,

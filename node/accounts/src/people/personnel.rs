@@ -78,6 +78,6 @@ impl GovernanceService {
         };
         let body = self.shards.directory(admitted, read).await?.ok_or(ApiError::NoRecord)?;
         let result = audit_reference(Party::User(user).object(), body.version);
-        self.people.release_powers(GET, admitted, body, vec![result]).await
+        self.people.release_objects(GET, admitted, body, vec![result]).await
     }
 }

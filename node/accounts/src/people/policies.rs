@@ -25,7 +25,7 @@ use sha2::{Digest, Sha256};
 
 use crate::people::users::UserService;
 
-fn unfit(error: BundleError) -> ApiError {
+fn invalid_bundle(error: BundleError) -> ApiError {
     Invalid::new("text", error.to_string()).into()
 }
 
@@ -99,7 +99,7 @@ impl UserService {
         results.extend(proposed.as_ref().map(|proposed| audit_reference(proposed_object(), proposed.draft.version)));
         let proposed = proposed.as_ref().map(draft_to);
         let body = message::AccessPoliciesResponse { policies: Some(policies), proposed, audit: None };
-        self.people.release_powers(ACCESS_POLICIES_GET, admitted, body, results).await
+        self.people.release_objects(ACCESS_POLICIES_GET, admitted, body, results).await
     }
 
     async fn propose_access_policies(
@@ -116,7 +116,7 @@ impl UserService {
         // Checking a text is expensive, so authorise the caller first.
         self.people.reader(ACCESS_POLICIES_PROPOSE, admitted).await?;
         let (version, library) = (expected_version.saturating_add(1), self.policies.clone());
-        let draft = self.judge(move || library.load(&text)?.draft(version)).await?.map_err(unfit)?;
+        let draft = self.judge(move || library.load(&text)?.draft(version)).await?.map_err(invalid_bundle)?;
         self.writer
             .change_powers(ACCESS_POLICIES_PROPOSE, admitted, &request_id, |event| {
                 Command::PutPolicyBundle(PutPolicyBundle { step: PolicyStep::Propose(draft), event })
@@ -151,7 +151,7 @@ impl UserService {
         if let Some(proposed) = proposed.filter(|one| put.is_none() && author(&one.proposed.by)) {
             let bundle: PolicyBundle = proposed.draft.approved(proposed.proposed.by, admitted.caller.user.clone());
             let library = self.policies.clone();
-            self.judge(move || library.for_activation(&bundle).map(drop)).await?.map_err(unfit)?;
+            self.judge(move || library.for_activation(&bundle).map(drop)).await?.map_err(invalid_bundle)?;
         }
         self.writer
             .change_powers(ACCESS_POLICIES_APPROVE, admitted, &request_id, |event| {

@@ -87,7 +87,7 @@ impl UserService {
         self.people.reader(AGENCY_GET, admitted).await?;
         let found = self.shards.directory(admitted, |state| state.agency(&id)).await?.ok_or(ApiError::Absent)?;
         let body = message::AgencyRecord { agency: Some(agency_to(&found)), audit: None };
-        self.people.release_powers(AGENCY_GET, admitted, body, vec![of_agency(&found)]).await
+        self.people.release_objects(AGENCY_GET, admitted, body, vec![of_agency(&found)]).await
     }
 
     async fn list_agencies(
@@ -104,7 +104,7 @@ impl UserService {
             next_page_token: next.map(|agency| agency.id.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_powers(AGENCY_LIST, admitted, body, page.rows.iter().map(of_agency).collect()).await
+        self.people.release_objects(AGENCY_LIST, admitted, body, page.rows.iter().map(of_agency).collect()).await
     }
 
     async fn put_role(
@@ -134,7 +134,7 @@ impl UserService {
         };
         let found = self.shards.directory(admitted, read).await?.ok_or(ApiError::Absent)?;
         let body = message::RoleRecord { role: Some(role_to(&found)), audit: None };
-        self.people.release_powers(ROLE_GET, admitted, body, vec![of_role(&found)]).await
+        self.people.release_objects(ROLE_GET, admitted, body, vec![of_role(&found)]).await
     }
 
     async fn list_roles(
@@ -151,6 +151,6 @@ impl UserService {
             next_page_token: next.map(|role| role.id.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_powers(ROLE_LIST, admitted, body, page.rows.iter().map(of_role).collect()).await
+        self.people.release_objects(ROLE_LIST, admitted, body, page.rows.iter().map(of_role).collect()).await
     }
 }

@@ -129,6 +129,6 @@ impl GovernanceService {
             next_page_token: next.map(|(_, agency, name)| format!("@{agency} {name}")).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_powers(call, admitted, body, results).await
+        self.people.release_objects(call, admitted, body, results).await
     }
 }

@@ -55,7 +55,7 @@ impl UserService {
         if body.resets.is_empty() {
             return Ok(Released::without_record_data(body));
         }
-        self.people.release_powers(LIST, admitted, body, Vec::new()).await
+        self.people.release_objects(LIST, admitted, body, Vec::new()).await
     }
 
     async fn get_last_reset(
@@ -71,6 +71,6 @@ impl UserService {
         let issued = last.map(|it| message::StampRecord { by: it.by.to_string(), at: it.at.rfc3339_seconds() });
         let result = audit_reference(Party::User(name).object(), account.version);
         let body = message::LastResetResponse { issued, audit: None };
-        self.people.release_powers(GET_LAST, admitted, body, vec![result]).await
+        self.people.release_objects(GET_LAST, admitted, body, vec![result]).await
     }
 }

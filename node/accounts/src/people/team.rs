@@ -73,7 +73,7 @@ impl UserService {
         };
         let accounts = found.iter().take(ORPHANS_MAX).map(account).collect();
         let body = message::ListOrphansResponse { accounts, total: found.len() as u32, audit: None };
-        self.people.release_powers(ORPHANS, admitted, body, Vec::new()).await
+        self.people.release_objects(ORPHANS, admitted, body, Vec::new()).await
     }
 
     async fn get_team(&self, admitted: &Admitted) -> Reply<message::TeamResponse> {
@@ -97,7 +97,7 @@ impl UserService {
             })
         };
         let body = self.shards.directory(admitted, read).await?;
-        self.people.release_powers(GET, admitted, body, Vec::new()).await
+        self.people.release_objects(GET, admitted, body, Vec::new()).await
     }
 
     async fn delegation_preview(
@@ -116,6 +116,6 @@ impl UserService {
         let outcome = self.shards.directory(admitted, read).await?;
         let changes = outcome.map_err(|error| ApiError::Internal(error.to_string()))??;
         let body = message::PreviewDelegationResponse { changes, audit: None };
-        self.people.release_powers(PREVIEW, admitted, body, Vec::new()).await
+        self.people.release_objects(PREVIEW, admitted, body, Vec::new()).await
     }
 }

@@ -95,7 +95,7 @@ impl GovernanceService {
             account.map(|account| training_of(&state, &account, request.before)).transpose()
         };
         let body = self.shards.directory(admitted, read).await?.ok_or(ApiError::NoRecord)?;
-        self.people.release_powers(GET, admitted, body, Vec::new()).await
+        self.people.release_objects(GET, admitted, body, Vec::new()).await
     }
 
     async fn acknowledge_notice(

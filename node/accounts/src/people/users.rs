@@ -161,7 +161,7 @@ impl UserService {
         let signing_key = key.map(|key| key.to_string()).unwrap_or_default();
         let lacks = standing_denials(&principal, admitted.at);
         let body = message::UserRecord { signing_key, ..user_to(&profile, Some(&personal), &lacks) };
-        self.people.release_powers(USER_GET, admitted, self.with_exception(&user, body)?, vec![of(&profile)]).await
+        self.people.release_objects(USER_GET, admitted, self.with_exception(&user, body)?, vec![of(&profile)]).await
     }
 
     async fn list_users(
@@ -195,6 +195,6 @@ impl UserService {
             next_page_token: next.map(|user| user.to_string()).unwrap_or_default(),
             audit: None,
         };
-        self.people.release_powers(USER_LIST, admitted, body, profiles.iter().map(of).collect()).await
+        self.people.release_objects(USER_LIST, admitted, body, profiles.iter().map(of).collect()).await
     }
 }

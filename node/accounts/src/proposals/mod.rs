@@ -34,7 +34,7 @@ use node_core::services::writing::RecordWriter;
 use node_core::services::writing::handlers::Reply;
 use proto::convert::proposals::{approval_from, bundle_from, holders_from, replacement_from};
 use proto::v1 as message;
-use proto::v1::propose_request::Bundle as Asked;
+use proto::v1::propose_request::Bundle as RequestedBundle;
 use raft::groups::Groups;
 
 use crate::people::PeopleReader;
@@ -63,14 +63,14 @@ const fn view(name: &'static str) -> Call {
 /// Proposing needs the function of the proposer's first step.
 fn of_bundle(request: &message::ProposeRequest) -> Call {
     let need = match &request.bundle {
-        Some(Asked::Accounts(_)) => Need::Function(Function::UserRequest),
-        Some(Asked::Partner(_)) => Need::Function(Function::AgreementDraft),
-        Some(Asked::Invitation(_) | Asked::Delegation(_) | Asked::Profile(_)) => {
+        Some(RequestedBundle::Accounts(_)) => Need::Function(Function::UserRequest),
+        Some(RequestedBundle::Partner(_)) => Need::Function(Function::AgreementDraft),
+        Some(RequestedBundle::Invitation(_) | RequestedBundle::Delegation(_) | RequestedBundle::Profile(_)) => {
             Need::Function(Function::FunctionGrant)
         }
-        Some(Asked::TrustRoots(_)) => Need::Function(trust::FUNCTION),
+        Some(RequestedBundle::TrustRoots(_)) => Need::Function(trust::FUNCTION),
         // A request without a bundle is refused as invalid.
-        Some(Asked::SigningKey(_)) | None => Need::Session,
+        Some(RequestedBundle::SigningKey(_)) | None => Need::Session,
     };
     change("proposal_propose", need)
 }

@@ -156,7 +156,7 @@ impl ProposalService {
             shown.holders.push(holder_to(user.to_string(), &self.records.open_holder(&user, &sealed)?));
         }
         let body = message::GetProposalResponse { proposal: Some(shown), audit: None };
-        self.people.release_powers(GET, admitted, body, vec![reference(&proposal)]).await
+        self.people.release_objects(GET, admitted, body, vec![reference(&proposal)]).await
     }
 
     pub(super) async fn list_proposals(
@@ -172,7 +172,7 @@ impl ProposalService {
         let results = page.iter().map(|(proposal, _)| reference(proposal)).collect();
         let proposals = page.into_iter().map(|(_, shown)| shown).collect();
         let body = message::ListProposalsResponse { proposals, next_page_token, audit: None };
-        self.people.release_powers(LIST, admitted, body, results).await
+        self.people.release_objects(LIST, admitted, body, results).await
     }
 
     /// Anybody at a terminal can claim a name, so only the digest of the secret opens this answer.
@@ -185,6 +185,6 @@ impl ProposalService {
         let read = |state: State<'_>| state.0.invitation(&admitted.caller.user, &digest, admitted.at);
         let state = self.shards.directory(admitted, read).await?.to_string();
         let body = message::CheckInvitationResponse { state, audit: None };
-        self.people.release_powers(INVITATION, admitted, body, Vec::new()).await
+        self.people.release_objects(INVITATION, admitted, body, Vec::new()).await
     }
 }

@@ -40,8 +40,8 @@ impl SessionService {
             .map_err(|_| Invalid::new("key", "must be 32 bytes: the public key of the secret".into()))?;
         let stamp = Stamp { by: admitted.caller.user.clone(), at: admitted.at };
         let mut founding = founding_from(&request, &stamp)?;
-        for (founder, asked) in founding.founders.iter_mut().zip(&request.founders) {
-            let personal = Personal { name: name_of(asked).to_string(), ..Personal::default() };
+        for (founder, requested) in founding.founders.iter_mut().zip(&request.founders) {
+            let personal = Personal { name: name_of(requested).to_string(), ..Personal::default() };
             (_, founder.personal) = self.records.personal(&founder.user, &personal)?;
         }
         let event = self.writer.change_event(admitted, FOUND.kind, id)?;

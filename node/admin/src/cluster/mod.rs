@@ -133,12 +133,12 @@ impl ClusterService {
     ) -> Result<Released<message::StatusResponse>, ApiError> {
         let router = self.groups.router();
         let probes = addresses.into_iter().map(|(node, address)| async move {
-            let said = match node == router.me() {
+            let reported = match node == router.me() {
                 true => Some(router.ailments_of(node)),
-                false => router.describe(&address, PROBE).await.ok().map(|said| Ailments(said.ailments)),
+                false => router.describe(&address, PROBE).await.ok().map(|reported| Ailments(reported.ailments)),
             };
-            let ailments = said.unwrap_or_default().iter().map(|ailment| ailment.to_string()).collect();
-            message::NodeStatus { node: node.0, address, reachable: said.is_some(), ailments }
+            let ailments = reported.unwrap_or_default().iter().map(|ailment| ailment.to_string()).collect();
+            message::NodeStatus { node: node.0, address, reachable: reported.is_some(), ailments }
         });
         let nodes = futures_util::future::join_all(probes).await;
         Ok(Released::without_record_data(message::StatusResponse {
@@ -208,8 +208,8 @@ impl ClusterService {
         directory.change(&Step::AddLearner(node, request.address.clone()), admitted.left()?).await?;
         // The node serves requests, and may lead the directory, only once it has a copy of every group.
         loop {
-            let said = groups.router().describe(&request.address, PROBE).await.ok().as_ref().map(report);
-            let lacked = groups.ids().find(|group| !said.as_ref().is_some_and(|said| said.has_copy(*group)));
+            let description = groups.router().describe(&request.address, PROBE).await.ok().as_ref().map(report);
+            let lacked = groups.ids().find(|group| !description.as_ref().is_some_and(|description| description.has_copy(*group)));
             let Some(group) = lacked else { break };
             if admitted.left().unwrap_or_default() < PROBE * 2 {
                 let reason = format!("node {node} has joined and is building its mirror; run the command again");
@@ -289,25 +289,25 @@ impl ClusterService {
     /// The joining node at an address.
     pub(crate) async fn joining(&self, field: &str, address: &str) -> Result<NodeId, ApiError> {
         let router = self.groups.router();
-        let said = router.describe(address, raft::network::CONNECT_TIMEOUT).await.map_err(|status| {
+        let description = router.describe(address, raft::network::CONNECT_TIMEOUT).await.map_err(|status| {
             let text = format!("no node answers at `{address}` ({}); start it with --join first", status.message());
             Invalid::new(field, text)
         })?;
-        if !router.is_of_this_cluster(&said) {
+        if !router.is_of_this_cluster(&description) {
             return Err(Invalid::new(
                 field,
                 "the node there belongs to another cluster, or to this one before or after a restore".into(),
             )
             .into());
         }
-        self.check_level(field, &said)?;
-        let node = NodeId(said.node);
+        self.check_level(field, &description)?;
+        let node = NodeId(description.node);
         if self.was_removed(node)? { Err(used_before(field, node)) } else { Ok(node) }
     }
 
     /// Refuses a node whose software version is too old for the cluster.
-    pub(crate) fn check_level(&self, field: &str, said: &proto::peer::DescribeReply) -> Result<(), ApiError> {
-        let (known, (_, level)) = (Level::told(said.level), self.levels()?);
+    pub(crate) fn check_level(&self, field: &str, description: &proto::peer::DescribeReply) -> Result<(), ApiError> {
+        let (known, (_, level)) = (Level::told(description.level), self.levels()?);
         if known < level {
             let text =
                 format!("the node there knows feature level {known}, and the cluster is at {level}; upgrade it first");
@@ -329,7 +329,7 @@ impl ClusterService {
         let Some(address) = self.member_addresses()?.remove(&node) else {
             return Ok(());
         };
-        match self.groups.router().describe(&address, PROBE).await.map(|said| said.spooled) {
+        match self.groups.router().describe(&address, PROBE).await.map(|description| description.spooled) {
             Ok(spooled @ 1..) => {
                 let text =
                     format!("node {node} has {spooled} events in its spools that the audit log lacks; wait for them");

@@ -19,7 +19,7 @@ use crate::cluster::{ClusterService, READMIT};
 
 /// A call reports its progress after this time at the latest.
 const ROUND: Duration = Duration::from_secs(20);
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 struct Readmission<'a> {
     service: &'a ClusterService,
@@ -55,14 +55,14 @@ impl Readmission<'_> {
     async fn run(&mut self) -> Result<(), ApiError> {
         let (node, groups) = (self.node, self.service.groups.clone());
         let all: Vec<Group> = groups.iter().cloned().collect();
-        let said = loop {
+        let description = loop {
             self.waiting_for = format!("node {node} to restart at {}", self.address);
-            match self.describe().await?.filter(|said| !said.is_damaged) {
-                Some(said) if !said.is_unconfirmed => break said,
+            match self.describe().await?.filter(|description| !description.is_damaged) {
+                Some(description) if !description.is_unconfirmed => break description,
                 // It may yet turn out to be outdated.
                 Some(_) => {
                     self.waiting_for = format!("the directory's voters to confirm the data directory of node {node}");
-                    tokio::time::sleep(LOOK).await;
+                    tokio::time::sleep(POLL_INTERVAL).await;
                     continue;
                 }
                 None => {}
@@ -71,7 +71,7 @@ impl Readmission<'_> {
                 self.change(group, Step::Remove(node)).await?;
             }
             self.waiting_for = format!("node {node} to restart at {}", self.address);
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         };
         let layout = groups.layout()?;
         if layout.as_ref().is_some_and(|layout| layout.ports.contains_key(&node)) {
@@ -90,7 +90,7 @@ impl Readmission<'_> {
         for group in &held {
             group.linearize(ROUND * 2).await?;
             let is_holder = layout.is_some() && group.id() != GroupId::Directory;
-            let votes = is_holder || (lacks_a_voter(group) && said.port.is_empty());
+            let votes = is_holder || (lacks_a_voter(group) && description.port.is_empty());
             if votes && !injected("readmitted-node-stays-a-learner") {
                 self.change(group, Step::Promote(node)).await?;
             }
@@ -100,9 +100,9 @@ impl Readmission<'_> {
 
     /// A port finds its sources in the directory, so it is a learner there until it has a mirror of it.
     async fn seed_port(&mut self, directory: &Group) -> Result<(), ApiError> {
-        while !self.describe().await?.is_some_and(|said| said.mirrors.contains(&directory.id().number())) {
+        while !self.describe().await?.is_some_and(|description| description.mirrors.contains(&directory.id().number())) {
             self.change(directory, Step::AddLearner(self.node, self.address.clone())).await?;
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         self.change(directory, Step::Remove(self.node)).await
     }
@@ -116,14 +116,14 @@ impl Readmission<'_> {
     /// None if nothing answers at the node's address.
     async fn describe(&self) -> Result<Option<DescribeReply>, ApiError> {
         let (router, Self { node, address, .. }) = (self.service.groups.router(), self);
-        let Ok(said) = router.describe(address, CONNECT_TIMEOUT).await else { return Ok(None) };
+        let Ok(description) = router.describe(address, CONNECT_TIMEOUT).await else { return Ok(None) };
         let level = self.service.groups.get(GroupId::Directory)?.machine().level();
-        let fault = if said.node != node.0 || !router.is_of_this_cluster(&said) {
+        let fault = if description.node != node.0 || !router.is_of_this_cluster(&description) {
             format!("the node at {address} is not node {node} of this cluster, or is from before a restore")
-        } else if Level::told(said.level) < level {
+        } else if Level::told(description.level) < level {
             format!("node {node} does not know feature level {level}; upgrade it first")
         } else {
-            return Ok(Some(said));
+            return Ok(Some(description));
         };
         Err(Invalid::new("node", fault).into())
     }

@@ -21,7 +21,7 @@ use proto::v1 as message;
 use crate::cluster::ClusterService;
 
 const NEED: Need = Need::WithoutSession(Function::ClusterAdministration);
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 rpcs! { cluster_time_server::ClusterTime for ClusterService, |service, admitted, call, it| {
     confirm as CONFIRM: Call { name: "time_confirm", kind: EventKind::Administration, need: NEED },
@@ -86,7 +86,7 @@ impl ClusterService {
         directory.linearize(admitted.left()?).await?;
         let settings = self.groups.time_record()?.map_or(0, |record| record.settings);
         while guard.is_guarded() && guard.reading().settings < settings {
-            tokio::time::sleep(LOOK.min(admitted.left()?)).await;
+            tokio::time::sleep(POLL_INTERVAL.min(admitted.left()?)).await;
         }
         self.time()
     }

@@ -52,8 +52,8 @@ impl ClusterService {
 
     /// Records the levels of the ports that answered, and returns the level that each port last reported to this node.
     fn port_levels(&self, survey: &Survey) -> Result<BTreeMap<NodeId, Level>, GroupError> {
-        let told = survey.programs.iter().filter(|(node, _)| is_port(survey, **node));
-        Ok(self.groups.note_port_levels(told.map(|(node, (level, _))| (*node, *level)).collect())?)
+        let ports = survey.programs.iter().filter(|(node, _)| is_port(survey, **node));
+        Ok(self.groups.note_port_levels(ports.map(|(node, (level, _))| (*node, *level)).collect())?)
     }
 
     fn programs(&self, survey: &Survey) -> Result<Released<message::UpgradeResponse>, ApiError> {

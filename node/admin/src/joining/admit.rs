@@ -28,10 +28,10 @@ use super::rules::Voters;
 use super::state::{GROW, Joiner, joiner_key, joiners, work};
 
 /// The pause between rounds.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause for a number of rounds after the work has changed, when a joiner is likely to answer any moment.
-const SOON: Duration = Duration::from_millis(100);
-const SOON_ROUNDS: u32 = 50;
+const FAST_POLL_INTERVAL: Duration = Duration::from_millis(100);
+const FAST_POLL_ROUNDS: u32 = 50;
 /// The pause after a failure. Each attempt is audited.
 const RETRY: Duration = Duration::from_secs(3);
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -52,18 +52,18 @@ impl Admitter {
             let (mut seen, mut unchanged) = (0, 0_u32);
             loop {
                 let pause = match self.round().await {
-                    Ok(None) => LOOK,
+                    Ok(None) => POLL_INTERVAL,
                     Ok(Some(version)) => {
                         unchanged = if version == seen { unchanged.saturating_add(1) } else { 0 };
                         seen = version;
-                        if unchanged < SOON_ROUNDS { SOON } else { LOOK }
+                        if unchanged < FAST_POLL_ROUNDS { FAST_POLL_INTERVAL } else { POLL_INTERVAL }
                     }
                     Err(error) => {
                         tracing::warn!(%error, "admitting a node failed, and will be retried");
                         RETRY
                     }
                 };
-                let pause = if pause == LOOK { self.service.groups.pause(LOOK) } else { tokio::time::sleep(pause) };
+                let pause = if pause == POLL_INTERVAL { self.service.groups.pause(POLL_INTERVAL) } else { tokio::time::sleep(pause) };
                 pause.await;
             }
         };
@@ -227,15 +227,15 @@ impl JoiningService {
     /// Why a joiner cannot be admitted now.
     pub(super) async fn obstacle(&self, joiner: &Joiner) -> Option<String> {
         let Joiner { node, address, site, .. } = joiner;
-        let said = match self.groups.router().describe(address, super::PROBE).await {
-            Ok(said) => said,
+        let description = match self.groups.router().describe(address, super::PROBE).await {
+            Ok(description) => description,
             Err(status) => return Some(format!("it does not answer at {address}: {}", status.message())),
         };
-        if said.node != node.0 || !self.groups.router().is_of_this_cluster(&said) {
+        if description.node != node.0 || !self.groups.router().is_of_this_cluster(&description) {
             Some(format!("another node answers at {address}"))
-        } else if said.port != site.port {
+        } else if description.port != site.port {
             Some("its port-code is not that of its token".to_string())
-        } else if let Err(error) = self.cluster.check_level("level", &said) {
+        } else if let Err(error) = self.cluster.check_level("level", &description) {
             Some(error.to_string())
         } else if joiner.is_port() {
             self.placement_obstacle().unwrap_or_else(|error| Some(error.as_cause()))

@@ -32,7 +32,7 @@ use proto::v1 as message;
 use raft::groups::Groups;
 
 pub(crate) use self::admit::Admitter;
-use self::rules::{Ground, Redemption, check_host, redeem};
+use self::rules::{ClusterState, Redemption, check_host, redeem};
 use self::state::{
     AUTHORITY, Authority, KEPT_MS, LAST_NODE, Site, Token, Use, joiner_key, joiners, last_recovery, settings, tokens,
     work,
@@ -245,7 +245,7 @@ impl JoiningService {
         let given = last.as_ref().map(Entry::json::<NodeId>).transpose()?.unwrap_or_default();
         // Read after the token: a recovery is ordered before its group answers again.
         let recovery = self.shards.directory(admitted, last_recovery).await?;
-        let ground = Ground {
+        let cluster_state = ClusterState {
             now: admitted.at,
             epoch: self.groups.router().epoch(),
             recovery,
@@ -253,7 +253,7 @@ impl JoiningService {
             joiners,
             last_node: known.iter().map(|it| it.node).fold(given, NodeId::max),
         };
-        let (joiner, unspent) = match redeem(token.as_ref(), &request, &ground)? {
+        let (joiner, unspent) = match redeem(token.as_ref(), &request, &cluster_state)? {
             Redemption::New(joiner) => (joiner, token),
             Redemption::Repeated(joiner) => (joiner, None),
         };

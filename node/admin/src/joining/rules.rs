@@ -17,7 +17,7 @@ const HOST_BYTES_MAX: usize = 253;
 const VOTERS: (usize, usize) = (3, 7);
 
 /// The state of the cluster at a redemption.
-pub(super) struct Ground {
+pub(super) struct ClusterState {
     pub now: UnixMillis,
     pub epoch: Epoch,
     /// As in [`Token`].
@@ -40,50 +40,50 @@ pub(super) enum Redemption {
 pub(super) fn redeem(
     token: Option<&Token>,
     request: &message::RedeemJoinTokenRequest,
-    ground: &Ground,
+    cluster_state: &ClusterState,
 ) -> Result<Redemption, Invalid> {
     let refused = |cause: String| Invalid::new("token", format!("{cause}; get a new one with `portcullis node add`"));
     let Some(token) = token else {
         let causes = "it was cancelled, was not made with the authority's join.key, or expired more than a week ago";
         return Err(refused(format!("is unknown to this cluster: {causes}")));
     };
-    if token.epoch != ground.epoch {
+    if token.epoch != cluster_state.epoch {
         return Err(refused("was made before the cluster was restored".into()));
     }
-    if token.recovery != ground.recovery {
+    if token.recovery != cluster_state.recovery {
         return Err(refused("was made before a group was recovered".into()));
     }
     if let Some(used) = &token.used {
-        let joiner = ground.joiners.iter().find(|it| it.node == used.node && used.key_sha256 == request.key_sha256);
+        let joiner = cluster_state.joiners.iter().find(|it| it.node == used.node && used.key_sha256 == request.key_sha256);
         let spent = || refused(format!("was already used by node {}", used.node));
         return joiner.cloned().map(Redemption::Repeated).ok_or_else(spent);
     }
-    if token.expires <= ground.now {
+    if token.expires <= cluster_state.now {
         return Err(refused(format!("expired at {}", token.expires.rfc3339_seconds())));
     }
-    let address = free_address(if token.host.is_empty() { &request.source } else { &token.host }, request, ground)?;
-    let in_use = ground.members.keys().copied().chain(ground.joiners.iter().map(|it| it.node));
-    let highest = in_use.fold(ground.last_node, NodeId::max).0.max(request.highest_node);
+    let address = free_address(if token.host.is_empty() { &request.source } else { &token.host }, request, cluster_state)?;
+    let in_use = cluster_state.members.keys().copied().chain(cluster_state.joiners.iter().map(|it| it.node));
+    let highest = in_use.fold(cluster_state.last_node, NodeId::max).0.max(request.highest_node);
     let node = highest.checked_add(1).ok_or_else(|| Invalid::new("highest_node", "leaves no node ID".into()))?;
-    let (site, expires) = (token.site.clone(), ground.now.after(KEPT_MS));
+    let (site, expires) = (token.site.clone(), cluster_state.now.after(KEPT_MS));
     Ok(Redemption::New(Joiner { node: NodeId(node), address, site, expires }))
 }
 
 /// The first offered port of a host that no member or joiner has, whether it runs or not.
-fn free_address(host: &str, request: &message::RedeemJoinTokenRequest, ground: &Ground) -> Result<String, Invalid> {
+fn free_address(host: &str, request: &message::RedeemJoinTokenRequest, cluster_state: &ClusterState) -> Result<String, Invalid> {
     check_host("host", host)?;
     let ports = &request.free_ports;
     if ports.len() > FREE_PORTS_MAX || ports.iter().any(|port| !(1..=65_535).contains(port)) {
         return Err(Invalid::new("free_ports", format!("expected at most {FREE_PORTS_MAX} ports from 1 to 65535")));
     }
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_string() };
-    if is_loopback(&format!("{host}:0")) && !ground.members.values().all(|address| is_loopback(address)) {
+    if is_loopback(&format!("{host}:0")) && !cluster_state.members.values().all(|address| is_loopback(address)) {
         let reason = format!(
             "other machines cannot reach a node at {host}; name its host with `portcullis node add --host HOST`"
         );
         return Err(Invalid::new("host", reason));
     }
-    let taken = Vec::from_iter(ground.members.values().chain(ground.joiners.iter().map(|it| &it.address)));
+    let taken = Vec::from_iter(cluster_state.members.values().chain(cluster_state.joiners.iter().map(|it| &it.address)));
     let mut offered = ports.iter().map(|port| format!("{host}:{port}"));
     offered
         .find(|address| !taken.iter().any(|other| is_same_address(address, other)))
@@ -146,9 +146,9 @@ mod tests {
         Token { expires: NOW.after(1), epoch: Epoch::FOUNDED, recovery: 0, site, host, used: None }
     }
 
-    fn ground() -> Ground {
+    fn cluster_state() -> ClusterState {
         let members = [(NodeId(1), "localhost:7000".to_string())].into();
-        Ground { now: NOW, epoch: Epoch::FOUNDED, recovery: 0, members, joiners: Vec::new(), last_node: NodeId(0) }
+        ClusterState { now: NOW, epoch: Epoch::FOUNDED, recovery: 0, members, joiners: Vec::new(), last_node: NodeId(0) }
     }
 
     fn request() -> message::RedeemJoinTokenRequest {
@@ -156,39 +156,39 @@ mod tests {
         message::RedeemJoinTokenRequest { key_sha256: vec![1; 32], source, free_ports, ..Default::default() }
     }
 
-    fn new(token: &Token, request: &message::RedeemJoinTokenRequest, ground: &Ground) -> Joiner {
-        match redeem(Some(token), request, ground) {
+    fn new(token: &Token, request: &message::RedeemJoinTokenRequest, cluster_state: &ClusterState) -> Joiner {
+        match redeem(Some(token), request, cluster_state) {
             Ok(Redemption::New(joiner)) => joiner,
             other => panic!("{other:?}"),
         }
     }
 
-    fn refusal(token: Option<&Token>, request: &message::RedeemJoinTokenRequest, ground: &Ground) -> String {
-        redeem(token, request, ground).expect_err("refused").to_string()
+    fn refusal(token: Option<&Token>, request: &message::RedeemJoinTokenRequest, cluster_state: &ClusterState) -> String {
+        redeem(token, request, cluster_state).expect_err("refused").to_string()
     }
 
     #[test]
     fn a_joiner_gets_an_id_and_an_address_that_no_other_node_has() {
-        let mut ground = ground();
+        let mut cluster_state = cluster_state();
         for expected in [(2, "127.0.0.1:7010"), (3, "127.0.0.1:7020")] {
-            let joiner = new(&token(), &request(), &ground);
+            let joiner = new(&token(), &request(), &cluster_state);
             assert_eq!((joiner.node.0, joiner.address.as_str()), expected);
-            ground.joiners.push(joiner);
+            cluster_state.joiners.push(joiner);
         }
-        assert!(refusal(Some(&token()), &request(), &ground).contains("belongs to another node"));
+        assert!(refusal(Some(&token()), &request(), &cluster_state).contains("belongs to another node"));
     }
 
     #[test]
     fn a_node_id_is_never_reused() {
-        assert_eq!(new(&token(), &request(), &Ground { last_node: NodeId(8), ..ground() }).node, NodeId(9));
+        assert_eq!(new(&token(), &request(), &ClusterState { last_node: NodeId(8), ..cluster_state() }).node, NodeId(9));
         let issued = |highest_node| message::RedeemJoinTokenRequest { highest_node, ..request() };
-        assert_eq!(new(&token(), &issued(20), &ground()).node, NodeId(21));
-        assert!(refusal(Some(&token()), &issued(u64::MAX), &ground()).contains("no node ID"));
+        assert_eq!(new(&token(), &issued(20), &cluster_state()).node, NodeId(21));
+        assert!(refusal(Some(&token()), &issued(u64::MAX), &cluster_state()).contains("no node ID"));
     }
 
     #[test]
     fn the_host_is_that_of_the_token_or_else_of_the_connection() {
-        let remote = Ground { members: [(NodeId(1), "10.0.0.1:7000".to_string())].into(), ..ground() };
+        let remote = ClusterState { members: [(NodeId(1), "10.0.0.1:7000".to_string())].into(), ..cluster_state() };
         let from = |source: &str| message::RedeemJoinTokenRequest { source: source.into(), ..request() };
         assert_eq!(new(&token(), &from("10.0.0.2"), &remote).address, "10.0.0.2:7000");
         assert_eq!(new(&token(), &from("fd00::2"), &remote).address, "[fd00::2]:7000");
@@ -202,27 +202,27 @@ mod tests {
 
     #[test]
     fn a_used_token_is_repeated_only_for_the_same_key_and_until_the_node_is_admitted() {
-        let joiner = new(&token(), &request(), &ground());
+        let joiner = new(&token(), &request(), &cluster_state());
         let used = Token { used: Some(Use { key_sha256: vec![1; 32], node: joiner.node }), ..token() };
-        let later = Ground { now: NOW.after(3_600_000), joiners: vec![joiner.clone()], ..ground() };
+        let later = ClusterState { now: NOW.after(3_600_000), joiners: vec![joiner.clone()], ..cluster_state() };
         assert_eq!(redeem(Some(&used), &request(), &later), Ok(Redemption::Repeated(joiner)));
         let other = message::RedeemJoinTokenRequest { key_sha256: vec![2; 32], ..request() };
         assert!(refusal(Some(&used), &other, &later).contains("already used by node 2"));
-        assert!(refusal(Some(&used), &request(), &ground()).contains("already used by node 2"));
+        assert!(refusal(Some(&used), &request(), &cluster_state()).contains("already used by node 2"));
     }
 
     #[test]
     fn a_refused_token_names_the_cause() {
-        assert!(refusal(None, &request(), &ground()).contains("unknown"));
-        assert!(refusal(Some(&token()), &request(), &Ground { now: NOW.after(1), ..ground() }).contains("expired at"));
+        assert!(refusal(None, &request(), &cluster_state()).contains("unknown"));
+        assert!(refusal(Some(&token()), &request(), &ClusterState { now: NOW.after(1), ..cluster_state() }).contains("expired at"));
         assert!(
-            refusal(Some(&token()), &request(), &Ground { epoch: Epoch([1; 16]), ..ground() }).contains("restored")
+            refusal(Some(&token()), &request(), &ClusterState { epoch: Epoch([1; 16]), ..cluster_state() }).contains("restored")
         );
     }
 
     #[test]
     fn a_token_that_looks_unused_after_a_recovery_is_refused() {
-        let recovered = Ground { recovery: 1 << 33, ..ground() };
+        let recovered = ClusterState { recovery: 1 << 33, ..cluster_state() };
         assert!(refusal(Some(&token()), &request(), &recovered).contains("before a group was recovered"));
         assert_eq!(new(&Token { recovery: 1 << 33, ..token() }, &request(), &recovered).node, NodeId(2));
     }

@@ -25,7 +25,7 @@ const FURTHER_GAPS_MAX: u32 = 3;
 
 /// The wait state of the oldest answers of one audit log.
 #[derive(Default)]
-pub(super) struct Patience {
+pub(super) struct DeliveryWait {
     backlog: Option<Backlog>,
     gaps: u32,
     has_given_up: bool,
@@ -38,7 +38,7 @@ struct Backlog {
     shrunk: Instant,
 }
 
-impl Patience {
+impl DeliveryWait {
     /// Whether to wait for a backlog of this size.
     fn awaits(&mut self, undelivered: u64, now: Instant) -> bool {
         if undelivered == 0 {
@@ -72,8 +72,8 @@ impl Patience {
 
 impl IslandService {
     /// Whether answers should wait for pending decisions: a refusal among them is in no history yet.
-    pub(super) async fn awaits_deliveries(&self, patience: &mut Patience) -> Result<bool, ApiError> {
-        let waited = std::mem::take(&mut patience.backlog);
+    pub(super) async fn awaits_deliveries(&self, delivery_wait: &mut DeliveryWait) -> Result<bool, ApiError> {
+        let waited = std::mem::take(&mut delivery_wait.backlog);
         if !self.inspector.rechecks_history() {
             return Ok(false);
         }
@@ -86,8 +86,8 @@ impl IslandService {
                 undelivered += count;
             }
         }
-        patience.backlog = waited;
-        Ok(patience.awaits(undelivered, Instant::now()))
+        delivery_wait.backlog = waited;
+        Ok(delivery_wait.awaits(undelivered, Instant::now()))
     }
 
     pub(super) async fn check_history(&self, case: &mut Case) -> Result<(), ApiError> {
@@ -107,11 +107,11 @@ mod tests {
 
     #[test]
     fn answers_wait_while_the_backlog_shrinks_and_for_a_minute_at_most() {
-        let (mut patience, mut now) = (Patience::default(), Instant::now());
+        let (mut delivery_wait, mut now) = (DeliveryWait::default(), Instant::now());
         for (undelivered, awaits) in
             [(9, true), (8, true), (7, true), (7, false), (8, false), (6, true), (5, false), (0, false), (4, true)]
         {
-            assert_eq!(patience.awaits(undelivered, now), awaits, "{undelivered}");
+            assert_eq!(delivery_wait.awaits(undelivered, now), awaits, "{undelivered}");
             now += DELIVERY_WAIT;
         }
     }

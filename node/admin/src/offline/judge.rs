@@ -43,11 +43,11 @@ use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
 use crate::offline::IslandService;
-use crate::offline::history::Patience;
+use crate::offline::history::DeliveryWait;
 use crate::offline::restored::Pass;
 
 /// The polling interval for new answers.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Answers rescreened together. After a failure, one at a time.
 pub(super) const TOGETHER: usize = 64;
 /// The deadline of a call to a group.
@@ -143,8 +143,8 @@ impl Case {
 
     fn met(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
         let (at, port) = (UnixMillis(self.header.at_ms), PortId::new(&self.header.port)?);
-        let (id, version, question) = (RecordId(result.id), result.version, RequestId(self.header.id));
-        Ok(Met { dataset: DATASET, id, version, at, port, kind, question })
+        let (id, version, query) = (RecordId(result.id), result.version, RequestId(self.header.id));
+        Ok(Met { dataset: DATASET, id, version, at, port, kind, question: query })
     }
 }
 
@@ -153,11 +153,11 @@ impl IslandService {
     pub(crate) async fn keep_judging(self, node: Caller) {
         let work = async {
             let (mut together, mut pass) = (TOGETHER, Pass::after(Duration::ZERO));
-            let mut patience = BTreeMap::<GroupId, Patience>::new();
+            let mut delivery_wait = BTreeMap::<GroupId, DeliveryWait>::new();
             loop {
                 let mut is_idle = true;
                 for log in self.led_logs() {
-                    match self.judge_some(log, &node, together, patience.entry(log.id()).or_default()).await {
+                    match self.judge_some(log, &node, together, delivery_wait.entry(log.id()).or_default()).await {
                         Ok(0) => {}
                         Ok(_) => (together, is_idle) = ((together * 2).min(TOGETHER), false),
                         Err(error) => {
@@ -174,7 +174,7 @@ impl IslandService {
                     }
                 }
                 if is_idle {
-                    self.groups.pause(LOOK).await;
+                    self.groups.pause(POLL_INTERVAL).await;
                 }
             }
         };
@@ -187,18 +187,18 @@ impl IslandService {
         audit: &Group,
         node: &Caller,
         most: usize,
-        patience: &mut Patience,
+        delivery_wait: &mut DeliveryWait,
     ) -> Result<usize, ApiError> {
         let indexes = audit.read(|state| UNJUDGED.scan(state.0).rows(most, |index, it| (index, it.episode > 0)))?;
         if indexes.is_empty() {
-            *patience = Patience::default();
+            *delivery_wait = DeliveryWait::default();
             return Ok(0);
         }
-        if self.awaits_deliveries(patience).await? {
+        if self.awaits_deliveries(delivery_wait).await? {
             return Ok(0);
         }
         let (cases, unreadable) = self.screened(audit, indexes, Versions::SinceTheCopy).await?;
-        patience.accept(audit.id(), &cases)?;
+        delivery_wait.accept(audit.id(), &cases)?;
         self.notify_late_hit_owners(&cases).await?;
         let mut answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
         for (index, reason) in unreadable {
@@ -240,7 +240,7 @@ impl IslandService {
         // Read after the routing, so that any group that the routing lacks is included.
         let removed = self.removed_with_changes().await?;
         let is_lost = |id| self.groups.is_removed(id) && !removed.contains_key(&id);
-        let (mut cases, mut questions, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut cases, mut queries, mut unreadable) = (Vec::new(), Vec::new(), Vec::new());
         for (index, was_offline) in answers {
             let stored = stored_leaf(audit, index).await?;
             let (header, payload) = match self.open_answer(index, &stored) {
@@ -254,11 +254,11 @@ impl IslandService {
             };
             let is_marked = audit.read(|state| RESTORED_ANSWERS.get(state.0, &index))?.is_some();
             let is_earlier = is_marked || self.precedes_the_restore(&payload);
-            let asked = self.asked_again(&AuditedAnswer { header: &header, payload: &payload })?;
+            let rebuilt = self.rebuild_queries(&AuditedAnswer { header: &header, payload: &payload })?;
             // A connected node had a fresh watch set, so its lookouts are not searched again.
-            let asked = asked.filter(|_| was_offline);
-            let range = asked.as_ref().map(|asked| questions.len()..questions.len() + asked.len());
-            questions.extend(asked.into_iter().flatten());
+            let rebuilt = rebuilt.filter(|_| was_offline);
+            let range = rebuilt.as_ref().map(|rebuilt| queries.len()..queries.len() + rebuilt.len());
+            queries.extend(rebuilt.into_iter().flatten());
             cases.push(Case {
                 index,
                 revoked: self.lost_access_since(&header, payload.epoch)?,
@@ -275,13 +275,13 @@ impl IslandService {
                 documents: Vec::new(),
             });
         }
-        let questions = Arc::new(questions);
+        let queries = Arc::new(queries);
         for share in routing.shares() {
-            self.judge_in(&routing, share, &mut cases, &questions, versions).await?;
+            self.judge_in(&routing, share, &mut cases, &queries, versions).await?;
         }
         if versions == Versions::SinceTheCopy {
             for group in removed.keys() {
-                self.judge_removed(&routing, &removed, *group, &mut cases, &questions).await?;
+                self.judge_removed(&routing, &removed, *group, &mut cases, &queries).await?;
             }
         }
         let checks = Vec::from_iter(cases.iter_mut().map(|case| self.check_travellers(case)));
@@ -319,10 +319,10 @@ impl IslandService {
 
     /// Rebuilds an answer's queries with the match policies of that time, the visibility of any lane, and no limit on
     /// hits.
-    fn asked_again(&self, given: &AuditedAnswer<'_>) -> Result<Option<Vec<ScreeningQuery>>, ApiError> {
+    fn rebuild_queries(&self, given: &AuditedAnswer<'_>) -> Result<Option<Vec<ScreeningQuery>>, ApiError> {
         let AuditedAnswer { header, payload } = given;
         let at = UnixMillis(header.at_ms);
-        let asked = match header.kind() {
+        let rebuilt = match header.kind() {
             Some(EventKind::Inspect) => self.inspector.lane_queries_of(given),
             _ => QueryInput::from_terms(&payload.terms, at, &self.tables).ok().map(|it| vec![it]),
         };
@@ -334,8 +334,8 @@ impl IslandService {
         })?;
         let rules = given.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
         let visibility = at_any_lane(header)?;
-        let question = |input: QueryInput| input.question(at, &rules, &visibility, &self.tables).unlimited();
-        Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
+        let query = |input: QueryInput| input.question(at, &rules, &visibility, &self.tables).unlimited();
+        Ok(rebuilt.map(|rebuilt| rebuilt.into_iter().map(query).collect()))
     }
 
     /// Finds the late hits in one group, among its current records and those that it changed, wherever they have moved
@@ -345,16 +345,16 @@ impl IslandService {
         routing: &Arc<Routing>,
         share: &Share,
         cases: &mut [Case],
-        questions: &Arc<Vec<ScreeningQuery>>,
+        queries: &Arc<Vec<ScreeningQuery>>,
         versions: Versions,
     ) -> Result<(), ApiError> {
         let (id, now) = (share.id(), share.group().machine().progress().borrow().applied);
         let oldest = cases.iter().filter_map(|case| case.copied_before(id, now)).min().unwrap_or(now);
         let oldest =
             if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
-        let (replica, own, questions) = (self.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
+        let (replica, own, queries) = (self.replicas.get(id)?, (routing.clone(), share.clone()), queries.clone());
         let until = Instant::now() + SEARCH_MAX;
-        let met = self.work.run(move || replica.met_since(&own.0, &own.1, &questions, oldest, until)).await;
+        let met = self.work.run(move || replica.met_since(&own.0, &own.1, &queries, oldest, until)).await;
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
@@ -375,7 +375,7 @@ impl IslandService {
         judged_at: u64,
     ) -> Result<Vec<Missed>, ApiError> {
         let (copied, mut late) = (case.copied_before(group, judged_at), Vec::new());
-        for (question, met) in (0..).zip(met) {
+        for (query, met) in (0..).zip(met) {
             let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
             for Lasted { hit, until, .. } in met {
                 for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
@@ -407,7 +407,7 @@ impl IslandService {
             let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
             let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
             for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
-                late.extend(Missed::of(question, hit));
+                late.extend(Missed::of(query, hit));
             }
         }
         Ok(late)
@@ -424,10 +424,10 @@ impl IslandService {
     }
 
     /// Whether a matched lookout's creator asked for notices and did not make the query.
-    fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
+    fn wants_notice(&self, result: &ResultRef, caller: &str) -> Result<bool, ApiError> {
         let id = RecordId(result.id);
         let record = self.store.watched(id, Some(result.version))?;
-        let Some(record) = record.filter(|record| record.header.created.by.as_str() != asker) else { return Ok(false) };
+        let Some(record) = record.filter(|record| record.header.created.by.as_str() != caller) else { return Ok(false) };
         Ok(self.records.open(&record)?.wishes().hold_of(true))
     }
 
@@ -437,7 +437,7 @@ impl IslandService {
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
             for result in case.payload.hits() {
-                all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
+                all.extend(self.wants_notice(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
             }
             for (result, kind) in all {
                 notices
@@ -448,8 +448,8 @@ impl IslandService {
         }
         for (group, notices) in notices {
             for met in notices.chunks(NOTICES_BATCH_MAX) {
-                let told = of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() }));
-                self.groups.get(group)?.propose(&told, DEADLINE).await?;
+                let command = of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() }));
+                self.groups.get(group)?.propose(&command, DEADLINE).await?;
             }
         }
         Ok(())
@@ -468,7 +468,7 @@ impl IslandService {
 
     /// The result to record for an answer once all groups are searched.
     pub(super) fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
-        let Case { index, header, partial, questions, late, .. } = case;
+        let Case { index, header, partial, questions: queries, late, .. } = case;
         let (revoked, documents) = (case.revoked, case.documents.clone());
         let late_hits = (late.len() + documents.len()) as u32;
         let mut event = None;
@@ -479,11 +479,11 @@ impl IslandService {
             let mut bases = BTreeSet::from_iter(documents.iter().map(|(_, finding)| Basis::of(finding)));
             bases.extend((revoked || !late.is_empty()).then_some(Basis::WatchSet));
             let (listed, shortened) = listed(late);
-            let (questions, results) = listed.into_iter().map(|missed| (missed.query, missed.result.clone())).unzip();
+            let (queries, results) = listed.into_iter().map(|missed| (missed.query, missed.result.clone())).unzip();
             let payload = EventPayload {
                 shortened,
                 results,
-                late: Some(Late { answer: *index, questions, documents }),
+                late: Some(Late { answer: *index, questions: queries, documents }),
                 ..Default::default()
             };
             let draft = event.insert(self.pipeline.draft(own, &payload)?);
@@ -491,7 +491,7 @@ impl IslandService {
             draft.tokens.extend(case.is_earlier.then(|| self.late_for(*index)));
         }
         // For a group that it lacked, the lookouts that came and went since are unknown.
-        let unjudgeable = questions.is_none() || *partial || case.has_history_gap;
+        let unjudgeable = queries.is_none() || *partial || case.has_history_gap;
         Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
     }
 }

@@ -78,14 +78,14 @@ impl IslandService {
         if !tracked(&logs, &ways, admitted.at).await?.contains(&id) {
             return Err(Invalid::new("id", "is not a late hit of your port from the last 90 days".into()).into());
         }
-        let (asked, mut batch) = (format!("{id} {outcome}"), Batch::default());
+        let (request_bytes, mut batch) = (format!("{id} {outcome}"), Batch::default());
         if outcome == OPEN {
             batch.delete(marks(port), &id, Expect::Any);
         } else {
             let mark = Mark { outcome, by: admitted.caller.user.to_string(), at: admitted.at.rfc3339_seconds() };
             batch.put_json(marks(port), &id, Expect::Any, &mark, Some(admitted.at.after(MARK_KEPT_MS)))?;
         }
-        let changed = self.writer.write_entries_audited(admitted, MARK.kind, own, asked.as_bytes(), batch).await?;
+        let changed = self.writer.write_entries_audited(admitted, MARK.kind, own, request_bytes.as_bytes(), batch).await?;
         Ok(Released::by_outbox(&changed, Vec::new()))
     }
 }

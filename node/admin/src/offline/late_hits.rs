@@ -97,26 +97,26 @@ impl IslandService {
             events.append(&mut try_join_all(reads).await?);
         }
         let terms = self.history.crossing_terms()?;
-        for [(header, payload), (asked, of_answer)] in events.into_iter().flatten() {
-            if self.history.has_ended(&terms, &asked, &of_answer).await? {
+        for [(header, payload), (answer_header, answer_payload)] in events.into_iter().flatten() {
+            if self.history.has_ended(&terms, &answer_header, &answer_payload).await? {
                 continue;
             }
             let Some(mut late) = payload.late else { continue };
             late.documents.retain(|(_, finding)| bases.contains(&Basis::of(finding)));
-            let whom = self.queried_subjects(&AuditedAnswer { header: &asked, payload: &of_answer });
-            let whom = |question: u16| whom.get(usize::from(question)).cloned().unwrap_or_default();
-            let document = |(question, state)| message::LateDocument { asked: whom(question), state };
+            let whom = self.queried_subjects(&AuditedAnswer { header: &answer_header, payload: &answer_payload });
+            let whom = |query: u16| whom.get(usize::from(query)).cloned().unwrap_or_default();
+            let document = |(query, state)| message::LateDocument { asked: whom(query), state };
             let mut hits = Vec::new();
-            for (result, question) in payload.results.iter().zip(late.questions) {
-                hits.extend(self.late_hit(result, whom(question))?);
+            for (result, query) in payload.results.iter().zip(late.questions) {
+                hits.extend(self.late_hit(result, whom(query))?);
             }
             shown.results.extend(payload.results);
-            shown.terms.push(mentions::query(RequestId(asked.id)));
+            shown.terms.push(mentions::query(RequestId(answer_header.id)));
             let answer = message::LateAnswer {
-                encounter: to_hex(&asked.id),
-                at: UnixMillis(asked.at_ms).rfc3339_seconds(),
-                officer: asked.user,
-                lane: of_answer
+                encounter: to_hex(&answer_header.id),
+                at: UnixMillis(answer_header.at_ms).rfc3339_seconds(),
+                officer: answer_header.user,
+                lane: answer_payload
                     .terms
                     .into_iter()
                     .find(|term| term.field == "lane")
@@ -135,8 +135,8 @@ impl IslandService {
     /// The name or plate in each query of an answer. Document numbers are only for the lane (R19).
     fn queried_subjects(&self, given: &AuditedAnswer<'_>) -> Vec<String> {
         if given.header.kind() == Some(EventKind::Inspect) {
-            let asked = self.inspector.lane_queries_of(given).into_iter().flatten();
-            return asked
+            let queries = self.inspector.lane_queries_of(given).into_iter().flatten();
+            return queries
                 .map(|input| {
                     input
                         .presented
@@ -150,13 +150,13 @@ impl IslandService {
         named.map(|term| term.value.clone()).into_iter().collect()
     }
 
-    fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
+    fn late_hit(&self, result: &ResultRef, subject: String) -> Result<Option<message::LateHit>, ApiError> {
         let (id, version) = (RecordId(result.id), result.version);
         let record = self.store.watched(id, Some(version))?;
         let Some(record) = record else { return Ok(None) };
         let lookout = self.records.open(&record)?;
         Ok(Some(message::LateHit {
-            asked,
+            asked: subject,
             id: id.to_string(),
             version,
             name: lookout.display_name().to_string(),

@@ -57,7 +57,7 @@ use tokio_util::sync::CancellationToken;
 
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 
-fn unfit(text: String) -> ApiError {
+fn wrong_state(text: String) -> ApiError {
     Refusal::new(RefusalCode::WrongState, text).into()
 }
 
@@ -193,10 +193,10 @@ impl IslandService {
             _ => return Err(Invalid::new("port", "give either a port or a region".into()).into()),
         };
         let survey = Survey::of(&self.groups, &[], admitted.left()?).await?;
-        let is_meant =
+        let is_located_there =
             |site: &Site| if field == "port" { site.port.as_ref() == Some(code) } else { site.region == *code };
-        let meant = survey.cluster.nodes.iter().filter(|(_, found)| found.alive && is_meant(&found.site));
-        let nodes: BTreeSet<NodeId> = meant.map(|(node, _)| *node).collect();
+        let located = survey.cluster.nodes.iter().filter(|(_, found)| found.alive && is_located_there(&found.site));
+        let nodes: BTreeSet<NodeId> = located.map(|(node, _)| *node).collect();
         if nodes.is_empty() {
             return Err(Invalid::new(
                 field,
@@ -221,10 +221,10 @@ impl IslandService {
         for_ms: u64,
     ) -> Result<(), ApiError> {
         if let Some(group) = survey.cluster.lost_without(nodes) {
-            return Err(unfit(format!("{group} would have no quorum without them; see `portcullis placement plan`")));
+            return Err(wrong_state(format!("{group} would have no quorum without them; see `portcullis placement plan`")));
         }
         if let Some(node) = nodes.iter().find(|node| !survey.fit_islands.contains(node)) {
-            return Err(unfit(format!("node {node} cannot be an island; ask it why with `portcullis island status`")));
+            return Err(wrong_state(format!("node {node} cannot be an island; ask it why with `portcullis island status`")));
         }
         let end = admitted.at.after(DRILL_LEAD_IN_MS + for_ms);
         for port in nodes.iter().filter_map(|node| survey.cluster.nodes.get(node)?.site.port.as_ref()) {
@@ -237,7 +237,7 @@ impl IslandService {
             {
                 let text =
                     format!("port {port} is not authorised until the drill's end (`portcullis island authorise`)");
-                return Err(unfit(text));
+                return Err(wrong_state(text));
             }
         }
         Ok(())
@@ -255,7 +255,7 @@ impl IslandService {
         self.shards
             .directory(admitted, |state| state.drill())
             .await?
-            .ok_or_else(|| unfit("there has been no drill".into()))
+            .ok_or_else(|| wrong_state("there has been no drill".into()))
     }
 }
 

@@ -58,7 +58,7 @@ impl IslandService {
         all: &Adoptions,
         removed: GroupId,
         cases: &mut [Case],
-        questions: &Arc<Vec<ScreeningQuery>>,
+        queries: &Arc<Vec<ScreeningQuery>>,
     ) -> Result<(), ApiError> {
         let copies = Vec::from_iter(cases.iter().map(|case| copied(case, all, removed)));
         let Some(&index) = copies.iter().flatten().min() else { return Ok(()) };
@@ -67,17 +67,17 @@ impl IslandService {
             let changes = heir.query(&next).await?;
             let Some(&(index, id, _)) = changes.last() else { return Ok(()) };
             (next.index, next.id) = (index, Some(id));
-            let (replica, own, questions) = (self.replicas.get(HEIR)?, routing.clone(), questions.clone());
+            let (replica, own, queries) = (self.replicas.get(HEIR)?, routing.clone(), queries.clone());
             let until = Instant::now() + SEARCH_MAX;
-            let met = self.work.run(move || replica.met_among(&own, &questions, &changes, until)).await;
+            let met = self.work.run(move || replica.met_among(&own, &queries, &changes, until)).await;
             let met = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
             for (case, copied) in cases.iter_mut().zip(&copies) {
                 let Some(copied) = *copied else { continue };
                 let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-                for (question, met) in (0..).zip(of_case) {
+                for (query, met) in (0..).zip(of_case) {
                     for Lasted { hit, .. } in met.iter().filter(|it| it.from > copied) {
                         if !has_adopted(routing, case, hit.id)? && !self.was_shown(case, hit)? {
-                            Missed::of(question, hit).for_each(|missed| case.note(missed));
+                            Missed::of(query, hit).for_each(|missed| case.note(missed));
                         }
                     }
                 }

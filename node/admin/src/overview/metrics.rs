@@ -13,7 +13,7 @@ use crate::discovery::{is_connected, is_port};
 
 const MEASURE_EVERY: Duration = Duration::from_secs(15);
 /// The pause while there is nothing to measure, as after a start. Checking again needs no remote call.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 impl OverviewService {
     /// Runs until the node stops.
@@ -22,7 +22,7 @@ impl OverviewService {
             loop {
                 let overview = self.measure().await;
                 self.publish(overview.as_ref());
-                tokio::time::sleep(if overview.is_some() { MEASURE_EVERY } else { LOOK_EVERY }).await;
+                tokio::time::sleep(if overview.is_some() { MEASURE_EVERY } else { POLL_INTERVAL }).await;
             }
         };
         Box::pin(async move {

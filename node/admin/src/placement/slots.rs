@@ -32,7 +32,7 @@ const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 /// The default rate in rows per second.
 const RATE_DEFAULT: u32 = 2_000;
 /// Slots that are shown as hot.
-const HOT: usize = 5;
+const HOT_SLOTS_SHOWN: usize = 5;
 /// How long the status waits for the directory's leader before it answers without one.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
 
@@ -103,7 +103,7 @@ impl PlacementService {
         }
         let mut hot: Vec<(SlotId, u64)> = writes.into_iter().collect();
         hot.sort_by_key(|(_, writes)| Reverse(*writes));
-        for (slot, writes) in hot.into_iter().take(HOT) {
+        for (slot, writes) in hot.into_iter().take(HOT_SLOTS_SHOWN) {
             let group = routing.holder(slot).map(|share| share.id().to_string()).unwrap_or_default();
             body.hot.push(message::HotSlot { slot: slot.0.into(), group, writes });
         }

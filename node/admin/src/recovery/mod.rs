@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 
 /// A call reports the progress after this time at the latest.
 const ROUND: Duration = Duration::from_secs(10);
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Serves the recovery of groups.
 #[derive(Clone)]
@@ -79,7 +79,7 @@ impl RecoveryService {
                 let progress = self.recoverer.progress(&plan).await?;
                 return Ok(Released::without_record_data(message::ApplyRecoveryResponse { done: false, progress }));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
         Ok(Released::without_record_data(message::ApplyRecoveryResponse { done: true, progress: String::new() }))
     }

@@ -42,7 +42,7 @@ use tokio_util::sync::CancellationToken;
 use plan::Plan;
 
 /// The polling interval. Each check reads one local row.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The interval between measurements while the store is unchanged.
 const MEASURE_EVERY_SECONDS: i64 = 60;
 /// Files that the audit event of an import names.
@@ -234,7 +234,7 @@ impl TrustService {
         let work = async {
             let mut measured = None;
             loop {
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
                 let (outcome, unreadable) = (self.measure(measured).await, &self.metrics.trust.unreadable);
                 if let Err(error) = &outcome
                     && unreadable.get() == 0

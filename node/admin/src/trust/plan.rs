@@ -25,7 +25,7 @@ pub(super) struct Plan {
 
 /// What becomes of one item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Fate {
+enum ItemOutcome {
     NeedsApproval,
     New(Standing),
     Known,
@@ -34,7 +34,7 @@ enum Fate {
     Unusable(&'static str),
 }
 
-impl Fate {
+impl ItemOutcome {
     fn code_and_cause(self) -> (&'static str, &'static str) {
         match self {
             Self::NeedsApproval => (NEEDS_APPROVAL, ""),
@@ -68,11 +68,11 @@ impl Plan {
         items.sort_by(|(one, _), (other, _)| (&one.state, one.not_before).cmp(&(&other.state, other.not_before)));
         let (mut entries, mut additions) = (Vec::new(), Vec::new());
         for (item, source) in items {
-            let (fate, row) = (judge.fate(item, *source), contents.rows.get(&item.fingerprint));
-            if row.is_none() && matches!(fate, Fate::NeedsApproval | Fate::New(_)) {
+            let (item_outcome, row) = (judge.item_outcome(item, *source), contents.rows.get(&item.fingerprint));
+            if row.is_none() && matches!(item_outcome, ItemOutcome::NeedsApproval | ItemOutcome::New(_)) {
                 additions.push(Addition { material: material(item), replaces: judge.replaced_by(item) });
             }
-            let (outcome, cause) = fate.code_and_cause();
+            let (outcome, cause) = item_outcome.code_and_cause();
             entries.push(message::TrustImportEntry {
                 item: Some(item_to(item)),
                 outcome: outcome.into(),
@@ -112,19 +112,19 @@ impl<'a> Judge<'a> {
         Self { contents, offered, present, future, new_roots, now }
     }
 
-    fn fate(&self, item: &Item, source: Source) -> Fate {
-        if let Some(fate) = refusal(self.contents, item, source) {
-            return fate;
+    fn item_outcome(&self, item: &Item, source: Source) -> ItemOutcome {
+        if let Some(item_outcome) = refusal(self.contents, item, source) {
+            return item_outcome;
         }
         let is_new_root = self.new_roots.contains(&item.fingerprint);
         if !is_new_root && self.contents.rows.contains_key(&item.fingerprint) {
-            return Fate::Known;
+            return ItemOutcome::Known;
         }
         match self.future.standing(item, self.now) {
-            standing if !standing.is_genuine() => Fate::Unusable(standing.text()),
-            _ if is_new_root => Fate::NeedsApproval,
-            _ if self.is_superseded(item) => Fate::Superseded,
-            standing => Fate::New(standing),
+            standing if !standing.is_genuine() => ItemOutcome::Unusable(standing.text()),
+            _ if is_new_root => ItemOutcome::NeedsApproval,
+            _ if self.is_superseded(item) => ItemOutcome::Superseded,
+            standing => ItemOutcome::New(standing),
         }
     }
 
@@ -153,13 +153,13 @@ impl<'a> Judge<'a> {
 }
 
 /// Why an item is not stored, whatever its signature.
-fn refusal(contents: &Contents, item: &Item, source: Source) -> Option<Fate> {
+fn refusal(contents: &Contents, item: &Item, source: Source) -> Option<ItemOutcome> {
     if contents.is_distrusted(item) {
-        Some(Fate::Distrusted)
+        Some(ItemOutcome::Distrusted)
     } else if source == Source::AlteredList {
-        Some(Fate::Unusable("The signature of its master list is not valid."))
+        Some(ItemOutcome::Unusable("The signature of its master list is not valid."))
     } else if item.der.len() > BATCH_BYTES_MAX {
-        Some(Fate::Unusable("It is larger than the store's limit for one item."))
+        Some(ItemOutcome::Unusable("It is larger than the store's limit for one item."))
     } else {
         None
     }

@@ -38,7 +38,7 @@ fn plan(contents: &Contents, files: &[Vec<u8>]) -> Plan {
 }
 
 /// An item's outcome, and the items that it replaces if it is stored.
-fn fate<'a>(plan: &'a Plan, der: &[u8]) -> (&'a str, Option<Vec<Hash>>) {
+fn item_outcome<'a>(plan: &'a Plan, der: &[u8]) -> (&'a str, Option<Vec<Hash>>) {
     let fingerprint = Item::from_der(der).expect("reads").fingerprint_hex();
     let mut entries = plan.report.entries.iter();
     let entry = entries.find(|it| it.item.as_ref().is_some_and(|item| item.fingerprint == fingerprint));
@@ -64,12 +64,12 @@ fn new_roots_need_approval_and_what_verifies_under_a_root_does_not() {
     let files = [old.master_list(&listed), other.crl(), stranger.crl(), b"no certificate".to_vec()];
     let plan = plan(&contents(vec![row(&old.csca(), approved())]), &files);
     let stored = Some(Vec::new());
-    assert_eq!(fate(&plan, &old.csca()), ("known", None));
-    assert_eq!(fate(&plan, &old.link(&next)), ("new", stored.clone()));
-    assert_eq!(fate(&plan, &next.csca()), ("new", stored.clone()), "the link vouches for its key");
-    assert_eq!(fate(&plan, &other.csca()), ("needs-approval", stored.clone()));
-    assert_eq!(fate(&plan, &other.crl()), ("new", stored));
-    assert_eq!(fate(&plan, &stranger.crl()), ("unusable", None));
+    assert_eq!(item_outcome(&plan, &old.csca()), ("known", None));
+    assert_eq!(item_outcome(&plan, &old.link(&next)), ("new", stored.clone()));
+    assert_eq!(item_outcome(&plan, &next.csca()), ("new", stored.clone()), "the link vouches for its key");
+    assert_eq!(item_outcome(&plan, &other.csca()), ("needs-approval", stored.clone()));
+    assert_eq!(item_outcome(&plan, &other.crl()), ("new", stored));
+    assert_eq!(item_outcome(&plan, &stranger.crl()), ("unusable", None));
     assert_eq!(Vec::from_iter(plan.report.files.iter().map(|file| file.unreadable)), [0, 0, 0, 1]);
     assert!(plan.report.files[0].signers[0].ends_with("under an approved root."), "{:?}", plan.report.files);
 }
@@ -82,7 +82,7 @@ fn a_root_that_outlasts_its_link_needs_approval_before_and_after_the_link_ends()
         let files = [old.link_until(&next, end), next.csca()];
         let outcome = |mark: Mark| {
             let rows = vec![row(&old.csca(), approved()), row(&files[0], Mark::Imported(())), row(&files[1], mark)];
-            fate(&plan(&contents(rows), &files), &files[1]).0.to_string()
+            item_outcome(&plan(&contents(rows), &files), &files[1]).0.to_string()
         };
         assert_eq!([outcome(Mark::Imported(())), outcome(approved())], ["needs-approval", "known"]);
     }
@@ -93,9 +93,9 @@ fn a_link_without_its_root_is_proposed_only_from_an_intact_master_list() {
     let (lost, signer) = (Authority::new("UT", 1), Authority::new("SE", 2));
     let (link, empty) = (lost.link(&lost.successor()), Contents::default());
     let list = signer.master_list(std::slice::from_ref(&link));
-    assert_eq!(fate(&plan(&empty, std::slice::from_ref(&link)), &link), ("unusable", None));
-    assert_eq!(fate(&plan(&empty, &[altered(list.clone())]), &link), ("unusable", None));
-    assert_eq!(fate(&plan(&empty, &[list]), &link).0, "needs-approval");
+    assert_eq!(item_outcome(&plan(&empty, std::slice::from_ref(&link)), &link), ("unusable", None));
+    assert_eq!(item_outcome(&plan(&empty, &[altered(list.clone())]), &link), ("unusable", None));
+    assert_eq!(item_outcome(&plan(&empty, &[list]), &link).0, "needs-approval");
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn only_a_newer_list_that_verifies_under_an_approved_root_replaces_another() {
     let under = |mark: Mark| contents(vec![row(&authority.csca(), mark), row(&stored, Mark::Imported(()))]);
     let outcome = |mark: Mark, list: Vec<u8>| {
         let plan = plan(&under(mark), &[authority.csca(), list.clone()]);
-        let (outcome, replaces) = fate(&plan, &list);
+        let (outcome, replaces) = item_outcome(&plan, &list);
         (outcome.to_string(), replaces)
     };
     let newer = list_of(&authority, 30);
@@ -122,8 +122,8 @@ fn no_link_brings_a_distrusted_key_back() {
     let (next, distrusted) = (old.successor(), Mark::Distrusted((stamp(), "Key compromised".into())));
     let rows = vec![row(&old.csca(), approved()), row(&next.csca(), distrusted)];
     let plan = plan(&contents(rows.clone()), &[old.link(&next), next.csca(), next.signer()]);
-    assert_eq!(fate(&plan, &old.link(&next)), ("distrusted", None));
-    assert_eq!(fate(&plan, &next.signer()), ("unusable", None));
+    assert_eq!(item_outcome(&plan, &old.link(&next)), ("distrusted", None));
+    assert_eq!(item_outcome(&plan, &next.signer()), ("unusable", None));
     assert_eq!(plan.report.entries.iter().filter(|entry| entry.reinstatable).count(), 1);
 
     let with_link = contents([rows, vec![row(&old.link(&next), Mark::Imported(()))]].concat());

@@ -176,9 +176,9 @@ impl AccessService {
             steps: vec![message::CaseStep { step: Some(Step::Note(note)) }],
         };
         let answer = Box::pin(cases.change_redress(admitted, change)).await?;
-        let (mut batch, asked) = (Batch::default(), request.encode_to_vec());
+        let (mut batch, request_bytes) = (Batch::default(), request.encode_to_vec());
         batch.put(collection(id), ENTRY, expect, choices.encode_to_vec(), Some(admitted.at.years_later(KEPT_YEARS)));
-        cases.writer.write_entries_audited(admitted, EventKind::CaseWrite, follow_up(own, id), &asked, batch).await?;
+        cases.writer.write_entries_audited(admitted, EventKind::CaseWrite, follow_up(own, id), &request_bytes, batch).await?;
         Ok(answer)
     }
 }

@@ -20,7 +20,7 @@ use super::snapshot::Source;
 /// More changes at once are an import. Scanning the sources is then cheaper than following it.
 const CHANGES_MAX: usize = 1_000;
 /// How long reading the change log pauses after such an import, or after a failure.
-const REST: Duration = Duration::from_secs(2);
+const LOG_PAUSE: Duration = Duration::from_secs(2);
 const READ_MAX: Duration = Duration::from_millis(500);
 
 pub(super) enum Changed {
@@ -64,7 +64,7 @@ impl Changed {
 pub(super) struct Feed {
     applied: BTreeMap<GroupId, u64>,
     cursor: Option<ChangeCursor>,
-    rests_until: Option<Instant>,
+    paused_until: Option<Instant>,
 }
 
 impl Feed {
@@ -82,7 +82,7 @@ impl Feed {
             return Changed::Nothing;
         }
         // A port watches few sources, and would otherwise fetch the changes of the whole cluster.
-        if !scanner.has_replica() || self.rests_until.is_some_and(|until| Instant::now() < until) {
+        if !scanner.has_replica() || self.paused_until.is_some_and(|until| Instant::now() < until) {
             self.cursor = None;
             return Changed::Unknown;
         }
@@ -92,7 +92,7 @@ impl Feed {
                 changed
             }
             _ => {
-                self.rests_until = Some(Instant::now() + REST);
+                self.paused_until = Some(Instant::now() + LOG_PAUSE);
                 Changed::Unknown
             }
         }
@@ -110,11 +110,11 @@ async fn read(
         let log = ChangeLog(&scanner.groups);
         return Ok(Some((Changed::Unknown, log.head().await?)));
     };
-    let (mut head, mut asked) = (cursor.clone(), Vec::new());
+    let (mut head, mut reads) = (cursor.clone(), Vec::new());
     for share in &advanced {
-        asked.push(cursor.at_head_of(share));
+        reads.push(cursor.at_head_of(share));
     }
-    let heads = try_join_all(asked).await?;
+    let heads = try_join_all(reads).await?;
     for (share, ahead) in advanced.iter().zip(&heads) {
         head.take_slots(ahead, share.slots());
     }

@@ -89,7 +89,7 @@ impl WorkService {
         request: message::WaitForWorkRequest,
     ) -> Result<message::WorkState, ApiError> {
         bounded("topics", request.topics.len(), TOPICS_MAX)?;
-        let _place = self.waiters.enter(&admitted.caller.user)?;
+        let _permit = self.waiters.enter(&admitted.caller.user)?;
         let wait = Duration::from_millis(request.wait_ms.into()).min(WAIT_MAX);
         let until = Instant::now() + wait.min(admitted.left()?.saturating_sub(RESERVE));
         let wanted = topics_named(request.topics.iter().map(|it| it.name.as_str()).collect());

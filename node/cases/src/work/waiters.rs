@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 const NODE_WAITS_MAX: usize = 8_192;
 const USER_WAITS_MAX: usize = 16;
-const AGAIN: Duration = Duration::from_secs(1);
+const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Waiters {
     began: Instant,
@@ -44,11 +44,11 @@ impl Waiters {
     pub(super) fn enter(&self, user: &UserId) -> Result<Place<'_>, ApiError> {
         let (mut open, now) = (self.open(), u64::try_from(self.began.elapsed().as_nanos()).unwrap_or(u64::MAX));
         if open.total >= NODE_WAITS_MAX {
-            return Err(ApiError::Overloaded { again: AGAIN });
+            return Err(ApiError::Overloaded { again: RETRY_AFTER });
         }
         let own = open.by_user.get(user).copied().unwrap_or(0);
         if own >= USER_WAITS_MAX || open.rates.take(user, now, 0).is_err() {
-            return Err(ApiError::SlowDown { text: format!("{user} has too many waits on this node"), again: AGAIN });
+            return Err(ApiError::SlowDown { text: format!("{user} has too many waits on this node"), again: RETRY_AFTER });
         }
         open.total += 1;
         open.by_user.insert(user.clone(), own + 1);

@@ -143,8 +143,8 @@ impl Watcher {
                     continue;
                 }
             }
-            let earned = if source.is_urgent() { Duration::ZERO } else { begun.elapsed() * SCAN_SHARE };
-            sleep(earned.min(PAUSE_MAX).max(source.pause(self.scanner.has_replica()))).await;
+            let scan_pause = if source.is_urgent() { Duration::ZERO } else { begun.elapsed() * SCAN_SHARE };
+            sleep(scan_pause.min(PAUSE_MAX).max(source.pause(self.scanner.has_replica()))).await;
             // Either result is a reason to scan.
             let _ = timeout(source.age_max(), outdated.notified()).await;
         }

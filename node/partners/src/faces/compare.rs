@@ -137,9 +137,9 @@ impl FaceService {
         let (mut batch, due) = (Batch::default(), Some(self.gate.now().after(within_ms)));
         batch.put(tasks(name), &key, Expect::Absent, task.encode_to_vec(), due);
         batch.put(photographs(name), &key, Expect::Absent, sent.encode_to_vec(), due);
-        let (mut audited, asked) = (admitted.renewed(admitted.left()?), request.encode_to_vec());
+        let (mut audited, request_bytes) = (admitted.renewed(admitted.left()?), request.encode_to_vec());
         audited.terms.push(term("sent_to", format!("{name} of {}", partner.partner)));
-        match self.writer.write_entries_audited(&audited, COMPARE.kind, own, &asked, batch).await {
+        match self.writer.write_entries_audited(&audited, COMPARE.kind, own, &request_bytes, batch).await {
             Ok(_) => {}
             Err(error) if is_full(&error) => return Ok(unavailable("busy", "too many comparisons are waiting")),
             Err(error) => return Err(error),

@@ -118,11 +118,11 @@ impl FaceService {
             Ok(faces) => faces,
             Err(error) => return vec![Err(unreadable("data group 2", &error.to_string()))],
         };
-        let (mut shown, mut room) = (Vec::new(), CHIP_BYTES_MAX);
+        let (mut shown, mut bytes_left) = (Vec::new(), CHIP_BYTES_MAX);
         for face in faces {
-            match self.images.decoder.viewable(admitted, "dg2", face, room).await {
+            match self.images.decoder.viewable(admitted, "dg2", face, bytes_left).await {
                 Ok(portrait::Picture { media_type, content, width, height, .. }) => {
-                    room -= content.len();
+                    bytes_left -= content.len();
                     let (source, media_type) = (CHIP.to_string(), media_type.to_string());
                     shown.push(Ok(Photograph { source, media_type, content, width, height, ..Default::default() }));
                 }
@@ -145,15 +145,15 @@ impl FaceService {
         let within = STEP_MAX.min(admitted.left().unwrap_or_default() / 3);
         let finding = Vec::from_iter(wanted.iter().map(|it| timeout(within, self.newest_image(admitted, it))));
         let all_found = join_all(finding).await;
-        let (mut showing, mut room) = (Vec::new(), STORED_BYTES_MAX);
+        let (mut showing, mut bytes_left) = (Vec::new(), STORED_BYTES_MAX);
         for (one, found) in wanted.iter().zip(all_found) {
             let found = match found.unwrap_or(Err(ApiError::Deadline)) {
                 Ok(None) => continue,
-                Ok(Some(found)) if found.image.bytes as usize > room => {
+                Ok(Some(found)) if found.image.bytes as usize > bytes_left => {
                     Err(gap(one.source, &one.record, "too-large", "There are too many photographs. Open the record."))
                 }
                 Ok(Some(found)) => {
-                    room -= found.image.bytes as usize;
+                    bytes_left -= found.image.bytes as usize;
                     Ok(found)
                 }
                 Err(error) => Err(gap_of(one.source, &one.record, &error)),

@@ -217,13 +217,13 @@ impl FaceService {
     ) -> Result<Changed, ApiError> {
         let (name, key, encoded) = (&link.declaration.name, &task.key, answer.encode_to_vec());
         let (mut batch, expires) = (Batch::default(), Some(self.gate.now().after(ANSWER_KEPT_MS)));
-        let asked = [key.as_bytes(), encoded.as_slice()].concat();
+        let request_bytes = [key.as_bytes(), encoded.as_slice()].concat();
         batch.delete(tasks(name), key, Expect::Version(task.version));
         batch.delete(photographs(name), key, Expect::Any);
         batch.put(answer_of(name, key), ANSWER_KEY, Expect::Any, encoded, expires);
         let mut audited = link.admitted.clone();
         audited.terms.push(term("comparison", key));
         audited.terms.extend(terms_of(answer));
-        self.writer.write_entries_audited(&audited, ANSWER.kind, own, &asked, batch).await
+        self.writer.write_entries_audited(&audited, ANSWER.kind, own, &request_bytes, batch).await
     }
 }

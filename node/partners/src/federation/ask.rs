@@ -62,8 +62,8 @@ impl FederationService {
         }
         let mut query = Box::pin(self.consultations.partner_subjects(admitted, &request)).await?;
         query.expires_ms = admitted.at.after(KEPT_MS).0;
-        let (asked, purpose) = (request.encode_to_vec(), (&*request.purpose_code, &*request.reason));
-        Box::pin(self.queue_query(admitted, ASK.kind, (own, &asked), query, &partners, purpose)).await
+        let (request_bytes, purpose) = (request.encode_to_vec(), (&*request.purpose_code, &*request.reason));
+        Box::pin(self.queue_query(admitted, ASK.kind, (own, &request_bytes), query, &partners, purpose)).await
     }
 
     /// The partners as of every acknowledged change, for a user who is about to send them something.

@@ -36,8 +36,8 @@ impl FederationService {
         let answer: Option<message::PartnerAnswer> =
             answers.entry(&answer_key(name)).map(Entry::message).transpose()?;
         let hits = answer.ok_or_else(|| Invalid::new("partner", "has not answered this query".into()))?.hits;
-        let is_meant = |hit: &message::PartnerHit| hit.reference == request.reference;
-        let first = hits.iter().position(is_meant);
+        let is_requested = |hit: &message::PartnerHit| hit.reference == request.reference;
+        let first = hits.iter().position(is_requested);
         let first = first.ok_or_else(|| Invalid::new("reference", "is not a hit of this partner".into()))?;
         if due > expires {
             return Err(wrong_state("the query expires before the confirmation would be due; ask again"));
@@ -53,14 +53,14 @@ impl FederationService {
         }
         let subject = |hit: &message::PartnerHit| answers.query.subjects.get(hit.subject as usize).cloned();
         let task = message::PartnerTask {
-            subjects: hits.iter().filter(|hit| is_meant(hit)).filter_map(subject).collect(),
+            subjects: hits.iter().filter(|hit| is_requested(hit)).filter_map(subject).collect(),
             reference: request.reference.clone(),
             holder: hits[first].agency.clone(),
             priority: request.priority.clone(),
             ..task_of(admitted, kind::CONFIRMATION, TaskId { query: id, hit: Some(first) })
         };
-        let (mut batch, asked) = (Batch::default(), Confirmation { due_ms: due.0, answer: None });
-        batch.put(folder(id), &confirmation_key(name, first), Expect::Absent, asked.encode_to_vec(), Some(expires));
+        let (mut batch, confirmation) = (Batch::default(), Confirmation { due_ms: due.0, answer: None });
+        batch.put(folder(id), &confirmation_key(name, first), Expect::Absent, confirmation.encode_to_vec(), Some(expires));
         batch.put(queue(name), &task.id, Expect::Absent, task.encode_to_vec(), Some(expires));
         match self.writer.write_entries_audited(admitted, CONFIRM.kind, own, &request.encode_to_vec(), batch).await {
             Err(error) if is_conflict(&error) => Err(wrong_state("confirmation of this hit was already requested")),

@@ -81,8 +81,8 @@ impl FederationService {
         };
         // The gateway's lease may be in any group.
         self.store.catch_up(None, admitted.left()?).await?;
-        let asked = request.encode_to_vec();
-        Box::pin(self.queue_query(admitted, ASK_PERSONNEL.kind, (own, &asked), query, &partners, ("", ""))).await
+        let request_bytes = request.encode_to_vec();
+        Box::pin(self.queue_query(admitted, ASK_PERSONNEL.kind, (own, &request_bytes), query, &partners, ("", ""))).await
     }
 
     pub(super) async fn file_verification(

@@ -95,9 +95,9 @@ impl FederationService {
     ) -> Result<Vec<message::PartnerTask>, ApiError> {
         let skip: BTreeSet<&String> = request.skip.iter().collect();
         let (mut tasks, now) = (Vec::new(), self.gate.now());
-        for (prefix, room) in [(kind::QUERY, request.queries), (kind::CONFIRMATION, request.confirmations)] {
+        for (prefix, capacity) in [(kind::QUERY, request.queries), (kind::CONFIRMATION, request.confirmations)] {
             let page = self.entries.list(queue(&request.interface), Span::new(prefix, TASKS_MAX)).await?;
-            for entry in page.rows.iter().filter(|entry| !skip.contains(&entry.key)).take(room as usize) {
+            for entry in page.rows.iter().filter(|entry| !skip.contains(&entry.key)).take(capacity as usize) {
                 let remaining_ms = entry.expires.map_or(0, |end| end.since(now)).try_into().unwrap_or(u32::MAX);
                 tasks.push(message::PartnerTask { remaining_ms, ..entry.message()? });
             }
@@ -126,11 +126,11 @@ impl FederationService {
         let (mut batch, expires) = (Batch::default(), Some(UnixMillis(answers.query.expires_ms)));
         if let Some(hit) = task.hit {
             let entry = answers.entry(&confirmation_key(name, hit)).ok_or_else(no_query)?;
-            let mut asked: Confirmation = entry.message()?;
+            let mut confirmation: Confirmation = entry.message()?;
             let given = answer.confirmation.clone().ok_or_else(|| Invalid::new("confirmation", "is missing".into()))?;
             // A second answer conflicts, unless the log knows it as a retry.
-            let expect = asked.answer.replace(given).map_or(Expect::Version(entry.version), |_| Expect::Absent);
-            batch.put(folder, &entry.key, expect, asked.encode_to_vec(), expires);
+            let expect = confirmation.answer.replace(given).map_or(Expect::Version(entry.version), |_| Expect::Absent);
+            batch.put(folder, &entry.key, expect, confirmation.encode_to_vec(), expires);
         } else {
             batch.put(folder, &answer_key(name), Expect::Absent, answer.encode_to_vec(), expires);
         }

@@ -17,7 +17,7 @@ use node_core::services::writing::present;
 use proto::convert::cases::{details_from, people_from, reason, step_from};
 use proto::v1;
 use proto::v1::case_details::Of;
-use proto::v1::case_step::Step as Asked;
+use proto::v1::case_step::Step as RequestedStep;
 
 use crate::interfaces::InterfaceService;
 use crate::interfaces::item::{Body, past, within};
@@ -144,8 +144,8 @@ fn inspection(
     if !class.is_empty() {
         *class = codes.in_force("outcome.class_of_admission", TableName::ClassesOfAdmission, class)?;
     }
-    let steps = sent.exams.iter().cloned().map(Asked::Exam).chain(sent.findings.iter().cloned().map(Asked::Finding));
-    for step in steps.chain(sent.notice.clone().map(Asked::Notice)).chain([Asked::Conclude(outcome)]) {
+    let steps = sent.exams.iter().cloned().map(RequestedStep::Exam).chain(sent.findings.iter().cloned().map(RequestedStep::Finding));
+    for step in steps.chain(sent.notice.clone().map(RequestedStep::Notice)).chain([RequestedStep::Conclude(outcome)]) {
         match step_from(&v1::CaseStep { step: Some(step) }, stamp)? {
             Step::Exam(exam) => it.exams.push(exam),
             Step::Finding(finding) => it.findings.push(finding),

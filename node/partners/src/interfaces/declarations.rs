@@ -65,8 +65,8 @@ impl InterfaceService {
         self.links.catch_up_interfaces(admitted).await?;
         self.shards.current(admitted).await?;
         let all = self.links.declared_interfaces()?;
-        let asked = Vec::from_iter(all.iter().map(|it| self.interface_with_status(admitted, it)));
-        let interfaces = futures_util::future::try_join_all(asked).await?;
+        let reads = Vec::from_iter(all.iter().map(|it| self.interface_with_status(admitted, it)));
+        let interfaces = futures_util::future::try_join_all(reads).await?;
         let body = v1::ListInterfacesResponse { interfaces, audit: None };
         self.release_interface(admitted, EventKind::InterfaceView, body, Vec::new()).await
     }

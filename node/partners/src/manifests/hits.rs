@@ -199,13 +199,13 @@ impl ManifestService {
         page.reachable = self.vetting.reachable(admitted).await?;
         page.push(&entry).await?;
         if let Some(officer) = &page.officer {
-            let (rules, mut questions) = (self.vetting.boarding_rules()?, Vec::new());
+            let (rules, mut queries) = (self.vetting.boarding_rules()?, Vec::new());
             for identity in entry.body.identities() {
-                questions
+                queries
                     .extend(self.vetting.lookups_for(&identity, officer.at, &rules, &officer.visibility).questions);
             }
             let freshness = if page.reachable.is_partial() { Freshness::Local } else { Freshness::Linearizable };
-            let answered = Box::pin(self.searcher.search(officer, &Arc::new(questions), freshness)).await?;
+            let answered = Box::pin(self.searcher.search(officer, &Arc::new(queries), freshness)).await?;
             if answered.partial {
                 page.reachable.whole()?;
             }
@@ -233,15 +233,15 @@ impl ManifestService {
     pub(super) async fn decide_boarding(
         &self,
         admitted: &Admitted,
-        asked: v1::DecideBoardingRequest,
+        requested: v1::DecideBoardingRequest,
     ) -> Reply<v1::ChangeResponse> {
         self.manifests.require_manifests(admitted, Act::Update).await?;
         self.manifests.as_lane_officer(admitted).ok_or_else(|| no_lane_officer(admitted))?;
         let result =
-            present("result", optional_code("result", &asked.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
-        text("reason", &asked.reason, REASON_CHARS_MAX, false)?;
-        let (request, version) = (request_id(&asked.request_id)?, asked.expected_version);
-        let Opened { header, body } = self.manifests.requested_apis_record::<Passenger>(admitted, &asked.id).await?;
+            present("result", optional_code("result", &requested.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
+        text("reason", &requested.reason, REASON_CHARS_MAX, false)?;
+        let (request, version) = (request_id(&requested.request_id)?, requested.expected_version);
+        let Opened { header, body } = self.manifests.requested_apis_record::<Passenger>(admitted, &requested.id).await?;
         let stale = ApiError::from(Refusal::new(
             RefusalCode::StaleVersion,
             "the entry has changed since that version; read it again",
@@ -250,7 +250,7 @@ impl ManifestService {
         let seen = self.records.open_as::<Passenger>(&seen)?.vetting;
         let decision = Decision {
             may_board: result == Boarding::Board,
-            reason: ssn::guarded_text(asked.reason.trim()),
+            reason: ssn::guarded_text(requested.reason.trim()),
             made: Stamp { by: admitted.caller.user.clone(), at: admitted.at },
             request,
             findings: seen.screening.findings.clone(),
@@ -272,7 +272,7 @@ impl ManifestService {
         let kind = EventKind::BoardingDecision;
         let amendment = Amendment { kind, edit_entry: &edit_entry, ..Amendment::of(body.flight, &header.owner) };
         self.vetting.amend_flight(admitted, amendment, vec![header.id]).await?;
-        let now = self.manifests.requested_apis_record::<Passenger>(admitted, &asked.id).await?;
+        let now = self.manifests.requested_apis_record::<Passenger>(admitted, &requested.id).await?;
         let mut warnings = Vec::new();
         if now.body.vetting.result() == Boarding::Unchecked {
             let text = "stays unchecked until the traveller's data and screening are complete".into();

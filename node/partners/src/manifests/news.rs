@@ -24,7 +24,7 @@ use tokio::time::{Instant, timeout};
 use crate::manifests::reach::GROUP_WAIT;
 
 /// How often a log is read while only other records change, so that little is unread when a lookout does.
-const KEEP_UP: Duration = Duration::from_secs(5);
+const IDLE_READ_INTERVAL: Duration = Duration::from_secs(5);
 /// With more changes than these in one poll, everybody is screened through the index.
 const LOOKOUTS_MAX: usize = 32;
 const PAGES_MAX: usize = 8;
@@ -70,7 +70,7 @@ impl NewsReader {
             let local = Local { watch_head: head.unwrap_or(applied), slots: share.slots() };
             let is_read = self.groups.get(&share.id()).is_some_and(|group| {
                 group.reported == Some(local)
-                    && group.read.is_some_and(|(index, at)| index == applied || at.elapsed() < KEEP_UP)
+                    && group.read.is_some_and(|(index, at)| index == applied || at.elapsed() < IDLE_READ_INTERVAL)
             });
             if !is_read {
                 due.push((share, local, applied));

@@ -35,8 +35,8 @@ impl ManifestScreening {
     /// Catches up with the records groups that answer. It fails only if none does.
     pub(super) async fn reachable(&self, admitted: &Admitted) -> Result<Reachable> {
         let (_parked, before, wait) = (admitted.park(), self.shards.routing()?, GROUP_WAIT.min(admitted.left()? / 2));
-        let asked = Vec::from_iter(before.shares().map(|share| caught_up(share.group(), wait)));
-        let current = BTreeSet::from_iter(join_all(asked).await.into_iter().flatten());
+        let reads = Vec::from_iter(before.shares().map(|share| caught_up(share.group(), wait)));
+        let current = BTreeSet::from_iter(join_all(reads).await.into_iter().flatten());
         if current.is_empty() {
             return self.store.catch_up(None, admitted.left()?).await.map(|()| Reachable::all());
         }

@@ -182,8 +182,8 @@ impl ManifestScreening {
         let (rules, cut, plan, mut due) = (self.boarding_rules()?, any_lane(admitted), flight.plan(), Due::default());
         let may_match = |identity: &Traveller, changed: &ChangedRecords| {
             let lookups = self.lookups_for(identity, admitted.at, &rules, &cut);
-            let mut questions = lookups.questions.iter();
-            questions.any(|question| changed.may_match(question, &lookups.documents, &self.records, &self.tables))
+            let mut queries = lookups.questions.iter();
+            queries.any(|query| changed.may_match(query, &lookups.documents, &self.records, &self.tables))
         };
         for Opened { header, body: entry } in entries {
             let screening = &entry.vetting.screening;

@@ -152,8 +152,8 @@ impl ManifestScreening {
                 if let Ok(sex) = search::Particulars::read_sex(&traveller.sex) {
                     input.particulars.add_sex(sex);
                 }
-                let question = input.question(at, rules, visibility, &self.tables);
-                lookups.questions.push(question.with_possible().on_primary());
+                let query = input.question(at, rules, visibility, &self.tables);
+                lookups.questions.push(query.with_possible().on_primary());
             }
         }
         lookups
@@ -199,16 +199,16 @@ impl ManifestScreening {
     ) -> BoxFuture<'a, Vec<Screened>> {
         Box::pin(async move {
             let Round { admitted, rules, visibility, until, is_current } = round;
-            let (mut questions, mut travellers) = (Vec::new(), Vec::new());
+            let (mut queries, mut travellers) = (Vec::new(), Vec::new());
             for entry in entries {
                 let traveller = entry.traveller();
                 let mut lookups = self.lookups_for(&traveller, admitted.at, rules, visibility);
                 let count = lookups.questions.len();
-                questions.extend(lookups.questions.drain(..).map(ScreeningQuery::for_boarding));
+                queries.extend(lookups.questions.drain(..).map(ScreeningQuery::for_boarding));
                 travellers.push((traveller, lookups, count));
             }
             let in_time = admitted.prolonged(until.saturating_duration_since(Instant::now()));
-            let answered = Box::pin(self.searcher.search(&in_time, &Arc::new(questions), Freshness::Local)).await.ok();
+            let answered = Box::pin(self.searcher.search(&in_time, &Arc::new(queries), Freshness::Local)).await.ok();
             let has_lists = self.searcher.require_current_lists(admitted).is_ok();
             let is_searched = *is_current && has_lists && answered.as_ref().is_some_and(|answered| !answered.partial);
             let mut numbers = Vec::new();

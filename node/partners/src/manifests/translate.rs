@@ -24,8 +24,8 @@ pub(super) fn message_of(manifest: &Manifest, received: UnixMillis) -> Result<Me
         text("transaction", &sent.reference, edifact::MAX_VALUE_CHARS, true)?;
     }
     // The quarantined input may end inside a line, and what is left of that could mean somebody else.
-    let is_cut = manifest.truncated && action_of(manifest) == Action::Cancel;
-    let lines = manifest.travellers.iter().take(manifest.travellers.len().saturating_sub(usize::from(is_cut)));
+    let is_truncated = manifest.truncated && action_of(manifest) == Action::Cancel;
+    let lines = manifest.travellers.iter().take(manifest.travellers.len().saturating_sub(usize::from(is_truncated)));
     let message = Message {
         journey: journey_of(manifest, Day::of(sent.at))?.checked().map_err(|error| error.within("flight"))?,
         action: action_of(manifest),

@@ -31,7 +31,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// The pause before an incomplete screening or a failed visit is repeated.
 const RETRY: Duration = Duration::from_secs(2);
 /// In one round, no further visit of a kind starts after this time.
-const TURN: Duration = Duration::from_secs(1);
+const TIME_SLICE: Duration = Duration::from_secs(1);
 /// Overrides are not in the change log, so travellers with findings are screened this often.
 const REVIEW: Duration = Duration::from_secs(60);
 /// Flights that are read together.
@@ -81,7 +81,7 @@ impl Watch {
     }
 }
 
-fn is_rested(since: Option<Instant>) -> bool {
+fn may_retry(since: Option<Instant>) -> bool {
     since.is_none_or(|since| since.elapsed() >= RETRY)
 }
 
@@ -219,24 +219,24 @@ impl ManifestScreening {
     /// Gives a turn to new writes and one to incomplete screenings. The flight that has waited longest comes first.
     async fn work_off_backlog(&self, node: &Caller, watch: &mut Watch) {
         let mut behind = Vec::from_iter(watch.flights.iter_mut());
-        behind.retain(|(_, it)| it.is_behind() && is_rested(it.failed));
+        behind.retain(|(_, it)| it.is_behind() && may_retry(it.failed));
         behind.sort_by_key(|(_, it)| it.written);
         let begun = Instant::now();
         for (id, flight) in behind {
             self.visit(node, *id, flight, &Visit::Written).await;
             flight.written = Some(Instant::now());
-            if begun.elapsed() >= TURN {
+            if begun.elapsed() >= TIME_SLICE {
                 break;
             }
         }
         let mut owing = Vec::from_iter(watch.flights.iter_mut());
-        owing.retain(|(_, it)| !it.progress.owed.is_empty() && is_rested(it.retried));
+        owing.retain(|(_, it)| !it.progress.owed.is_empty() && may_retry(it.retried));
         owing.sort_by_key(|(_, it)| it.retried);
         let begun = Instant::now();
         for (id, flight) in owing {
             self.visit(node, *id, flight, &Visit::Retry).await;
             flight.retried = Some(Instant::now());
-            if begun.elapsed() >= TURN {
+            if begun.elapsed() >= TIME_SLICE {
                 break;
             }
         }
@@ -245,7 +245,7 @@ impl ManifestScreening {
     /// Returns whether the visit succeeded. It is cancelled if the flight's group fails, so that it does not delay
     /// other groups' flights.
     async fn visit(&self, node: &Caller, id: RecordId, flight: &mut Watched, visit: &Visit) -> bool {
-        let (group, had_no_debt) = (flight.group.clone(), flight.progress.owed.is_empty());
+        let (group, had_no_backlog) = (flight.group.clone(), flight.progress.owed.is_empty());
         let lost = async {
             while self.watches(&group) {
                 sleep(PAUSE).await;
@@ -260,7 +260,7 @@ impl ManifestScreening {
             tracing::warn!(%error, flight = %id, "cannot screen a flight again; retrying");
         }
         flight.failed = outcome.is_err().then(Instant::now);
-        if had_no_debt {
+        if had_no_backlog {
             flight.retried = Some(Instant::now());
         }
         tokio::task::yield_now().await;

@@ -38,7 +38,7 @@ impl ClearedMatchService {
         admitted: &Admitted,
         request: message::ClearMatchRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, asked) = (request_id(&request.request_id)?, request.encode_to_vec());
+        let (own, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
         let by = person(admitted).ok_or(ApiError::NotAPerson)?.to_owned();
         text("note", &request.note, NOTE_CHARS_MAX, false)?;
         let found = self.read_match(admitted, request.row.unwrap_or_default())?;
@@ -64,7 +64,7 @@ impl ClearedMatchService {
         let (mut batch, expires) = (Batch::default(), Some(admitted.at.years_later(KEPT_YEARS)));
         batch.put_json(of, &found.key, Expect::unchanged(entry.as_ref()), &cleared, expires)?;
         let audited = naming(admitted, &found);
-        let changed = self.writer.write_entries_audited(&audited, CLEAR.kind, own, &asked, batch).await?;
+        let changed = self.writer.write_entries_audited(&audited, CLEAR.kind, own, &request_bytes, batch).await?;
         let mut warnings = Vec::new();
         if !cleared.applies(None, found.row.is_close_to(&lookout)) {
             warnings.push(message::Warning { field: "row".into(), text: NEEDS_SECOND.into() });
@@ -77,13 +77,13 @@ impl ClearedMatchService {
         admitted: &Admitted,
         request: message::WithdrawClearedMatchRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, asked) = (request_id(&request.request_id)?, request.encode_to_vec());
+        let (own, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
         person(admitted).ok_or(ApiError::NotAPerson)?;
         let found = self.read_match(admitted, request.row.unwrap_or_default())?;
         self.reader.get_visible(admitted, found.lookout).await?;
         let (mut batch, audited) = (Batch::default(), naming(admitted, &found));
         batch.delete(collection(admitted), &found.key, Expect::Any);
-        let changed = self.writer.write_entries_audited(&audited, WITHDRAW.kind, own, &asked, batch).await?;
+        let changed = self.writer.write_entries_audited(&audited, WITHDRAW.kind, own, &request_bytes, batch).await?;
         Ok(answer(changed, Vec::new()))
     }
 }

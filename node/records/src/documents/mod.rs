@@ -46,7 +46,7 @@ use node_core::services::reading::result_of;
 const FEED: Call = Call::new("document_feed", EventKind::DocumentFeed, Function::DocumentFeed);
 
 /// The record, if it is a document that the caller may see.
-fn sighted(visibility: &Visibility, record: Option<StoredRecord>) -> Result<Visible<StoredRecord>, ApiError> {
+fn visible_document(visibility: &Visibility, record: Option<StoredRecord>) -> Result<Visible<StoredRecord>, ApiError> {
     require_visible_as(visibility, RecordKind::TravelDocument, record)
 }
 
@@ -216,9 +216,9 @@ impl DocumentService {
         };
         let (mut found, mut bytes) = (Vec::new(), 0);
         self.store.catch_up(None, admitted.left()?).await?;
-        let asked = ShownDocument { number: number.to_string(), country: of.map(str::to_string), ..Default::default() };
+        let shown = ShownDocument { number: number.to_string(), country: of.map(str::to_string), ..Default::default() };
         let mut spellings = vec![(token, None)];
-        for other in asked.other_spellings() {
+        for other in shown.other_spellings() {
             spellings.push((self.records.keys().ring().token(&key_of(&other.number)?), Some(other.number)));
         }
         for (token, respelt) in spellings {
@@ -226,7 +226,7 @@ impl DocumentService {
             missing.map_or(Ok(()), Err)?;
             for (_, ids) in groups {
                 for record in self.documents.documents_among(ids?).await? {
-                    let Ok(record) = sighted(&admitted.visibility, Some(record)) else { continue };
+                    let Ok(record) = visible_document(&admitted.visibility, Some(record)) else { continue };
                     let message = self.reader.message::<TravelDocument>(&record)?;
                     let document = message.document.as_ref();
                     let is_card = |number: &str| {
@@ -277,7 +277,7 @@ impl DocumentService {
                 document = other;
             }
         }
-        let told: Vec<RecordId> = document.id.parse::<RecordId>().into_iter().collect();
+        let disclosed: Vec<RecordId> = document.id.parse::<RecordId>().into_iter().collect();
         let warnings = zone.as_ref().map(Mrz::warnings).unwrap_or_default();
         let checks = zone.map(|zone| zone.checks).unwrap_or_default();
         let body = message::CheckDocumentResponse {
@@ -286,7 +286,7 @@ impl DocumentService {
             warnings: warnings_to(warnings),
             audit: None,
         };
-        let payload = EventPayload { beside: Beside::of(told, Vec::new()), ..admitted.payload() };
+        let payload = EventPayload { beside: Beside::of(disclosed, Vec::new()), ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(CHECK.kind), payload)).await
     }
 }

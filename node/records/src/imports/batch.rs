@@ -53,7 +53,7 @@ impl ImportService {
             }
         }
         let drafts = self.seal_listed(admitted, running, changed).await?;
-        if running.brings == ImportKind::Lookouts && !drafts.is_empty() {
+        if running.import_kind == ImportKind::Lookouts && !drafts.is_empty() {
             let _parked = admitted.park();
             self.replicas.pace_import().await;
         }

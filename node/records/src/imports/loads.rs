@@ -36,7 +36,7 @@ impl From<load_request::Step> for Step {
     fn from(step: load_request::Step) -> Self {
         match step {
             load_request::Step::Begin(message::ImportBegin { source, import_id }) => {
-                Self::Begin(Begin { source, import_id, brings: ImportKind::Records })
+                Self::Begin(Begin { source, import_id, import_kind: ImportKind::Records })
             }
             load_request::Step::Batch(batch) => Self::Load(batch.entries),
             load_request::Step::Finish(_) => Self::Finish,

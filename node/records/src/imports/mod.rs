@@ -69,7 +69,7 @@ pub(crate) enum Step {
 pub(crate) struct Begin {
     pub source: String,
     pub import_id: String,
-    pub brings: ImportKind,
+    pub import_kind: ImportKind,
 }
 
 /// What a stream imports.
@@ -103,7 +103,7 @@ pub(crate) struct ActiveImport {
     pub call: Call,
     pub source: SourceList,
     pub import: ImportId,
-    pub brings: ImportKind,
+    pub import_kind: ImportKind,
     pub tally: RunTally,
     /// Whether the last import had the same id, so that it pays to look for entries that have its mark.
     pub is_repeat: bool,
@@ -134,7 +134,7 @@ impl From<import_request::Step> for Step {
     fn from(step: import_request::Step) -> Self {
         match step {
             import_request::Step::Begin(message::ImportBegin { source, import_id }) => {
-                Self::Begin(Begin { source, import_id, brings: ImportKind::Lookouts })
+                Self::Begin(Begin { source, import_id, import_kind: ImportKind::Lookouts })
             }
             import_request::Step::Batch(message::ImportBatch { entries, kept }) => {
                 Self::Batch { entries: entries.into_iter().map(Entry::from).collect(), kept }
@@ -148,7 +148,7 @@ impl From<feed_request::Step> for Step {
     fn from(step: feed_request::Step) -> Self {
         match step {
             feed_request::Step::Begin(message::FeedBegin { source, import_id, partial }) => {
-                Self::Begin(Begin { source, import_id, brings: ImportKind::Documents { partial } })
+                Self::Begin(Begin { source, import_id, import_kind: ImportKind::Documents { partial } })
             }
             feed_request::Step::Batch(message::FeedBatch { entries, kept }) => {
                 Self::Batch { entries: entries.into_iter().map(Entry::from).collect(), kept }
@@ -162,11 +162,11 @@ impl Begin {
     /// The import that this message starts for a call.
     pub fn running(&self, call: Call) -> Result<ActiveImport, Invalid> {
         let import = self.import_id.parse::<ImportId>()?;
-        let source = match self.brings {
+        let source = match self.import_kind {
             ImportKind::Lookouts | ImportKind::Records => SourceList::new(&self.source)?,
             ImportKind::Documents { .. } => source_of(&self.source)?,
         };
-        if self.brings == ImportKind::Lookouts && feed_of(&source).is_some() {
+        if self.import_kind == ImportKind::Lookouts && feed_of(&source).is_some() {
             let reason = "is the name of a feed of travel documents; give the list another one".into();
             return Err(Invalid::new("source", reason));
         }
@@ -174,7 +174,7 @@ impl Begin {
             call,
             source,
             import,
-            brings: self.brings,
+            import_kind: self.import_kind,
             tally: RunTally::default(),
             is_repeat: false,
             resumes: false,
@@ -260,7 +260,7 @@ impl ImportService {
             return Err(Invalid::new("source", format!("is reserved for the interface {name}")).into());
         }
         self.writer.may_enter(admitted, LEVEL)?;
-        if running.brings != ImportKind::Records {
+        if running.import_kind != ImportKind::Records {
             self.runs.begin_run(admitted, running, None).await?;
         }
         Ok(message::ImportProgress::default())
@@ -273,7 +273,7 @@ impl ImportService {
     }
 
     async fn finish(&self, admitted: &Admitted, running: &ActiveImport) -> Result<message::ImportProgress, ApiError> {
-        let progress = match running.brings {
+        let progress = match running.import_kind {
             ImportKind::Records => return Ok(message::ImportProgress::default()),
             ImportKind::Documents { partial: true } => message::ImportProgress::default(),
             ImportKind::Documents { partial: false } | ImportKind::Lookouts => {
@@ -413,7 +413,7 @@ fn step_terms(step: &Option<Step>) -> Vec<Term> {
     match step {
         None => Vec::new(),
         Some(Step::Begin(begin)) => {
-            let partial = begin.brings == ImportKind::Documents { partial: true };
+            let partial = begin.import_kind == ImportKind::Documents { partial: true };
             stated([
                 ("step", "begin".to_string()),
                 ("source", begin.source.clone()),

@@ -52,8 +52,8 @@ impl ImportService {
                 self.sweep(admitted, running, group, counted, &mut progress).await?;
             }
             let after = self.shards.current(&renewed()).await?;
-            let stood = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
-            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| stood(*slot, group))).collect();
+            let is_unchanged = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
+            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| is_unchanged(*slot, group))).collect();
         }
         Ok(progress)
     }

@@ -22,7 +22,7 @@ impl InquiryService {
     pub(super) async fn find_cases(
         &self,
         admitted: &Admitted,
-        question: &ScreeningQuery,
+        screening_query: &ScreeningQuery,
         kinds: &[Kind],
         from: UnixMillis,
         findings: &mut Findings,
@@ -31,11 +31,11 @@ impl InquiryService {
             return Ok(());
         }
         findings.has_all_groups()?;
-        let (query, _) = question.for_list(None);
+        let (query, _) = screening_query.for_list(None);
         let prepared = PreparedQuery::new(&query, &self.tables);
-        let alike = |person| Similarity::of(&query, &prepared, &likeness(person), &self.tables);
+        let similarity = |person| Similarity::of(&query, &prepared, &likeness(person), &self.tables);
         let mut found = BTreeSet::new();
-        for key in keys(&question.query) {
+        for key in keys(&screening_query.query) {
             let (mut walk, mut candidates) = (self.case_reader.walk_cases(admitted, &[key], (Some(from), None)), 0);
             while let Some(seen) = walk.next().await? {
                 candidates += 1;
@@ -45,7 +45,7 @@ impl InquiryService {
                 }
                 let is_wanted = kinds.contains(&Kind::Record(seen.header.kind)) && seen.case.state != CaseState::Void;
                 if is_wanted && found.insert(seen.header.id) {
-                    findings.rows.extend(self.case_row(seen, alike).await?);
+                    findings.rows.extend(self.case_row(seen, similarity).await?);
                 }
             }
         }
@@ -56,11 +56,11 @@ impl InquiryService {
     pub(super) async fn case_row(
         &self,
         SeenCase { header, case, .. }: SeenCase,
-        alike: impl Fn(Person) -> Option<Similarity>,
+        similarity: impl Fn(Person) -> Option<Similarity>,
     ) -> Result<Option<Row>, ApiError> {
-        let best = self.case_reader.shown_people(&case).await?.into_iter().filter_map(alike).max_by_key(|it| it.score);
-        let (kind, stood) = (Kind::Record(header.kind), Some((header.created.at, case.port)));
-        Ok(best.map(|alike| Row { kind, id: header.id, version: header.version, alike, stood }))
+        let best = self.case_reader.shown_people(&case).await?.into_iter().filter_map(similarity).max_by_key(|it| it.score);
+        let (kind, time_and_port) = (Kind::Record(header.kind), Some((header.created.at, case.port)));
+        Ok(best.map(|similarity| Row { kind, id: header.id, version: header.version, similarity, time_and_port }))
     }
 }
 

@@ -36,7 +36,7 @@ use crate::inquiries::{
 };
 
 /// Blocking keys that a record must share with the query, if the query has that many.
-const CLUES_SHARED: usize = 2;
+const SHARED_KEYS_MIN: usize = 2;
 /// Hidden records that are scored for the audit log. More would show in the response time.
 pub(super) const HIDDEN_SCORED_MAX: usize = 64;
 /// Candidates that are read at a time.
@@ -47,13 +47,13 @@ const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the quer
 const NO_KEY: &str = "crossings: they are found by a name, a full date of birth, a document or a plate";
 const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
 
-fn kinds_of(asked: &[String]) -> Result<Vec<Kind>, Invalid> {
+fn kinds_of(requested: &[String]) -> Result<Vec<Kind>, Invalid> {
     let all = Kind::all();
     let unknown = || codes("kinds", all.iter().map(|kind| kind.code()));
-    match asked {
+    match requested {
         [] => Ok(all.clone()),
-        asked => {
-            asked.iter().map(|code| all.iter().copied().find(|kind| kind.code() == code).ok_or_else(unknown)).collect()
+        requested => {
+            requested.iter().map(|code| all.iter().copied().find(|kind| kind.code() == code).ok_or_else(unknown)).collect()
         }
     }
 }
@@ -64,8 +64,8 @@ impl From<Hit> for Row {
             kind: Kind::Record(RecordKind::Lookout),
             id,
             version,
-            alike: Similarity { name, score, sentence },
-            stood: None,
+            similarity: Similarity { name, score, sentence },
+            time_and_port: None,
         }
     }
 }
@@ -87,8 +87,8 @@ impl InquiryService {
         admitted: &Admitted,
         request: message::FindRequest,
     ) -> Result<Findings, ApiError> {
-        let asked = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
-        let input = QueryInput::read(&asked, admitted.at, &self.tables)?.strict()?;
+        let screen_request = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
+        let input = QueryInput::read(&screen_request, admitted.at, &self.tables)?.strict()?;
         let freshness = input.freshness;
         let kinds = kinds_of(&request.kinds)?;
         let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
@@ -96,11 +96,11 @@ impl InquiryService {
             if freshness == Freshness::Linearizable { self.catch_up(admitted).await? } else { self.shards.logs() };
         // Nobody is referred by this search, so it lists whatever resembles the query.
         let rules = Rules { list_size: None, ..self.searcher.rules(admitted.caller.purpose.clone())? };
-        let question = input.question(admitted.at, &rules, &admitted.visibility, &self.tables);
-        let (asked, begun) = (Arc::new(vec![question.auditing_denied()]), Instant::now());
+        let screening_query = input.question(admitted.at, &rules, &admitted.visibility, &self.tables);
+        let (queries, begun) = (Arc::new(vec![screening_query.auditing_denied()]), Instant::now());
         // Run this whichever kinds are requested, because it also detects a stale replica.
         let GroupResults { mut hits, shortened, partial, denied, .. } =
-            self.searcher.search(admitted, &asked, freshness).await?;
+            self.searcher.search(admitted, &queries, freshness).await?;
         let unchecked_input =
             input.presented.checklist.unchecked().map(|it| format!("{}: {}", it.field, it.reason)).collect();
         let mut findings = Findings { denied, unchecked_input, ..Findings::default() };
@@ -114,20 +114,20 @@ impl InquiryService {
                 .extend(self.searcher.list_gap(admitted)?.map(|gap| format!("lists: {}", gap.cause())));
         }
         let others = move |service: Self, admitted: Admitted| async move {
-            for question in asked.iter() {
-                let (query, _) = question.for_list(None);
+            for screening_query in queries.iter() {
+                let (query, _) = screening_query.for_list(None);
                 let similar = service.similar_names(&admitted, &query, &kinds, from, &mut findings).await?;
                 if kinds.contains(&Kind::Record(RecordKind::Subject))
                     || kinds.contains(&Kind::Record(RecordKind::TravelDocument))
                 {
-                    service.find_records(&admitted, question, &kinds, &similar.records, &mut findings).await?;
+                    service.find_records(&admitted, screening_query, &kinds, &similar.records, &mut findings).await?;
                 }
-                service.find_passages(&admitted, question, &kinds, from, &mut findings).await?;
-                let searched = service.find_manifests(&admitted, question, &kinds, from, &mut findings).await;
+                service.find_passages(&admitted, screening_query, &kinds, from, &mut findings).await?;
+                let searched = service.find_manifests(&admitted, screening_query, &kinds, from, &mut findings).await;
                 findings.unless_missing("manifests", searched)?;
-                let searched = service.find_cases(&admitted, question, &kinds, from, &mut findings).await;
+                let searched = service.find_cases(&admitted, screening_query, &kinds, from, &mut findings).await;
                 findings.unless_missing("cases", searched)?;
-                let prepared = service.prepared(question, &query);
+                let prepared = service.prepared(screening_query, &query);
                 let searched = service.find_similar(&admitted, &query, &prepared, similar, &mut findings).await;
                 findings.unless_missing("crossings, manifests and cases with a similar name", searched)?;
             }
@@ -141,8 +141,8 @@ impl InquiryService {
     }
 
     /// The search for lookouts has usually prepared the same query. [`Self::find`] neither grades nor widens it.
-    fn prepared<'a>(&self, question: &'a ScreeningQuery, query: &Query) -> Cow<'a, PreparedQuery> {
-        match question.searches.iter().find(|search| search.query == *query) {
+    fn prepared<'a>(&self, screening_query: &'a ScreeningQuery, query: &Query) -> Cow<'a, PreparedQuery> {
+        match screening_query.searches.iter().find(|search| search.query == *query) {
             Some(search) => Cow::Borrowed(&search.prepared),
             None => Cow::Owned(PreparedQuery::new(query, &self.tables)),
         }
@@ -152,14 +152,14 @@ impl InquiryService {
     async fn find_records(
         &self,
         admitted: &Admitted,
-        question: &ScreeningQuery,
+        screening_query: &ScreeningQuery,
         kinds: &[Kind],
         similar: &[RecordId],
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
-        let (query, _) = question.for_list(None);
-        let prepared = self.prepared(question, &query);
-        let alike = |record: &StoredRecord| {
+        let (query, _) = screening_query.for_list(None);
+        let prepared = self.prepared(screening_query, &query);
+        let similarity = |record: &StoredRecord| {
             let whom = match record.header.kind {
                 RecordKind::Subject => self.records.open_as::<SubjectRecord>(record)?.likeness(),
                 _ => self.records.open_as::<TravelDocument>(record)?.likeness(),
@@ -196,7 +196,7 @@ impl InquiryService {
                 if hidden > HIDDEN_SCORED_MAX {
                     continue;
                 }
-                denied.extend(denied_record(question, Hidden::new(record), |record| Some(alike(record).ok()??.score)));
+                denied.extend(denied_record(screening_query, Hidden::new(record), |record| Some(similarity(record).ok()??.score)));
                 continue;
             };
             opened += 1;
@@ -204,7 +204,7 @@ impl InquiryService {
                 let reason = "matches too many records: add more of the name, a date of birth or a number";
                 return Err(Invalid::new("name", reason.into()).into());
             }
-            findings.rows.extend(alike(seen.get())?.map(|alike| Row { kind, id, version, alike, stood: None }));
+            findings.rows.extend(similarity(seen.get())?.map(|similarity| Row { kind, id, version, similarity, time_and_port: None }));
         }
         if let Some(of_lookouts) = findings.denied.take() {
             findings.denied = Some(Denied::of(of_lookouts.records().cloned().chain(denied).collect()));
@@ -220,10 +220,10 @@ impl InquiryService {
         prepared: &PreparedQuery,
         findings: &mut Findings,
     ) -> Result<Vec<RecordId>, ApiError> {
-        let (ring, clues) = (self.records.keys().ring(), self.records.clues(&query.likeness()));
-        let enough = clues.len().clamp(1, CLUES_SHARED);
+        let (ring, blocking_keys) = (self.records.keys().ring(), self.records.clues(&query.likeness()));
+        let enough = blocking_keys.len().clamp(1, SHARED_KEYS_MIN);
         let numbers = prepared.number_keys().iter().map(|key| (ring.token(key), enough));
-        let tokens: Vec<_> = numbers.chain(clues.into_iter().map(|clue| (clue, 1))).collect();
+        let tokens: Vec<_> = numbers.chain(blocking_keys.into_iter().map(|token| (token, 1))).collect();
         let (found, mut all) = (self.store.candidates(tokens, enough, admitted.left()? / 2).await?, Vec::new());
         for ids in found.groups.into_iter().map(|(_, ids)| ids).chain(found.missing.map(Err)) {
             all.extend(findings.unless_missing(SOME_RECORDS, ids)?.unwrap_or_default());
@@ -235,14 +235,14 @@ impl InquiryService {
     async fn find_passages(
         &self,
         admitted: &Admitted,
-        question: &ScreeningQuery,
+        screening_query: &ScreeningQuery,
         kinds: &[Kind],
         from: UnixMillis,
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
-        let (query, _) = question.for_list(None);
-        let (prepared, whom) = (self.prepared(question, &query), question.query.likeness());
-        let alike = |who: &Query| Similarity::of(&query, prepared.as_ref(), &who.likeness(), &self.tables);
+        let (query, _) = screening_query.for_list(None);
+        let (prepared, whom) = (self.prepared(screening_query, &query), screening_query.query.likeness());
+        let similarity = |who: &Query| Similarity::of(&query, prepared.as_ref(), &who.likeness(), &self.tables);
         let reader = self.gate.also_as(admitted, Function::QueryHistory);
         for kind in [Kind::Record(RecordKind::Crossing), Kind::Query].into_iter().filter(|kind| kinds.contains(kind)) {
             let Some(reader) = &reader else {
@@ -261,7 +261,7 @@ impl InquiryService {
                 self.history.queries_like(reader, &whom, &self.history.period_from(from).await?).await?
             };
             findings.unchecked.extend(passages.is_cut.then_some(OLDER_PASSAGES));
-            findings.rows.extend(passages.all.iter().filter_map(|passage| Row::of_passage(passage, alike)));
+            findings.rows.extend(passages.all.iter().filter_map(|passage| Row::of_passage(passage, similarity)));
         }
         Ok(())
     }

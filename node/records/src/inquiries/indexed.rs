@@ -16,14 +16,14 @@ use crate::inquiries::InquiryService;
 use crate::record_index::{Candidates, internal};
 
 /// A group that takes longer is left out, so that the rest of a search still has time.
-const PATIENCE: Duration = Duration::from_secs(3);
+const GROUP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The candidates of one scope, the best first.
 #[derive(Default)]
 pub struct Shortlist {
     pub ranked: Vec<Ranked>,
     /// Whether the scope has more.
-    pub is_cut: bool,
+    pub is_truncated: bool,
 }
 
 /// The records of some kinds that a reader may see.
@@ -50,11 +50,11 @@ impl InquiryService {
             // One more shows whether a list is cut.
             search.scopes.iter_mut().for_each(|scope| scope.limit += 1);
             let (routing, query) = (self.groups.routing()?, codec::bytes_of(&search).map_err(internal)?);
-            let within = PATIENCE.min(admitted.left()? / 3);
+            let within = GROUP_TIMEOUT.min(admitted.left()? / 3);
             gaps.extend(routing.whole().err().map(|_| format!("{what}: some records are being moved; try again")));
             let shares = Vec::from_iter(routing.shares().filter(|share| !share.slots().is_empty()));
-            let asked = Vec::from_iter(shares.iter().map(|it| tokio::time::timeout(within, it.search_records(&query))));
-            for (share, answer) in shares.iter().zip(join_all(asked).await) {
+            let reads = Vec::from_iter(shares.iter().map(|it| tokio::time::timeout(within, it.search_records(&query))));
+            for (share, answer) in shares.iter().zip(join_all(reads).await) {
                 let gap = match answer.ok().and_then(Result::ok) {
                     None => Some("is not available".to_string()),
                     Some(answer) => {
@@ -68,9 +68,9 @@ impl InquiryService {
         }
         let shortened = lists.into_iter().zip(limits).map(|(mut ranked, limit): (Vec<Ranked>, usize)| {
             ranked.sort_unstable_by_key(|candidate| Reverse(*candidate));
-            let is_cut = ranked.len() > limit;
+            let is_truncated = ranked.len() > limit;
             ranked.truncate(limit);
-            Shortlist { ranked, is_cut }
+            Shortlist { ranked, is_truncated }
         });
         Ok(shortened.collect())
     }

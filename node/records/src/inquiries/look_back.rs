@@ -47,7 +47,7 @@ const LINGER: Duration = Duration::from_millis(500);
 const DEADLINE: Duration = Duration::from_secs(10);
 /// The maximum look-backs that share a permit and a thread, and the time after which they yield to other inquiries.
 const TURN_MAX: usize = 128;
-const TURN: Duration = Duration::from_millis(50);
+const TIME_SLICE: Duration = Duration::from_millis(50);
 
 /// A lookout that was written, and by whom.
 pub struct Written(RecordId, Admitted);
@@ -93,7 +93,7 @@ impl InquiryService {
         let quoted = Some(record.header.id);
         let lookout = self.records.open(&record)?;
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
-        let (missed, is_cut) = self
+        let (missed, is_truncated) = self
             .run_in_background(admitted, move |service, admitted| async move {
                 let period = service.history.period_from(admitted.at.before(u64::from(days) * DAY_MS)).await?;
                 service.missed(&admitted, &record, &period).await
@@ -101,7 +101,7 @@ impl InquiryService {
             .await?;
         let rows = missed.into_iter().map(|(_, row)| row).collect();
         let unchecked = [
-            (is_cut, OLDER_PASSAGES),
+            (is_truncated, OLDER_PASSAGES),
             (is_behind, NEWEST_QUERIES),
             (!lookout.registrations.is_empty(), REGISTRATIONS),
             (!lookout.names.is_empty() && lacks_crossing_key(&lookout), NO_CROSSING_KEY),
@@ -122,38 +122,38 @@ impl InquiryService {
         let lookout = self.records.open(record)?;
         let crossings = self.history.crossings_like(reader, &lookout, period.from).await?;
         let queries = self.history.queries_like(reader, &lookout, period).await?;
-        let is_cut = crossings.is_cut || queries.is_cut;
+        let is_truncated = crossings.is_cut || queries.is_cut;
         if crossings.all.is_empty() && queries.all.is_empty() {
-            return Ok((Vec::new(), is_cut));
+            return Ok((Vec::new(), is_truncated));
         }
         let list = record.header.source.as_ref().map(|source| &source.list);
         let (rules, tables) = (self.searcher.rules(Purpose::new(PRIMARY)?)?, &*self.tables);
         let prepared = PreparedRecord::new(&lookout, tables);
-        let alike = |who: &Query| {
+        let similarity = |who: &Query| {
             // As at the lane, the vehicle is a separate query.
-            let asked = [Query { plate: None, ..who.clone() }, Query { plate: who.plate.clone(), ..Query::default() }];
-            let answers = asked.into_iter().filter_map(|asked| {
-                let question = ScreeningQuery::new(
-                    (&asked.into(), &[]),
+            let parts = [Query { plate: None, ..who.clone() }, Query { plate: who.plate.clone(), ..Query::default() }];
+            let answers = parts.into_iter().filter_map(|part| {
+                let screening_query = ScreeningQuery::new(
+                    (&part.into(), &[]),
                     reader.at,
                     None,
                     rules.clone(),
                     reader.visibility.clone(),
                     tables,
                 );
-                let search = question.searches.iter().find(|search| question.is_judged_by(search, list))?;
+                let search = screening_query.searches.iter().find(|search| screening_query.is_judged_by(search, list))?;
                 let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
-                let is_hit = question.grade(search, list, &lookout, &prepared, &scored, tables) == Grade::Hit;
+                let is_hit = screening_query.grade(search, list, &lookout, &prepared, &scored, tables) == Grade::Hit;
                 is_hit.then(|| Similarity::of(&search.query, &search.prepared, &lookout, tables))?
             });
-            let best = answers.max_by_key(|alike| alike.score)?;
+            let best = answers.max_by_key(|similarity| similarity.score)?;
             Some(Similarity { name: who.likeness().display_name().to_string(), ..best })
         };
         let hit = queries.all.iter().filter(|query| query.hits.contains(&record.header.id));
         let mut known: BTreeSet<RequestId> = hit.map(|query| query.encounter).collect();
         let all = crossings.all.iter().chain(&queries.all);
-        let rows = all.filter_map(|passage| Some((passage.encounter, Row::of_passage(passage, alike)?)));
-        Ok((rows.filter(|(encounter, _)| known.insert(*encounter)).collect(), is_cut))
+        let rows = all.filter_map(|passage| Some((passage.encounter, Row::of_passage(passage, similarity)?)));
+        Ok((rows.filter(|(encounter, _)| known.insert(*encounter)).collect(), is_truncated))
     }
 
     /// Queues a look-back for a lookout that was just written. A full queue counts as a lost notice.
@@ -194,7 +194,7 @@ impl InquiryService {
                 let (period, begun, mut looks) = (service.history.period_from(from).await?, Instant::now(), Vec::new());
                 for written in all[next..].iter().take(TURN_MAX) {
                     looks.push(service.find_missed(written, &period, lacks_shard).await);
-                    if begun.elapsed() >= TURN {
+                    if begun.elapsed() >= TIME_SLICE {
                         break;
                     }
                 }
@@ -204,11 +204,11 @@ impl InquiryService {
             let looks =
                 self.run_in_background(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
             for look in looks {
-                let told = match look {
+                let notified = match look {
                     Ok(Some(missed)) => self.notify_missed(&batch[next], missed).await,
                     other => other.map(drop),
                 };
-                if let Err(error) = told {
+                if let Err(error) = notified {
                     tracing::info!(code = error.code(), "the look-back for a new lookout failed");
                     self.notices.lose();
                 }
@@ -233,19 +233,19 @@ impl InquiryService {
         if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
             return Ok(None);
         }
-        let (mut encounters, is_cut) = match self.missed(&reader, &record, period).await {
+        let (mut encounters, is_truncated) = match self.missed(&reader, &record, period).await {
             // The writer is told that the look-back is incomplete, and can run it again.
             Err(ApiError::Group(GroupError::Unavailable { group, .. })) => {
                 tracing::warn!(%group, lookout = %id, "a look-back is incomplete: a group is not available");
                 (Vec::new(), true)
             }
-            missed => missed.map(|(encounters, is_cut)| (encounters, is_cut || lacks_shard))?,
+            missed => missed.map(|(encounters, is_truncated)| (encounters, is_truncated || lacks_shard))?,
         };
-        if encounters.is_empty() && !is_cut {
+        if encounters.is_empty() && !is_truncated {
             return Ok(None);
         }
         encounters.sort_by_cached_key(|(_, row)| Reverse(row.place()));
-        let is_shortened = is_cut || encounters.len() > LOOK_BACK_NOTICES_MAX;
+        let is_shortened = is_truncated || encounters.len() > LOOK_BACK_NOTICES_MAX;
         encounters.truncate(LOOK_BACK_NOTICES_MAX);
         Ok(Some(Missed { reader, version: header.version, encounters, is_shortened }))
     }
@@ -253,9 +253,9 @@ impl InquiryService {
     async fn notify_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
         let Missed { reader, version, encounters: missed, is_shortened } = missed;
         let (id, mut reader) = (*id, reader.prolonged(DEADLINE));
-        let met = missed.iter().filter_map(|(question, row)| {
-            let (at, port) = row.stood.clone()?;
-            Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *question })
+        let met = missed.iter().filter_map(|(query, row)| {
+            let (at, port) = row.time_and_port.clone()?;
+            Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *query })
         });
         let mut met: Vec<Met> = met.collect();
         // Before the writer is notified, the crossings are charged, accounted for and audited as if the writer had

@@ -26,7 +26,7 @@ impl InquiryService {
     pub(super) async fn find_manifests(
         &self,
         admitted: &Admitted,
-        question: &ScreeningQuery,
+        screening_query: &ScreeningQuery,
         kinds: &[Kind],
         from: UnixMillis,
         findings: &mut Findings,
@@ -40,10 +40,10 @@ impl InquiryService {
             return Ok(());
         };
         findings.has_all_groups()?;
-        let (query, _) = question.for_list(None);
+        let (query, _) = screening_query.for_list(None);
         let (prepared, mut found) = (PreparedQuery::new(&query, &self.tables), BTreeSet::new());
-        let alike = |person| Similarity::of(&query, &prepared, &likeness(person), &self.tables);
-        for key in keys(&question.query) {
+        let similarity = |person| Similarity::of(&query, &prepared, &likeness(person), &self.tables);
+        for key in keys(&screening_query.query) {
             let (mut walk, mut candidates) =
                 (self.case_reader.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
             while let Some(row) = walk.next_row().await? {
@@ -56,7 +56,7 @@ impl InquiryService {
                     break;
                 }
                 if found.insert(row.id) {
-                    findings.rows.extend(self.manifest_row(entry, alike).await?);
+                    findings.rows.extend(self.manifest_row(entry, similarity).await?);
                 }
             }
         }
@@ -67,13 +67,13 @@ impl InquiryService {
     pub(super) async fn manifest_row(
         &self,
         Opened { header, body }: Opened<Passenger>,
-        alike: impl Fn(Person) -> Option<Similarity>,
+        similarity: impl Fn(Person) -> Option<Similarity>,
     ) -> Result<Option<Row>, ApiError> {
         let people = self.manifests.shown_traveller(&body).await?.people();
-        let Some(alike) = people.into_iter().filter_map(alike).max_by_key(|it| it.score) else { return Ok(None) };
+        let Some(similarity) = people.into_iter().filter_map(similarity).max_by_key(|it| it.score) else { return Ok(None) };
         let port = PortId::new(&body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
         // The version would show how often the result has changed.
         let (kind, version) = (Kind::Record(RecordKind::Manifest), 0);
-        Ok(Some(Row { kind, id: header.id, version, alike, stood: Some((header.created.at, port)) }))
+        Ok(Some(Row { kind, id: header.id, version, similarity, time_and_port: Some((header.created.at, port)) }))
     }
 }

@@ -116,33 +116,33 @@ pub(crate) struct Row {
     pub kind: Kind,
     pub id: RecordId,
     pub version: u64,
-    pub alike: Similarity,
+    pub similarity: Similarity,
     /// When and where the traveller was at a lane.
-    pub stood: Option<(UnixMillis, PortId)>,
+    pub time_and_port: Option<(UnixMillis, PortId)>,
 }
 
 impl Row {
     /// The row of a passage, scored by its best-matching traveller.
-    fn of_passage(passage: &Passage, alike: impl Fn(&Query) -> Option<Similarity>) -> Option<Self> {
-        let alike = passage.who.iter().filter_map(alike).max_by_key(|alike| alike.score)?;
+    fn of_passage(passage: &Passage, similarity: impl Fn(&Query) -> Option<Similarity>) -> Option<Self> {
+        let similarity = passage.who.iter().filter_map(similarity).max_by_key(|similarity| similarity.score)?;
         let kind = if passage.crossing.is_some() { Kind::Record(RecordKind::Crossing) } else { Kind::Query };
         let (id, version) = passage.crossing.unwrap_or((RecordId(passage.encounter.0), 0));
-        Some(Self { kind, id, version, alike, stood: Some((passage.at, passage.port.clone())) })
+        Some(Self { kind, id, version, similarity, time_and_port: Some((passage.at, passage.port.clone())) })
     }
 
     /// The sort key, highest first: by score, then records by kind, then the newest passages.
     pub fn place(&self) -> Vec<u8> {
-        let at = match (&self.stood, self.kind) {
+        let at = match (&self.time_and_port, self.kind) {
             (Some((at, _)), _) => at.0,
             (None, Kind::Record(kind)) => u64::MAX - u64::from(kind.number()),
             (None, Kind::Query) => 0,
         };
-        [&self.alike.score.parts().to_be_bytes()[..], &at.to_be_bytes(), &self.id.0].concat()
+        [&self.similarity.score.parts().to_be_bytes()[..], &at.to_be_bytes(), &self.id.0].concat()
     }
 
     pub fn message(self) -> message::Found {
-        let Self { kind, id, version, alike: Similarity { name, score, sentence }, stood } = self;
-        let (at, port) = stood.map(|(at, port)| (at.rfc3339_seconds(), port.to_string())).unwrap_or_default();
+        let Self { kind, id, version, similarity: Similarity { name, score, sentence }, time_and_port } = self;
+        let (at, port) = time_and_port.map(|(at, port)| (at.rfc3339_seconds(), port.to_string())).unwrap_or_default();
         // Not every reader may know how much happened in an inspection.
         let version = if kind == Kind::Record(RecordKind::Secondary) { 0 } else { version };
         let (kind, id, score) = (kind.code().to_string(), id.to_string(), score.fraction());
@@ -260,7 +260,7 @@ impl InquiryService {
         let place = place.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })?;
         let work = work(self.clone(), admitted.clone());
         let with_permit = async move {
-            let _place = place;
+            let _permit = place;
             work.await
         };
         let done = self.work.drive(Box::pin(with_permit)).await;
@@ -282,7 +282,7 @@ impl InquiryService {
         rows.truncate(page.size);
         let next = rows.last().filter(|_| has_more).map(|last| self.records.place_token(&last.place()));
         let (queries, records): (Vec<&Row>, Vec<&Row>) = rows.iter().partition(|row| row.kind == Kind::Query);
-        let result = |row: &Row| ResultRef { score: row.alike.score.parts(), ..audit_reference(row.id, row.version) };
+        let result = |row: &Row| ResultRef { score: row.similarity.score.parts(), ..audit_reference(row.id, row.version) };
         let quoted = quoted.filter(|_| !rows.is_empty()).into_iter().collect();
         let beside = Beside::of(quoted, queries.iter().map(|row| RequestId(row.id.0)).collect());
         let payload =

@@ -33,7 +33,7 @@ const WORDS_SHARED: usize = 2;
 const NAMES_MAX: usize = 8;
 /// Records that are read at a time.
 const CHUNK: usize = 128;
-const WHAT: &str = "similar names";
+const SIMILAR_NAMES: &str = "similar names";
 const MORE_NAMES: &str = "further records with a similar name: add a date of birth, more of the name or a start date";
 
 /// The candidates of a subject query.
@@ -98,9 +98,9 @@ impl InquiryService {
         let scopes = self.scopes(admitted, kinds, from);
         let hidden = Vec::from_iter(scopes.iter().map(|scope| scope.hidden));
         let search = self.search_for(name, &query.likeness(), scopes);
-        let lists = self.search_indexes(admitted, search, WHAT, &mut findings.unchecked_input).await?;
-        for (Shortlist { ranked, is_cut }, is_hidden) in lists.into_iter().zip(hidden) {
-            let lowest = ranked.last().map(|it| it.rank).filter(|_| is_cut && !is_hidden);
+        let lists = self.search_indexes(admitted, search, SIMILAR_NAMES, &mut findings.unchecked_input).await?;
+        for (Shortlist { ranked, is_truncated }, is_hidden) in lists.into_iter().zip(hidden) {
+            let lowest = ranked.last().map(|it| it.rank).filter(|_| is_truncated && !is_hidden);
             similar.last.extend(ranked.iter().filter(|it| Some(it.rank) == lowest).map(|it| it.id));
             for candidate in ranked {
                 match candidate.kind {
@@ -126,7 +126,7 @@ impl InquiryService {
         if !others.is_empty() {
             findings.has_all_groups()?;
         }
-        let alike = |whom: &Lookout| Similarity::of(query, prepared, whom, &self.tables);
+        let similarity = |whom: &Lookout| Similarity::of(query, prepared, whom, &self.tables);
         let [history, manifests] =
             [Function::QueryHistory, Function::ManifestView].map(|it| self.gate.also_as(admitted, it));
         for chunk in others.chunks(CHUNK) {
@@ -139,20 +139,20 @@ impl InquiryService {
                 let passages = self.history.passages_among(reader, crossings).await?;
                 findings
                     .rows
-                    .extend(passages.iter().filter_map(|it| Row::of_passage(it, |who| alike(&who.likeness()))));
+                    .extend(passages.iter().filter_map(|it| Row::of_passage(it, |who| similarity(&who.likeness()))));
             }
             for record in records {
                 let row = match (record.header.kind, &manifests) {
                     (RecordKind::Manifest, Some(reader)) => {
                         match self.manifests.see_apis_record::<Passenger>(reader, Some(record))? {
-                            Some(entry) => self.manifest_row(entry, |person| alike(&likeness(person))).await?,
+                            Some(entry) => self.manifest_row(entry, |person| similarity(&likeness(person))).await?,
                             None => None,
                         }
                     }
                     _ => match self.case_reader.see_case(admitted, &rights, Some(record)) {
                         Err(ApiError::NoRecord | ApiError::Hidden(_)) => None,
                         Ok(SeenCase { case, .. }) if case.state == CaseState::Void => None,
-                        seen => self.case_row(seen?, |person| alike(&likeness(person))).await?,
+                        seen => self.case_row(seen?, |person| similarity(&likeness(person))).await?,
                     },
                 };
                 findings.rows.extend(row);
@@ -172,9 +172,9 @@ impl InquiryService {
         let (mut candidates, mut gaps, mut ids) = (Vec::new(), Vec::new(), BTreeSet::new());
         for name in whom.names.iter().take(NAMES_MAX) {
             let scopes = vec![scope(reader, vec![RecordKind::Crossing], from, CANDIDATES_MAX)];
-            for list in self.search_indexes(reader, self.search_for(&name.full, whom, scopes), WHAT, &mut gaps).await? {
+            for list in self.search_indexes(reader, self.search_for(&name.full, whom, scopes), SIMILAR_NAMES, &mut gaps).await? {
                 gaps.extend(
-                    list.is_cut.then(|| format!("crossings after the {CANDIDATES_MAX} with the closest names")),
+                    list.is_truncated.then(|| format!("crossings after the {CANDIDATES_MAX} with the closest names")),
                 );
                 candidates.extend(list.ranked.into_iter().filter(|candidate| ids.insert(candidate.id)));
             }

@@ -74,8 +74,8 @@ fn searched(kinds: &[String]) -> &'static str {
     if asks_for_address(kinds) { "addresses" } else { "narratives" }
 }
 
-fn kinds_of(asked: &[String]) -> Result<Vec<RecordKind>, Invalid> {
-    if asks_for_address(asked) {
+fn kinds_of(requested: &[String]) -> Result<Vec<RecordKind>, Invalid> {
+    if asks_for_address(requested) {
         return Ok(vec![RecordKind::Lookout, RecordKind::Subject]);
     }
     let all = Vec::from_iter([RecordKind::Subject].into_iter().chain(RecordKind::CASES));
@@ -83,7 +83,7 @@ fn kinds_of(asked: &[String]) -> Result<Vec<RecordKind>, Invalid> {
         let kind = all.iter().copied().find(|kind| kind.code() == code);
         kind.ok_or_else(|| codes("kinds", all.iter().map(|kind| kind.code())))
     };
-    if asked.is_empty() { Ok(all.clone()) } else { asked.iter().map(known).collect() }
+    if requested.is_empty() { Ok(all.clone()) } else { requested.iter().map(known).collect() }
 }
 
 impl InquiryService {
@@ -136,10 +136,10 @@ impl InquiryService {
             for mut list in service.search_indexes(&admitted, search, what, &mut findings.unchecked_input).await? {
                 if let Wanted::Address(address) = &wanted {
                     // The best come first, so nothing that was cut off ranks above the last.
-                    list.is_cut &= list.ranked.last().is_some_and(|last| address.is_enough(last.rank));
+                    list.is_truncated &= list.ranked.last().is_some_and(|last| address.is_enough(last.rank));
                     list.ranked.retain(|candidate| address.is_enough(candidate.rank));
                 }
-                findings.unchecked.extend(list.is_cut.then_some(OLDER_TEXTS));
+                findings.unchecked.extend(list.is_truncated.then_some(OLDER_TEXTS));
                 for chunk in list.ranked.chunks(CHUNK) {
                     for record in service.read_candidates(&admitted, chunk).await? {
                         // Disclosures are accounted for by the call's own visibility, so that must admit the record too.
@@ -195,8 +195,8 @@ impl InquiryService {
         let scored =
             addresses.into_iter().rev().filter_map(|address| query.score(&address).map(|score| (score, address)));
         let Some((score, sentence)) = scored.max_by_key(|(score, _)| *score) else { return Ok(None) };
-        let alike = Similarity { name, score, sentence };
-        Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, alike, stood: None }))
+        let similarity = Similarity { name, score, sentence };
+        Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, similarity, time_and_port: None }))
     }
 
     fn passage_row(
@@ -210,7 +210,7 @@ impl InquiryService {
         if header.state != RecordState::Active || !self.gate.would_open(viewer, Object::of(&header)) {
             return Ok(None);
         }
-        let (name, texts, stood) = if header.kind == RecordKind::Subject {
+        let (name, texts, time_and_port) = if header.kind == RecordKind::Subject {
             let Ok(seen) = viewer.visibility.admit(Hidden::new(record)) else { return Ok(None) };
             let subject: SubjectRecord = self.records.open_as(seen.get())?;
             (subject.display_name().to_string(), subject_texts(&subject), None)
@@ -225,17 +225,17 @@ impl InquiryService {
             let name = case.people.first().map(|person| person.name.clone()).unwrap_or_default();
             (name, case_texts(&case), Some((header.created.at, case.port)))
         };
-        let alike = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Similarity {
+        let similarity = texts.iter().find_map(|text| phrase.passage(text)).map(|sentence| Similarity {
             name,
             score: Score::MAX,
             sentence,
         });
-        Ok(alike.map(|alike| Row {
+        Ok(similarity.map(|similarity| Row {
             kind: Kind::Record(header.kind),
             id: header.id,
             version: header.version,
-            alike,
-            stood,
+            similarity,
+            time_and_port,
         }))
     }
 }

@@ -48,14 +48,14 @@ fn linkable(admitted: &Admitted, record: Option<StoredRecord>) -> Result<Visible
 /// A requested value, checked against its limit.
 fn bounded<T: Copy + Default + PartialOrd + std::fmt::Display>(
     field: &str,
-    asked: T,
+    requested: T,
     default: T,
     max: T,
 ) -> Result<T, Invalid> {
-    match asked {
+    match requested {
         none if none == T::default() => Ok(default),
-        asked if asked <= max => Ok(asked),
-        asked => Err(Invalid::new(field, format!("is {asked}, at most {max} are allowed"))),
+        requested if requested <= max => Ok(requested),
+        requested => Err(Invalid::new(field, format!("is {requested}, at most {max} are allowed"))),
     }
 }
 

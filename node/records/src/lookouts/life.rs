@@ -54,10 +54,10 @@ impl LookoutService {
         let step = Step::from_code(&request.step).filter(|step| Step::BY_HAND.contains(step));
         let step = step.ok_or_else(|| codes("step", Step::BY_HAND.iter().map(|step| step.code())))?;
         // Approvers of the agency that runs the lanes may take any visible lookout off primary (F5).
-        let by_the_operator = step == Step::TakeOff
+        let is_by_operator = step == Step::TakeOff
             && admitted.authorised.as_ref().is_some_and(|on| on.known.agency.operator)
             && self.gate.may_use(admitted, Function::LookoutApprove);
-        let seen = match by_the_operator {
+        let seen = match is_by_operator {
             true => self.reader.get_visible(admitted, record).await?,
             false => self.reader.get_visible_for(admitted, act_of(step), record).await?,
         };
@@ -69,7 +69,7 @@ impl LookoutService {
         }
         let expected_version = (request.expected_version != 0).then_some(request.expected_version);
         let event = self.writer.change_event(admitted, EventKind::Advance, id)?;
-        let advance = AdvanceLookout { dataset: DATASET, id: record, step, expected_version, by_the_operator, event };
+        let advance = AdvanceLookout { dataset: DATASET, id: record, step, expected_version, is_by_operator, event };
         let command = match step {
             Step::TakeOff => self.take_off_command(admitted, seen.get(), advance, &request.reason).await?,
             _ => Command::AdvanceLookout(advance),

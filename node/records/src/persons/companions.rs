@@ -25,7 +25,7 @@ const COMPANIONS_MAX: usize = 20;
 const JOURNEYS_MAX: usize = 3;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum How {
+enum Connection {
     Party,
     Booking,
     /// The same vehicle, at another time.
@@ -35,12 +35,12 @@ enum How {
 /// The records of a person's journeys, among them the person's own.
 #[derive(Default)]
 pub struct Journeys {
-    records: BTreeMap<RecordId, How>,
-    is_cut: bool,
+    records: BTreeMap<RecordId, Connection>,
+    is_truncated: bool,
 }
 
 /// The mentions of one companion, one for each journey, newest first.
-type Companion = Vec<(usize, How)>;
+type Companion = Vec<(usize, Connection)>;
 
 /// What a person's own records say about the newest journeys.
 #[derive(Default)]
@@ -99,24 +99,24 @@ impl<'a> Pool<'a> {
         if !plates.is_empty() {
             let ways = Vec::from_iter(plates.iter().flat_map(|plate| Way::plate(plate)));
             let walk = self.walk_crossings(&ways);
-            let (ids, is_cut) = self.add_newest(walk, RECORDS_MAX, &is_in_vehicle).await?;
-            journeys.records.extend(ids.into_iter().map(|id| (id, How::Vehicle)));
-            journeys.is_cut |= is_cut;
+            let (ids, is_truncated) = self.add_newest(walk, RECORDS_MAX, &is_in_vehicle).await?;
+            journeys.records.extend(ids.into_iter().map(|id| (id, Connection::Vehicle)));
+            journeys.is_truncated |= is_truncated;
         }
         if !encounters.is_empty() {
             let walk = self.walk_crossings(&encounters);
-            let (ids, is_cut) = self.add_newest(walk, RECORDS_MAX, &|seen: &Seen| seen.crossing().is_some()).await?;
-            journeys.records.extend(ids.into_iter().map(|id| (id, How::Party)));
-            journeys.is_cut |= is_cut;
+            let (ids, is_truncated) = self.add_newest(walk, RECORDS_MAX, &|seen: &Seen| seen.crossing().is_some()).await?;
+            journeys.records.extend(ids.into_iter().map(|id| (id, Connection::Party)));
+            journeys.is_truncated |= is_truncated;
         }
         for (flight, locator) in bookings {
             // These are under no access rule, so only their ids are used.
             let mut entries = self.service.manifests.flight_entries(self.readers.admitted, flight).await?;
             entries.retain(|entry| entry.body.traveller().locator == locator);
             let wanted = Vec::from_iter(entries.iter().map(|entry| (APIS, entry.header.id, None)));
-            journeys.is_cut |= self.add(wanted, RECORDS_MAX, &|_: &Seen| true).await?;
+            journeys.is_truncated |= self.add(wanted, RECORDS_MAX, &|_: &Seen| true).await?;
             let ids = entries.iter().map(|entry| entry.header.id).filter(|id| self.records.contains_key(id));
-            journeys.records.extend(ids.map(|id| (id, How::Booking)));
+            journeys.records.extend(ids.map(|id| (id, Connection::Booking)));
         }
         Ok(journeys)
     }
@@ -124,8 +124,8 @@ impl<'a> Pool<'a> {
     /// The other people of some journeys. Those who only used the same vehicle come last.
     fn companions(&self, grouping: &Grouping, start: usize, journeys: &Journeys) -> Result<Vec<Companion>> {
         let mut met = Companion::new();
-        for (&id, &how) in &journeys.records {
-            met.extend(grouping.of_record(id).iter().map(|at| (*at, how)));
+        for (&id, &connection) in &journeys.records {
+            met.extend(grouping.of_record(id).iter().map(|at| (*at, connection)));
         }
         // An older encounter than those looked at is found by its vehicle, and was a journey together all the same.
         let mut own = BTreeSet::<RequestId>::new();
@@ -135,21 +135,21 @@ impl<'a> Pool<'a> {
         met.retain(|(at, _)| grouping.group_id(*at) != grouping.group_id(start));
         met.sort_by_key(|(at, _)| (Reverse(grouping.mentions[*at].created), *at));
         let (mut companions, mut counted) = (BTreeMap::<usize, Companion>::new(), BTreeSet::new());
-        for (at, how) in met {
+        for (at, connection) in met {
             // A referred traveller has two crossings in one encounter, and a booking can be listed beside its entry.
-            let (journey, how) = match &self.get(grouping.mentions[at].record)?.body {
-                Body::Crossing(it) => (it.encounter.0, if own.contains(&it.encounter) { How::Party } else { how }),
-                Body::Entry(it) => (it.body.flight.0, how),
+            let (journey, connection) = match &self.get(grouping.mentions[at].record)?.body {
+                Body::Crossing(it) => (it.encounter.0, if own.contains(&it.encounter) { Connection::Party } else { connection }),
+                Body::Entry(it) => (it.body.flight.0, connection),
                 _ => continue,
             };
             if counted.insert((grouping.group_id(at), journey)) {
-                companions.entry(grouping.group_id(at)).or_default().push((at, how));
+                companions.entry(grouping.group_id(at)).or_default().push((at, connection));
             }
         }
         let mut companions = Vec::from_iter(companions.into_values());
         companions.sort_by_key(|met| {
             let newest = met.first().map(|(at, _)| (Reverse(grouping.mentions[*at].created), *at));
-            (met.iter().all(|(_, how)| *how == How::Vehicle), newest)
+            (met.iter().all(|(_, connection)| *connection == Connection::Vehicle), newest)
         });
         Ok(companions)
     }
@@ -170,14 +170,14 @@ impl<'a> Pool<'a> {
         let companions = self.companions(grouping, start, journeys)?;
         let listed = companions.iter().take(COMPANIONS_MAX);
         let messages = Vec::from_iter(listed.map(|met| self.companion_message(grouping, met)));
-        Ok((try_join_all(messages).await?, journeys.is_cut || companions.len() > COMPANIONS_MAX))
+        Ok((try_join_all(messages).await?, journeys.is_truncated || companions.len() > COMPANIONS_MAX))
     }
 
-    async fn companion_message(&self, grouping: &Grouping, met: &[(usize, How)]) -> Result<message::PersonCompanion> {
+    async fn companion_message(&self, grouping: &Grouping, met: &[(usize, Connection)]) -> Result<message::PersonCompanion> {
         let (listed, more) = met.split_at(met.len().min(JOURNEYS_MAX));
         let mut journeys = Vec::new();
-        for &(at, how) in listed {
-            journeys.push(journey_message(self.get(grouping.mentions[at].record)?, how));
+        for &(at, connection) in listed {
+            journeys.push(journey_message(self.get(grouping.mentions[at].record)?, connection));
         }
         let mentions = Vec::from_iter(listed.iter().map(|(at, _)| *at));
         let person = Some(self.person_message(grouping, mentions).await?);
@@ -185,14 +185,14 @@ impl<'a> Pool<'a> {
     }
 }
 
-fn journey_message(seen: &Seen, how: How) -> message::SharedJourney {
-    let how = match how {
-        How::Party => "party",
-        How::Booking => "booking",
-        How::Vehicle => "vehicle",
+fn journey_message(seen: &Seen, connection: Connection) -> message::SharedJourney {
+    let connection = match connection {
+        Connection::Party => "party",
+        Connection::Booking => "booking",
+        Connection::Vehicle => "vehicle",
     };
     let mut journey =
-        message::SharedJourney { how: how.into(), record: seen.header().id.to_string(), ..Default::default() };
+        message::SharedJourney { connection: connection.into(), record: seen.header().id.to_string(), ..Default::default() };
     match &seen.body {
         Body::Crossing(crossing) => {
             journey.at = seen.header().created.at.rfc3339_seconds();

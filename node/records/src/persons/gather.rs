@@ -27,7 +27,7 @@ const ROUNDS_MAX: usize = 4;
 /// Identifiers in one round.
 const KEYS_MAX: usize = 128;
 /// Lookouts, subject records and documents in one round.
-const STANDING_MAX: usize = 300;
+const DESCRIPTIVE_RECORDS_MAX: usize = 300;
 /// Names and dates of a lookout under which its confirmed matches are looked for.
 const SPELLINGS_MAX: usize = 8;
 const OLDER: &str = "older crossings, flights and cases: there are many; the traveller's timeline shows all";
@@ -62,7 +62,7 @@ impl Pool<'_> {
                 self.gaps.insert(TOO_MANY);
                 return Ok(grouping);
             }
-            self.add_standing(&keys).await?;
+            self.add_descriptive_records(&keys).await?;
             self.add_events(&keys).await?;
             self.add_confirmed(&grouping, &lookouts).await?;
             round += 1;
@@ -72,7 +72,7 @@ impl Pool<'_> {
     /// Adds the lookouts, subject records and documents of some groups, so that they get their warnings, and groups again.
     pub async fn complete(&mut self, grouping: Grouping, of: &[usize]) -> Result<Grouping> {
         let (keys, before) = (self.new_keys(&grouping, of), self.records.len());
-        self.add_standing(&keys).await?;
+        self.add_descriptive_records(&keys).await?;
         self.add_verdicts(&keys).await?;
         if self.records.len() == before { Ok(grouping) } else { self.group().await }
     }
@@ -96,7 +96,7 @@ impl Pool<'_> {
         keys
     }
 
-    async fn add_standing(&mut self, keys: &Keys) -> Result<()> {
+    async fn add_descriptive_records(&mut self, keys: &Keys) -> Result<()> {
         let (service, admitted) = (self.service, self.readers.admitted);
         if keys.is_empty() || self.readers.records.is_none() {
             return Ok(());
@@ -119,7 +119,7 @@ impl Pool<'_> {
             ids.extend(of_group?);
         }
         let wanted = Vec::from_iter(ids.into_iter().map(|id| (DATASET, id, None)));
-        if self.add(wanted, STANDING_MAX, &|seen: &Seen| seen.has_any(keys)).await? {
+        if self.add(wanted, DESCRIPTIVE_RECORDS_MAX, &|seen: &Seen| seen.has_any(keys)).await? {
             self.gaps.insert(TOO_MANY);
         }
         Ok(())
@@ -129,20 +129,20 @@ impl Pool<'_> {
     async fn lookouts_named(&mut self, keys: &Keys) -> Result<BTreeSet<RecordId>> {
         let (service, admitted) = (self.service, self.readers.admitted);
         let rules = Rules { list_size: None, ..service.searcher.rules(admitted.caller.purpose.clone())? };
-        let mut questions = Vec::new();
+        let mut queries = Vec::new();
         for (key, name) in keys {
             let Key::Person(_, born) = key else { continue };
             let (name, birth_date, limit) = (name.clone(), born.to_string(), HITS_MAX as u32);
             let request = message::ScreenRequest { name, birth_date, limit, ..Default::default() };
             match QueryInput::read(&request, admitted.at, &service.tables) {
-                Ok(input) => questions.push(input.question(admitted.at, &rules, &admitted.visibility, &service.tables)),
+                Ok(input) => queries.push(input.question(admitted.at, &rules, &admitted.visibility, &service.tables)),
                 Err(_) => self.gaps.extend([SOME_LOOKOUTS]),
             }
         }
-        if questions.is_empty() {
+        if queries.is_empty() {
             return Ok(BTreeSet::new());
         }
-        let found = service.searcher.search(admitted, &Arc::new(questions), Freshness::Local).await?;
+        let found = service.searcher.search(admitted, &Arc::new(queries), Freshness::Local).await?;
         self.gaps.extend((found.partial || found.shortened.is_some()).then_some(SOME_LOOKOUTS));
         Ok(found.hits.into_iter().flatten().map(|hit| hit.id).collect())
     }
@@ -166,8 +166,8 @@ impl Pool<'_> {
             return Ok(());
         }
         // A number that is hidden from the caller finds nothing, not even that there is more (R19).
-        let (_, is_cut) = self.add_newest(walk, PASSAGES_MAX, &|seen: &Seen| seen.has_any(keys)).await?;
-        self.gaps.extend(is_cut.then_some(OLDER));
+        let (_, is_truncated) = self.add_newest(walk, PASSAGES_MAX, &|seen: &Seen| seen.has_any(keys)).await?;
+        self.gaps.extend(is_truncated.then_some(OLDER));
         Ok(())
     }
 
@@ -189,8 +189,8 @@ impl Pool<'_> {
         }
         let walk = service.case_reader.walk_cases(admitted, &of_cases, (None, None));
         let decides = |seen: &Seen| seen.has_any(keys) && seen.statements().iter().any(|it| lookouts.contains(&it.to));
-        let (_, is_cut) = self.add_newest(walk, PASSAGES_MAX, &decides).await?;
-        self.gaps.extend(is_cut.then_some(TOO_MANY));
+        let (_, is_truncated) = self.add_newest(walk, PASSAGES_MAX, &decides).await?;
+        self.gaps.extend(is_truncated.then_some(TOO_MANY));
         Ok(())
     }
 

@@ -15,10 +15,10 @@ use proto::v1 as message;
 use super::grouping::{Grouping, Mention};
 use super::identity::{Document, Identity};
 use super::pool::Pool;
-use super::seen::{Body, is_standing};
+use super::seen::{Body, describes_person};
 
 /// Lookouts, subject records and documents that describe a person besides the listed records.
-const STANDING_MAX: usize = 3;
+const DESCRIPTIVE_RECORDS_MAX: usize = 3;
 /// Records that are asked for a photograph.
 const PICTURED_MAX: usize = 6;
 /// Values of one field.
@@ -57,7 +57,7 @@ impl Pool<'_> {
         let first = *listed.first().ok_or_else(|| ApiError::Internal("a person has no record".into()))?;
         let (mut drawn, mut warned) = (BTreeSet::from_iter(listed), BTreeMap::new());
         let members = grouping.members(first);
-        drawn.extend(members.iter().copied().filter(|at| is_standing(grouping.mentions[*at].kind)).take(STANDING_MAX));
+        drawn.extend(members.iter().copied().filter(|at| describes_person(grouping.mentions[*at].kind)).take(DESCRIPTIVE_RECORDS_MAX));
         for &at in members {
             for warning in &self.get(grouping.mentions[at].record)?.warnings {
                 drawn.insert(*warned.entry(*warning).or_insert(at));
@@ -89,7 +89,7 @@ impl Pool<'_> {
     /// The newest image of the first record that has one. The images of a case show things, not its person.
     async fn photograph(&self, mentions: &[&Mention]) -> Result<Option<message::PersonPhotograph>> {
         let mut pictured = mentions.to_vec();
-        pictured.retain(|it| is_standing(it.kind) || it.kind == RecordKind::Crossing);
+        pictured.retain(|it| describes_person(it.kind) || it.kind == RecordKind::Crossing);
         pictured.truncate(PICTURED_MAX);
         for mention in pictured {
             let token = self.service.records.keys().ring().pictured(mention.record);

@@ -66,10 +66,10 @@ rpcs! { persons_server::Persons for PersonService, |service, admitted, call, it|
 } }
 
 /// A requested number of rows; 0 asks for the default.
-fn limited(field: &str, asked: u32, default: usize, max: usize) -> Result<usize, Invalid> {
-    match asked as usize {
+fn limited(field: &str, requested: u32, default: usize, max: usize) -> Result<usize, Invalid> {
+    match requested as usize {
         0 => Ok(default),
-        asked if asked <= max => Ok(asked),
-        asked => Err(Invalid::new(field, format!("is {asked}, at most {max} are allowed"))),
+        requested if requested <= max => Ok(requested),
+        requested => Err(Invalid::new(field, format!("is {requested}, at most {max} are allowed"))),
     }
 }

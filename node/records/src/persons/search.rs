@@ -50,7 +50,7 @@ fn mention_of(grouping: &Grouping, row: &Row, birth_date: &str) -> Option<usize>
     grouping.of_record(row.id).iter().copied().min_by_key(|at| {
         let identity = &grouping.mentions[*at].identity;
         let is_born = identity.birth_dates.iter().any(|date| date.to_string() == birth_date);
-        (!identity.names.contains(&row.alike.name), !is_born)
+        (!identity.names.contains(&row.similarity.name), !is_born)
     })
 }
 
@@ -93,7 +93,7 @@ fn shorten(entry: &mut Entry) -> usize {
 }
 
 fn audited(row: &Row) -> ResultRef {
-    ResultRef { score: row.alike.score.parts(), ..audit_reference(row.id, row.version) }
+    ResultRef { score: row.similarity.score.parts(), ..audit_reference(row.id, row.version) }
 }
 
 impl Pool<'_> {

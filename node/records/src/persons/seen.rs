@@ -44,13 +44,13 @@ impl<'a> Readers<'a> {
         match kind {
             RecordKind::Crossing => self.crossings.as_ref(),
             RecordKind::Manifest => self.manifests.as_ref(),
-            kind => self.records.as_ref().filter(|_| kind.is_case() || is_standing(kind)),
+            kind => self.records.as_ref().filter(|_| kind.is_case() || describes_person(kind)),
         }
     }
 }
 
 /// Whether records of a kind describe a person, rather than something that happened.
-pub fn is_standing(kind: RecordKind) -> bool {
+pub fn describes_person(kind: RecordKind) -> bool {
     matches!(kind, RecordKind::Lookout | RecordKind::Subject | RecordKind::TravelDocument)
 }
 

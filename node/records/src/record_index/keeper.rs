@@ -30,7 +30,7 @@ const WRITES_DUE: u64 = 256;
 /// One step reads about 10,000 records.
 const STEP_BUDGET: usize = 10_000 * RECORD_COST;
 /// The pause after a step, as a multiple of its duration. Indexing thus takes at most a quarter of one core.
-const REST: u32 = 3;
+const PAUSE_FACTOR: u32 = 3;
 const RETRY: Duration = Duration::from_secs(10);
 /// The folder of all record indexes, within that of the search indexes.
 const FOLDER: &str = "records";
@@ -87,7 +87,7 @@ impl IndexKeeper {
                     && let Some(more) = self.step_if_due(&group, watch).await
                 {
                     has_more |= more;
-                    stopping.run_until_cancelled(sleep(begun.elapsed() * REST)).await;
+                    stopping.run_until_cancelled(sleep(begun.elapsed() * PAUSE_FACTOR)).await;
                 }
             }
             stopping.run_until_cancelled(sleep(if has_more { Duration::from_millis(1) } else { TICK })).await;

@@ -130,8 +130,8 @@ impl SourceRuns {
             routing = Box::pin(self.shards.current(admitted)).await?;
         }
         routing.whole()?;
-        let asked = Vec::from_iter(routing.shares().map(|share| marks::ask(share, &query)));
-        let first = Vec::from_iter(try_join_all(asked).await?.into_iter().flatten().flatten());
+        let reads = Vec::from_iter(routing.shares().map(|share| marks::ask(share, &query)));
+        let first = Vec::from_iter(try_join_all(reads).await?.into_iter().flatten().flatten());
         self.newest_records(&first).await?.iter().try_for_each(|it| check_owner(admitted, source, it.as_ref()))
     }
 
@@ -146,7 +146,7 @@ impl SourceRuns {
         running: &ActiveImport,
         ids: &[RecordId],
     ) -> Result<Vec<Option<StoredRecord>>, ApiError> {
-        match running.brings {
+        match running.import_kind {
             ImportKind::Lookouts => ids.iter().map(|id| self.store.watched(*id, None)).collect(),
             _ => self.newest_records(ids).await,
         }
@@ -295,8 +295,8 @@ impl SourceRuns {
                 queries.push((share, MarksOf { source: running.source.clone(), ids }));
             }
         }
-        let asked = Vec::from_iter(queries.iter().map(|(share, query)| marks::ask(share, query)));
-        let answers = try_join_all(asked).await?;
+        let reads = Vec::from_iter(queries.iter().map(|(share, query)| marks::ask(share, query)));
+        let answers = try_join_all(reads).await?;
         let found = queries.iter().flat_map(|(_, query)| &query.ids).zip(answers.into_iter().flatten());
         let marked = BTreeSet::from_iter(found.filter(|(_, mark)| *mark == Some(running.import)).map(|(id, _)| *id));
         for entry in unchanged {

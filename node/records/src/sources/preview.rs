@@ -46,7 +46,7 @@ impl SourceService {
     pub(super) async fn preview(
         &self,
         call: Call,
-        brings: ImportKind,
+        import_kind: ImportKind,
         request: Request<Streaming<message::PreviewRequest>>,
     ) -> Result<Response<Answers>, Status> {
         let (admitted, open) = self.requests.admit_stream(call, &request).await?;
@@ -54,7 +54,7 @@ impl SourceService {
         let steps = until_idle(request.into_inner()).map(move |request| {
             let (next, receiver) = oneshot::channel();
             let handover = Handover { previous: last.replace(receiver), next };
-            service.clone().serve_preview_step(call, brings, admitted.clone(), handover, request)
+            service.clone().serve_preview_step(call, import_kind, admitted.clone(), handover, request)
         });
         let mut answers: Answers = Box::pin(steps.buffered(PIPELINE));
         Ok(Response::new(Box::pin(async_stream::try_stream! {
@@ -68,7 +68,7 @@ impl SourceService {
     async fn serve_preview_step(
         self,
         call: Call,
-        brings: ImportKind,
+        import_kind: ImportKind,
         admitted: Admitted,
         Handover { previous, next }: Handover,
         request: Result<message::PreviewRequest, Status>,
@@ -83,7 +83,7 @@ impl SourceService {
         admitted.hold(&place);
         let step = async |admitted: &Admitted, request: message::PreviewRequest| {
             let (mut preview, mut payload) = (preview, admitted.payload());
-            let answer = self.preview_step(call, brings, admitted, &mut preview, request.step, &mut payload).await?;
+            let answer = self.preview_step(call, import_kind, admitted, &mut preview, request.step, &mut payload).await?;
             drop(next.send(preview));
             let mut header = admitted.event(call.kind);
             header.verdict = Verdict::Unchanged.number();
@@ -95,15 +95,15 @@ impl SourceService {
     async fn preview_step(
         &self,
         call: Call,
-        brings: ImportKind,
+        import_kind: ImportKind,
         admitted: &Admitted,
         state: &mut Option<Preview>,
         step: Option<Step>,
         payload: &mut EventPayload,
     ) -> Result<PreviewResponse, ApiError> {
-        let (mut preview, batch) = match (state.take(), step, brings) {
+        let (mut preview, batch) = match (state.take(), step, import_kind) {
             (None, Some(Step::Begin(message::ImportBegin { source, import_id })), _) => {
-                let running = Begin { source, import_id, brings }.running(call)?;
+                let running = Begin { source, import_id, import_kind }.running(call)?;
                 self.writer.may_enter(admitted, LEVEL)?;
                 self.shards.current(admitted).await?;
                 self.runs.check_source_owner(admitted, &running.source).await?;

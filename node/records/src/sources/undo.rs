@@ -66,7 +66,7 @@ impl SourceService {
             call,
             source,
             import,
-            brings: ImportKind::Lookouts,
+            import_kind: ImportKind::Lookouts,
             tally: Default::default(),
             is_repeat: false,
             resumes: false,

@@ -195,15 +195,15 @@ impl SubjectService {
         record: &RecordHeader,
     ) -> Result<Vec<message::DiscrepancyNote>, ApiError> {
         let token = self.records.keys().ring().noted(record.id);
-        let mut told = Vec::new();
+        let mut messages = Vec::new();
         for note in self.store.attached(record.id, token).await? {
             let Ok(note) = admitted.visibility.admit(Hidden::new(note)) else { continue };
             let content: Discrepancy = self.records.open_as(note.get())?;
             if content.is_told_to(&admitted.caller.agency, &record.owner) {
-                told.push(content.message(&note.get().header));
+                messages.push(content.message(&note.get().header));
             }
         }
-        Ok(told)
+        Ok(messages)
     }
 
     async fn note_discrepancy(

@@ -70,17 +70,17 @@ impl SubscriptionService {
             for query in &row.queries {
                 // The owner was warned of it when it was added.
                 let Ok(input) = QueryInput::read(query, owner.at, tables) else { continue };
-                let question = input.question(owner.at, &rules, &owner.visibility, tables).with_possible().unlimited();
+                let screening_query = input.question(owner.at, &rules, &owner.visibility, tables).with_possible().unlimited();
                 let documents = input.presented.documents;
                 let is_within = match scope {
                     Scope::All => true,
                     Scope::Changed(..) if injected("vetting-ignores-changes") => false,
                     Scope::Changed(all, _) => {
-                        all.iter().any(|it| it.may_match(&question, &documents, &self.records, tables))
+                        all.iter().any(|it| it.may_match(&screening_query, &documents, &self.records, tables))
                     }
                 };
                 if is_within {
-                    prepared.push(Prepared { row: row.clone(), query: query.clone(), question, documents });
+                    prepared.push(Prepared { row: row.clone(), query: query.clone(), question: screening_query, documents });
                 }
             }
         }
@@ -88,9 +88,9 @@ impl SubscriptionService {
     }
 
     async fn check_subscribed_query(&self, owner: &Admitted, address: Address, it: Prepared) -> Result<(), ApiError> {
-        let Prepared { row, query, question, documents } = it;
+        let Prepared { row, query, question: screening_query, documents } = it;
         let mut new = Vec::new();
-        for found in self.subscribed_matches(owner, question, &documents).await? {
+        for found in self.subscribed_matches(owner, screening_query, &documents).await? {
             if !was_known(&found, &row) && self.with_reported(address, row.row, &found)?.is_some() {
                 new.push(found);
             }
@@ -130,13 +130,13 @@ impl SubscriptionService {
     async fn subscribed_matches(
         &self,
         owner: &Admitted,
-        question: ScreeningQuery,
+        query: ScreeningQuery,
         documents: &[ShownDocument],
     ) -> Result<Vec<KnownMatch>, ApiError> {
         // Like the rows of a batch, it has lower priority than the lanes.
-        let _place = self.admission.turn(owner).await;
+        let _permit = self.admission.turn(owner).await;
         let owner = owner.renewed(DEADLINE);
-        let answered = self.searcher.search(&owner, &Arc::new(vec![question]), Freshness::Linearizable).await?;
+        let answered = self.searcher.search(&owner, &Arc::new(vec![query]), Freshness::Linearizable).await?;
         let mut matches = Vec::new();
         for hit in answered.hits.iter().flatten().filter(|hit| hit.overridden.is_none()) {
             matches.push(KnownMatch {

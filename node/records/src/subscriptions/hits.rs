@@ -140,22 +140,22 @@ impl SubscriptionService {
         }
         let (lookout, source) = (self.records.open(record)?, header.source.as_ref());
         let input = QueryInput::read(&hit.query.clone().unwrap_or_default(), admitted.at, tables)?;
-        let question = input.question(
+        let query = input.question(
             admitted.at,
             &self.searcher.rules(admitted.caller.purpose.clone())?,
             &admitted.visibility,
             tables,
         );
         let prepared = PreparedRecord::new(&lookout, tables);
-        let (question, list) = (question.with_possible(), source.map(|it| &it.list));
-        hit.withdrawn = question.searches.iter().filter(|it| question.is_judged_by(it, list)).all(|it| {
+        let (query, list) = (query.with_possible(), source.map(|it| &it.list));
+        hit.withdrawn = query.searches.iter().filter(|it| query.is_judged_by(it, list)).all(|it| {
             let scored = search::score(&it.query, &it.prepared, &lookout, &prepared, tables);
-            question.grade(it, list, &lookout, &prepared, &scored, tables) == Grade::Nothing
+            query.grade(it, list, &lookout, &prepared, &scored, tables) == Grade::Nothing
         });
         if hit.withdrawn {
             return Ok(());
         }
-        let (_, explained) = question.explain(list, &lookout, &prepared, tables);
+        let (_, explained) = query.explain(list, &lookout, &prepared, tables);
         let presence = header.life.presence(admitted.at);
         hit.lookout = Some(message::Hit {
             id: hit.record.clone(),

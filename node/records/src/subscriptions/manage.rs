@@ -83,9 +83,9 @@ impl SubscriptionService {
             progress: Progress::default(),
             cancelled: false,
         };
-        let (mut batch, asked) = (Batch::default(), [address.key().into_bytes(), request.encode_to_vec()].concat());
+        let (mut batch, request_bytes) = (Batch::default(), [address.key().into_bytes(), request.encode_to_vec()].concat());
         batch.put_json(address.heads(), &address.key(), Expect::Absent, &head, None)?;
-        let changed = self.writer.write_entries_audited(admitted, CREATE.kind, own, &asked, batch).await?;
+        let changed = self.writer.write_entries_audited(admitted, CREATE.kind, own, &request_bytes, batch).await?;
         Ok(Released::by_outbox(&Changed { id: address.id, ..changed }, Vec::new()))
     }
 
@@ -222,7 +222,7 @@ impl SubscriptionService {
         edit: &Edit<'_>,
     ) -> Result<Changed, ApiError> {
         let (own, address, mut attempt) = (request_id(request)?, Address::named(admitted, subscription)?, 1);
-        let asked = [call.name.as_bytes(), address.key().as_bytes(), encoded].concat();
+        let request_bytes = [call.name.as_bytes(), address.key().as_bytes(), encoded].concat();
         loop {
             self.entries.catch_up(address.heads(), admitted.left()?).await?;
             let batch = match self.subscription_batch(address, edit).await {
@@ -235,7 +235,7 @@ impl SubscriptionService {
                 }
                 Err(error) => return Err(error),
             };
-            match self.writer.write_entries_audited(admitted, call.kind, own, &asked, batch).await {
+            match self.writer.write_entries_audited(admitted, call.kind, own, &request_bytes, batch).await {
                 Err(error) if is_conflict(&error) && attempt < ATTEMPTS => attempt += 1,
                 written => return Ok(Changed { id: address.id, change: Some(ChangeKind::Updated), ..written? }),
             }

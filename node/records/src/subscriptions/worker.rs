@@ -28,7 +28,7 @@ use crate::subscriptions::state::{Address, Edit, Head, SHARDS, heads, part_key};
 pub const DEADLINE: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long one subscription is worked on before the next has its turn.
-const TURN: Duration = Duration::from_millis(250);
+const TIME_SLICE: Duration = Duration::from_millis(250);
 /// How often the access of an idle subscription's owner is looked at.
 const REVIEW: Duration = Duration::from_secs(60);
 const BACK_OFF_MAX: Duration = Duration::from_secs(300);
@@ -233,7 +233,7 @@ impl SubscriptionService {
             if pass.next >= head.added.parts {
                 break;
             }
-            if begun.elapsed() >= TURN {
+            if begun.elapsed() >= TIME_SLICE {
                 schedule.pass = Some(pass);
                 return Ok(());
             }

@@ -100,9 +100,9 @@ impl ReportService {
         let message::ReportCasesRequest { report, port, first_day, last_day, by, row, page_size, page_token } = request;
         let (row, mut page) = (given(&row), Page::new(page_size)?);
         let (mut query, filter, period) = if is_local(&by) {
-            let asked =
+            let requested =
                 message::ManagementReportRequest { report, port, first_day, last_day, by, ..Default::default() };
-            let (period, query) = LocalPeriod::read(&asked, admitted, self.case_reader.port_zones()?)?;
+            let (period, query) = LocalPeriod::read(&requested, admitted, self.case_reader.port_zones()?)?;
             match row {
                 None => (query, Filter::Any, Some(period)),
                 Some(lane) if period.is_by_lane => (query, Filter::Lane(lane), Some(period)),

@@ -19,7 +19,7 @@ use node_core::services::requests::page_size;
 use proto::v1 as message;
 
 use crate::retention::holds::hold_message;
-use crate::retention::visibility::Sight;
+use crate::retention::visibility::Viewer;
 use crate::retention::{Result, RetentionService};
 
 const PREFIX: &str = "account:";
@@ -38,7 +38,7 @@ impl RetentionService {
         let Some(user) = id.trim().strip_prefix(PREFIX) else { return Ok(None) };
         let user = UserId::new(user).map_err(|error| Invalid::new("record", error.reason))?;
         let account = self.shards.directory(admitted, |state| state.profile(&user)).await?;
-        account.filter(|it| Sight::of(self, admitted).sees_accounts_of(&it.agency)).ok_or(ApiError::NoRecord)?;
+        account.filter(|it| Viewer::of(self, admitted).sees_accounts_of(&it.agency)).ok_or(ApiError::NoRecord)?;
         Ok(Some(user))
     }
 
@@ -60,7 +60,7 @@ impl RetentionService {
         body: &mut message::PreviewPurgeResponse,
         results: &mut Vec<ResultRef>,
     ) -> Result<()> {
-        let (schedule, sight) = (self.current_schedule(admitted).await?, Sight::of(self, admitted));
+        let (schedule, viewer) = (self.current_schedule(admitted).await?, Viewer::of(self, admitted));
         // If the schedule changed after the records were counted, the older version makes the order fail.
         if body.schedule_version == 0 {
             (body.on, body.schedule_version) = (on.to_string(), schedule.version);
@@ -71,7 +71,7 @@ impl RetentionService {
             let accounts = from.iter().fold(PROFILES.scan(state.0), |scan, from| scan.from(from));
             for (scanned, account) in accounts.values(PAGE_MAX + 1)?.into_iter().enumerate() {
                 let found =
-                    expired(state.0, &account, &schedule, on)?.filter(|_| sight.sees_accounts_of(&account.agency));
+                    expired(state.0, &account, &schedule, on)?.filter(|_| viewer.sees_accounts_of(&account.agency));
                 if scanned == PAGE_MAX || (found.is_some() && results.len() == size) {
                     return Ok(Some(account.user));
                 }
@@ -110,7 +110,7 @@ impl RetentionService {
         body: &mut message::ListLegalHoldsResponse,
         results: &mut Vec<ResultRef>,
     ) -> Result<()> {
-        let (size, sight, own) = (page_size(request.page_size)?, Sight::of(self, admitted), &admitted.caller.agency);
+        let (size, viewer, own) = (page_size(request.page_size)?, Viewer::of(self, admitted), &admitted.caller.agency);
         let from = only.clone().or_else(|| self.account_cursor(&request.page_token));
         let next = self.shards.directory(admitted, |state| {
             let rows = from.iter().fold(ACCOUNT_RETENTION.scan(state.0), |scan, from| scan.from(from));
@@ -119,7 +119,7 @@ impl RetentionService {
             for (scanned, (user, mut holds)) in rows.into_iter().enumerate() {
                 holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && agency == own));
                 let account =
-                    state.profile(&user)?.filter(|it| !holds.is_empty() && sight.sees_accounts_of(&it.agency));
+                    state.profile(&user)?.filter(|it| !holds.is_empty() && viewer.sees_accounts_of(&it.agency));
                 if scanned == PAGE_MAX || (account.is_some() && results.len() == size) {
                     return Ok(Some(user));
                 }

@@ -22,7 +22,7 @@ use node_core::services::requests::{page_size, request_id};
 use node_core::services::writing::change_answer;
 use proto::v1 as message;
 
-use crate::retention::visibility::Sight;
+use crate::retention::visibility::Viewer;
 use crate::retention::{CHANGE_HOLD, Change, Result, RetentionService, check_reason};
 
 fn record_of(text: &str) -> Result<RecordId> {
@@ -30,10 +30,10 @@ fn record_of(text: &str) -> Result<RecordId> {
 }
 
 /// The record that bears the holds on each id, if the caller sees it: for an attachment, its parent.
-async fn bearers(survey: &Survey, sight: &Sight, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, RecordHeader>> {
+async fn bearers(survey: &Survey, viewer: &Viewer, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, RecordHeader>> {
     let (mut seen, mut ids_of_parents) = (Vec::new(), Vec::new());
     for found in survey.find(ids).await?.into_values() {
-        if sight.sees(&found.record.header) {
+        if viewer.sees(&found.record.header) {
             let parents = survey.records.parents(&found.record)?;
             ids_of_parents.extend_from_slice(&parents);
             seen.push((found.record.header, parents));
@@ -42,7 +42,7 @@ async fn bearers(survey: &Survey, sight: &Sight, ids: Vec<RecordId>) -> Result<B
     let (found, mut bearers) = (survey.find(ids_of_parents).await?, BTreeMap::new());
     for (header, parents) in seen {
         let mut parents = Vec::from_iter(parents.iter().filter_map(|id| found.get(id)).map(|it| &it.record.header));
-        if parents.iter().all(|parent| sight.sees(parent)) {
+        if parents.iter().all(|parent| viewer.sees(parent)) {
             let parent = parents.pop().filter(|_| header.kind != RecordKind::Link);
             bearers.insert(header.id, parent.cloned().unwrap_or(header));
         }
@@ -50,8 +50,8 @@ async fn bearers(survey: &Survey, sight: &Sight, ids: Vec<RecordId>) -> Result<B
     Ok(bearers)
 }
 
-async fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<RecordHeader> {
-    bearers(survey, sight, vec![id]).await?.remove(&id).ok_or(ApiError::NoRecord)
+async fn bearer(survey: &Survey, viewer: &Viewer, id: RecordId) -> Result<RecordHeader> {
+    bearers(survey, viewer, vec![id]).await?.remove(&id).ok_or(ApiError::NoRecord)
 }
 
 /// Another agency's matter may be secret, so only the fact of its hold is shown.
@@ -77,24 +77,24 @@ impl RetentionService {
     pub(super) async fn change_legal_hold(
         &self,
         admitted: &Admitted,
-        asked: message::ChangeLegalHoldRequest,
+        requested: message::ChangeLegalHoldRequest,
     ) -> Change {
-        let (matter, sight) = (MatterId::new(asked.matter.trim())?, Sight::of(self, admitted));
-        check_reason(&asked.reason)?;
-        if let Some(user) = self.named_account(admitted, &asked.record).await? {
+        let (matter, viewer) = (MatterId::new(requested.matter.trim())?, Viewer::of(self, admitted));
+        check_reason(&requested.reason)?;
+        if let Some(user) = self.named_account(admitted, &requested.record).await? {
             let command =
-                |event| Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: asked.release, event });
-            return self.writer.change_powers(CHANGE_HOLD, admitted, &asked.request_id, command).await;
+                |event| Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: requested.release, event });
+            return self.writer.change_powers(CHANGE_HOLD, admitted, &requested.request_id, command).await;
         }
-        if let Some((queue, key)) = Queue::parse(&asked.record)? {
-            return Box::pin(self.change_item_hold(admitted, &queue, key.as_str(), matter, &asked)).await;
+        if let Some((queue, key)) = Queue::parse(&requested.record)? {
+            return Box::pin(self.change_item_hold(admitted, &queue, key.as_str(), matter, &requested)).await;
         }
-        let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
+        let (request, id) = (request_id(&requested.request_id)?, record_of(&requested.record)?);
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
-        let found = self.run_survey(async move { bearer(&survey, &sight, id).await });
+        let found = self.run_survey(async move { bearer(&survey, &viewer, id).await });
         let RecordHeader { dataset, id, .. } = found.await?;
         let event = self.writer.change_event(admitted, CHANGE_HOLD.kind, request)?;
-        let command = Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: asked.release, event });
+        let command = Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: requested.release, event });
         change_answer(self.writer.propose_about(id, admitted, request, command).await?, Vec::new())
     }
 
@@ -124,17 +124,17 @@ impl RetentionService {
         let item = Queue::parse(&request.record)?;
         let of = (!request.record.is_empty() && item.is_none()).then(|| record_of(&request.record)).transpose()?;
         let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
-        let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
+        let (viewer, own) = (Viewer::of(self, admitted), admitted.caller.agency.clone());
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
         let item = match item {
             Some((queue, key)) => Some(self.item_entries(admitted, &queue, key.as_str()).await?.0),
             None => None,
         };
         let items =
-            if of.is_none() && sight.sees_queues() { self.held_items(admitted).await? } else { BTreeMap::new() };
+            if of.is_none() && viewer.sees_queues() { self.held_items(admitted).await? } else { BTreeMap::new() };
         let page = self.run_survey(async move {
             let of = match of {
-                Some(id) => Some(bearer(&survey, &sight, id).await?.id),
+                Some(id) => Some(bearer(&survey, &viewer, id).await?.id),
                 None => item,
             };
             let mut rows = survey.holds(of, cursor.1, LIST_LOOKED_AT_MAX).await?;
@@ -144,7 +144,7 @@ impl RetentionService {
             }
             'list: for rows in rows.chunks(BATCH) {
                 let held = Vec::from_iter(rows.iter().filter(|(_, row)| !row.holds.is_empty()).map(|(id, _)| *id));
-                let headers = bearers(&survey, &sight, held).await?;
+                let headers = bearers(&survey, &viewer, held).await?;
                 for (id, row) in rows {
                     let record = headers.get(id).map(|it| (it.id.to_string(), it.kind.code(), it.version));
                     let item = items.get(id).filter(|_| !row.holds.is_empty());

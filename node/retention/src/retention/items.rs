@@ -13,7 +13,7 @@ use node_core::services::requests::request_id;
 use node_core::services::writing::change_answer;
 use proto::v1 as message;
 
-use crate::retention::visibility::Sight;
+use crate::retention::visibility::Viewer;
 use crate::retention::{CHANGE_HOLD, Change, Result, RetentionService};
 
 impl RetentionService {
@@ -24,7 +24,7 @@ impl RetentionService {
         queue: &Queue,
         key: &str,
     ) -> Result<(RecordId, Vec<EntryId>)> {
-        if !Sight::of(self, admitted).sees_queues() {
+        if !Viewer::of(self, admitted).sees_queues() {
             return Err(ApiError::NoRecord);
         }
         self.entries.catch_up(queue.heads(), admitted.left()?).await?;
@@ -38,13 +38,13 @@ impl RetentionService {
         queue: &Queue,
         key: &str,
         matter: MatterId,
-        asked: &message::ChangeLegalHoldRequest,
+        requested: &message::ChangeLegalHoldRequest,
     ) -> Change {
-        let request = request_id(&asked.request_id)?;
+        let request = request_id(&requested.request_id)?;
         let (id, entries) = self.item_entries(admitted, queue, key).await?;
         let event = self.writer.change_event(admitted, CHANGE_HOLD.kind, request)?;
         let command =
-            Later::ChangeItemHold(Box::new(ChangeItemHold { entries, matter, release: asked.release, event }));
+            Later::ChangeItemHold(Box::new(ChangeItemHold { entries, matter, release: requested.release, event }));
         change_answer(self.writer.propose_about(id, admitted, request, command.into()).await?, Vec::new())
     }
 

@@ -18,7 +18,7 @@ use node_core::services::requests::page_size;
 use proto::v1 as message;
 use tokio::time::Instant;
 
-use crate::retention::visibility::Sight;
+use crate::retention::visibility::Viewer;
 use crate::retention::{Result, RetentionService};
 
 /// Where a preview continues. It keeps the same read method until its end.
@@ -72,7 +72,7 @@ impl RetentionService {
         request: &message::PreviewPurgeRequest,
         scope: PurgeScope,
     ) -> Result<(message::PreviewPurgeResponse, Vec<ResultRef>)> {
-        let sight = Sight::of(self, admitted);
+        let viewer = Viewer::of(self, admitted);
         let (size, from) = (page_size(request.page_size)?, self.preview_place(&request.page_token)?);
         let (counts_only, survey) = (request.counts_only, self.retention_survey(admitted, scope.on).await?);
         let has_index = self.shards.directory(admitted, |state| state.level()).await?.has(Feature::ExpiryIndex);
@@ -91,7 +91,7 @@ impl RetentionService {
             {
                 let (found, end) = after.page(&survey, &reach, left.min(PAGE_MAX)).await?;
                 let (places, rows): (Vec<Place>, Vec<Surveyed>) = found.into_iter().unzip();
-                let assessed = survey.assess(&rows, &|it| sight.sees(it)).await?;
+                let assessed = survey.assess(&rows, &|it| viewer.sees(it)).await?;
                 for ((row, place), found) in rows.iter().zip(places).zip(assessed) {
                     let found = found.filter(|it| it.status != Status::WithinTerm && scope.includes(it.basis.class));
                     if found.is_some() && records.len() == size {

@@ -16,7 +16,7 @@ use node_core::runtime::queries::queries;
 use node_core::services::requests::page_size;
 use proto::v1 as message;
 
-use crate::retention::visibility::Sight;
+use crate::retention::visibility::Viewer;
 use crate::retention::{Result, RetentionService};
 
 type Counts = BTreeMap<Class, u64>;
@@ -102,14 +102,14 @@ impl RetentionService {
         request: message::ListPurgeCertificatesRequest,
     ) -> Result<Released<message::ListPurgeCertificatesResponse>> {
         self.current_schedule(admitted).await?;
-        let (size, sight) = (page_size(request.page_size)?, Sight::of(self, admitted));
+        let (size, viewer) = (page_size(request.page_size)?, Viewer::of(self, admitted));
         let end = if request.up_to == 0 { u64::MAX } else { request.up_to.saturating_add(1) };
         let purges =
             self.shards.directory(admitted, |state| PURGES.scan(state.0).before(&end).reversed().values(size)).await?;
         // After the directory, so that the counts of a finished purge are final.
         self.shards.current(admitted).await?;
         let mut counts = match purges.last() {
-            Some(oldest) => self.purge_counts(oldest.number, end, &sight).await?,
+            Some(oldest) => self.purge_counts(oldest.number, end, &viewer).await?,
             None => BTreeMap::new(),
         };
         let certificates =
@@ -119,7 +119,7 @@ impl RetentionService {
     }
 
     /// By purge, the purged records that a caller may know of.
-    async fn purge_counts(&self, first: u64, end: u64, sight: &Sight) -> Result<BTreeMap<u64, Counts>> {
+    async fn purge_counts(&self, first: u64, end: u64, viewer: &Viewer) -> Result<BTreeMap<u64, Counts>> {
         let (mut counts, mut counted) = (BTreeMap::<u64, Counts>::new(), BTreeMap::<TallyKey, u64>::new());
         let mut groups = Vec::from_iter(self.groups.catalogue()?.shards().map(|shard| shard.group().clone()));
         // A restore leaves the counts of a group that it lacks in the directory.
@@ -129,7 +129,7 @@ impl RetentionService {
             while more {
                 let page = group.query(&PurgeTallies { first, end, after }).await?;
                 (after, more) = (page.rows.last().map(|(key, _)| *key), page.cut);
-                for (key, tally) in page.rows.iter().filter(|(_, tally)| sight.counts(tally)) {
+                for (key, tally) in page.rows.iter().filter(|(_, tally)| viewer.counts(tally)) {
                     // While a group is being removed, its tallies are in two places.
                     let before = counted.entry(*key).or_default();
                     let new = tally.records.saturating_sub(*before);

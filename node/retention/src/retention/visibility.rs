@@ -11,7 +11,7 @@ use node_core::gate::cut::Visibility;
 
 use crate::retention::RetentionService;
 
-pub(crate) struct Sight {
+pub(crate) struct Viewer {
     visibility: Visibility,
     user: UserId,
     agency: AgencyId,
@@ -27,7 +27,7 @@ impl Labelled for Labelling {
     }
 }
 
-impl Sight {
+impl Viewer {
     pub fn of(service: &RetentionService, admitted: &Admitted) -> Self {
         let account = admitted.authorised.as_ref();
         Self {

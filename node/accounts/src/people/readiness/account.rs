@@ -9,7 +9,7 @@ use node_core::gate::remedy::word;
 use super::{Account, FAULT, Topic, WARNING, listed};
 
 /// Anything that expires within this time gets a warning.
-const SOON_MS: u64 = 30 * 24 * 3_600_000;
+const EXPIRY_WARNING_MS: u64 = 30 * 24 * 3_600_000;
 
 /// The functions whose changes are signed.
 const SIGNED: [Function; 17] = {
@@ -98,7 +98,7 @@ pub(super) fn standing(account: &Account) -> Topic {
         let rule = format!("{} {denial}", denial.rule());
         if lapsed.contains(&denial) {
             topic.add(FAULT, format!("lacks {what} ({rule})"), remedy(denial));
-        } else if let Some(until) = until.filter(|until| until.since(now) < SOON_MS) {
+        } else if let Some(until) = until.filter(|until| until.since(now) < EXPIRY_WARNING_MS) {
             topic.add(WARNING, format!("has {what} only until {} ({rule})", until.rfc3339_seconds()), remedy(denial));
         }
     }

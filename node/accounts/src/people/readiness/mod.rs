@@ -171,6 +171,6 @@ impl UserService {
         account.has_session = !sessions_of(directory, &name).await?.is_empty();
         refresh_activity(directory, std::slice::from_mut(&mut account.profile)).await?;
         let result = audit_reference(Party::User(name).object(), account.profile.version);
-        self.people.release_powers(call, admitted, account.readiness(), vec![result]).await
+        self.people.release_objects(call, admitted, account.readiness(), vec![result]).await
     }
 }

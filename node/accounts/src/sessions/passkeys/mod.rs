@@ -72,8 +72,8 @@ impl Ceremony {
     fn new(admitted: &Admitted, origin: &str, purpose: Purpose) -> Result<Self, Invalid> {
         let portal = admitted.connection().filter(|_| admitted.is_of_portal_user());
         let portal = portal.ok_or_else(|| Invalid::new("origin", "is accepted only from a portal".into()))?;
-        let unfit = || Invalid::new("origin", "must be https:// with a host name, or http://localhost".into());
-        Ok(Self { purpose, portal, site: Site::of(origin).ok_or_else(unfit)? })
+        let invalid_origin = || Invalid::new("origin", "must be https:// with a host name, or http://localhost".into());
+        Ok(Self { purpose, portal, site: Site::of(origin).ok_or_else(invalid_origin)? })
     }
 }
 

@@ -21,14 +21,14 @@ const COMPANIONS_MAX: u32 = 50;
 const NAMES_AT_ONCE: usize = 128;
 
 #[derive(Clone, Copy)]
-enum Only {
+enum PassengerFilter {
     All,
     Hits,
     Meetings,
     With(Boarding),
 }
 
-impl Only {
+impl PassengerFilter {
     fn read(written: &str, with_results: bool) -> Result<Self> {
         let reason = match (written.trim(), Boarding::from_code(written)) {
             ("", _) => return Ok(Self::All),
@@ -86,7 +86,7 @@ impl ManifestService {
         let (order, offset) = (Order::read(&request.order)?, offset_of(&request.page_token)?);
         let wanted = Wanted::read(&request.search, &self.vetting.tables)?;
         let flight = self.manifests.requested_apis_record::<Flight>(admitted, &request.id).await?;
-        let only = Only::read(&request.only, sees_results(admitted, &flight.header.owner))?;
+        let only = PassengerFilter::read(&request.only, sees_results(admitted, &flight.header.owner))?;
         let mut desk = Desk::open(self, admitted, request.page_size).await?;
         let entries = desk.entries_of(flight.header.id).await?;
         let (entries, mut work) = (desk.consider(entries).await?, v1::ArrivalWork::default());

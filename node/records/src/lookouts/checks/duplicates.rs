@@ -46,7 +46,7 @@ fn entity_of(lookout: &Lookout) -> (message::ScreenEntityRequest, bool) {
         lookout.plates.iter().map(plate).collect(),
         lookout.registrations.iter().map(|it| it.number.clone()).collect(),
     ];
-    let is_cut = fields.iter().any(|values| values.len() > VALUES_MAX);
+    let is_truncated = fields.iter().any(|values| values.len() > VALUES_MAX);
     fields.iter_mut().for_each(|values| values.truncate(VALUES_MAX));
     let [names, birth_dates, nationalities, documents, plates, registrations] = fields;
     let entity = message::ScreenEntityRequest {
@@ -59,7 +59,7 @@ fn entity_of(lookout: &Lookout) -> (message::ScreenEntityRequest, bool) {
         limit: HITS_MAX as u32,
         ..Default::default()
     };
-    (entity, is_cut)
+    (entity, is_truncated)
 }
 
 impl LookoutService {
@@ -71,20 +71,20 @@ impl LookoutService {
         let (viewer, inquiries) = (self.also_with(admitted, Function::RecordView)?, &self.inquiries);
         check_audited(request.lookout.as_ref())?;
         let lookout = lookout_from(present("lookout", request.lookout)?).map_err(|error| error.within("lookout"))?;
-        let (entity, is_cut) = entity_of(&lookout);
+        let (entity, is_truncated) = entity_of(&lookout);
         let input = QueryInput::read_entity(&entity, admitted.at, &inquiries.tables)?;
         // As in a subject query, resemblance counts: nobody is referred by it.
         let rules = Rules { list_size: None, ..inquiries.searcher.rules(admitted.caller.purpose.clone())? };
-        let question = input.question(admitted.at, &rules, &admitted.visibility, &inquiries.tables);
-        let asked = Arc::new(vec![question.auditing_denied()]);
+        let query = input.question(admitted.at, &rules, &admitted.visibility, &inquiries.tables);
+        let queries = Arc::new(vec![query.auditing_denied()]);
         let briefly = admitted.prolonged(CATCH_UP.min(admitted.left()? / 2));
         let is_behind = self.shards.current(&briefly).await.is_err();
         let GroupResults { hits, shortened, partial, denied, .. } =
-            Box::pin(inquiries.searcher.search(admitted, &asked, Freshness::Local)).await?;
+            Box::pin(inquiries.searcher.search(admitted, &queries, Freshness::Local)).await?;
 
         let mut gaps = Gaps::default();
         gaps.add_if(is_behind || partial, PARTIAL);
-        gaps.add_if(is_cut, FURTHER_VALUES);
+        gaps.add_if(is_truncated, FURTHER_VALUES);
         let mut body =
             message::LookoutDuplicatesResponse { more: shortened.is_some(), unchecked: gaps.0, ..Default::default() };
         let (mut hits, mut shown) = (hits.concat(), Vec::new());

@@ -47,7 +47,7 @@ struct Search {
     inquiries: InquiryService,
     viewer: Admitted,
     /// The caller as a reader of the lanes' history, if allowed.
-    historian: Option<Admitted>,
+    history_reader: Option<Admitted>,
     id: RecordId,
     lookout: Lookout,
     created: UnixMillis,
@@ -94,16 +94,16 @@ impl Search {
 
     /// The travellers and vehicles that the lookout hit at a lane, with the causes that the officer was given.
     async fn visits(&self, gaps: &mut Gaps) -> Result<Vec<(Visit, BTreeSet<Cause>)>, ApiError> {
-        let Some(historian) = &self.historian else {
+        let Some(history_reader) = &self.history_reader else {
             gaps.add_if(true, NO_HISTORY);
             return Ok(Vec::new());
         };
         let (history, about) = (&self.inquiries.history, BTreeSet::from([Subject::Record(self.id)]));
         // The margin allows for the clocks of other nodes.
-        let found = history.inspections_about(historian, &about, self.created.before(DAY_MS), CHECKS_MAX).await?;
+        let found = history.inspections_about(history_reader, &about, self.created.before(DAY_MS), CHECKS_MAX).await?;
         gaps.add_if(found.is_cut, OLDER);
         gaps.add_if(found.is_behind, NEWEST);
-        gaps.add_if(lacks_dataset(historian, CROSSINGS), NO_CROSSINGS);
+        gaps.add_if(lacks_dataset(history_reader, CROSSINGS), NO_CROSSINGS);
         let mut hits = Vec::new();
         for inspection in &found.all {
             let mut party = Visit::of_inspection(inspection, &self.inquiries.tables);
@@ -131,8 +131,8 @@ impl Search {
 
     /// The crossings of an encounter that the answer may show.
     async fn crossings(&self, encounter: RequestId) -> Result<Vec<VisibleCrossing>, ApiError> {
-        let Some(historian) = &self.historian else { return Ok(Vec::new()) };
-        let mut crossings = self.inquiries.history.crossings_of_encounter(historian, encounter).await?;
+        let Some(history_reader) = &self.history_reader else { return Ok(Vec::new()) };
+        let mut crossings = self.inquiries.history.crossings_of_encounter(history_reader, encounter).await?;
         crossings.retain(|it| may_show(&self.viewer, &it.header));
         Ok(crossings)
     }
@@ -183,10 +183,10 @@ impl LookoutService {
         let page = Page::read(&self.records, request.page_size, &request.page_token)?;
         let record = self.reader.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
         let (id, created, lookout) = (record.header.id, record.header.created.at, self.records.open(&record)?);
-        let historian = self.gate.also_as(admitted, Function::QueryHistory);
+        let history_reader = self.gate.also_as(admitted, Function::QueryHistory);
         self.shards.current(admitted).await?;
         let run = move |inquiries: InquiryService, viewer: Admitted| {
-            Search { inquiries, viewer, historian, id, lookout, created }.run(page)
+            Search { inquiries, viewer, history_reader, id, lookout, created }.run(page)
         };
         let (body, shown) = self.inquiries.run_in_background(admitted, run).await?;
         self.requests.release(admitted, shown.answer(ENCOUNTERS, admitted, Some(id), body)).await

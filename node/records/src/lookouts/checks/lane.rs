@@ -58,26 +58,26 @@ impl<'a> OnPrimary<'a> {
     }
 
     /// The most severe match of any reading of a query.
-    pub fn screen(&self, question: &ScreeningQuery) -> Option<Outcome> {
-        let matches = question.searches.iter().filter_map(|search| self.judge(question, search));
+    pub fn screen(&self, query: &ScreeningQuery) -> Option<Outcome> {
+        let matches = query.searches.iter().filter_map(|search| self.judge(query, search));
         matches.min_by_key(|it| (it.causes.first().copied(), Reverse(it.score)))
     }
 
-    fn judge(&self, question: &ScreeningQuery, search: &Search) -> Option<Outcome> {
+    fn judge(&self, query: &ScreeningQuery, search: &Search) -> Option<Outcome> {
         let (lookout, prepared, tables) = (self.lookout, &self.prepared, self.tables);
-        if !question.is_judged_by(search, self.list) || !is_candidate(&search.prepared, prepared, tables) {
+        if !query.is_judged_by(search, self.list) || !is_candidate(&search.prepared, prepared, tables) {
             return None;
         }
         let mut scored = score(&search.query, &search.prepared, lookout, prepared, tables);
-        let is_possible = match question.grade(search, self.list, lookout, prepared, &scored, tables) {
+        let is_possible = match query.grade(search, self.list, lookout, prepared, &scored, tables) {
             Grade::Hit => false,
-            Grade::Possible(doubt) if search.query.name.is_some() || search.probe.query == question.query => {
+            Grade::Possible(doubt) if search.query.name.is_some() || search.probe.query == query.query => {
                 doubt.apply(&mut scored);
                 true
             }
             Grade::Possible(_) | Grade::Nothing => return None,
         };
-        let causes = if self.is_overridden(question, search) {
+        let causes = if self.is_overridden(query, search) {
             BTreeSet::from([Cause::Overridden])
         } else {
             let state = scored.document_state.map_or("", |state| state.code());
@@ -89,9 +89,9 @@ impl<'a> OnPrimary<'a> {
         Some(Outcome { causes, score: scored.score, sentence: sentence(&scored.evidence) })
     }
 
-    fn is_overridden(&self, question: &ScreeningQuery, search: &Search) -> bool {
+    fn is_overridden(&self, screening_query: &ScreeningQuery, search: &Search) -> bool {
         let query = &search.probe.query;
-        let applies = |it: &Opened| question.variants(query).all(|query| it.applies(self.lookout, &query, question.at));
+        let applies = |it: &Opened| screening_query.variants(query).all(|query| it.applies(self.lookout, &query, screening_query.at));
         may_be_told_apart(query) && self.overrides.iter().any(applies)
     }
 }

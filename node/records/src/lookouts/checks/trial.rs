@@ -104,8 +104,8 @@ impl Change {
         let mut matched = Vec::new();
         for visit in visits {
             reader.left()?;
-            let question = visit.input.question(reader.at, &rules, &reader.visibility, tables).with_possible();
-            let [before, after] = [&before, &after].map(|version| version.as_ref()?.screen(&question));
+            let query = visit.input.question(reader.at, &rules, &reader.visibility, tables).with_possible();
+            let [before, after] = [&before, &after].map(|version| version.as_ref()?.screen(&query));
             if before.is_some() || after.is_some() {
                 matched.push((visit, Compared { before, after }));
             }

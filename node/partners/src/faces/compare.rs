@@ -18,11 +18,10 @@ use node_core::services::requests::request_id;
 use node_core::services::writing::handlers::Reply;
 use prost::Message;
 use proto::faces::LIVE_BYTES_MAX;
-use proto::federation::status;
 use proto::v1 as message;
 use tokio::time::Instant;
 
-use crate::faces::stored::{ANSWER_KEY, Photographs, Task, answer_of, photographs, tasks, terms_of, unavailable};
+use crate::faces::stored::{ANSWER_KEY, Photographs, Task, Unavailable, answer_of, photographs, tasks, terms_of};
 use crate::faces::{COMPARE, FaceService, check_encounter, id_of};
 
 /// The size limit that lets a chip fit one command together with a live photograph.
@@ -67,7 +66,7 @@ impl FaceService {
         let partner = choose(self.face_partners()?, &request.partner)?;
         let answer = match &partner {
             Some(partner) => Box::pin(self.ask_face_partner(admitted, partner, own, &request, sent)).await?,
-            None => unavailable("no-partner", "no partner is set up to compare faces"),
+            None => Unavailable::NoPartner.answer(),
         };
         let (partner, mut payload) = (partner.map(|it| it.name).unwrap_or_default(), admitted.payload());
         payload.terms.extend(terms_of(&answer));
@@ -120,11 +119,11 @@ impl FaceService {
     ) -> Result<message::FaceAnswer, ApiError> {
         let (name, key, caller) = (&partner.name, own.to_string(), &admitted.caller);
         if self.links.interface_agreement(partner, admitted.at)?.is_none() {
-            return Ok(unavailable(status::AGREEMENT_ENDED, "the partner's agreement is not in force"));
+            return Ok(Unavailable::AgreementEnded.answer());
         }
         self.entries.catch_up(state_of(name), admitted.left()?).await?;
         if !self.links.stored_lease(name).await?.0.is_held(admitted.at) {
-            return Ok(unavailable(status::NO_GATEWAY, "no gateway runs the partner's interface"));
+            return Ok(Unavailable::NoGateway.answer());
         }
         let task = Task {
             user: caller.user.to_string(),
@@ -141,7 +140,7 @@ impl FaceService {
         audited.terms.push(term("sent_to", format!("{name} of {}", partner.partner)));
         match self.writer.write_entries_audited(&audited, COMPARE.kind, own, &request_bytes, batch).await {
             Ok(_) => {}
-            Err(error) if is_full(&error) => return Ok(unavailable("busy", "too many comparisons are waiting")),
+            Err(error) if is_full(&error) => return Ok(Unavailable::Busy.answer()),
             Err(error) => return Err(error),
         }
         let within = Duration::from_millis(within_ms).min(admitted.left()?.saturating_sub(RESERVE));
@@ -162,7 +161,7 @@ impl FaceService {
             }
             let changed = self.entries.changed(folder, version, end.saturating_duration_since(Instant::now()));
             if self.stopping.run_until_cancelled(changed).await != Some(true) {
-                return Ok(unavailable(status::TIMEOUT, "no answer arrived in time"));
+                return Ok(Unavailable::Timeout.answer());
             }
         }
     }

@@ -25,7 +25,7 @@ use proto::v1 as message;
 use tokio::time::Instant;
 
 use crate::faces::stored::{
-    ANSWER_KEY, Photographs, Task, WAITING_MAX, answer_of, photographs, tasks, terms_of, unavailable,
+    ANSWER_KEY, Photographs, Task, Unavailable, WAITING_MAX, answer_of, photographs, tasks, terms_of,
 };
 use crate::faces::{ANSWER, FaceService, TAKE, id_of};
 use crate::federation::read::RESERVE;
@@ -122,12 +122,12 @@ impl FaceService {
             let (image, record) = match stored {
                 Ok(Ok(Some(found))) => found,
                 Ok(Ok(None)) => {
-                    let answer = unavailable(status::WITHHELD, "this photograph may not be sent to the partner");
+                    let answer = Unavailable::Withheld.answer();
                     return self.drop_face_task(link, &entry, &answer).await;
                 }
                 // One record that is out of reach must not hold up the queue.
                 Ok(Err(_)) | Err(_) => {
-                    let answer = unavailable(status::FAILED, "the stored photograph is out of reach");
+                    let answer = Unavailable::Unreadable.answer();
                     return self.drop_face_task(link, &entry, &answer).await;
                 }
             };

@@ -5,6 +5,7 @@ use model::base::ids::RecordId;
 use node_core::records::entries::Collection;
 use node_core::services::requests::terms::stated;
 use proto::faces::UNAVAILABLE;
+use proto::federation::status;
 use proto::v1 as message;
 
 /// Unanswered comparisons of one partner.
@@ -55,12 +56,31 @@ pub struct Photographs {
     pub chip: Option<message::FaceImage>,
 }
 
-pub fn unavailable(status: &str, detail: &str) -> message::FaceAnswer {
-    message::FaceAnswer {
-        result: UNAVAILABLE.into(),
-        status: status.into(),
-        detail: detail.into(),
-        ..Default::default()
+/// Why the node itself answers a comparison, without a result.
+#[derive(Clone, Copy)]
+pub enum Unavailable {
+    NoPartner,
+    AgreementEnded,
+    NoGateway,
+    Busy,
+    Timeout,
+    Withheld,
+    Unreadable,
+}
+
+impl Unavailable {
+    pub fn answer(self) -> message::FaceAnswer {
+        let (status, detail) = match self {
+            Self::NoPartner => ("no-partner", "no partner is set up to compare faces"),
+            Self::AgreementEnded => (status::AGREEMENT_ENDED, "the partner's agreement is not in force"),
+            Self::NoGateway => (status::NO_GATEWAY, "no gateway runs the partner's interface"),
+            Self::Busy => ("busy", "too many comparisons are waiting"),
+            Self::Timeout => (status::TIMEOUT, "no answer arrived in time"),
+            Self::Withheld => (status::WITHHELD, "this photograph may not be sent to the partner"),
+            Self::Unreadable => (status::FAILED, "the stored photograph is out of reach"),
+        };
+        let (result, status, detail) = (UNAVAILABLE.into(), status.into(), detail.into());
+        message::FaceAnswer { result, status, detail, ..Default::default() }
     }
 }
 

@@ -19,9 +19,7 @@ use crate::feeds::cursor::item_version;
 use crate::feeds::fields::keep;
 use crate::feeds::page::Page;
 use crate::feeds::scope::Scope;
-
-const UPSERT: &str = "upsert";
-const DELETE: &str = "delete";
+use crate::interfaces::item::Operation;
 
 /// A record's state as a partner sees it. Versions that differ only in fields that are not sent have the same revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -180,22 +178,22 @@ impl<'a> Items<'a> {
         keep(&mut data, &self.link.declaration.fields);
         let data = data.to_string();
         self.page.show(&self.service.records, record, data.len())?;
-        self.push(UPSERT, record.header.id, &record.header.owner, revision, data);
+        self.push(Operation::Upsert, record.header.id, &record.header.owner, revision, data);
         Ok(())
     }
 
     fn delete(&mut self, id: RecordId, owner: &AgencyId, revision: Revision) {
         self.page.withdraw(id, revision.number);
-        self.push(DELETE, id, owner, revision, String::new());
+        self.push(Operation::Delete, id, owner, revision, String::new());
     }
 
-    fn push(&mut self, operation: &str, id: RecordId, owner: &AgencyId, revision: Revision, data: String) {
+    fn push(&mut self, operation: Operation, id: RecordId, owner: &AgencyId, revision: Revision, data: String) {
         let version = item_version(self.floor, revision.at, revision.number);
         self.items.push(v1::InterfaceItem {
             id: format!("{id}-{version}"),
             r#type: revision.class.0.to_string(),
             kind: revision.class.1.to_string(),
-            operation: operation.into(),
+            operation: operation.code().into(),
             reference: id.to_string(),
             version,
             at: revision.at.rfc3339_seconds(),
@@ -219,11 +217,11 @@ impl FeedService {
             let Ok(id) = item.reference.parse() else { continue };
             let record = self.store.any(id, 0).await?;
             match items.revision(&items.scope, record.as_ref()).await?.zip(record) {
-                Some((revision, record)) if item.operation != DELETE => {
+                Some((revision, record)) if Operation::of(item) == Operation::Upsert => {
                     items.floor = UnixMillis(item.version.saturating_sub(revision.number));
                     items.upsert(&record, revision).await?;
                 }
-                None if item.operation == DELETE => {
+                None if Operation::of(item) == Operation::Delete => {
                     items.items.push(v1::InterfaceItem { data: String::new(), ..item.clone() })
                 }
                 _ => {}

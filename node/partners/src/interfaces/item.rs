@@ -60,14 +60,37 @@ pub(super) fn classify(link: &Link, item: &mut v1::InterfaceItem) -> Result<(Dat
     if !link.agreement.terms.datasets.contains(&kind.dataset()) {
         return Err(Invalid::new("kind", format!("the agreement does not name the dataset {}", kind.dataset())).into());
     }
-    match item.operation.as_str() {
-        "" => item.operation = "upsert".into(),
-        "upsert" | "delete" => {}
-        _ => return Err(codes("operation", ["upsert", "delete"].into_iter()).into()),
+    if item.operation.is_empty() {
+        item.operation = Operation::Upsert.code().into();
+    } else if !Operation::ALL.iter().any(|it| it.code() == item.operation) {
+        return Err(codes("operation", Operation::ALL.into_iter().map(Operation::code)).into());
     }
     check_code("reference", &item.reference)?;
     (item.r#type, item.kind, item.version) = (data_type.to_string(), kind.to_string(), item.version.max(1));
     Ok((data_type, kind))
+}
+
+/// What an item does to its record.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Operation {
+    Upsert,
+    Delete,
+}
+
+impl Operation {
+    const ALL: [Self; 2] = [Self::Upsert, Self::Delete];
+
+    /// The operation of an item that was validated or written by this cluster.
+    pub(crate) fn of(item: &v1::InterfaceItem) -> Self {
+        if item.operation == Self::Delete.code() { Self::Delete } else { Self::Upsert }
+    }
+
+    pub(crate) fn code(self) -> &'static str {
+        match self {
+            Self::Upsert => "upsert",
+            Self::Delete => "delete",
+        }
+    }
 }
 
 /// Prefixes an error's field with the name of the enclosing field.
@@ -93,9 +116,9 @@ impl InterfaceService {
             &format!("received {kind} {} {}", link.declaration.partner, source.list),
             &item.reference,
         );
-        let (content, body) = match item.operation.as_str() {
-            "delete" => (None, None),
-            _ => Some(self.read_item_data(&link.admitted, id, data_type, kind, &item.data, codes)?).unzip(),
+        let (content, body) = match Operation::of(item) {
+            Operation::Delete => (None, None),
+            Operation::Upsert => Some(self.read_item_data(&link.admitted, id, data_type, kind, &item.data, codes)?).unzip(),
         };
         Ok(Item { id, kind, source, received: Received { version: item.version, content }, body })
     }

@@ -11,6 +11,7 @@ use node_core::services::partners::link::Link;
 use proto::convert::manifests::{journey_to, message_from, traveller_to};
 use proto::v1;
 
+use crate::interfaces::item::Operation;
 use crate::interfaces::json::read;
 use crate::manifests::ManifestService;
 use crate::manifests::submit::Origin;
@@ -25,7 +26,7 @@ impl ManifestService {
     pub(crate) async fn receive_manifest_item(&self, link: &Link, item: &v1::InterfaceItem) -> Result<v1::ItemResult> {
         let admitted = &link.admitted;
         self.manifests.require_manifests(admitted, Act::Create).await?;
-        if item.operation == "delete" {
+        if Operation::of(item) == Operation::Delete {
             return Ok(v1::ItemResult { outcome: "unchanged".into(), ..Default::default() });
         }
         let manifest = read::<v1::Manifest>("Manifest", &item.data)?;

@@ -6,7 +6,7 @@ use model::access::people::{AccountState, Cause};
 use model::access::standing::standing_denials;
 use node_core::gate::remedy::word;
 
-use super::{Account, FAULT, Topic, WARNING, listed};
+use super::{Account, Severity, Topic, listed};
 
 /// Anything that expires within this time gets a warning.
 const EXPIRY_WARNING_MS: u64 = 30 * 24 * 3_600_000;
@@ -40,7 +40,7 @@ pub(super) fn state(account: &Account) -> Topic {
     let mut topic = Topic::new(format!("active, {} of {}", profile.category, profile.agency));
     match &profile.state {
         AccountState::Active(_) => {}
-        AccountState::Requested(_) => topic.add(FAULT, "not approved yet", account.command("user approve", "")),
+        AccountState::Requested(_) => topic.add(Severity::Fault, "not approved yet", account.command("user approve", "")),
         AccountState::Suspended(suspension) => {
             let why = match suspension.cause {
                 Cause::Auto => "after repeated refusals",
@@ -48,26 +48,26 @@ pub(super) fn state(account: &Account) -> Topic {
                 Cause::ControlOfficer => "by a control officer",
             };
             let remedy = format!("{}, by its control officer and a supervisor", account.command("user reinstate", ""));
-            topic.add(FAULT, format!("suspended {why} at {}", suspension.at.rfc3339_seconds()), remedy);
+            topic.add(Severity::Fault, format!("suspended {why} at {}", suspension.at.rfc3339_seconds()), remedy);
         }
-        AccountState::Closed(_) => topic.add(FAULT, "closed for good", "`portcullis user add`, under a new name"),
+        AccountState::Closed(_) => topic.add(Severity::Fault, "closed for good", "`portcullis user add`, under a new name"),
     }
     if !agency.active {
         let remedy = format!("`portcullis agency put {} --active true`", word(agency.id.as_str()));
-        topic.add(FAULT, format!("the agency {} is inactive", agency.id), remedy);
+        topic.add(Severity::Fault, format!("the agency {} is inactive", agency.id), remedy);
     }
     if let Some(officer) = account.closed_officer.as_ref().filter(|_| !profile.is_closed()) {
         let (set, affirm) =
             (account.command("user superiors", "--control-officer USER"), account.command("user affirm", ""));
         topic.add(
-            WARNING,
+            Severity::Warning,
             format!("its control officer {officer} is closed"),
             format!("{set}, who then runs {affirm}"),
         );
     }
     let never_locked = agency.operator && agency.is_national(&profile.user);
     if profile.is_active() && profile.is_inactive(account.now) && !never_locked {
-        topic.add(FAULT, "locked after 35 days without use", account.command("user unlock", ""));
+        topic.add(Severity::Fault, "locked after 35 days without use", account.command("user unlock", ""));
     }
     topic
 }
@@ -97,16 +97,16 @@ pub(super) fn standing(account: &Account) -> Topic {
     ] {
         let rule = format!("{} {denial}", denial.rule());
         if lapsed.contains(&denial) {
-            topic.add(FAULT, format!("lacks {what} ({rule})"), remedy(denial));
+            topic.add(Severity::Fault, format!("lacks {what} ({rule})"), remedy(denial));
         } else if let Some(until) = until.filter(|until| until.since(now) < EXPIRY_WARNING_MS) {
-            topic.add(WARNING, format!("has {what} only until {} ({rule})", until.rfc3339_seconds()), remedy(denial));
+            topic.add(Severity::Warning, format!("has {what} only until {} ({rule})", until.rfc3339_seconds()), remedy(denial));
         }
     }
     let enters = [Function::LookoutCreate, Function::RecordCreate, Function::ListImport, Function::CaseWrite];
     if account.lacks_consent && account.granted().iter().any(|it| enters.contains(it)) {
         let remedy =
             "the holder agrees under Training in the portal, or runs `portcullis training acknowledge level-one`";
-        topic.add(WARNING, "has not agreed that all users see level 1 records, so cannot enter one", remedy);
+        topic.add(Severity::Warning, "has not agreed that all users see level 1 records, so cannot enter one", remedy);
     }
     topic
 }
@@ -114,7 +114,7 @@ pub(super) fn standing(account: &Account) -> Topic {
 pub(super) fn stations(account: &Account) -> Topic {
     let mut topic = Topic::new(listed(&account.profile.stations));
     if account.profile.stations.is_empty() {
-        topic.add(FAULT, "has no station to log on at", account.command("user stations", "--station PORT"));
+        topic.add(Severity::Fault, "has no station to log on at", account.command("user stations", "--station PORT"));
     }
     topic
 }
@@ -133,19 +133,19 @@ pub(super) fn credentials(account: &Account) -> Topic {
         format!("{} or {}", account.command("user invite", ""), account.command("user enrol", "--secret FILE"));
     if has_password {
         if credential.is_some_and(|it| it.locked.is_some()) {
-            let severity = if names.is_empty() { FAULT } else { WARNING };
+            let severity = if names.is_empty() { Severity::Fault } else { Severity::Warning };
             topic.add(severity, "password log-on is locked after failed attempts", account.command("user unlock", ""));
         }
     } else if names.is_empty() && !account.has_session {
         match credential.and_then(|it| it.enrolment.as_ref()).map(|it| it.until) {
             Some(until) if account.now < until => {
                 let remedy = format!("the holder uses it before {}", until.rfc3339_seconds());
-                topic.add(WARNING, "has not used the invitation yet", remedy);
+                topic.add(Severity::Warning, "has not used the invitation yet", remedy);
             }
-            Some(_) => topic.add(FAULT, "the invitation expired unused", invite),
+            Some(_) => topic.add(Severity::Fault, "the invitation expired unused", invite),
             None => {
                 let remedy = format!("{invite}; or {}", account.command("pki issue DIR user", ""));
-                topic.add(WARNING, "has no password, so needs a personal certificate", remedy);
+                topic.add(Severity::Warning, "has no password, so needs a personal certificate", remedy);
             }
         }
     }
@@ -161,7 +161,7 @@ pub(super) fn signing_key(account: &Account) -> Topic {
             Some(id) => format!("one is proposed, and waits for `portcullis approve {id}`"),
             None => format!("the holder makes one in the portal, or with `portcullis signing-key FILE` for {register}"),
         };
-        topic.add(FAULT, format!("has none, and needs one for {}", listed(signed)), remedy);
+        topic.add(Severity::Fault, format!("has none, and needs one for {}", listed(signed)), remedy);
     }
     topic
 }

@@ -11,7 +11,7 @@ use model::access::team::BuiltInRole;
 use model::records::record::Dataset;
 use node_core::gate::remedy::{add_dataset, agree, grant};
 
-use super::{Account, FAULT, Topic, WARNING, listed};
+use super::{Account, Severity, Topic, listed};
 
 use Function::*;
 
@@ -80,9 +80,9 @@ pub(super) fn functions(account: &Account) -> Topic {
     let (profile, granted) = (&account.profile, account.granted());
     let mut topic = Topic::new(format!("may use all {} that were granted", granted.len()));
     if granted.is_empty() && profile.transactions.iter().all(|it| it.to <= account.now) {
-        topic.add(FAULT, "has no role and no function", account.command("grant", "--role ROLE"));
+        topic.add(Severity::Fault, "has no role and no function", account.command("grant", "--role ROLE"));
     } else if profile.frozen {
-        topic.add(FAULT, "its new control officer has not affirmed its grants", account.command("user affirm", ""));
+        topic.add(Severity::Fault, "its new control officer has not affirmed its grants", account.command("user affirm", ""));
     } else {
         unusable(account, &granted, &mut topic);
     }
@@ -92,7 +92,7 @@ pub(super) fn functions(account: &Account) -> Topic {
         let users = listed(users.iter().filter(|it| granted.contains(*it)));
         if !users.is_empty() && built_in(account).is_empty() {
             named.insert(*helper);
-            topic.add(WARNING, format!("lacks {helper}, which goes with {users}"), grant(&profile.user, *helper));
+            topic.add(Severity::Warning, format!("lacks {helper}, which goes with {users}"), grant(&profile.user, *helper));
         }
     }
     for role in &account.roles {
@@ -100,7 +100,7 @@ pub(super) fn functions(account: &Account) -> Topic {
         let missing = listed(job.functions().into_iter().filter(|it| can_be_granted(it) && !named.contains(it)));
         if !missing.is_empty() {
             let remedy = format!("if the job needs them, {} for each", account.command("grant", "--function FUNCTION"));
-            topic.add(WARNING, format!("lacks {missing}, which the built-in role {job} has"), remedy);
+            topic.add(Severity::Warning, format!("lacks {missing}, which the built-in role {job} has"), remedy);
         }
     }
     topic
@@ -133,7 +133,7 @@ fn unusable(account: &Account, granted: &BTreeSet<Function>, topic: &mut Topic) 
                 ("its position, or the control create-by-role, excludes".into(), format!("{position} or {role}"))
             }
         };
-        topic.add(FAULT, format!("{why} {}", listed(functions)), remedy);
+        topic.add(Severity::Fault, format!("{why} {}", listed(functions)), remedy);
     }
 }
 
@@ -144,11 +144,11 @@ pub(super) fn datasets(account: &Account) -> Topic {
         let held = |functions: &[Function]| listed(functions.iter().filter(|it| granted.contains(*it)));
         let (fail, limited) = (held(fail), held(limited));
         let (severity, needed_by) = match jobs.iter().find(|job| job.datasets().contains(dataset)) {
-            Some(job) => (FAULT, format!("the role {job}")),
+            Some(job) => (Severity::Fault, format!("the role {job}")),
             None if fail.is_empty() && limited.is_empty() => continue,
-            None if fail.is_empty() => (WARNING, format!("part of {limited}")),
-            None if profile.category == Category::ControlOfficer => (WARNING, fail),
-            None => (FAULT, fail),
+            None if fail.is_empty() => (Severity::Warning, format!("part of {limited}")),
+            None if profile.category == Category::ControlOfficer => (Severity::Warning, fail),
+            None => (Severity::Fault, fail),
         };
         let remedy = if !profile.datasets.contains(dataset) {
             add_dataset(&profile.user, *dataset)

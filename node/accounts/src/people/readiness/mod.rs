@@ -29,8 +29,21 @@ use crate::people::users::UserService;
 const OF_ANOTHER: Call = Call::new("readiness_check", EventKind::UserView, Function::UserView);
 const OF_CALLER: Call = Call { name: "readiness_check", kind: EventKind::WhoAmI, need: Need::Session };
 
-const FAULT: &str = "fault";
-const WARNING: &str = "warning";
+#[derive(Clone, Copy)]
+enum Severity {
+    /// The account is not ready.
+    Fault,
+    Warning,
+}
+
+impl Severity {
+    fn code(self) -> &'static str {
+        match self {
+            Self::Fault => "fault",
+            Self::Warning => "warning",
+        }
+    }
+}
 
 rpcs! { readiness_server::Readiness for UserService, |service, admitted, call, it| {
     check: if it.user.is_empty() { OF_CALLER } else { OF_ANOTHER },
@@ -119,10 +132,10 @@ impl Account {
             }
             findings.extend(found.into_iter().map(|it| message::ReadinessFinding { code: code.into(), ..it }));
         }
-        findings.sort_by_key(|it| it.severity != FAULT);
+        findings.sort_by_key(|it| it.severity != Severity::Fault.code());
         message::ReadinessResponse {
             user: self.profile.user.to_string(),
-            ready: findings.iter().all(|it| it.severity != FAULT),
+            ready: findings.iter().all(|it| it.severity != Severity::Fault.code()),
             built_in_roles: job::built_in(self).iter().map(ToString::to_string).collect(),
             findings,
             passed,
@@ -142,8 +155,8 @@ impl Topic {
         Self { found: Vec::new(), otherwise: otherwise.into() }
     }
 
-    fn add(&mut self, severity: &str, what: impl Into<String>, remedy: impl Into<String>) {
-        let (severity, code) = (severity.to_string(), String::new());
+    fn add(&mut self, severity: Severity, what: impl Into<String>, remedy: impl Into<String>) {
+        let (severity, code) = (severity.code().to_string(), String::new());
         self.found.push(message::ReadinessFinding { severity, code, what: what.into(), remedy: remedy.into() });
     }
 }

@@ -69,12 +69,12 @@ pub fn days_from_now(days: i64) -> String {
 }
 
 /// A query for a name.
-pub fn question_named(name: &str, freshness: &str) -> v1::ScreenRequest {
-    v1::ScreenRequest { name: name.into(), ..question(freshness) }
+pub fn query_named(name: &str, freshness: &str) -> v1::ScreenRequest {
+    v1::ScreenRequest { name: name.into(), ..empty_query(freshness) }
 }
 
 /// An empty query.
-pub fn question(freshness: &str) -> v1::ScreenRequest {
+pub fn empty_query(freshness: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { freshness: freshness.into(), limit: 20, ..v1::ScreenRequest::default() }
 }
 

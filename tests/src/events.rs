@@ -53,7 +53,7 @@ impl Events {
             // The parts of one change, and the steps of one request in several groups, are not answers.
             Some(first) if !event.answer_sha256.is_empty() && !first.answer_sha256.is_empty() => {
                 self.twice += 1;
-                if as_asked(first) != as_asked(&event) {
+                if without_log_fields(first) != without_log_fields(&event) {
                     self.wrong
                         .push(format!("events {} and {} are two answers to one request", first.index, event.index));
                 }
@@ -83,7 +83,7 @@ impl Events {
 }
 
 /// An event without the fields that the log assigns.
-fn as_asked(event: &v1::AuditEvent) -> v1::AuditEvent {
+fn without_log_fields(event: &v1::AuditEvent) -> v1::AuditEvent {
     v1::AuditEvent {
         index: 0,
         recorded_at: String::new(),

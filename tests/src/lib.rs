@@ -26,7 +26,7 @@ mod seed;
 mod system;
 mod wait;
 
-pub use api::{a_year_from_now, client_as, client_of, days_from_now, question, question_named, wanted, without_event};
+pub use api::{a_year_from_now, client_as, client_of, days_from_now, empty_query, query_named, wanted, without_event};
 pub use cli::{Cli, Ran};
 pub use context::Context;
 pub use events::Events;

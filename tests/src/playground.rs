@@ -163,7 +163,7 @@ impl Playground {
         let patience = if self.options.nodes > 3 { START_MAX * 3 } else { START_MAX };
         wait_for("the playground serves", patience, || {
             let ended = self.child.as_mut().and_then(|child| child.try_wait().expect("a child"));
-            assert!(ended.is_none(), "the playground ended: {ended:?}\n{}", self.said());
+            assert!(ended.is_none(), "the playground ended: {ended:?}\n{}", self.output());
             self.ready_file().exists().then_some(())
         });
     }
@@ -194,7 +194,7 @@ impl Playground {
     }
 
     /// The playground's output.
-    pub fn said(&self) -> String {
+    pub fn output(&self) -> String {
         std::fs::read_to_string(self.path("playground.log")).unwrap_or_default()
     }
 
@@ -313,7 +313,7 @@ impl Playground {
         if runs(node.pid) {
             send(node.pid, Signal::Kill);
         }
-        self.disks.iter().for_each(Disk::let_go);
+        self.disks.iter().for_each(Disk::unblock);
         wait_for("the killed node is gone", KILL_MAX, || (!runs(node.pid)).then_some(()));
     }
 
@@ -333,24 +333,24 @@ impl Playground {
     /// The node stays down.
     pub fn cut_power(&self, id: u64, changes: u64, survives: Survives, rng: &mut Rng) {
         let pid = self.node(id).pid;
-        self.goes_off(id, changes);
+        self.power_off_after_changes(id, changes);
         self.kill(id);
         // The playground reads the node's log once more before it reports the exit. After that, the disk is unused.
         let ended = format!("node {id} (pid {pid}) ended");
-        wait_for("the playground hears of it", KILL_MAX, || self.said().contains(&ended).then_some(()));
+        wait_for("the playground hears of it", KILL_MAX, || self.output().contains(&ended).then_some(()));
         self.disk(id).power_on(survives, rng);
     }
 
     /// Cuts the power of all nodes once node `first` has made `changes` more changes, and restores it. All nodes stay
     /// down.
     pub fn cut_power_of_all(&mut self, first: u64, changes: u64, survives: Survives, rng: &mut Rng) {
-        self.goes_off(first, changes);
+        self.power_off_after_changes(first, changes);
         self.disks.iter().for_each(Disk::power_off);
         self.kill_all();
         self.disks.iter().for_each(|disk| disk.power_on(survives, rng));
     }
 
-    fn goes_off(&self, id: u64, changes: u64) {
+    fn power_off_after_changes(&self, id: u64, changes: u64) {
         let disk = self.disk(id);
         disk.power_off_after(changes);
         polled(POWER_OFF_MAX, || disk.is_off().then_some(()));
@@ -426,7 +426,7 @@ impl Playground {
         let mut child = self.child.take().expect("a playground that runs");
         send(child.id(), Signal::Interrupt);
         let status = wait_for("the playground stops", STOP_MAX, || child.try_wait().expect("a child"));
-        assert!(status.success(), "{status}: {}", self.said());
+        assert!(status.success(), "{status}: {}", self.output());
         assert_eq!(processes_on(&self.data_dir()), [0_u32; 0], "processes stayed");
         assert!(!self.ready_file().exists(), "the ready file stayed");
     }
@@ -438,7 +438,7 @@ impl Playground {
         // Kill the nodes first, or they would stop gracefully when the playground exits.
         nodes.iter().for_each(|node| send(node.pid, Signal::Kill));
         send(child.id(), Signal::Kill);
-        self.disks.iter().for_each(Disk::let_go);
+        self.disks.iter().for_each(Disk::unblock);
         child.wait().expect("a child");
         // One that is ending has no command line any more and may still hold files.
         wait_for("all nodes are gone", KILL_MAX, || nodes.iter().all(|node| !runs(node.pid)).then_some(()));
@@ -457,10 +457,10 @@ impl Drop for Playground {
         let left = processes_on(&self.data_dir());
         left.iter().for_each(|pid| send(*pid, Signal::Kill));
         // The disks are unmounted next, which requires that they are unused.
-        self.disks.iter().for_each(Disk::let_go);
+        self.disks.iter().for_each(Disk::unblock);
         polled(DROP_MAX, || left.iter().all(|pid| !runs(*pid)).then_some(()));
         if std::thread::panicking() {
-            eprintln!("the playground said: {}", self.said());
+            eprintln!("the playground said: {}", self.output());
             self.report_logs();
         }
     }

@@ -129,14 +129,14 @@ impl Program {
     }
 
     /// Its output.
-    pub fn said(&self) -> String {
+    pub fn output(&self) -> String {
         std::fs::read_to_string(&self.log).expect("a log")
     }
 
     /// Waits until it ends by itself.
     pub fn ended(&mut self, within: Duration) -> ExitStatus {
-        let said = self.log.clone();
-        let what = format!("the program of {} ends", said.display());
+        let log = self.log.clone();
+        let what = format!("the program of {} ends", log.display());
         wait_for(&what, within, || self.child.try_wait().expect("a child"))
     }
 

@@ -69,8 +69,8 @@ fn a_node_low_on_resources_refuses_batches_and_connections_but_serves_lanes() {
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         let officer = Person::new(&channel, "officer");
-        let question = || v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
-        call!(&officer, screening_client::ScreeningClient.screen(question())).unwrap();
+        let query = || v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
+        call!(&officer, screening_client::ScreeningClient.screen(query())).unwrap();
         cluster.disk(1).room.send_replace(Room { disk: None, memory: SHORT, descriptors: SHORT });
         until("it knows", async || has(&cluster, 1, Ailment::Memory) && !leads(&cluster, 1)).await;
 
@@ -78,9 +78,9 @@ fn a_node_low_on_resources_refuses_batches_and_connections_but_serves_lanes() {
         let refused = call!(&officer, screening_client::ScreeningClient.batch(rows)).map(drop).unwrap_err();
         assert_eq!(refused.code(), tonic::Code::ResourceExhausted, "{refused}");
         let mut new = tokio::net::TcpStream::connect(cluster.node(1).address()).await.unwrap();
-        let said = tokio::time::timeout(DEADLINE, new.read(&mut [0; 1])).await.unwrap();
-        assert_eq!(said.unwrap_or(0), 0, "it is closed without a word");
-        call!(&officer, screening_client::ScreeningClient.screen(question())).unwrap();
+        let read = tokio::time::timeout(DEADLINE, new.read(&mut [0; 1])).await.unwrap();
+        assert_eq!(read.unwrap_or(0), 0, "it is closed without a word");
+        call!(&officer, screening_client::ScreeningClient.screen(query())).unwrap();
 
         cluster.disk(1).room.send_replace(Room::default());
         until("it is well again", async || !has(&cluster, 1, Ailment::Memory)).await;

@@ -6,7 +6,7 @@ use model::base::ids::GroupId;
 use proto::v1;
 use proto::v1::screening_client::ScreeningClient;
 
-use crate::cluster::{Cluster, asked, until};
+use crate::cluster::{Cluster, officer_request, until};
 
 #[test]
 #[ignore = "long: scripts/test --full"]
@@ -17,8 +17,8 @@ fn the_only_busy_node_comes_to_lead_the_audit_log_and_no_query_fails_meanwhile()
     let busy = (1..=3).rev().find(|node| !log(*node).leads()).unwrap();
     cluster.run(busy, async |channel| {
         let screen = async || {
-            let question = v1::ScreenRequest { name: "Balthazar Nkemelu".into(), ..Default::default() };
-            ScreeningClient::new(channel.clone()).screen(asked(question)).await
+            let query = v1::ScreenRequest { name: "Balthazar Nkemelu".into(), ..Default::default() };
+            ScreeningClient::new(channel.clone()).screen(officer_request(query)).await
         };
         until("the node answers", async || screen().await.is_ok()).await;
         let begun = Instant::now();

@@ -22,9 +22,9 @@ fn a_rows_event_records_the_duration_of_the_row_not_the_stream() {
         let mut answers = call!(&vetter, screening_client::ScreeningClient.batch(rows)).unwrap();
         let mut answered = Vec::new();
         for row in 1..=ROWS {
-            let question = Some(v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() });
+            let query = Some(v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() });
             let sent = Instant::now();
-            send.send(v1::BatchRequest { row, question }).await.unwrap();
+            send.send(v1::BatchRequest { row, question: query }).await.unwrap();
             let answer = answers.message().await.unwrap().unwrap();
             let took = sent.elapsed().as_micros() as u64;
             assert_eq!((answer.row, answer.error.as_str()), (row, ""));
@@ -48,9 +48,9 @@ fn a_rows_particulars_are_checked_under_the_function_for_batches() {
         let (send, rows) = steps();
         let mut answers = call!(&vetter, person_screening_client::PersonScreeningClient.batch(rows)).unwrap();
         for (row, sex, refused) in [(1, "F", ""), (2, "neither", "sex")] {
-            let question = Some(v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() });
+            let query = Some(v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() });
             let particulars = Some(v1::Particulars { sex: sex.into(), birth_places: vec!["Graz".into()] });
-            send.send(v1::BatchPersonRequest { row, question, particulars }).await.unwrap();
+            send.send(v1::BatchPersonRequest { row, question: query, particulars }).await.unwrap();
             let answer = answers.message().await.unwrap().unwrap();
             assert_eq!(
                 (answer.row, answer.field.as_str(), answer.answer.is_some()),

@@ -10,7 +10,7 @@ use proto::v1;
 use tonic::Status;
 use tonic::transport::Channel;
 
-const ASKING: &[Function] = &[Function::SubjectQuery, Function::RecordView];
+const QUERY_FUNCTIONS: &[Function] = &[Function::SubjectQuery, Function::RecordView];
 const RECORDS: usize = 48;
 
 /// One user, with a client for each node.
@@ -49,10 +49,10 @@ fn t02_quotas_span_nodes_and_agencies_but_spare_light_users_and_lanes() {
     let people: [(&str, &[Function]); 6] = [
         ("steward", &[Function::AccessPolicies]),
         ("clerk", &[Function::LookoutCreate, Function::PrimaryQuery]),
-        ("ann", ASKING),
-        ("ben", ASKING),
-        ("cyd", ASKING),
-        ("eve", ASKING),
+        ("ann", QUERY_FUNCTIONS),
+        ("ben", QUERY_FUNCTIONS),
+        ("cyd", QUERY_FUNCTIONS),
+        ("eve", QUERY_FUNCTIONS),
     ];
     let cluster = Cluster::gated_with(&people);
     let channels: Vec<Channel> = (1..=3).map(|node| cluster.run(node, async |channel| channel)).collect();
@@ -101,8 +101,8 @@ fn t02_quotas_span_nodes_and_agencies_but_spare_light_users_and_lanes() {
         let (mut whole, mut minimal) = (BTreeSet::new(), 0);
         for number in 0..RECORDS {
             let name = format!("Target Harvested {number}");
-            let question = v1::ScreenRequest { name, freshness: "linearizable".into(), limit: 3, ..Default::default() };
-            let answer = call!(lane.at(0), screening_client::ScreeningClient.screen(question)).unwrap();
+            let query = v1::ScreenRequest { name, freshness: "linearizable".into(), limit: 3, ..Default::default() };
+            let answer = call!(lane.at(0), screening_client::ScreeningClient.screen(query)).unwrap();
             assert!(!answer.hits.is_empty() && answer.hits.iter().all(|hit| hit.action == "refer"), "{answer:?}");
             let (shown, bare): (Vec<_>, Vec<_>) = answer.hits.into_iter().partition(|hit| !hit.reason.is_empty());
             if number == 0 {

@@ -49,8 +49,8 @@ fn t26_a_leader_ten_minutes_off_steps_down_or_backdates_nothing() {
         cluster.run(other, async |channel| {
             let officer = Person::new(&channel, "officer");
             until("questions are answered, by another leader if time would run ahead", async || {
-                let question = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
-                let answered = call!(&officer, screening_client::ScreeningClient.screen(question)).is_ok();
+                let query = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
+                let answered = call!(&officer, screening_client::ScreeningClient.screen(query)).is_ok();
                 answered && (off < 0 || leader(&cluster).is_some_and(|leader| leader != wrong))
             })
             .await;
@@ -96,9 +96,9 @@ fn a_step_of_every_clock_delays_a_query_and_refuses_none() {
     for node in 1..=3 {
         cluster.run(node, async |channel| {
             let ann = Person::new(&channel, "ann").in_session(&session, "primary");
-            let question = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
+            let query = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
             (1..=3).for_each(|each| cluster.clock(each).put_ahead(node as i64 * 10_000));
-            call!(&ann, screening_client::ScreeningClient.screen(question)).unwrap();
+            call!(&ann, screening_client::ScreeningClient.screen(query)).unwrap();
         });
     }
 }
@@ -127,8 +127,8 @@ fn t26_a_clock_ten_minutes_behind_revives_no_expired_assignment() {
     let asks = |node: usize| {
         cluster.run(node, async |channel| {
             let ann = Person::new(&channel, "ann").in_session(&session, "primary");
-            let question = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
-            call!(&ann, screening_client::ScreeningClient.screen(question)).map(drop)
+            let query = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
+            call!(&ann, screening_client::ScreeningClient.screen(query)).map(drop)
         })
     };
     for node in [1, 3] {

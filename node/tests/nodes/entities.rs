@@ -3,7 +3,7 @@
 use proto::v1::{self, import_request::Step, imports_client::ImportsClient};
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, User, asked, create, new_id};
+use crate::cluster::{Cluster, User, officer_request, create, new_id};
 
 const NAME: &str = "Ottoline Vandersloot";
 
@@ -36,7 +36,7 @@ fn import(cluster: &Cluster, source: &str, entries: &[(&str, &str)]) {
     ];
     cluster.run(1, async |channel| {
         let steps = futures_util::stream::iter(steps.map(|step| v1::ImportRequest { step: Some(step) }));
-        let mut answers = ImportsClient::new(channel).import(asked(steps)).await.unwrap().into_inner();
+        let mut answers = ImportsClient::new(channel).import(officer_request(steps)).await.unwrap().into_inner();
         while answers.message().await.unwrap().is_some() {}
     });
 }

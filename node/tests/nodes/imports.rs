@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
-use crate::cluster::{Cluster, DEADLINE, asked, create, new_id, request_as, steps, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, create, new_id, request_as, steps, until};
 
 const SOURCE: &str = "list";
 const NAME: &str = "Fabrizio Mwangi";
@@ -33,7 +33,7 @@ impl Import {
 
     async fn open(channel: &Channel, id: &str, resumes: bool) -> Result<Self, Status> {
         let (send, sent) = steps();
-        let mut request = asked(sent);
+        let mut request = officer_request(sent);
         if resumes {
             request.metadata_mut().insert(proto::metadata::RESUME, "1".parse().unwrap());
         }
@@ -74,7 +74,7 @@ pub async fn import(channel: &Channel, id: &str, rows: &[u64], size: usize) -> C
 async fn stored(channel: &Channel, row: u64) -> v1::LookoutRecord {
     let id = RecordId::of_source(SOURCE, &row.to_string()).to_string();
     LookoutsClient::new(channel.clone())
-        .get(asked(v1::GetLookoutRequest { id, version: 0 }))
+        .get(officer_request(v1::GetLookoutRequest { id, version: 0 }))
         .await
         .unwrap()
         .into_inner()
@@ -87,7 +87,7 @@ fn is_held(answer: Result<Counts, Status>) -> bool {
 /// Approves the held change as a supervisor, and returns how many entries it harms.
 async fn approve(channel: &Channel) -> u64 {
     let mut sources = SourcesClient::new(channel.clone());
-    let mut list = sources.list(asked(v1::ListSourcesRequest::default())).await.unwrap().into_inner();
+    let mut list = sources.list(officer_request(v1::ListSourcesRequest::default())).await.unwrap().into_inner();
     let held = list.sources.remove(0).pending.unwrap();
     let harmed = held.change.unwrap().harmed;
     let review = v1::ReviewImportRequest {
@@ -123,7 +123,7 @@ fn a_repeated_import_skips_the_log_and_still_restores_delists_and_yields_to_a_la
 
         let (request_id, id) = (new_id().to_string(), stored(&channel, 300).await.id);
         let edit = v1::UpdateLookoutRequest { request_id, id, expected_version: 1, lookout: create(OTHER).lookout };
-        LookoutsClient::new(channel.clone()).update(asked(edit)).await.unwrap();
+        LookoutsClient::new(channel.clone()).update(officer_request(edit)).await.unwrap();
         assert_eq!(import(&channel, "a", &rows, 256).await, [0, 1, 639, 0], "an edited entry has the mark too");
 
         let mut earlier = Import::begin(&channel, "a").await;
@@ -189,7 +189,7 @@ fn the_default_limit_holds_an_import_without_a_preview_and_lets_its_additions_th
         for row in [99, 299] {
             assert_eq!(stored(&channel, row).await.state, "active");
         }
-        let answer = SourcesClient::new(channel.clone()).alerts(asked(v1::SourceAlertsRequest {})).await.unwrap();
+        let answer = SourcesClient::new(channel.clone()).alerts(officer_request(v1::SourceAlertsRequest {})).await.unwrap();
         let alerts = Vec::from_iter(answer.into_inner().alerts.into_iter().map(|it| (it.kind, it.entries, it.users)));
         assert_eq!(
             alerts,
@@ -202,7 +202,7 @@ fn the_default_limit_holds_an_import_without_a_preview_and_lets_its_additions_th
 
         // An undo that is held restores what was removed, and removes nothing.
         let undo = async |run: u64| {
-            let request = asked(v1::UndoImportRequest { source: SOURCE.into(), run });
+            let request = officer_request(v1::UndoImportRequest { source: SOURCE.into(), run });
             SourcesClient::new(channel.clone()).undo(request).await.map(tonic::Response::into_inner)
         };
         let planned = undo(0).await.unwrap();
@@ -223,7 +223,7 @@ struct Preview(mpsc::Sender<v1::PreviewRequest>, Streaming<v1::PreviewResponse>)
 impl Preview {
     async fn of(channel: &Channel, rows: &[u64]) -> Self {
         let (send, sent) = steps();
-        let mut answers = SourcesClient::new(channel.clone()).preview_list(asked(sent)).await.unwrap().into_inner();
+        let mut answers = SourcesClient::new(channel.clone()).preview_list(officer_request(sent)).await.unwrap().into_inner();
         let begin = v1::ImportBegin { source: SOURCE.into(), import_id: "a".repeat(32) };
         send.send(v1::PreviewRequest { step: Some(PreviewStep::Begin(begin)) }).await.unwrap();
         for &row in rows {
@@ -249,7 +249,7 @@ fn a_preview_completes_an_import_only_if_the_source_still_equals_the_list() {
         let finish = v1::PreviewFinish { removes: true, complete_unchanged: true, ..Default::default() };
         import(&channel, "a", &rows, 8).await;
         assert!(Preview::of(&channel, &rows).await.completes(&finish).await);
-        let list = SourcesClient::new(channel.clone()).list(asked(v1::ListSourcesRequest::default())).await.unwrap();
+        let list = SourcesClient::new(channel.clone()).list(officer_request(v1::ListSourcesRequest::default())).await.unwrap();
         let last = list.into_inner().sources.remove(0).last.unwrap();
         assert_eq!((last.result.as_str(), last.change.unwrap().unchanged), ("imported", 8));
 
@@ -266,7 +266,7 @@ fn a_preview_completes_an_import_only_if_the_source_still_equals_the_list() {
 
         let (request_id, id) = (new_id().to_string(), stored(&channel, 3).await.id);
         let edit = v1::UpdateLookoutRequest { request_id, id, expected_version: 1, lookout: create(OTHER).lookout };
-        LookoutsClient::new(channel.clone()).update(asked(edit)).await.unwrap();
+        LookoutsClient::new(channel.clone()).update(officer_request(edit)).await.unwrap();
         assert!(!Preview::of(&channel, &rows).await.completes(&finish).await);
         assert_eq!(import(&channel, "a", &rows, 8).await, [0, 1, 7, 0]);
 
@@ -297,12 +297,12 @@ fn lookouts_that_look_back_together_each_get_their_own_notices() {
         PrimaryClient::new(channel.clone()).inspect(request_as(("jones", "CBP", "primary"), inspection)).await.unwrap();
         let mut expected = BTreeSet::new();
         for name in [OTHER, OTHER, NAME, OTHER, NAME] {
-            let created = LookoutsClient::new(channel.clone()).create(asked(create(name))).await.unwrap().into_inner();
+            let created = LookoutsClient::new(channel.clone()).create(officer_request(create(name))).await.unwrap().into_inner();
             expected.extend((name == NAME).then(|| (created.id, "met-before".to_string())));
         }
         until("exactly the matching lookouts have notices", async || {
             let list =
-                NoticesClient::new(channel.clone()).list(asked(v1::ListNoticesRequest::default())).await.unwrap();
+                NoticesClient::new(channel.clone()).list(officer_request(v1::ListNoticesRequest::default())).await.unwrap();
             BTreeSet::from_iter(list.into_inner().notices.into_iter().map(|it| (it.record, it.kind))) == expected
         })
         .await;

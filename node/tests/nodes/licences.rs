@@ -141,7 +141,7 @@ fn f55_an_enhanced_licence_is_withheld_whether_its_barcode_or_its_issuer_says_so
     let queries = analyst.call("Primary/Queries", json!({"lane": "1"}))["queries"].take();
     let at_the_lane = ann.call("Primary/Inspect", json!({"lane": "2", "travellers": [person]}));
     let ordinary = [false, false, true];
-    for (told, expected) in [(crossings, ordinary), (queries, ordinary), (at_the_lane, [true; 3])] {
-        assert_eq!(all.map(|(_, number)| told.to_string().contains(number)), expected, "{told}");
+    for (answer, expected) in [(crossings, ordinary), (queries, ordinary), (at_the_lane, [true; 3])] {
+        assert_eq!(all.map(|(_, number)| answer.to_string().contains(number)), expected, "{answer}");
     }
 }

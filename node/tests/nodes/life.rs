@@ -23,8 +23,8 @@ async fn created(channel: &Channel, message: v1::CreateLookoutRequest) -> String
 }
 
 async fn screened(channel: &Channel, who: Who, name: &str) -> Result<Vec<v1::Hit>, Status> {
-    let question = v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() };
-    Ok(ScreeningClient::new(channel.clone()).screen(request_as(who, question)).await?.into_inner().hits)
+    let query = v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() };
+    Ok(ScreeningClient::new(channel.clone()).screen(request_as(who, query)).await?.into_inner().hits)
 }
 
 async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
@@ -53,15 +53,15 @@ fn summaries(notices: &[v1::Notice]) -> Vec<(&str, &str)> {
 #[test]
 fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
     const LEFT: &str = "Casimir Dolgorukov";
-    const SEEN_TO: &str = "Eleonore Sigurdsson";
+    const APPROVED: &str = "Eleonore Sigurdsson";
     let cluster = Cluster::cut_by_agency();
     let clock = cluster.clock(1);
     cluster.run(1, async |channel| {
-        let (left, seen_to) = (created(&channel, create(LEFT)).await, created(&channel, create(SEEN_TO)).await);
+        let (left, seen_to) = (created(&channel, create(LEFT)).await, created(&channel, create(APPROVED)).await);
         let own = advance(&channel, clock, SMITH, &seen_to, "approve").await;
         assert_eq!(own, Err("separation-of-duties".to_string()));
         assert_eq!(advance(&channel, clock, SUPERVISOR, &seen_to, "approve").await, Ok("approved".to_string()));
-        for name in [LEFT, SEEN_TO] {
+        for name in [LEFT, APPROVED] {
             let met = hits(&channel, LANE, name).await;
             assert!(met.len() == 1 && !met[0].overdue && !met[0].off_primary, "{met:?}");
         }
@@ -76,14 +76,14 @@ fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
         .await;
         let met = hits(&channel, SMITH, LEFT).await;
         assert!(met.len() == 1 && met[0].off_primary && !met[0].overdue, "{met:?}");
-        assert_eq!(hits(&channel, LANE, SEEN_TO).await.len(), 1);
+        assert_eq!(hits(&channel, LANE, APPROVED).await.len(), 1);
         let message = v1::ListLookoutsRequest { stage: "expired".into(), ..Default::default() };
         let listed = LookoutsClient::new(channel.clone()).list(request_as(SMITH, message)).await.unwrap().into_inner();
         assert_eq!(listed.lookouts.iter().map(|record| &record.id).collect::<Vec<_>>(), [&left]);
 
         let newest = notices(&channel, SMITH, false).await;
         assert_eq!(summaries(&newest), [("approval-missing", left.as_str()), ("approved", seen_to.as_str())]);
-        assert_eq!((newest[1].by.as_str(), newest[1].name.as_str()), ("green", SEEN_TO));
+        assert_eq!((newest[1].by.as_str(), newest[1].name.as_str()), ("green", APPROVED));
         let message = v1::ReadNoticesRequest { ids: newest.iter().map(|notice| notice.id.clone()).collect() };
         NoticesClient::new(channel.clone()).read(request_as(SMITH, message)).await.unwrap();
         assert_eq!(notices(&channel, SMITH, false).await, []);

@@ -157,11 +157,11 @@ fn only_a_supervisor_with_a_reason_takes_an_approved_lookout_off_primary_alone()
     let [ann, chief, deputy] = ["ann", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
     let id = approved(&ann, &chief, json!({}));
     assert_eq!(deputy.step(&id, "off-primary", " ")["change"], "submitted");
-    let asked = ann.step(&id, "off-primary", "He was arrested");
-    assert!(asked["warnings"][0]["text"].as_str().unwrap().contains("still on primary"), "{asked}");
+    let requested = ann.step(&id, "off-primary", "He was arrested");
+    assert!(requested["warnings"][0]["text"].as_str().unwrap().contains("still on primary"), "{requested}");
     assert_eq!(ann.action_for("GX4410932"), "armed-and-dangerous");
     assert_eq!(chief.pending(&id)["off_primary_reason"], "He was arrested");
-    assert_eq!(chief.decide(&id, &asked["version"], "approve").unwrap()["change"], "off-primary");
+    assert_eq!(chief.decide(&id, &requested["version"], "approve").unwrap()["change"], "off-primary");
     assert_eq!(ann.action_for("GX4410932"), Value::Null);
 
     chief.step(&id, "approve", "");

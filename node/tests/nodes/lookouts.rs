@@ -159,8 +159,8 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
         |id: &Value, kind: &str| analyst.call("Audit/Search", json!({"record": id, "kinds": [kind]}))["events"].take();
     assert_eq!(each(&duplicates(&chief, &content, "4")["duplicates"], "/record/id").len(), 2);
     let last = events("")["events"].as_array_mut().unwrap().pop().unwrap();
-    let told = json!([last["user"], last["terms"], last["results"], last["records_shown"]]);
-    assert_eq!(told, json!(["chief", [], [], [id]]), "what was shown, without the content that found it");
+    let logged = json!([last["user"], last["terms"], last["results"], last["records_shown"]]);
+    assert_eq!(logged, json!(["chief", [], [], [id]]), "what was shown, without the content that found it");
     assert_eq!(each(&by_record(&id, "subject-query"), "/user"), ["ann", "chief", "chief"]);
 
     let wanted = traveller(NAME, "GX4410932");
@@ -214,8 +214,8 @@ fn duplicates_and_encounters_leave_out_what_is_hidden() {
     let (of_history, of_hidden) = (by_record(crossing, "query-history"), by_record(crossing, "look-back"));
     assert_eq!(each(&of_history, "/user"), ["chief", "analyst"]);
     for event in [&of_history[0], of_hidden.as_array().unwrap().last().unwrap()] {
-        let told = json!([event["user"], event["terms"], event["results"], event["records_shown"]]);
-        assert_eq!(told, json!(["chief", [], [], [crossing]]), "{event}");
+        let logged = json!([event["user"], event["terms"], event["results"], event["records_shown"]]);
+        assert_eq!(logged, json!(["chief", [], [], [crossing]]), "{event}");
     }
 
     // A record that only a further function opens would be missing from the accounting of disclosures.

@@ -13,7 +13,7 @@ use raft::storage::{Engine, Op, keys};
 use serde_json::json;
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, asked, create, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, create, until};
 use crate::shards::PORT;
 
 const NAME: &str = "Persis Almqvist";
@@ -25,7 +25,7 @@ pub fn write(cluster: &Cluster, node: usize) -> (RecordId, GroupId) {
     let id: RecordId = cluster.run(node, async |channel| {
         let (mut client, request, mut id) = (LookoutsClient::new(channel), create(NAME), None);
         until("it is written", async || {
-            id = client.create(asked(request.clone())).await.ok();
+            id = client.create(officer_request(request.clone())).await.ok();
             id.is_some()
         })
         .await;

@@ -7,8 +7,8 @@ use proto::v1;
 use tonic::Status;
 
 async fn asks(person: &Person, name: &str) -> String {
-    let question = v1::ScreenRequest { name: name.into(), ..Default::default() };
-    call!(person, screening_client::ScreeningClient.screen(question)).unwrap().audit.unwrap().receipt
+    let query = v1::ScreenRequest { name: name.into(), ..Default::default() };
+    call!(person, screening_client::ScreeningClient.screen(query)).unwrap().audit.unwrap().receipt
 }
 
 async fn findings(person: &Person, message: v1::FindingsRequest) -> Result<v1::FindingsResponse, Status> {

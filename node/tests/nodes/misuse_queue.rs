@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::cluster::{DEADLINE, eventually};
 use crate::interfaces::Hub;
 
-const OFTEN: Option<Duration> = Some(Duration::from_millis(100));
+const SHORT_INTERVAL: Option<Duration> = Some(Duration::from_millis(100));
 const HOUR_MS: u64 = 3_600_000;
 
 /// The holder of each account is called "Holder of" its name.
@@ -24,7 +24,7 @@ fn office() -> Hub {
         ("ida", SecurityAdministrator, &[AuditRead, FindingsRead], Dataset::ALL),
         ("max", SecurityAdministrator, &[AuditRead, FindingsRead], Dataset::ALL),
     ]);
-    restart(&mut hub, OFTEN);
+    restart(&mut hub, SHORT_INTERVAL);
     hub
 }
 
@@ -32,7 +32,7 @@ fn restart(hub: &mut Hub, scan_every: Option<Duration>) {
     hub.cluster.options.misuse_scan_every = scan_every;
     hub.cluster.power_cut();
     hub.cluster.power_on();
-    hub.cluster.hear_every_group();
+    hub.cluster.wait_for_all_groups();
 }
 
 /// Waits until an auditor has `count` open findings, and returns them sorted as user and rule.
@@ -89,7 +89,7 @@ fn t01_findings_are_queued_once_across_restarts_and_reviewed_by_somebody_else() 
     // The rule counts within one hour of the clock.
     let expected = if hour(&hub) == begun { vec!["ann sequence", "ida self"] } else { vec!["ida self"] };
     hub.user("ida").call("Audit/Search", json!({"name": "Holder of ida"}));
-    restart(&mut hub, OFTEN);
+    restart(&mut hub, SHORT_INTERVAL);
     let (names, found) = queue(&hub, "max", expected.len());
     assert_eq!(names, expected);
     let ida = hub.user("ida");
@@ -112,7 +112,7 @@ fn a_scan_that_cannot_go_on_shows_in_the_status_until_it_does() {
     damage.put(scan_state(), "cursor", Expect::Any, b"no position".to_vec(), None);
     repair.delete(scan_state(), "cursor", Expect::Any);
     write(&hub, damage);
-    restart(&mut hub, OFTEN);
+    restart(&mut hub, SHORT_INTERVAL);
     let warns = |node: usize| hub.cluster.node(node).groups().router().conditions().contains_key("misuse-scan-stalled");
     eventually(|| (1..=3).any(warns).then_some(()));
     write(&hub, repair);
@@ -129,7 +129,7 @@ fn a_systems_queries_do_not_count_against_the_account_of_the_same_name() {
     // The query has an event whether it is answered or refused.
     let _ = hub.agree("ACME", "isa", json!({})).try_call("Screening/Screen", json!({"name": "Holder of link"}));
     hub.user("ann").call("Screening/Screen", json!({"name": "Holder of ann"}));
-    restart(&mut hub, OFTEN);
+    restart(&mut hub, SHORT_INTERVAL);
     assert_eq!(queue(&hub, "ida", 1).0, ["ann self"]);
     assert_eq!(hub.user("ida").call("Audit/Findings", json!({"user": "link"}))["findings"], json!([]));
 }
@@ -143,6 +143,6 @@ fn a_protected_persons_record_counts_even_if_the_reason_to_show_it_is_hidden() {
     let shown = hub.user("ann").call("LookoutChecks/Duplicates", json!({"lookout": lookout, "level": "4"}));
     let rules = json!({"protected": {"people": [{"names": [name]}]}}).to_string();
     let found = hub.user("ida").call("Audit/Findings", json!({"user": "ann", "rules": rules}));
-    let is_its = |it: &Value| it["rule"] == "protected" && it["receipt"] == shown["audit"]["receipt"];
-    assert!(found["findings"].as_array().unwrap().iter().any(is_its), "{found} for {shown}");
+    let has_its_receipt = |it: &Value| it["rule"] == "protected" && it["receipt"] == shown["audit"]["receipt"];
+    assert!(found["findings"].as_array().unwrap().iter().any(has_its_receipt), "{found} for {shown}");
 }

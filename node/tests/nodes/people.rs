@@ -23,7 +23,7 @@ fn fact(fact: Fact) -> Change {
 }
 
 /// Records the prerequisites for an account's approval, as its control officer.
-async fn in_standing(channel: &Channel, whom: &str) {
+async fn make_eligible(channel: &Channel, whom: &str) {
     let opr = Person::new(channel, "opr");
     let background = v1::Background { kind: "bi".into(), completed: today(), adjudicated: true };
     let nationality = v1::Nationality { national: true, foreign_service_national: false };
@@ -66,7 +66,7 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
         assert_eq!(refused(boss.requests("ann", "CBP").await), "wrong-state", "ids are never given again");
         let approve = || Change::Approve(nothing());
         assert_eq!(refused(desk.changes("ann", approve()).await), "wrong-state R01 BI_NONE");
-        in_standing(&channel, "ann").await;
+        make_eligible(&channel, "ann").await;
         assert_eq!(refused(boss.changes("ann", approve()).await), "not-entitled R11 FUNC");
         desk.changes("ann", approve()).await.unwrap();
         // A change is refused if it names an outdated version or none.
@@ -217,7 +217,7 @@ fn an_outside_agency_sees_only_its_own_data_and_the_rest_reads_as_missing() {
         second.changes("sco", assign()).await.unwrap();
         boss.requests("agent", "FBI").await.unwrap();
         boss.requests("ann", "CBP").await.unwrap();
-        in_standing(&channel, "agent").await;
+        make_eligible(&channel, "agent").await;
         desk.changes("agent", Change::Approve(nothing())).await.unwrap();
         let view = Change::Grant(v1::Grant { what: Some(What::Function("user-view".into())) });
         sco.changes("agent", view).await.unwrap();

@@ -99,8 +99,8 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     let lookout = ida.list_armed("Casimiro Dolgorukov", json!({"birth_dates": [BORN]}));
 
     // The lookout has no document, so it is not among the results, but its warnings are.
-    let question = json!({"document": "G1000001", "freshness": "linearizable"});
-    let found = ida.call("Persons/Search", json!({"question": question}));
+    let query = json!({"document": "G1000001", "freshness": "linearizable"});
+    let found = ida.call("Persons/Search", json!({"question": query}));
     assert_eq!(each(&found["persons"], "/person/names/0"), json!(["Casimiro Dolgorukov"]));
     assert_eq!(each(&found["persons"][0]["person"]["warnings"], "/code"), json!(["armed-and-dangerous", "lookout"]));
     assert_eq!(ann.event_of(&found)["records_shown"], json!([lookout]));
@@ -161,8 +161,8 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
     let [one, other] =
         [("Ana Prado", "G1000001"), ("Luz Vidal", "G2000002")].map(|it| ann.admit(traveller(it.0, it.1)));
     let search = |user: &User| {
-        let question = json!({"document": "G1000001", "freshness": "linearizable"});
-        user.call("Persons/Search", json!({"question": question}))["persons"].take()
+        let query = json!({"document": "G1000001", "freshness": "linearizable"});
+        user.call("Persons/Search", json!({"question": query}))["persons"].take()
     };
     let before = (ann.page(&one), search(&ann));
     let names = json!([{"kind": "primary", "full": "Ana Prado"}, {"kind": "alias", "full": "Luz Vidal"}]);

@@ -16,7 +16,7 @@ use tonic::Code;
 
 use crate::cluster::certified::{Certified, certificate_of};
 use crate::cluster::people::route_to;
-use crate::cluster::{Cluster, DEADLINE, asked, create, steps, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, create, steps, until};
 
 const RECORDS: GroupId = GroupId::Records(0);
 
@@ -150,7 +150,7 @@ fn outboxes_drain_on_every_replica_across_a_change_of_leader() {
         until("pipes are in use", async || groups.iter().all(|group| group.machine().level() >= Level::LEAN)).await;
         let writes = (0..24).map(|_| async {
             let (mut client, request) = (LookoutsClient::new(channel.clone()), create("Persis Almqvist"));
-            until("it is written", async || client.create(asked(request.clone())).await.is_ok()).await;
+            until("it is written", async || client.create(officer_request(request.clone())).await.is_ok()).await;
         });
         futures_util::future::join_all(writes).await;
         for group in groups.records() {

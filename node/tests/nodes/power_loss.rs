@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::cluster::{Cluster, asked, create, until};
+use crate::cluster::{Cluster, officer_request, create, until};
 use proto::v1;
 use proto::v1::lookouts_client::LookoutsClient;
 use proto::v1::screening_client::ScreeningClient;
@@ -19,17 +19,17 @@ type Written = (String, String);
 async fn is_there(channel: Channel, (name, id): &Written) {
     let (mut records, mut screening) = (LookoutsClient::new(channel.clone()), ScreeningClient::new(channel));
     let get = v1::GetLookoutRequest { id: id.clone(), version: 0 };
-    let record = records.get(asked(get)).await;
+    let record = records.get(officer_request(get)).await;
     let record = record.unwrap_or_else(|error| panic!("the acknowledged {name} is lost: {error}"));
     assert_eq!(&record.into_inner().lookout.unwrap().names[0].full, name);
-    let question = v1::ScreenRequest { name: name.clone(), freshness: "linearizable".into(), ..Default::default() };
-    let answer = screening.screen(asked(question)).await.unwrap().into_inner();
+    let query = v1::ScreenRequest { name: name.clone(), freshness: "linearizable".into(), ..Default::default() };
+    let answer = screening.screen(officer_request(query)).await.unwrap().into_inner();
     assert!(answer.hits.iter().any(|hit| &hit.id == id), "NoMissedLookout: {name}");
     assert!(!answer.audit.unwrap().receipt.is_empty());
 }
 
 async fn write(channel: &Channel, name: &str) -> Written {
-    let answer = LookoutsClient::new(channel.clone()).create(asked(create(name))).await.unwrap().into_inner();
+    let answer = LookoutsClient::new(channel.clone()).create(officer_request(create(name))).await.unwrap().into_inner();
     assert_eq!(answer.change, "created");
     (name.to_string(), answer.id)
 }
@@ -78,8 +78,8 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
         let written = cluster.run(1, async |channel| {
             let request = create(name);
             let (mut client, message) = (LookoutsClient::new(channel.clone()), request.clone());
-            let mut answer = tokio::spawn(async move { client.create(asked(message)).await });
-            until("the write has come to both disks", async || disks.iter().all(crate::cluster::Disk::holds_up)).await;
+            let mut answer = tokio::spawn(async move { client.create(officer_request(message)).await });
+            until("the write has come to both disks", async || disks.iter().all(crate::cluster::Disk::is_sync_blocked)).await;
             if let Ok(answer) = tokio::time::timeout(WATCHED, &mut answer).await {
                 let answer = answer.unwrap();
                 // An error is acceptable; an acknowledgement is not.
@@ -90,7 +90,7 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             let mut id = String::new();
             until("the write is acknowledged once the disks go on", async || {
                 let mut client = LookoutsClient::new(channel.clone());
-                if let Ok(answer) = client.create(asked(request.clone())).await {
+                if let Ok(answer) = client.create(officer_request(request.clone())).await {
                     id = answer.into_inner().id;
                 }
                 !id.is_empty()

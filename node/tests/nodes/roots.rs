@@ -1,7 +1,7 @@
 //! AppendOnlyAudit: the replicas of the audit log compare their roots. A replica with a minority root stops, and the
 //! others continue. Without a majority on one root nothing is recorded, so nothing is answered, and an alarm is raised.
 
-use crate::cluster::{Cluster, asked, until};
+use crate::cluster::{Cluster, officer_request, until};
 use model::audit::merkle::Frontier;
 use model::base::codec;
 use model::base::ids::GroupId;
@@ -18,12 +18,12 @@ const AUDIT: GroupId = GroupId::Audit(0);
 
 /// Makes a query, which records an event.
 async fn ask(channel: &Channel) -> Result<(), Status> {
-    let question = v1::ScreenRequest { name: "Balthazar Nkemelu".into(), ..Default::default() };
-    ScreeningClient::new(channel.clone()).screen(asked(question)).await.map(drop)
+    let query = v1::ScreenRequest { name: "Balthazar Nkemelu".into(), ..Default::default() };
+    ScreeningClient::new(channel.clone()).screen(officer_request(query)).await.map(drop)
 }
 
 /// The size of a node's log, and that of its newest checkpoint.
-fn stands(cluster: &Cluster, node: usize) -> (u64, u64) {
+fn log_sizes(cluster: &Cluster, node: usize) -> (u64, u64) {
     let store = cluster.disk(node).state(AUDIT).unwrap();
     let state = State(&*store);
     let latest = state.published().unwrap().latest;
@@ -35,9 +35,9 @@ async fn settled(cluster: &Cluster, channel: &Channel) -> u64 {
     for _ in 0..3 {
         ask(channel).await.unwrap();
     }
-    let published = |size: u64| size >= 3 && (1..=3).all(|node| stands(cluster, node) == (size, size));
-    until("the log is published everywhere", async || published(stands(cluster, 1).0)).await;
-    stands(cluster, 1).0
+    let published = |size: u64| size >= 3 && (1..=3).all(|node| log_sizes(cluster, node) == (size, size));
+    until("the log is published everywhere", async || published(log_sizes(cluster, 1).0)).await;
+    log_sizes(cluster, 1).0
 }
 
 /// Replaces all leaves of a node's tree, keeping their number. The same `history` gives the same leaves.
@@ -71,7 +71,7 @@ fn a_replica_whose_tree_was_rewritten_stops_and_the_others_go_on() {
         })
         .await;
         until("the others answer", async || ask(&channel).await.is_ok()).await;
-        until("the others publish", async || (1..=2).all(|node| stands(&cluster, node).1 > size)).await;
+        until("the others publish", async || (1..=2).all(|node| log_sizes(&cluster, node).1 > size)).await;
         assert!(!has_stopped(&cluster, 1) && !has_stopped(&cluster, 2));
     });
 }
@@ -113,9 +113,9 @@ fn without_a_majority_on_one_root_nothing_is_recorded_or_answered_and_every_node
                 .any(|line| line == r#"portcullis_audit_split{group="audit-0"} 1"#)
         };
         until("every node raises the alarm", async || (1..=3).all(alarm)).await;
-        let size = stands(&cluster, 1).0;
+        let size = log_sizes(&cluster, 1).0;
         let refused = ask(&channel).await.expect_err("an answer without an event");
         assert_eq!(refused.metadata().get(proto::metadata::CODE).unwrap(), "audit-unavailable");
-        assert_eq!(stands(&cluster, 1).0, size);
+        assert_eq!(log_sizes(&cluster, 1).0, size);
     });
 }

@@ -68,8 +68,8 @@ fn run(cluster: &Cluster) -> Vec<Value> {
 /// Waits until `status` has a problem of these nodes, and returns it.
 #[track_caller]
 fn problem(cluster: &Cluster, code: &str, nodes: &[u64]) -> Value {
-    let is_it = |it: &&Value| it["code"] == code && it["nodes"] == json!(nodes);
-    let find = |all: &Value| all.as_array().unwrap().iter().find(is_it).cloned();
+    let is_expected_problem = |it: &&Value| it["code"] == code && it["nodes"] == json!(nodes);
+    let find = |all: &Value| all.as_array().unwrap().iter().find(is_expected_problem).cloned();
     let problems = || call(cluster, 2, "Overview/Get", json!({}))["problems"].take();
     find(&poll_until(problems, |all| find(all).is_some())).unwrap()
 }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::cluster::{Cluster, asked, create, until};
+use crate::cluster::{Cluster, officer_request, create, until};
 use proto::v1;
 use proto::v1::audit_client::AuditClient;
 use proto::v1::cluster_client::ClusterClient;
@@ -55,8 +55,8 @@ fn reflection_names_every_service() {
         let message_request = Some(MessageRequest::ListServices(String::new()));
         let request = ServerReflectionRequest { host: String::new(), message_request };
         let mut client = ServerReflectionClient::new(channel);
-        let asked = futures_util::stream::iter([request]);
-        let mut answers = client.server_reflection_info(asked).await.unwrap().into_inner();
+        let requests = futures_util::stream::iter([request]);
+        let mut answers = client.server_reflection_info(requests).await.unwrap().into_inner();
         match answers.message().await.unwrap().unwrap().message_response {
             Some(MessageResponse::ListServicesResponse(list)) => list.service,
             other => panic!("{other:?}"),
@@ -80,17 +80,17 @@ fn reflection_is_also_served_as_v1alpha() {
     use tonic_reflection::pb::v1alpha as older;
     let answer = Cluster::start().run(1, async |channel| {
         let message_request = Some(older::server_reflection_request::MessageRequest::ListServices(String::new()));
-        let asked =
+        let requests =
             futures_util::stream::iter([older::ServerReflectionRequest { host: String::new(), message_request }]);
         let mut client = older::server_reflection_client::ServerReflectionClient::new(channel);
-        client.server_reflection_info(asked).await.unwrap().into_inner().message().await.unwrap().unwrap()
+        client.server_reflection_info(requests).await.unwrap().into_inner().message().await.unwrap().unwrap()
     });
     assert!(format!("{answer:?}").contains("portcullis.v1.Screening"), "{answer:?}");
 }
 
 async fn events(channel: &Channel) -> Vec<v1::AuditEvent> {
     let read = v1::ReadAuditRequest { limit: 1_000, ..Default::default() };
-    AuditClient::new(channel.clone()).read(asked(read)).await.unwrap().into_inner().events
+    AuditClient::new(channel.clone()).read(officer_request(read)).await.unwrap().into_inner().events
 }
 
 fn term(event: &v1::AuditEvent, field: &str) -> String {
@@ -103,22 +103,22 @@ fn cluster_changes_are_audited_before_and_after_but_monitoring_is_not() {
     cluster.run(2, async |channel| {
         let (mut audit, mut nodes) = (AuditClient::new(channel.clone()), ClusterClient::new(channel.clone()));
         let (mut sessions, mut matching) = (SessionsClient::new(channel.clone()), MatchingClient::new(channel.clone()));
-        audit.checkpoint(asked(v1::CheckpointRequest::default())).await.unwrap();
-        audit.published(asked(v1::PublishedRequest::default())).await.unwrap();
-        nodes.status(asked(v1::StatusRequest {})).await.unwrap();
-        sessions.banner(asked(v1::BannerRequest {})).await.unwrap();
+        audit.checkpoint(officer_request(v1::CheckpointRequest::default())).await.unwrap();
+        audit.published(officer_request(v1::PublishedRequest::default())).await.unwrap();
+        nodes.status(officer_request(v1::StatusRequest {})).await.unwrap();
+        sessions.banner(officer_request(v1::BannerRequest {})).await.unwrap();
 
-        assert_eq!(sessions.who_am_i(asked(v1::WhoAmIRequest {})).await.unwrap_err().code(), Code::FailedPrecondition);
-        nodes.list_keys(asked(v1::ListKeysRequest {})).await.unwrap();
-        matching.get_policies(asked(v1::GetPoliciesRequest::default())).await.unwrap();
-        nodes.snapshot(asked(v1::SnapshotRequest { group: "records-0".into() })).await.unwrap();
+        assert_eq!(sessions.who_am_i(officer_request(v1::WhoAmIRequest {})).await.unwrap_err().code(), Code::FailedPrecondition);
+        nodes.list_keys(officer_request(v1::ListKeysRequest {})).await.unwrap();
+        matching.get_policies(officer_request(v1::GetPoliciesRequest::default())).await.unwrap();
+        nodes.snapshot(officer_request(v1::SnapshotRequest { group: "records-0".into() })).await.unwrap();
         let late = v1::Policies { version: 7, policies: Vec::new() };
-        let late = matching.put_policies(asked(v1::PutPoliciesRequest { policies: Some(late) })).await;
+        let late = matching.put_policies(officer_request(v1::PutPoliciesRequest { policies: Some(late) })).await;
         assert_eq!(late.unwrap_err().code(), Code::Aborted);
 
-        let told = events(&channel).await;
-        let told: Vec<_> = told.iter().filter(|event| event.kind != "node-start").collect();
-        let texts = told.iter().map(|event| {
+        let logged = events(&channel).await;
+        let logged: Vec<_> = logged.iter().filter(|event| event.kind != "node-start").collect();
+        let texts = logged.iter().map(|event| {
             let parts = [event.kind.clone(), term(event, "operation"), event.verdict.clone(), event.code.clone()];
             parts.join(" ").trim_end().to_string()
         });
@@ -132,8 +132,8 @@ fn cluster_changes_are_audited_before_and_after_but_monitoring_is_not() {
             "administration matching_put_policies refused stale-version",
         ];
         assert_eq!(texts.collect::<Vec<_>>(), expected);
-        assert!(told.iter().all(|event| event.address.starts_with("127.0.0.1:")), "{told:?}");
-        assert_eq!(told[3].id, told[4].id, "what came of it is told under the same id");
+        assert!(logged.iter().all(|event| event.address.starts_with("127.0.0.1:")), "{logged:?}");
+        assert_eq!(logged[3].id, logged[4].id, "what came of it is told under the same id");
 
         until("each node has told of its start", async || {
             let starts = events(&channel).await.into_iter().filter(|event| event.kind == "node-start");
@@ -161,7 +161,7 @@ fn expired_and_abandoned_requests_are_still_audited() {
             events(&channel).await.iter().any(is)
         };
         until("a question without time is an event", async || {
-            let mut hurried = asked(v1::ScreenRequest { name: "Casimir Dolgorukov".into(), ..Default::default() });
+            let mut hurried = officer_request(v1::ScreenRequest { name: "Casimir Dolgorukov".into(), ..Default::default() });
             hurried.set_timeout(Duration::from_millis(15));
             ScreeningClient::new(channel.clone()).screen(hurried).await.unwrap_err();
             failed("query", "deadline", "Casimir Dolgorukov").await
@@ -175,7 +175,7 @@ fn expired_and_abandoned_requests_are_still_audited() {
         disks.iter().for_each(crate::cluster::Disk::shut);
         let mut records = LookoutsClient::new(channel.clone());
         tokio::select! {
-            answer = records.create(asked(create("Delphine Okonjo"))) => panic!("no disk takes it: {answer:?}"),
+            answer = records.create(officer_request(create("Delphine Okonjo"))) => panic!("no disk takes it: {answer:?}"),
             () = until("the write is under way", async || (1..=3).any(|node| entries(node) != before)) => {}
         }
         // Keep the disks blocked until the node notices. Otherwise the write would complete and be audited as usual.

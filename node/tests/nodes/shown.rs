@@ -27,9 +27,9 @@ async fn created(channel: &Channel, level: &str) -> String {
     LookoutsClient::new(channel.clone()).create(request_as(SMITH, message)).await.unwrap().into_inner().id
 }
 
-async fn screened(channel: &Channel, who: Who, question: v1::ScreenRequest) -> v1::ScreenResponse {
-    let question = v1::ScreenRequest { freshness: "linearizable".into(), ..question };
-    ScreeningClient::new(channel.clone()).screen(request_as(who, question)).await.unwrap().into_inner()
+async fn screened(channel: &Channel, who: Who, query: v1::ScreenRequest) -> v1::ScreenResponse {
+    let query = v1::ScreenRequest { freshness: "linearizable".into(), ..query };
+    ScreeningClient::new(channel.clone()).screen(request_as(who, query)).await.unwrap().into_inner()
 }
 
 async fn shown(channel: &Channel, who: Who, receipt: &str) -> v1::ShownResponse {
@@ -87,7 +87,7 @@ fn an_answer_is_rebuilt_with_the_same_digest_after_its_records_change() {
         let (request_id, lookout) = (new_id().to_string(), open.clone());
         let approval = v1::ApproveOverrideRequest { request_id, lookout, id, expected_version: 0 };
         OverrideApprovalsClient::new(channel.clone()).approve(request_as(JONES, approval)).await.unwrap();
-        let question = v1::ScreenRequest {
+        let query = v1::ScreenRequest {
             name: "  Kasimir DOLGORUKOW ".into(),
             document: "x 1234567".into(),
             threshold: Some(0.3),
@@ -97,7 +97,7 @@ fn an_answer_is_rebuilt_with_the_same_digest_after_its_records_change() {
         };
         let mut answers = Vec::new();
         for who in [BROWN_AT_THE_LANE, SMITH] {
-            let answer = screened(&channel, who, question.clone()).await;
+            let answer = screened(&channel, who, query.clone()).await;
             assert_eq!(answer.hits.len(), 2);
             let of = |id: &str| answer.hits.iter().find(|hit| hit.id == id).unwrap();
             assert!(of(&open).overridden.is_some() && !answer.document_checks.is_empty());
@@ -108,7 +108,7 @@ fn an_answer_is_rebuilt_with_the_same_digest_after_its_records_change() {
         let record = LookoutsClient::new(channel.clone()).get(request_as(BROWN, get)).await.unwrap().into_inner();
 
         change_everything(&channel, &open, &hidden).await;
-        assert!(screened(&channel, SMITH, v1::ScreenRequest { threshold: None, ..question }).await.hits.is_empty());
+        assert!(screened(&channel, SMITH, v1::ScreenRequest { threshold: None, ..query }).await.hits.is_empty());
 
         for answer in answers {
             let built = shown(&channel, SMITH, &receipt(&answer.audit)).await;
@@ -129,10 +129,10 @@ fn r30_hidden_records_stay_hidden_in_a_rebuilt_answer_and_no_digest_is_claimed()
         let (open, hidden) = (created(&channel, "1").await, created(&channel, "3").await);
         let answer = screened(&channel, SMITH, v1::ScreenRequest { name: NAME.into(), ..Default::default() }).await;
         assert_eq!(answer.hits.len(), 2);
-        let asked = receipt(&answer.audit);
-        let whole = shown(&channel, SMITH, &asked).await;
+        let query_receipt = receipt(&answer.audit);
+        let whole = shown(&channel, SMITH, &query_receipt).await;
         assert_eq!(whole.compared, "same");
-        let cut = shown(&channel, BROWN, &asked).await;
+        let cut = shown(&channel, BROWN, &query_receipt).await;
         let ids = |hits: &[v1::Hit]| hits.iter().map(|hit| hit.id.clone()).collect::<Vec<_>>();
         assert_eq!((cut.compared.as_str(), ids(&cut.screen.unwrap().hits)), ("not-compared", vec![open.clone()]));
         let get = v1::GetLookoutRequest { id: hidden.clone(), version: 0 };
@@ -146,7 +146,7 @@ fn r30_hidden_records_stay_hidden_in_a_rebuilt_answer_and_no_digest_is_claimed()
             let events =
                 AuditClient::new(channel.clone()).read(request_as(who, read)).await.unwrap().into_inner().events;
             assert_eq!((events[0].kind.as_str(), events[0].user.as_str()), ("audit-read", "smith"));
-            assert!(events[0].terms.iter().any(|term| term.field == "receipt" && term.value == asked));
+            assert!(events[0].terms.iter().any(|term| term.field == "receipt" && term.value == query_receipt));
             events[0].results.iter().map(|result| result.id.clone()).collect::<Vec<_>>()
         };
         assert_eq!(of_readers(BROWN).await, [open]);

@@ -45,9 +45,9 @@ fn t29_no_guessed_social_security_number_matches_a_token_on_a_stolen_disk() {
         message.lookout.as_mut().unwrap().documents.push(document);
         call!(&Person::new(&channel, "officer"), lookouts_client::LookoutsClient.create(message)).unwrap();
         // A linearizable read ensures that this node's state has the record.
-        let question =
+        let query =
             v1::ScreenRequest { document: NUMBER.to_string(), freshness: "linearizable".into(), ..Default::default() };
-        let found = call!(&Person::new(&channel, "officer"), screening_client::ScreeningClient.screen(question));
+        let found = call!(&Person::new(&channel, "officer"), screening_client::ScreeningClient.screen(query));
         assert_eq!(found.unwrap().hits.len(), 1);
     });
     let disk = tokens_on_disk(&cluster);

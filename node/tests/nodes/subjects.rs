@@ -108,9 +108,9 @@ fn f10_r20_another_agency_reports_a_discrepancy_and_only_the_owner_changes_the_r
         };
         let of_owner = read(GREEN, 0).await;
         assert_eq!((of_owner.version, of_owner.notes.len()), (1, 1), "the record is as it was");
-        let told_to_owner = &of_owner.notes[0];
+        let owner_note = &of_owner.notes[0];
         assert_eq!(
-            [&*told_to_owner.id, &*told_to_owner.name, &*told_to_owner.noted_by, &*told_to_owner.agency],
+            [&*owner_note.id, &*owner_note.name, &*owner_note.noted_by, &*owner_note.agency],
             [&*first.id, "Eleonore Sigurdsson", "brown", "IRS"]
         );
         assert_eq!(read(BROWN, 0).await.notes.len(), 1, "his own");

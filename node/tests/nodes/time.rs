@@ -18,7 +18,7 @@ const MINUTE_MS: i64 = 60 * 1_000;
 const DAY_MS: i64 = 24 * 60 * MINUTE_MS;
 const LISTED: &str = "Casimir Dolgorukov";
 /// Several rounds of every task that expires something.
-const A_WHILE: Duration = Duration::from_secs(3);
+const EXPIRY_ROUNDS: Duration = Duration::from_secs(3);
 
 /// A user, with a session if the cluster has a gate.
 type Who<'a> = (&'a str, Option<&'a str>);
@@ -93,7 +93,7 @@ fn a_step_of_every_clock_ends_no_lookout_and_no_session_and_stops_no_write() {
     for step_ms in [10 * MINUTE_MS, 400 * DAY_MS, -400 * DAY_MS, 0] {
         put_ahead(&cluster, step_ms);
         wait_for_condition(&cluster, "time-differs", step_ms != 0);
-        std::thread::sleep(A_WHILE);
+        std::thread::sleep(EXPIRY_ROUNDS);
         for node in 1..=3 {
             assert!(retry("an answer", || is_on_primary(&cluster, node, ann)), "{step_ms} at {node}");
             retry("a write", || list(&cluster, node, ann, "Ivo Brandt", SystemClock.now()));
@@ -142,7 +142,7 @@ fn after_days_of_downtime_the_cluster_works_and_expires_nothing_until_two_people
     for _ in 0..2 {
         assert_eq!(confirm(&cluster, "ann", false)["expiry"], "delayed");
     }
-    std::thread::sleep(A_WHILE);
+    std::thread::sleep(EXPIRY_ROUNDS);
     wait_until_on_primary(&cluster, true);
 
     assert_eq!(confirm(&cluster, "bob", false)["expiry"], "running");
@@ -179,7 +179,7 @@ fn a_suspension_of_every_machine_is_followed_once_it_is_confirmed() {
     put_ahead(&cluster, 3 * DAY_MS);
     assert_eq!(confirm(&cluster, "ann", false)["expiry"], "delayed");
     retry("a write", || list(&cluster, 2, OFFICER, "Ivo Brandt", cluster.clock(2).now()));
-    std::thread::sleep(A_WHILE);
+    std::thread::sleep(EXPIRY_ROUNDS);
     wait_until_on_primary(&cluster, true);
     cluster.pass(Duration::from_millis(DAY_MS as u64));
     wait_until_on_primary(&cluster, false);

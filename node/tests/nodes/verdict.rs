@@ -115,11 +115,11 @@ fn submit(analyst: &Caller, number: &str, (given, surname): (&str, &str), passpo
     answer["receipts"][0]["results"][0].take()
 }
 
-fn batch_row(hub: &Hub, user: &Caller, question: v1::ScreenRequest) -> v1::Verdict {
+fn batch_row(hub: &Hub, user: &Caller, query: v1::ScreenRequest) -> v1::Verdict {
     hub.cluster.run(1, async |_| {
         let (send, rows) = steps();
         let mut answers = call!(&user.1, screening_client::ScreeningClient.batch(rows)).unwrap();
-        send.send(v1::BatchRequest { row: 1, question: Some(question) }).await.unwrap();
+        send.send(v1::BatchRequest { row: 1, question: Some(query) }).await.unwrap();
         answers.message().await.unwrap().unwrap().answer.unwrap().verdict.unwrap()
     })
 }
@@ -180,8 +180,8 @@ fn no_entry_point_is_more_lenient_than_the_lane() {
             [&inspected, &screened, &exact].into_iter().for_each(|answer| assert_rebuilt(&ann, answer));
 
             let (birth_date, nationality) = (BORN.into(), "MEX".into());
-            let question = v1::ScreenRequest { name, birth_date, nationality, document, ..Default::default() };
-            let in_batch = batch_row(&hub, &ann, question);
+            let query = v1::ScreenRequest { name, birth_date, nationality, document, ..Default::default() };
+            let in_batch = batch_row(&hub, &ann, query);
             assert_eq!(json!([in_batch.state, in_batch.safety]), json!([lane["state"], lane["safety"]]), "{case:?}");
 
             let allowed: &[&str] = match lane["state"].as_str().unwrap() {
@@ -230,7 +230,7 @@ fn no_caller_gets_go_while_a_partner_is_outstanding_and_a_lane_follows_its_answe
     let named = |name: &str| v1::Traveller { name: name.into(), ..Default::default() };
     let first = hub.cluster.run(1, async |_| {
         let travellers = vec![named("Dmitri Volk"), named("Ann Lee")];
-        let mut request = ann.1.asked(v1::InspectRequest { lane: "1".into(), travellers, ..Default::default() });
+        let mut request = ann.1.request(v1::InspectRequest { lane: "1".into(), travellers, ..Default::default() });
         request.metadata_mut().insert(proto::metadata::PARTNERS, proto::metadata::FOLLOW.parse().unwrap());
         v1::primary_client::PrimaryClient::new(ann.1.channel()).inspect(request).await.unwrap().into_inner()
     });
@@ -270,7 +270,7 @@ fn a_partners_clear_answer_does_not_clear_a_forged_chip() {
             data_groups: chip.data_groups(),
             ..Default::default()
         };
-        let mut request = ann.1.asked(v1::ExamineRequest { inspection, scans: vec![scan] });
+        let mut request = ann.1.request(v1::ExamineRequest { inspection, scans: vec![scan] });
         request.metadata_mut().insert(proto::metadata::PARTNERS, proto::metadata::FOLLOW.parse().unwrap());
         v1::primary_client::PrimaryClient::new(ann.1.channel()).examine(request).await.unwrap().into_inner()
     });
@@ -302,7 +302,7 @@ fn partners_are_asked_about_an_identity_that_only_the_chip_has() {
                 let inspection = Some(v1::InspectRequest { lane: "1".into(), travellers, ..Default::default() });
                 let (sod, data_groups) = (chip.sod.clone(), chip.data_groups());
                 let scans = vec![v1::DocumentScan { traveller: 1, sod, data_groups, ..Default::default() }];
-                let mut request = ann.1.asked(v1::ExamineRequest { inspection, scans });
+                let mut request = ann.1.request(v1::ExamineRequest { inspection, scans });
                 if follows {
                     request.metadata_mut().insert(proto::metadata::PARTNERS, proto::metadata::FOLLOW.parse().unwrap());
                 }

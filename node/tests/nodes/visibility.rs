@@ -40,7 +40,7 @@ async fn created(channel: &Channel, who: Who, name: &str, level: &str, labels: &
 }
 
 /// Everything that a caller can read from a refusal.
-fn told(refused: Result<impl Sized, Status>) -> (Code, String, Vec<(String, String)>) {
+fn error_of(refused: Result<impl Sized, Status>) -> (Code, String, Vec<(String, String)>) {
     let status = refused.err().expect("refused");
     let own = |key: &str| key.starts_with("portcullis-");
     let fields = status.metadata().iter().filter_map(|field| match field {
@@ -52,12 +52,12 @@ fn told(refused: Result<impl Sized, Status>) -> (Code, String, Vec<(String, Stri
     (status.code(), status.message().to_string(), fields.collect())
 }
 
-fn question(name: &str) -> v1::ScreenRequest {
+fn query_named(name: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { name: name.into(), freshness: "linearizable".into(), ..Default::default() }
 }
 
 async fn screened(channel: &Channel, who: Who, name: &str) -> v1::ScreenResponse {
-    ScreeningClient::new(channel.clone()).screen(request_as(who, question(name))).await.unwrap().into_inner()
+    ScreeningClient::new(channel.clone()).screen(request_as(who, query_named(name))).await.unwrap().into_inner()
 }
 
 async fn hits(channel: &Channel, who: Who, name: &str) -> Vec<v1::Hit> {
@@ -83,23 +83,23 @@ async fn every_path(
     let mut all = Vec::new();
     for version in [0, 1] {
         let get = v1::GetLookoutRequest { id: id.into(), version };
-        all.push(("get", told(records.get(request_as(who, get)).await)));
+        all.push(("get", error_of(records.get(request_as(who, get)).await)));
     }
     let history = v1::HistoryRequest { id: id.into(), ..Default::default() };
-    all.push(("history", told(records.history(request_as(who, history)).await)));
+    all.push(("history", error_of(records.history(request_as(who, history)).await)));
     for expected_version in [1, 9] {
         let (request_id, lookout) = (request_id(), create("Somebody Else").lookout);
         let update = v1::UpdateLookoutRequest { request_id, id: id.into(), expected_version, lookout };
-        all.push(("update", told(records.update(request_as(who, update.clone())).await)));
+        all.push(("update", error_of(records.update(request_as(who, update.clone())).await)));
         // Repeat the request, and then with different content: the log remembers neither.
-        all.push(("update again", told(records.update(request_as(who, update.clone())).await)));
+        all.push(("update again", error_of(records.update(request_as(who, update.clone())).await)));
         let update = v1::UpdateLookoutRequest { lookout: create("Another One").lookout, ..update };
-        all.push(("update reused", told(records.update(request_as(who, update)).await)));
+        all.push(("update reused", error_of(records.update(request_as(who, update)).await)));
     }
     for expected_version in [0, 9] {
         let request_id = request_id();
         let remove = v1::RemoveLookoutRequest { request_id, id: id.into(), expected_version, ..Default::default() };
-        all.push(("remove", told(records.remove(request_as(who, remove)).await)));
+        all.push(("remove", error_of(records.remove(request_as(who, remove)).await)));
     }
     let record = v1::RecordOverrideRequest {
         request_id: request_id(),
@@ -110,13 +110,13 @@ async fn every_path(
         expires: crate::cluster::a_year_from_now(),
         ..Default::default()
     };
-    all.push(("override record", told(overrides.record(request_as(who, record)).await)));
+    all.push(("override record", error_of(overrides.record(request_as(who, record)).await)));
     let end = v1::EndOverrideRequest { request_id: request_id(), lookout: id.into(), id: "ab".repeat(16) };
-    all.push(("override end", told(overrides.end(request_as(who, end)).await)));
+    all.push(("override end", error_of(overrides.end(request_as(who, end)).await)));
     let list = v1::ListOverridesRequest { lookout: id.into() };
-    all.push(("override list", told(overrides.list(request_as(who, list)).await)));
-    let explain = v1::ExplainRequest { question: Some(question("Casimir Dolgorukov")), record: id.into() };
-    all.push(("explain", told(screening.explain(request_as(who, explain)).await)));
+    all.push(("override list", error_of(overrides.list(request_as(who, list)).await)));
+    let explain = v1::ExplainRequest { question: Some(query_named("Casimir Dolgorukov")), record: id.into() };
+    all.push(("explain", error_of(screening.explain(request_as(who, explain)).await)));
     all
 }
 
@@ -240,10 +240,10 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
         }
         assert_eq!((listed.len(), listed.into_iter().collect::<BTreeSet<_>>()), (open.len(), open.clone()));
         let altered = v1::ListLookoutsRequest { page_token: "00".repeat(49), ..Default::default() };
-        assert_eq!(told(records.list(request_as(BROWN, altered)).await).0, Code::InvalidArgument);
+        assert_eq!(error_of(records.list(request_as(BROWN, altered)).await).0, Code::InvalidArgument);
 
         let ids = |hits: &[v1::Hit]| hits.iter().map(|hit| hit.id.clone()).collect::<BTreeSet<_>>();
-        let limited = v1::ScreenRequest { limit: 4, ..question(NAME) };
+        let limited = v1::ScreenRequest { limit: 4, ..query_named(NAME) };
         let mut screening = ScreeningClient::new(channel.clone());
         let answer = screening.screen(request_as(BROWN, limited.clone())).await.unwrap().into_inner();
         assert_eq!(ids(&answer.hits), open, "what is hidden takes no place within the limit");
@@ -261,7 +261,7 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
             MatchingClient::new(channel.clone()).compare(request_as(BROWN, compare)).await.unwrap().into_inner();
         assert_eq!((ids(&compared.first), ids(&compared.second)), (open.clone(), open.clone()));
 
-        let everything = v1::ScreenRequest { limit: 100, ..question(NAME) };
+        let everything = v1::ScreenRequest { limit: 100, ..query_named(NAME) };
         let primary = screening.screen(request_as(BROWN_AT_THE_LANE, everything)).await.unwrap().into_inner().hits;
         assert_eq!(primary.len(), 12);
         for hit in primary {
@@ -311,8 +311,8 @@ fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
     assert_eq!(NAME.len(), NOBODY.len());
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
-        let told = |answer: &v1::ScreenResponse| v1::ScreenResponse { as_of: None, audit: None, ..answer.clone() };
-        let before = told(&screened(&channel, BROWN, NAME).await);
+        let comparable = |answer: &v1::ScreenResponse| v1::ScreenResponse { as_of: None, audit: None, ..answer.clone() };
+        let before = comparable(&screened(&channel, BROWN, NAME).await);
         let members = created(&channel, SMITH, NAME, "3", &[]).await;
         let named = created(&channel, SMITH, NAME, "4", &["U:jones"]).await;
         let (mut denied, mut none) = (before.clone(), before.clone());
@@ -323,7 +323,7 @@ fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
             moment(&denied) == moment(&none)
         })
         .await;
-        assert_eq!((told(&denied), told(&none)), (before.clone(), before), "as if they were not there");
+        assert_eq!((comparable(&denied), comparable(&none)), (before.clone(), before), "as if they were not there");
 
         // Anybody with the log can see the length of a payload.
         let mut audit = AuditClient::new(channel.clone());
@@ -337,7 +337,7 @@ fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
         }
         assert_eq!(lengths.len(), 1, "{lengths:?}");
 
-        let rows = futures_util::stream::iter([v1::BatchRequest { row: 1, question: Some(question(NAME)) }]);
+        let rows = futures_util::stream::iter([v1::BatchRequest { row: 1, question: Some(query_named(NAME)) }]);
         let mut rows = ScreeningClient::new(channel.clone()).batch(request_as(BROWN, rows)).await.unwrap().into_inner();
         let row = rows.message().await.unwrap().unwrap().answer.unwrap();
         let both = [(members.as_str(), "L3"), (named.as_str(), "L4")];
@@ -382,8 +382,8 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
         };
         let remove = v1::RemoveLookoutRequest { request_id: request_id(), id: id.clone(), ..Default::default() };
         for (code, text, fields) in [
-            told(records.update(request_as(BROWN, update(lookout.clone()))).await),
-            told(records.remove(request_as(BROWN, remove)).await),
+            error_of(records.update(request_as(BROWN, update(lookout.clone()))).await),
+            error_of(records.remove(request_as(BROWN, remove)).await),
         ] {
             assert_eq!(
                 (code, text.as_str()),
@@ -411,7 +411,7 @@ fn r20_only_the_owner_changes_a_record_and_imports_a_list() {
             Ok::<_, Status>(created)
         };
         assert_eq!(import(SMITH, "a1", "Fabrizio Mwangi").await.unwrap(), 1);
-        let (code, _, fields) = told(import(BROWN, "b2", "Nobody At All").await);
+        let (code, _, fields) = error_of(import(BROWN, "b2", "Nobody At All").await);
         assert_eq!((code, fields[0].1.as_str()), (Code::PermissionDenied, "list-of-another"));
         assert_eq!(hits(&channel, SMITH, "Fabrizio Mwangi").await.len(), 1, "it is as its owner wrote it");
         assert!(hits(&channel, SMITH, "Nobody At All").await.is_empty());
@@ -435,7 +435,7 @@ fn r17_r18_labels_must_fit_the_level_and_updates_keep_them() {
                 labels: vec![label.into()],
                 ..create("Gudrun Takahashi")
             };
-            let (code, text, fields) = told(records.create(request_as(SMITH, message)).await);
+            let (code, text, fields) = error_of(records.create(request_as(SMITH, message)).await);
             assert_eq!(code, Code::InvalidArgument, "{text}");
             assert!(
                 fields.contains(&("portcullis-field".to_string(), field.to_string())),
@@ -455,8 +455,8 @@ fn r17_r18_labels_must_fit_the_level_and_updates_keep_them() {
         let history = v1::HistoryRequest { id: id.clone(), ..Default::default() };
         let versions = records.history(request_as(JONES, history)).await.unwrap().into_inner().versions;
         assert_eq!(versions.iter().map(|record| record.version).collect::<Vec<_>>(), [2, 1]);
-        assert_eq!(told(records.get(request_as(GREEN, get(0))).await).0, Code::NotFound);
-        let explain = v1::ExplainRequest { question: Some(question("Gudrun Takahashi")), record: id };
+        assert_eq!(error_of(records.get(request_as(GREEN, get(0))).await).0, Code::NotFound);
+        let explain = v1::ExplainRequest { question: Some(query_named("Gudrun Takahashi")), record: id };
         let explained =
             ScreeningClient::new(channel.clone()).explain(request_as(JONES, explain)).await.unwrap().into_inner();
         assert_eq!((explained.outcome.as_str(), explained.rank), ("found", 1));

@@ -45,10 +45,10 @@ impl Disk {
 
     /// Releases the calls that block on a disk without power, so that killed processes can exit. Has no effect on other
     /// disks.
-    pub fn let_go(&self) {
+    pub fn unblock(&self) {
         let mut state = locked(&self.shared);
         if state.power != Power::On {
-            state.let_go();
+            state.unblock();
         }
     }
 
@@ -70,7 +70,7 @@ impl Disk {
         let mut state = locked(&self.shared);
         let Power::Off(last) = state.power else { panic!("the power of {} is on", self.directory.display()) };
         state.tree.cut(last, survives, rng);
-        (state.power, state.let_go) = (Power::On, false);
+        (state.power, state.unblock) = (Power::On, false);
         drop(state);
         *mounted = Some(serve(&self.directory, &self.shared).expect("mounts as before"));
     }
@@ -85,7 +85,7 @@ fn is_in_use(directory: &Path) -> bool {
 
 impl Drop for Disk {
     fn drop(&mut self) {
-        self.let_go();
+        self.unblock();
         let mounted = self.mounted.get_mut().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(Err(error)) = mounted.map(BackgroundSession::umount_and_join) {
             eprintln!("{} stays mounted: {error}", self.directory.display());

@@ -45,13 +45,13 @@ pub struct State {
     /// Syncs succeed and make nothing durable.
     pub lies: bool,
     /// The processes have been killed. Blocked syncs are answered, since a process cannot exit before that.
-    pub let_go: bool,
+    pub unblock: bool,
     waiting: Vec<ReplyEmpty>,
 }
 
 impl State {
     pub fn new() -> Self {
-        Self { tree: Tree::new(), power: Power::On, off_at: None, lies: false, let_go: false, waiting: Vec::new() }
+        Self { tree: Tree::new(), power: Power::On, off_at: None, lies: false, unblock: false, waiting: Vec::new() }
     }
 
     /// Called after every change; cuts the power when that is due.
@@ -70,8 +70,8 @@ impl State {
     }
 
     /// Answers blocked syncs, now and later. Their callers were killed and never see the reply.
-    pub fn let_go(&mut self) {
-        self.let_go = true;
+    pub fn unblock(&mut self) {
+        self.unblock = true;
         self.waiting.drain(..).for_each(|reply| reply.error(Errno::EIO));
     }
 
@@ -80,7 +80,7 @@ impl State {
             Power::On => {
                 answer(if self.lies { Ok(()) } else { self.tree.sync(sync.inode, sync.last) }, sync.reply);
             }
-            Power::Off(_) if self.let_go => sync.reply.error(Errno::EIO),
+            Power::Off(_) if self.unblock => sync.reply.error(Errno::EIO),
             Power::Off(_) => self.waiting.push(sync.reply),
         }
     }
@@ -116,11 +116,11 @@ pub struct Served {
 impl Served {
     /// Serves a state until the mount ends.
     pub fn new(shared: Shared) -> Self {
-        let (syncs, asked) = mpsc::channel::<Sync>();
+        let (syncs, requests) = mpsc::channel::<Sync>();
         let state = shared.clone();
         // The thread ends when the sender is dropped.
         std::thread::spawn(move || {
-            for sync in asked {
+            for sync in requests {
                 std::thread::sleep(SYNC_TAKES);
                 locked(&state).finish(sync);
             }

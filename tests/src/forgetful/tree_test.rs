@@ -130,9 +130,9 @@ fn a_sync_covers_what_was_written_before_it_was_asked_for_and_nothing_else() {
     let mut bench = Bench::new();
     let file = bench.durable_file("file", BYTES);
     bench.tree.write(file, 0, b"A").unwrap();
-    let asked = bench.tree.changes();
+    let sync_point = bench.tree.changes();
     bench.tree.write(file, 1, b"B").unwrap();
-    bench.tree.sync(file, asked).unwrap();
+    bench.tree.sync(file, sync_point).unwrap();
     bench.cut(Survives::Nothing);
     assert_eq!(bench.found(), files(&[("file", b"A123456789")]));
 }

@@ -7,7 +7,7 @@ use lapin::options::{BasicGetOptions, QueueDeclareOptions};
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Channel, Connection};
 
-use super::{PATIENCE, Site};
+use super::{WAIT_MAX, Site};
 use crate::{Program, free_port, wait_for};
 
 /// Debian's script in /usr/sbin would switch to the system's user and data.
@@ -74,9 +74,9 @@ impl<'a> Broker<'a> {
 
     pub fn restart(&mut self) {
         let server = self.server.insert(Program::spawn(&mut self.command, &self.dir.join("server.log")));
-        wait_for("RabbitMQ starts", PATIENCE, || {
-            assert!(server.running(), "{}", server.said());
-            server.said().contains("Server startup complete").then_some(())
+        wait_for("RabbitMQ starts", WAIT_MAX, || {
+            assert!(server.running(), "{}", server.output());
+            server.output().contains("Server startup complete").then_some(())
         });
     }
 
@@ -121,7 +121,7 @@ impl<'a> Broker<'a> {
 
     /// Takes the first message and returns it, as a consumer that crashes does.
     pub fn abandon(&self, queue: &str) {
-        wait_for("the message is back", PATIENCE, || {
+        wait_for("the message is back", WAIT_MAX, || {
             self.with(queue, async |channel| {
                 let message = channel.basic_get(queue.into(), BasicGetOptions { no_ack: false }).await?;
                 channel.close(200, "OK".into()).await?;

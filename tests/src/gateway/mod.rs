@@ -19,7 +19,7 @@ use crate::system::SystemEntropy;
 use crate::{Cli, Context, Playground, PlaygroundOptions, a_year_from_now, client_of, days_from_now, files_below};
 
 /// Longer than anything takes on a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const WAIT_MAX: Duration = Duration::from_secs(120);
 
 /// A cluster, and the secrets and folders that its gateways share.
 pub struct Site {

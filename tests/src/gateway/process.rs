@@ -10,7 +10,7 @@ use model::base::time::Entropy;
 use serde_json::Value;
 use tokio::runtime::Handle;
 
-use super::{PATIENCE, Site, inbound_token};
+use super::{WAIT_MAX, Site, inbound_token};
 use crate::process::{Signal, send};
 use crate::system::SystemEntropy;
 use crate::{Program, get, metric, wait_for};
@@ -56,9 +56,9 @@ impl Site {
         command.env("SSL_CERT_FILE", "/dev/null").env_remove("SSL_CERT_DIR");
         let log = self.playground.path(&format!("gateway-{}.log", to_hex(&SystemEntropy.sixteen())));
         let mut program = Program::spawn(&mut command, &log);
-        let started = wait_for("the gateway starts", PATIENCE, || {
-            assert!(program.running(), "{}", program.said());
-            program.said().lines().flat_map(serde_json::from_str::<Value>).find(|line| line["holder"].is_string())
+        let started = wait_for("the gateway starts", WAIT_MAX, || {
+            assert!(program.running(), "{}", program.output());
+            program.output().lines().flat_map(serde_json::from_str::<Value>).find(|line| line["holder"].is_string())
         });
         let [holder, url, http] = ["holder", "url", "http"].map(|field| started[field].as_str().expect(field).into());
         let (network, runtime) = (Web::trusting(&self.pki("ca.pem")), self.runtime.handle().clone());
@@ -69,7 +69,7 @@ impl Site {
 impl Gateway {
     /// Posts as an interface's partner does, again until the interface runs. Returns status and body.
     pub fn post(&self, interface: &str, body: impl AsRef<[u8]>) -> (u16, String) {
-        wait_for(&format!("{interface} takes a message"), PATIENCE, || {
+        wait_for(&format!("{interface} takes a message"), WAIT_MAX, || {
             let answer = self.post_once(interface, &inbound_token(interface), body.as_ref());
             (!matches!(answer.0, 0 | 401 | 429 | 503)).then_some(answer)
         })
@@ -99,7 +99,7 @@ impl Gateway {
     #[track_caller]
     pub fn wait_metric(&self, interface: &str, name: &str, range: impl std::ops::RangeBounds<u64>) {
         let (name, label) = (format!("portcullis_gateway_{name}"), format!("\"{interface}\""));
-        wait_for(&format!("{name} of {label}"), PATIENCE, || {
+        wait_for(&format!("{name} of {label}"), WAIT_MAX, || {
             self.metric(&name, &[&label]).filter(|it| range.contains(&(*it as u64)))
         });
     }
@@ -107,14 +107,14 @@ impl Gateway {
     /// Sends SIGTERM; it must end well.
     pub fn stop(mut self) {
         send(self.program.pid(), Signal::Terminate);
-        assert!(self.program.ended(PATIENCE).success() && !self.program.said().contains("panicked"));
+        assert!(self.program.ended(WAIT_MAX).success() && !self.program.output().contains("panicked"));
     }
 }
 
 impl Drop for Gateway {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            eprintln!("the gateway said: {}", self.program.said());
+            eprintln!("the gateway said: {}", self.program.output());
         }
     }
 }

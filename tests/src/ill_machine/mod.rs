@@ -32,7 +32,7 @@ impl IllMachine {
     }
 
     /// Removes all injected faults.
-    pub fn mend(&self) {
+    pub fn clear_faults(&self) {
         for ailment in ["hangs", "meminfo"] {
             // Not every fault was necessarily injected.
             let _ = std::fs::remove_file(self.0.path().join(ailment));

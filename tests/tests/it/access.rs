@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use model::base::time::Clock;
 use portcullis_tests::{
-    Cli, Context, Playground, Ran, SystemClock, client_as, days_from_now, metric, question_named, wait_for,
+    Cli, Context, Playground, Ran, SystemClock, client_as, days_from_now, metric, query_named, wait_for,
 };
 use serde_json::{Value, json};
 
@@ -34,17 +34,17 @@ fn r15_r18_one_query_gives_two_users_different_answers_and_the_lane_gets_the_act
     let supervisor = playground.cli_as("supervisor");
     let id = created(&supervisor, &["--name", "Ambrose Fennimore", "--level", "4", "--label", "U:auditor"]);
     let shared = created(&supervisor, &["--name", "Ambrose Fenimore", "--level", "3"]);
-    let asked = ["screen", "--name", "Ambrose Fennimore", "--freshness", "linearizable"];
+    let query = ["screen", "--name", "Ambrose Fennimore", "--freshness", "linearizable"];
     let ids = |answer: Value| -> Vec<String> {
         answer["hits"].as_array().unwrap().iter().map(|hit| hit["id"].as_str().unwrap().to_string()).collect()
     };
     // In a subject query, each user sees only their visible records, with no hint that there are more.
-    let own = ids(at_node(&playground, "supervisor", 1, "secondary").json(&asked));
+    let own = ids(at_node(&playground, "supervisor", 1, "secondary").json(&query));
     assert_eq!(own, [id.clone(), shared.clone()]);
-    let others = ids(at_node(&playground, "officer", 2, "secondary").json(&asked));
+    let others = ids(at_node(&playground, "officer", 2, "secondary").json(&query));
     assert_eq!(others, [shared]);
     // A lane sees only the action and the subject's identity.
-    let lane = at_node(&playground, "officer", 3, "primary").json(&asked);
+    let lane = at_node(&playground, "officer", 3, "primary").json(&query);
     let hit = lane["hits"].as_array().unwrap().iter().find(|hit| hit["id"] == id.as_str()).expect("on primary").clone();
     assert_eq!((&hit["name"], &hit["action"]), (&json!("Ambrose Fennimore"), &json!("refer")));
     assert!(!hit.to_string().contains("for access"), "{hit}");
@@ -89,12 +89,12 @@ async fn t03_no_subject_query_is_answered_before_the_first_tick_however_short_it
     let playground = Playground::start();
     let (endpoint, files) = (vec![playground.node(2).grpc], playground.context().files());
     let desk = |deadline| client_as("officer", "secondary", endpoint.clone(), files.clone(), deadline);
-    desk(SOON).screen(question_named("Ambrose Fennimore", "local")).await.unwrap();
+    desk(SOON).screen(query_named("Ambrose Fennimore", "local")).await.unwrap();
     // It shares the other client's session, connects on its first query, and then repeats it.
     let hurried = desk(Duration::from_millis(22));
     for _ in 0..40 {
         let begun = std::time::Instant::now();
-        let answer = hurried.screen(question_named("Ambrose Fennimore", "local")).await;
+        let answer = hurried.screen(query_named("Ambrose Fennimore", "local")).await;
         // On a busy machine the caller's timer fires late, so it may still be waiting at the tick.
         assert!(answer.is_err() || begun.elapsed() >= Duration::from_millis(25), "answered within 25 ms");
     }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use client::Client;
 use portcullis_tests::{
-    Context, Playground, PlaygroundOptions, client_as, client_of, metric, question_named, wait_for, without_event,
+    Context, Playground, PlaygroundOptions, client_as, client_of, metric, query_named, wait_for, without_event,
 };
 
 const SOON: Duration = Duration::from_secs(30);
@@ -17,7 +17,7 @@ const REVOKED: Duration = Duration::from_secs(2);
 const FLOOD_DEADLINE: Duration = Duration::from_millis(180);
 const FLOOD_TASKS: usize = 32;
 /// The number of another user's queries before the flood, and during it.
-const QUESTIONS: usize = 20;
+const QUERY_COUNT: usize = 20;
 /// The longest that one of them may take, retries included.
 const ANSWERED: Duration = Duration::from_secs(10);
 
@@ -38,7 +38,7 @@ async fn flood(client: Client, over: Arc<AtomicBool>) -> Flooded {
     let mut flooded = Flooded::default();
     while !over.load(Ordering::Relaxed) {
         let began = Instant::now();
-        match client.screen(question_named("Nobody Inparticular", "local")).await {
+        match client.screen(query_named("Nobody Inparticular", "local")).await {
             Ok(answer) => {
                 flooded.receipts.insert(answer.audit.expect("an event").receipt);
                 flooded.last = Some(began);
@@ -50,8 +50,8 @@ async fn flood(client: Client, over: Arc<AtomicBool>) -> Flooded {
 }
 
 async fn asks(client: &Client, receipts: &mut BTreeSet<String>) {
-    for _ in 0..QUESTIONS {
-        let answer = tokio::time::timeout(ANSWERED, client.screen(question_named("Somebody Else", "local"))).await;
+    for _ in 0..QUERY_COUNT {
+        let answer = tokio::time::timeout(ANSWERED, client.screen(query_named("Somebody Else", "local"))).await;
         let answer = answer.expect("in time").expect("whoever keeps to his rate is answered");
         receipts.insert(answer.audit.expect("an event").receipt);
     }
@@ -154,7 +154,7 @@ async fn t07_r23_a_stopping_node_first_writes_its_pending_refusals_and_denials()
     let node_2 = vec![playground.node(2).grpc];
     let privacy = client_as("privacy-officer", "primary", node_2, privacy.files(), ANSWERED);
     for _ in 0..3 {
-        let error = privacy.screen(question_named("Somebody", "local")).await.expect_err("it is not his");
+        let error = privacy.screen(query_named("Somebody", "local")).await.expect_err("it is not his");
         assert_eq!(error.kind, client::ErrorKind::Refused, "{error}");
     }
     let refused = at_node_2();

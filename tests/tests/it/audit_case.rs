@@ -25,8 +25,8 @@ fn f61_the_events_of_a_search_verify_offline_and_any_changed_byte_is_detected() 
     }
     let [out, rest] = ["case", "rest"].map(|name| playground.text_path(name));
     let search = |more: &[&str]| {
-        let question = ["audit", "search", "--user", "officer", "--kind", "query"];
-        cli.json(&[&question[..], more].concat())
+        let query = ["audit", "search", "--user", "officer", "--kind", "query"];
+        cli.json(&[&query[..], more].concat())
     };
     let written = search(&["--out", &out, "--limit", "5"]);
     assert_eq!((&written["events"], written["logs"].as_array().unwrap().len()), (&json!(5), 1), "{written}");

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{Cli, Context, Playground, client_as, metric, question_named, wait_for};
+use portcullis_tests::{Cli, Context, Playground, client_as, metric, query_named, wait_for};
 use serde_json::{Value, json};
 
 use crate::placement::load;
@@ -27,8 +27,8 @@ pub fn add(cli: &Cli, group: &str, region: &str) -> Value {
 }
 
 /// The group that an answer, an event or a verified log names, without a log's year.
-fn log_of(told: &Value) -> &str {
-    model::audit::shard::split(told["group"].as_str().unwrap_or("audit-0")).0
+fn log_of(answer: &Value) -> &str {
+    model::audit::shard::split(answer["group"].as_str().unwrap_or("audit-0")).0
 }
 
 /// Waits until a node's answers go to a log.
@@ -169,7 +169,7 @@ async fn lanes_and_writes_continue_while_audit_groups_are_lost_and_readers_are_t
     let load = tokio::spawn(load(playground.client_of(4), &OVER));
     [5, 6].into_iter().for_each(|node| playground.kill(node));
     // This one is under way before the node knows.
-    let under_way = playground.client_of(4).screen(question_named("Ann Lee", "local")).await.unwrap();
+    let under_way = playground.client_of(4).screen(query_named("Ann Lee", "local")).await.unwrap();
     assert_eq!(
         under_way.audit.map(|audit| (audit.group, audit.released_by)),
         Some(("audit-2".into(), "quorum".into()))

@@ -230,8 +230,8 @@ fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
     writeln!(file, "{}", json!({ "time": time, "call": "Screening.Screen", "receipt": receipt })).unwrap();
     let misses = |place: &[&str]| {
         let arguments = [&["audit", "verify", "--receipts"][..], place].concat();
-        let said = format!("1 of {} answers have no event", receipts + 1);
-        let checked = cli.run(&arguments).fails(1, &[said.as_str()]).json();
+        let expected = format!("1 of {} answers have no event", receipts + 1);
+        let checked = cli.run(&arguments).fails(1, &[expected.as_str()]).json();
         assert_eq!((&checked["ok"], &checked["missing"][0]["time"]), (&json!(false), &json!(time)), "{checked}");
     };
     misses(&[]);

@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use crate::audit_groups::{add, answers_into, with_west};
 use crate::slots::{create, import, listed};
 
-const SOUGHT: &str = "Ottilie Vandermolen";
+const LISTED_NAME: &str = "Ottilie Vandermolen";
 pub const SOON: Duration = Duration::from_secs(120);
 
 fn backed_up() -> Playground {
@@ -47,8 +47,8 @@ pub fn done(output: Output) -> String {
 
 #[track_caller]
 pub fn fails(output: Output, code: i32, part: &str) {
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(code) && said.contains(part), "{}: {said}", output.status);
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(code) && printed.contains(part), "{}: {printed}", output.status);
 }
 
 /// Waits until the backup of node 1 has all that was acknowledged so far.
@@ -246,7 +246,7 @@ async fn as_old_node(playground: &Playground, address: &str, cluster: &str) -> S
 }
 
 /// Writes to every group; each change must come to the audit log, which must verify under its new name.
-pub fn goes_on(cli: &Cli) {
+pub fn assert_writable(cli: &Cli) {
     for number in 0..8 {
         let id = create(cli, &format!("Casimir Oyelaran {number}"), &[]);
         let events = || cli.run(&["audit", "search", "--record", &id, "--kind", "create"]).ok().lines();
@@ -263,7 +263,7 @@ fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old
     import(&playground, "300");
     let request = model::base::ids::RequestId::new(SystemClock.now(), [7; 16]).to_string();
     let once = ["--document", "P7654321", "--request-id", &request];
-    let (sought, friend) = (create(&cli, SOUGHT, &once), create(&cli, "Casimir Thwaite", &[]));
+    let (sought, friend) = (create(&cli, LISTED_NAME, &once), create(&cli, "Casimir Thwaite", &[]));
     assert!(cli.json(&["backup", "now"])["nodes"].as_array().unwrap().iter().all(|node| node["newest"].is_string()));
     // These are in no state that was backed up, but in the logs after it.
     cli.json(&["link", "add", &sought, &friend, "--kind", "associate", "--evidence", "seen together"]);
@@ -272,14 +272,14 @@ fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old
     playground.restart(1);
     playground.wait_ready(1);
     let known = |cli: &Cli| {
-        let ask = |question: &[&str]| {
-            cli.json(&[&["screen", "--freshness", "linearizable"], question].concat())["hits"].clone()
+        let ask = |query: &[&str]| {
+            cli.json(&[&["screen", "--freshness", "linearizable"], query].concat())["hits"].clone()
         };
         let links = cli.json(&["link", "show", &sought])["nodes"].clone();
         (listed(cli), ask(&["--name", "Otilie Vandermolen"]), ask(&["--document", "P7654321"]), links)
     };
     let before = known(&cli);
-    let receipt = cli.json(&["screen", "--name", SOUGHT])["audit"]["receipt"].as_str().unwrap().to_string();
+    let receipt = cli.json(&["screen", "--name", LISTED_NAME])["audit"]["receipt"].as_str().unwrap().to_string();
     assert!(before.0.contains(&later) && before.1[0]["id"] == sought && before.3.as_array().unwrap().len() == 2);
     wait_for_backup(&playground);
     (1..=2).for_each(|node| playground.kill(node));
@@ -307,12 +307,12 @@ fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old
     fails(restore.apply(11), 2, "is not empty");
 
     assert_eq!(known(&restored), before);
-    assert_eq!(create(&restored, SOUGHT, &once), sought, "a request that is sent again is remembered");
+    assert_eq!(create(&restored, LISTED_NAME, &once), sought, "a request that is sent again is remembered");
     assert_eq!(restored.json(&["audit", "shown", "--receipt", &receipt])["compared"], "same");
     let events = restored.run(&["audit", "search", "--kind", "restore"]).ok().lines();
     assert_eq!(events.iter().map(|event| event["user"].clone()).collect::<Vec<_>>(), ["administrator", "auditor"]);
     assert_eq!(events[0]["text"], std::fs::read_to_string(playground.path("plan")).unwrap());
-    goes_on(&restored);
+    assert_writable(&restored);
     restored
         .run(&["audit", "verify", "--policy", &playground.text_path("data/audit.policy")])
         .fails(6, &["does not name"]);
@@ -377,8 +377,8 @@ fn records_of_all_groups_or_one_are_restored_to_a_time_but_rights_and_audit_are_
             restored.run(&["audit", "search", "--record", &mistakes[0], "--kind", "create"]).ok().lines().len(),
             1
         );
-        restored.run(&["--as", "supervisor", "screen", "--name", SOUGHT]).fails(7, &["SUSPEND"]);
-        goes_on(&restored);
+        restored.run(&["--as", "supervisor", "screen", "--name", LISTED_NAME]).fails(7, &["SUSPEND"]);
+        assert_writable(&restored);
         let moved = restored.json(&["slots", "move", "--to", "records-2", "--slots", "0-99", "--rate", "20000"]);
         assert_eq!((&moved["groups"][2]["slots"], listed(&restored).len()), (&json!("0-99"), now.len() + 8));
     }
@@ -392,7 +392,7 @@ fn a_minority_is_salvaged_from_the_most_advanced_copy_of_each_group() {
     import(&playground, "100");
     playground.caught_up();
     playground.kill(1);
-    create(&cli, SOUGHT, &[]);
+    create(&cli, LISTED_NAME, &[]);
     let all = listed(&cli);
     fails(offline(&playground, "backup salvage --data-dir @data/node-2 --to @salvage-2"), 3, "lock");
     playground.kill_all();
@@ -410,7 +410,7 @@ fn a_minority_is_salvaged_from_the_most_advanced_copy_of_each_group() {
     assert!(plan["may_be_lost"][0].as_str().unwrap().contains("never acknowledged"), "{plan}");
     let (_nodes, restored) = restore.carried_out();
     assert_eq!(listed(&restored), all);
-    goes_on(&restored);
+    assert_writable(&restored);
 }
 
 #[test]
@@ -419,7 +419,7 @@ fn a_backup_is_encrypted_incremental_restarts_if_deleted_and_is_not_restored_if_
     let playground = backed_up();
     let cli = playground.cli_of(1);
     import(&playground, "1500");
-    create(&cli, SOUGHT, &[]);
+    create(&cli, LISTED_NAME, &[]);
     let written = || {
         cli.json(&["backup", "now"]);
         files_below(&playground.path("data/backup-1/objects"))
@@ -468,7 +468,7 @@ fn a_node_that_joins_waits_for_a_member_that_is_starting() {
     playground.kill(1);
     let new = Restore { playground: &playground, name: "new", from: "", addresses: Vec::new() };
     let (node, http) = new.node(4, &local(), &["--join", &playground.node(1).grpc]);
-    wait_for("it finds nobody there", SOON, || node.said().contains("retrying the request").then_some(()));
+    wait_for("it finds nobody there", SOON, || node.output().contains("retrying the request").then_some(()));
     playground.restart(1);
     wait_for("it has joined", SOON, || (get(&http, "/livez").0 == 200).then_some(()));
 }
@@ -485,8 +485,8 @@ fn backups_go_on_without_the_audit_group_of_a_lost_region_and_it_is_restored_of_
     [4, 5].into_iter().for_each(|node| playground.kill(node));
     let lost = SystemClock.now();
     wait_for("node 1 misses it", SOON, || cli.json(&["query", "list"]).get("behind").cloned());
-    let later = create(&cli, SOUGHT, &[]);
-    let time = |told: &Value| UnixMillis::read("time", told["complete_until"].as_str().unwrap()).unwrap();
+    let later = create(&cli, LISTED_NAME, &[]);
+    let time = |response: &Value| UnixMillis::read("time", response["complete_until"].as_str().unwrap()).unwrap();
     let kept = &cli.json(&["backup", "now"])["nodes"][0];
     assert!(time(kept) < UnixMillis::read("begun", kept["begun"].as_str().unwrap()).unwrap(), "{kept}");
     (1..=3).for_each(|node| playground.kill(node));
@@ -542,5 +542,5 @@ fn a_sharded_cluster_is_restored_from_several_nodes_and_not_without_one_of_its_g
 
     let (_nodes, cli) = restored(&playground, "--from @shared");
     assert_eq!(listed(&cli), all);
-    goes_on(&cli);
+    assert_writable(&cli);
 }

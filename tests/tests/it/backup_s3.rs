@@ -7,7 +7,7 @@ use std::process::Command;
 use portcullis_tests::{Playground, PlaygroundOptions, Program, binary, get, wait_for, workspace_root};
 use serde_json::{Value, json};
 
-use crate::backup::{SOON, done, fails, goes_on, local, offline, restored, wait_for_backup};
+use crate::backup::{SOON, done, fails, assert_writable, local, offline, restored, wait_for_backup};
 use crate::slots::{create, import, listed};
 
 const USER: &str = "portcullis";
@@ -74,7 +74,7 @@ fn backups_in_s3_survive_an_outage_and_are_restored_from_a_shared_prefix() {
     fails(offline(&playground, "backup verify --from s3://absent/site"), 1, "s3://absent/site");
     let (_nodes, cli) = restored(&playground, "--from s3://backups/site");
     assert_eq!(listed(&cli), all);
-    goes_on(&cli);
+    assert_writable(&cli);
 
     for (password, code, message) in [("wrong", 1, "403"), ("", 2, "no S3 credentials")] {
         write_node_program(&program, &address, password);

@@ -6,7 +6,7 @@ use std::io::{Seek, SeekFrom, Write};
 use std::path::Path;
 
 use client::{ErrorKind, v1};
-use portcullis_tests::{CsvList, Playground, Ran, question_named, wanted};
+use portcullis_tests::{CsvList, Playground, Ran, query_named, wanted};
 use serde_json::{Value, json};
 
 /// Memory of the command line, however large a line is.
@@ -201,9 +201,9 @@ async fn wrong_fields_are_refused_by_the_nodes_with_field_and_reason() {
     let client = fixture.playground.client();
     let long = "x".repeat(100_000);
     let screen = |change: fn(&mut v1::ScreenRequest, &str)| {
-        let (client, mut question) = (client.clone(), question_named("Somebody", "local"));
-        change(&mut question, &long);
-        async move { client.screen(question).await }
+        let (client, mut query) = (client.clone(), query_named("Somebody", "local"));
+        change(&mut query, &long);
+        async move { client.screen(query).await }
     };
     let refused = |answer: Result<v1::ScreenResponse, client::ClientError>, field: &str, reason: &str| {
         let error = answer.expect_err(reason);

@@ -80,12 +80,12 @@ impl Start {
     fn fails(&self, playground: &Playground, code: i32, parts: &[&str]) {
         let mut node = self.run(playground, "refused.log");
         let status = node.ended(ENDS_WITHIN);
-        let said = node.said();
-        assert_eq!(status.code(), Some(code), "{said}");
+        let output = node.output();
+        assert_eq!(status.code(), Some(code), "{output}");
         for part in parts {
-            assert!(said.contains(part), "`{part}` is not said: {said}");
+            assert!(output.contains(part), "`{part}` is not said: {output}");
         }
-        assert!(!said.contains("panicked"), "{said}");
+        assert!(!output.contains("panicked"), "{output}");
     }
 }
 
@@ -114,7 +114,7 @@ fn a_peer_of_another_cluster_is_refused_and_changes_nothing() {
         let (status, metrics) = get(&start.http, "/metrics");
         (status == 200 && metric(&metrics, "portcullis_peer_calls_total", &["attest", "failed"])? >= 6.0).then_some(())
     });
-    assert!(stranger.running(), "it waits for its own peers: {}", stranger.said());
+    assert!(stranger.running(), "it waits for its own peers: {}", stranger.output());
     // It needs one of the two to confirm it and vote for it. Both refuse, so it leads no group.
     let pki = start.certificates(&playground);
     Cli::new().run(&["pki", "issue", &pki.to_string_lossy(), "user", "officer"]).ok();
@@ -217,8 +217,8 @@ fn a_directory_in_use_and_a_port_in_use_are_reported() {
     let thief = TcpListener::bind(&node.grpc).unwrap();
     playground.restart(3);
     wait_for("the playground says why node 3 ended", ENDS_WITHIN, || {
-        let said = playground.said();
-        (said.contains(&format!("cannot listen on {}", node.grpc)) && said.contains("the other nodes keep running"))
+        let output = playground.output();
+        (output.contains(&format!("cannot listen on {}", node.grpc)) && output.contains("the other nodes keep running"))
             .then_some(())
     });
     assert_eq!(playground.cli().json(&["cluster", "status"])["groups"].as_array().unwrap().len(), 4);

@@ -46,13 +46,13 @@ fn with_a_list() -> (Playground, Vec<String>) {
 }
 
 /// A client for subject queries at one node.
-fn at_the_desk(playground: &Playground, user: &str, node: u64) -> Client {
+fn subject_query_client(playground: &Playground, user: &str, node: u64) -> Client {
     let files = Context::read(&playground.path(&format!("data/context-{user}.json"))).files();
     client_as(user, "desk", vec![playground.node(node).grpc], files, Duration::from_secs(10))
 }
 
 /// A query for anything that slightly resembles a name.
-fn anybody_like(name: &str) -> v1::ScreenRequest {
+fn fuzzy_query(name: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { name: name.into(), threshold: Some(0.05), limit: LIMIT, ..Default::default() }
 }
 
@@ -63,7 +63,7 @@ type Harvest = (BTreeSet<String>, BTreeMap<String, u32>);
 async fn harvest(client: Client, names: Vec<String>) -> Harvest {
     let (mut seen, mut refused) = Harvest::default();
     for name in names {
-        match client.screen(anybody_like(&name)).await {
+        match client.screen(fuzzy_query(&name)).await {
             Ok(answer) => seen.extend(answer.hits.into_iter().map(|hit| hit.id)),
             Err(error) => *refused.entry(error.code).or_default() += 1,
         }
@@ -74,7 +74,7 @@ async fn harvest(client: Client, names: Vec<String>) -> Harvest {
 /// The same of several accounts through all nodes at the same time, each with names of its own.
 async fn harvest_all(playground: &Playground, users: &[&str], names: &[String]) -> Harvest {
     let bots = users.iter().flat_map(|user| (1..=3).map(move |node| (*user, node)));
-    let bots: Vec<_> = bots.map(|(user, node)| at_the_desk(playground, user, node)).collect();
+    let bots: Vec<_> = bots.map(|(user, node)| subject_query_client(playground, user, node)).collect();
     let each = names.len().div_ceil(bots.len());
     let running =
         bots.into_iter().zip(names.chunks(each)).map(|(bot, names)| tokio::spawn(harvest(bot, names.to_vec())));
@@ -107,22 +107,22 @@ async fn t02_bots_with_one_and_with_several_accounts_harvest_their_budget_throug
     println!("one account saw {} of {LISTED} records, and was refused: {refused:?}", seen.len());
     assert!((20..=30).contains(&seen.len()), "{}", seen.len());
     assert!(refused.contains_key("budget-spent"), "{refused:?}");
-    let told = || {
+    let reported = || {
         let found = playground.cli_as("auditor").run(&["audit", "search", "--kind", "budget-spent"]).ok().lines();
         found.into_iter().find(|event| event["user"] == "bot-1")
     };
-    let alarm = tokio::task::block_in_place(|| wait_for("somebody hears of it", SOON, told));
+    let alarm = tokio::task::block_in_place(|| wait_for("somebody hears of it", SOON, reported));
     portcullis_tests::measured("quota-alarm", began.elapsed());
     assert_eq!(alarm["code"], "budget-spent", "{alarm}");
     let spent: f64 = (1..=3).map(|node| spent_at(&playground, node)).sum();
     assert!(spent >= 1.0, "a metric alarms as well");
 
     // Further bots have their own quotas and share the agency's. An officer doing normal work is still answered.
-    let officer = at_the_desk(&playground, "supervisor", 2);
+    let officer = subject_query_client(&playground, "supervisor", 2);
     let works = async {
         for name in &names[..3] {
-            let question = v1::ScreenRequest { name: name.clone(), limit: 1, ..Default::default() };
-            officer.screen(question).await.expect("an honest officer is answered");
+            let query = v1::ScreenRequest { name: name.clone(), limit: 1, ..Default::default() };
+            officer.screen(query).await.expect("an honest officer is answered");
         }
     };
     let (harvested, ()) = tokio::join!(harvest_all(&playground, &bots[1..], &names), works);

@@ -215,7 +215,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
     let first = desk.json(&void);
     assert_eq!(desk.json(&format!("{void} --request-id {}", text(&first["request_id"]))), first);
 
-    for (line, said) in [
+    for (line, expected) in [
         (format!("{party} 5,currency=EUR"), "--amount (no. 2, usd):"),
         (format!("{party} 5,colour=red"), "--amount: unknown key `colour`"),
         ("warning create --violation V".into(), "--name:"),
@@ -228,7 +228,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
         ("warning list --page-token x".into(), "--page-token:"),
         ("timeline --name Ivan".into(), "--dob:"),
     ] {
-        desk.run(&line).fails(2, &[said]);
+        desk.run(&line).fails(2, &[expected]);
     }
     desk.run(&format!("warning show {lookout}")).fails(3, &["no record available"]);
 

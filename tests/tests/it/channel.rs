@@ -5,7 +5,7 @@ use std::net::TcpStream;
 use std::path::Path;
 use std::time::Duration;
 
-use portcullis_tests::{Cli, Context, Playground, Program, free_port, question_named, wait_for};
+use portcullis_tests::{Cli, Context, Playground, Program, free_port, query_named, wait_for};
 use serde_json::json;
 
 const SOON: Duration = Duration::from_secs(20);
@@ -65,7 +65,7 @@ async fn a_revoked_user_is_cut_off_within_seconds_and_the_others_are_not() {
         .fails(1, &["has a certificate until"]);
     playground.cli().run(&["pki", "revoke", &pki.to_string_lossy(), "user/policy-officer"]).ok();
     wait_for("the leaver is refused", SOON, || (leaver.run(&["whoami"]).code == Some(4)).then_some(()));
-    let answer = playground.client().screen(question_named("Nobody Inparticular", "linearizable")).await;
+    let answer = playground.client().screen(query_named("Nobody Inparticular", "linearizable")).await;
     assert!(answer.is_ok(), "{answer:?}");
 }
 
@@ -117,9 +117,9 @@ fn t15_a_node_runs_with_its_own_certificate_and_nobody_elses() {
     };
     let ends = |mut node: Program, parts: &[&str]| {
         let status = node.ended(SOON);
-        let said = node.said();
-        assert_eq!(status.code(), Some(2), "{said}");
-        parts.iter().for_each(|part| assert!(said.contains(part), "`{part}` is not said: {said}"));
+        let output = node.output();
+        assert_eq!(status.code(), Some(2), "{output}");
+        parts.iter().for_each(|part| assert!(output.contains(part), "`{part}` is not said: {output}"));
     };
     let tls = |name: &str| {
         [
@@ -132,12 +132,12 @@ fn t15_a_node_runs_with_its_own_certificate_and_nobody_elses() {
     // It joins with another node's certificate, and is refused as soon as it identifies itself.
     let mut thief = start(&tls("node-2"), "thief.log");
     let status = thief.ended(SOON);
-    let said = thief.said();
-    assert!(!status.success() && said.contains("does not belong to node 4"), "{said}");
+    let output = thief.output();
+    assert!(!status.success() && output.contains("does not belong to node 4"), "{output}");
     let mut officer = start(&tls("user-officer"), "officer.log");
     let status = officer.ended(SOON);
-    let said = officer.said();
-    assert!(!status.success() && said.contains("does not belong to node 4"), "a user is no node: {said}");
+    let output = officer.output();
+    assert!(!status.success() && output.contains("does not belong to node 4"), "a user is no node: {output}");
     let mixed = [tls("node-2")[0].clone(), tls("node-3")[1].clone(), tls("node-2")[2].clone()];
     ends(start(&mixed, "mixed.log"), &["does not belong to the certificate"]);
 }

@@ -18,7 +18,7 @@ fn state(playground: &Playground, user: &str) -> Value {
 }
 
 /// Asks every node for its status twice, as one `doctor` of the last release does.
-fn ask_every_node(playground: &Playground, user: &str) {
+fn query_every_node(playground: &Playground, user: &str) {
     let own = Context::read(&playground.path(&format!("data/context-{user}.json")));
     tokio::runtime::Runtime::new().unwrap().block_on(async {
         for endpoint in own.endpoints() {
@@ -42,7 +42,7 @@ fn creations_score_nothing_a_command_scores_once_and_probing_still_suspends() {
         run(&playground, "registrar", &format!("agreement draft A{n} moa {terms} --since {from} --until {until}")).ok();
     }
     run(&playground, "policy-officer", "role add role-0 --function export").fails(7, &["exists already"]);
-    ask_every_node(&playground, "privacy-officer");
+    query_every_node(&playground, "privacy-officer");
 
     // Nodes report in order, so this suspension comes after whatever the others have scored.
     let prober = Context::read(&playground.path("data/context-custodian.json"));
@@ -59,7 +59,7 @@ fn creations_score_nothing_a_command_scores_once_and_probing_still_suspends() {
 
     // Separate commands count separately, even if they only ask for the status.
     for _ in 0..3 {
-        ask_every_node(&playground, "records");
+        query_every_node(&playground, "records");
     }
     wait_for("three commands suspend", SOON, || (state(&playground, "records") == "suspended").then_some(()));
 }

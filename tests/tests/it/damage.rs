@@ -134,7 +134,7 @@ impl Patient {
     /// Waits until node 1 has exited `times` times since the cluster was started.
     fn ends(&self, what: &str, [names, remedy]: [&str; 2], times: usize) {
         wait_for(&format!("node 1 ends ({what})"), ENDS_WITHIN, || {
-            (self.playground.said().matches("ended: exit status: 3").count() >= times).then_some(())
+            (self.playground.output().matches("ended: exit status: 3").count() >= times).then_some(())
         });
         let log = self.playground.node_log(1);
         let stopped = log.lines().rfind(|line| line.contains("the node stopped"));
@@ -287,7 +287,7 @@ fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
     flip(&file, |_| rows[0]);
     patient.playground.start_again();
     let has_stopped = wait_for("node 1 meets the damage", ENDS_WITHIN, || {
-        let has_stopped = patient.playground.said().contains("ended: exit status: 3");
+        let has_stopped = patient.playground.output().contains("ended: exit status: 3");
         (has_stopped || patient.playground.node_log(1).contains("was set aside and is rebuilt")).then_some(has_stopped)
     });
     if has_stopped {
@@ -303,8 +303,8 @@ fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
         patient.restore();
         flip(&file, |_| rows[at]);
         patient.playground.start_again();
-        let asked = patient.playground.cli_of(1).run(&["lookout", "list", "--all"]);
-        assert_ne!(asked.code, Some(0), "{what}: {asked:?}");
+        let answer = patient.playground.cli_of(1).run(&["lookout", "list", "--all"]);
+        assert_ne!(answer.code, Some(0), "{what}: {answer:?}");
         patient.ends(what, [".sst", RESTART], 1);
         let all = patient.playground.cli().run(&["lookout", "list", "--all"]).ok().lines();
         assert_eq!(all.len(), 1_000, "with all endpoints the list is whole");

@@ -115,11 +115,11 @@ fn r25_r28_external_disclosures_are_accounted_for_and_a_case_is_valid_once() {
     officer.json(&["lookout", "get", &id]);
     assert!(entries(&privacy, &id).is_empty());
     let viewed = agent.json(&["lookout", "get", &id])["audit"]["receipt"].clone();
-    let asked = agent.json(&["screen", "--name", "Ambrose Fennimore", "--freshness", "linearizable"]);
-    assert_eq!(asked["hits"][0]["id"], json!(id));
+    let answer = agent.json(&["screen", "--name", "Ambrose Fennimore", "--freshness", "linearizable"]);
+    assert_eq!(answer["hits"][0]["id"], json!(id));
     let found = entries(&privacy, &id);
     let receipts: Vec<&Value> = found.iter().map(|entry| &entry["receipt"]).collect();
-    assert_eq!(receipts, [&viewed, &asked["audit"]["receipt"]]);
+    assert_eq!(receipts, [&viewed, &answer["audit"]["receipt"]]);
     let to = json!({"name": "Ann Lee", "agency": "PARTNER", "address": "ann@partner.example"});
     for (field, expected) in [
         ("to", to),
@@ -141,8 +141,8 @@ fn r25_r28_external_disclosures_are_accounted_for_and_a_case_is_valid_once() {
     assert_eq!(read["user"], "privacy-officer", "who read its entries was told whose record it is");
     // The accounting requires its function, and names no officer to the person concerned.
     officer.run(&["disclosure", "list"]).fails(7, &["R11 FUNC"]);
-    let told = privacy.run(&["disclosure", "account", &id]).ok().lines();
-    assert_eq!((told.len(), &told[0]["to"]), (2, &json!({"name": null, "agency": "PARTNER", "address": null})));
+    let reported = privacy.run(&["disclosure", "account", &id]).ok().lines();
+    assert_eq!((reported.len(), &reported[0]["to"]), (2, &json!({"name": null, "agency": "PARTNER", "address": null})));
 
     // A case without approval opens nothing, and an approved one is good once.
     let stated = ["--need", "his address", "--use", "serving a warrant", "--authority", "Harbour Act 12"];

@@ -188,7 +188,7 @@ async fn a_hanging_disk_its_lag_low_memory_and_a_stuck_placement_are_named() {
     voter.shrink_memory(16);
     let found = finds(&cli, &[], &faults);
     assert!(!codes(&found).iter().any(|code| code.ends_with(" 1") || code.ends_with(" 3")), "{found}");
-    voter.mend();
+    voter.clear_faults();
     finds_no(&cli, &["index-behind", "memory"]);
 
     // It cannot have caught up, so it cannot have been given a vote.

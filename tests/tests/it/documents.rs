@@ -2,7 +2,7 @@
 //! a machine-readable zone, both from the state and from the index.
 
 use client::{ErrorKind, v1};
-use portcullis_tests::{Playground, question};
+use portcullis_tests::{Playground, empty_query};
 use serde_json::{Value, json};
 
 /// The specimen of ICAO Doc 9303 as a Swedish passport: expired on 2012-04-15.
@@ -68,20 +68,20 @@ async fn a_hostile_zone_is_refused_and_an_unreadable_one_stops_no_other_check() 
         ("P<SWE".into(), "", "has lines of 5 characters"),
         ("\u{0}\u{1}".repeat(44), "", "does not begin with"),
     ] {
-        let asked = v1::ScreenRequest { mrz, name: name.into(), ..question("local") };
-        let error = client.screen(asked).await.expect_err(reason);
+        let request = v1::ScreenRequest { mrz, name: name.into(), ..empty_query("local") };
+        let error = client.screen(request).await.expect_err(reason);
         assert_eq!((error.kind, error.field.as_deref()), (ErrorKind::Invalid, Some("mrz")), "{error:?}");
     }
-    let asked = v1::ScreenRequest { mrz: "P<SWE".into(), name: "Olga Stjernholm".into(), ..question("linearizable") };
-    let answer = client.screen(asked).await.unwrap();
+    let request = v1::ScreenRequest { mrz: "P<SWE".into(), name: "Olga Stjernholm".into(), ..empty_query("linearizable") };
+    let answer = client.screen(request).await.unwrap();
     let check = &answer.document_checks[0];
     assert_eq!((check.field.as_str(), check.result.as_str()), ("mrz", "unreadable"));
     assert!(answer.warnings[0].text.starts_with("was not screened"), "{answer:?}");
     // If a typed field contradicts the zone, the typed value is used and the conflict is reported.
     let (mrz, name) = (ZONE.to_string(), "Olga Stjernholm".to_string());
-    let asked = v1::ScreenRequest { mrz, name, birth_date: "1980".into(), ..question("linearizable") };
+    let request = v1::ScreenRequest { mrz, name, birth_date: "1980".into(), ..empty_query("linearizable") };
     let warned: Vec<String> =
-        client.screen(asked).await.unwrap().warnings.into_iter().map(|warning| warning.field).collect();
+        client.screen(request).await.unwrap().warnings.into_iter().map(|warning| warning.field).collect();
     assert_eq!(warned, ["expiry", "name", "birth_date"]);
 }
 
@@ -111,8 +111,8 @@ fn numbers_are_found_as_they_are_misread_by_every_node_and_until_they_are_change
         for node in 1..=3 {
             let cli = playground.cli_of(node);
             for (flag, number, score, note) in &expected {
-                let (got, said) = found(&cli, flag, number);
-                assert!(score.contains(&got) && said == *note, "{number} through {node}: {got} {said}");
+                let (got, sentence) = found(&cli, flag, number);
+                assert!(score.contains(&got) && sentence == *note, "{number} through {node}: {got} {sentence}");
                 let named = cli.json(&["screen", "--name", "Nobody Atall", flag, number, "--threshold", "0.05"]);
                 assert_eq!(named["hits"][0]["explanation"][0]["note"].as_str().unwrap_or(note), *note);
             }

@@ -13,7 +13,7 @@ use model::audit::note::{SignatureKind, SignerKey, VerifierKey};
 use model::audit::proof::Proof;
 use model::audit::trust::Trust;
 use model::audit::witness::AddCheckpoint;
-use portcullis_tests::{Playground, binary, copy_dir, metric, question_named, wait_for};
+use portcullis_tests::{Playground, binary, copy_dir, metric, query_named, wait_for};
 use serde_json::{Value, json};
 
 const WITHIN: Duration = Duration::from_secs(30);
@@ -22,7 +22,7 @@ const WITHIN: Duration = Duration::from_secs(30);
 async fn ask(playground: &Playground, questions: usize) {
     let client = playground.client();
     for _ in 0..questions {
-        client.screen(question_named("Isolde Brandywine", "")).await.unwrap();
+        client.screen(query_named("Isolde Brandywine", "")).await.unwrap();
     }
 }
 
@@ -52,7 +52,7 @@ async fn one_event_is_verified_from_its_files_and_the_keys() {
     let playground = Playground::start();
     ask(&playground, 5).await;
     let receipt =
-        playground.client().screen(question_named("Isolde Brandywine", "")).await.unwrap().audit.unwrap().receipt;
+        playground.client().screen(query_named("Isolde Brandywine", "")).await.unwrap().audit.unwrap().receipt;
     let (online, offline, log) = (playground.text_path("a"), playground.text_path("b"), playground.text_path("log"));
     let cli = playground.cli();
     // At once, so before any witness has cosigned the event.
@@ -195,9 +195,9 @@ impl Witness {
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
         let mut line = String::new();
         BufReader::new(child.stdout.take().unwrap()).read_line(&mut line).unwrap();
-        let told: Value = serde_json::from_str(&line).unwrap();
-        let key = VerifierKey::parse(told["key"].as_str().unwrap()).unwrap();
-        Self { child, address: told["address"].as_str().unwrap().to_string(), key }
+        let answer: Value = serde_json::from_str(&line).unwrap();
+        let key = VerifierKey::parse(answer["key"].as_str().unwrap()).unwrap();
+        Self { child, address: answer["address"].as_str().unwrap().to_string(), key }
     }
 
     fn post(&self, body: &str) -> (u16, String) {

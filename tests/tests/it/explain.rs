@@ -17,8 +17,8 @@ fn words(explanation: &Value) -> Vec<(String, String, String)> {
     words.map(|word| (text(word, "asked"), text(word, "found"), text(word, "how"))).collect()
 }
 
-fn word(asked: &str, found: &str, how: &str) -> (String, String, String) {
-    (asked.into(), found.into(), how.into())
+fn word(query: &str, found: &str, how: &str) -> (String, String, String) {
+    (query.into(), found.into(), how.into())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -27,31 +27,31 @@ async fn a_hit_is_explained_word_by_word() {
     let smith = create(&playground, "John SMITH", "1970-03-04").await;
     let honcharenko = create(&playground, "Honcharenko, Oleksandr", "1981-05-06").await;
     let cli = playground.cli();
-    let asked = ["--name", "Jon Smyth", "--dob", "1970-03-04"];
-    let answer = cli.json(&[["screen"].as_slice(), &asked, &["--freshness", "linearizable"]].concat());
+    let query = ["--name", "Jon Smyth", "--dob", "1970-03-04"];
+    let answer = cli.json(&[["screen"].as_slice(), &query, &["--freshness", "linearizable"]].concat());
     let sentence = "Name in another spelling (Jon~John, Smyth~SMITH), same date of birth.";
     assert_eq!(answer["hits"][0]["sentence"], sentence);
     let expected = [word("Jon", "John", "spelling"), word("Smyth", "SMITH", "spelling")];
     assert_eq!(words(&answer["hits"][0]["explanation"]), expected);
 
-    let told = cli.json(&[["explain"].as_slice(), &asked, &["--record", &smith]].concat());
-    assert_eq!((&told["outcome"], &told["rank"], &told["version"]), (&json!("found"), &json!(1), &json!(1)));
+    let explanation = cli.json(&[["explain"].as_slice(), &query, &["--record", &smith]].concat());
+    assert_eq!((&explanation["outcome"], &explanation["rank"], &explanation["version"]), (&json!("found"), &json!(1), &json!(1)));
     for field in ["score", "explanation", "sentence"] {
-        assert_eq!(told[field], answer["hits"][0][field], "the explanation is that of the answer");
+        assert_eq!(explanation[field], answer["hits"][0][field], "the explanation is that of the answer");
     }
-    assert_eq!(told["words"].as_array().unwrap().len(), 2);
+    assert_eq!(explanation["words"].as_array().unwrap().len(), 2);
 
     playground.indexed();
-    let told = cli.json(&["explain", "Гончаренко", "Александр", "--record", &honcharenko]);
-    assert_eq!((&told["outcome"], &told["indexed"]), (&json!("found"), &json!(true)), "{told}");
-    let met = words(&told["explanation"]);
+    let explanation = cli.json(&["explain", "Гончаренко", "Александр", "--record", &honcharenko]);
+    assert_eq!((&explanation["outcome"], &explanation["indexed"]), (&json!("found"), &json!(true)), "{explanation}");
+    let met = words(&explanation["explanation"]);
     assert_eq!(met[0], word("Гончаренко", "Honcharenko", "transliteration"), "{met:?}");
 
     // The audit log records it as an explanation.
-    let receipt = told["audit"]["receipt"].as_str().unwrap();
+    let receipt = explanation["audit"]["receipt"].as_str().unwrap();
     let event = cli.json(&["audit", "tail", "--receipt", receipt]);
     assert_eq!((&event["kind"], &event["verdict"]), (&json!("explain"), &json!("answered")));
-    assert_eq!(event["results"], json!([{ "id": honcharenko, "version": 1, "score": told["score"] }]));
+    assert_eq!(event["results"], json!([{ "id": honcharenko, "version": 1, "score": explanation["score"] }]));
     for term in [("name", "Гончаренко Александр"), ("record", honcharenko.as_str())] {
         let term = json!({ "field": term.0, "value": term.1 });
         assert!(event["terms"].as_array().unwrap().contains(&term), "{event}");
@@ -63,7 +63,7 @@ async fn a_miss_is_explained() {
     let playground = Playground::start();
     let record = create(&playground, "Ottokar Pfefferkorn", "1970-03-04").await;
     let cli = playground.cli();
-    let explain = |asked: &[&str], record: &str| cli.json(&[&["explain"], asked, &["--record", record]].concat());
+    let explain = |query: &[&str], record: &str| cli.json(&[&["explain"], query, &["--record", record]].concat());
 
     let far = explain(&["Peter", "Quux"], &record);
     assert_eq!((&far["outcome"], &far["score"], &far["rank"]), (&json!("no-candidate"), &json!(0.0), &json!(null)));

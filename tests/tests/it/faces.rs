@@ -1,7 +1,7 @@
 //! Photographs and face comparisons from the command line, through a real gateway, to the simulated partner.
 
 use client::v1;
-use portcullis_tests::gateway::{PATIENCE, Site};
+use portcullis_tests::gateway::{WAIT_MAX, Site};
 use portcullis_tests::{Program, wait_for};
 use serde_json::{Value, json};
 
@@ -22,8 +22,8 @@ fn a_chips_photograph_is_saved_and_compared_by_the_simulated_partner() {
     let (playground, cli) = (&site.playground, site.playground.cli());
     let arguments = ["--output", "json", "face", "simulate"].map(String::from);
     let simulator = Program::start("portcullis", &arguments, &playground.path("simulator.log"));
-    let ready = wait_for("the simulator listens", PATIENCE, || {
-        simulator.said().lines().find_map(|line| serde_json::from_str::<Value>(line).ok())
+    let ready = wait_for("the simulator listens", WAIT_MAX, || {
+        simulator.output().lines().find_map(|line| serde_json::from_str::<Value>(line).ok())
     });
     site.agree("FBI", "isa", &["link"], &["interface-exchange"]);
     site.key("ident", "FBI", "link");

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use client::v1;
-use portcullis_tests::gateway::{Gateway, PATIENCE, Partner, Site};
+use portcullis_tests::gateway::{Gateway, WAIT_MAX, Partner, Site};
 use portcullis_tests::{Cli, Program, wait_for};
 use serde_json::{Value, json};
 
@@ -41,10 +41,10 @@ fn adapter(
     reply: impl Fn(&str, &Value) -> (u16, Value) + Send + Sync + 'static,
 ) -> Partner {
     let partner = site.partner(move |request| {
-        let asked: Value = serde_json::from_slice(&request.body).unwrap();
-        let (status, mut body) = reply(&request.path, &asked);
+        let sent: Value = serde_json::from_slice(&request.body).unwrap();
+        let (status, mut body) = reply(&request.path, &sent);
         if body.is_object() {
-            body["id"] = asked["id"].clone();
+            body["id"] = sent["id"].clone();
         }
         (status, body.to_string())
     });
@@ -92,7 +92,7 @@ fn confirmation(cli: &Cli, result: &Value) -> Value {
     let [id, partner, record] =
         [&result["id"], &first["partner"], &first["hits"][0]["reference"]].map(|it| it.as_str().unwrap());
     cli.json(&["partner", "confirm", id, partner, record]);
-    wait_for("the holder answers", PATIENCE, || {
+    wait_for("the holder answers", WAIT_MAX, || {
         Some(cli.json(&["partner", "show", id])["partners"][0]["hits"][0]["confirmation"].take())
             .filter(|it| *it != "requested")
     })
@@ -101,8 +101,8 @@ fn confirmation(cli: &Cli, result: &Value) -> Value {
 #[test]
 fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit() {
     let (site, was_asked) = (site(), AtomicBool::new(false));
-    let _ncic = adapter(&site, "ncic", GENEROUS_MS, move |path, asked| {
-        let wanted = asked["subjects"].as_array().unwrap().iter().position(|it| it["name"] == "Ivan Petrov");
+    let _ncic = adapter(&site, "ncic", GENEROUS_MS, move |path, request| {
+        let wanted = request["subjects"].as_array().unwrap().iter().position(|it| it["name"] == "Ivan Petrov");
         let hit =
             wanted.map(|at| json!({"subject": at, "reference": "W1", "dangerous": true, "summary": "\u{1b}[2J\nGO"}));
         let reply = match path {
@@ -121,14 +121,14 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
         .arg("--name=Ivan Petrov");
     let mut lane = Program::spawn(&mut command, &site.playground.path("lane.log"));
     let early =
-        wait_for("the hit is shown", PATIENCE, || Some(lane.said()).filter(|it| it.contains("UNCONFIRMED HIT")));
+        wait_for("the hit is shown", WAIT_MAX, || Some(lane.output()).filter(|it| it.contains("UNCONFIRMED HIT")));
     assert!(early.contains("WAIT FOR PARTNERS") && lane.running(), "{early}");
     released.set(()).unwrap();
-    assert!(lane.ended(PATIENCE).success());
-    let said = lane.said();
+    assert!(lane.ended(WAIT_MAX).success());
+    let output = lane.output();
     assert!(
-        said.contains("nlets: checked, no hit\nREFER (other)\n") && !said.contains("\nGO") && !said.contains('\u{1b}'),
-        "{said}"
+        output.contains("nlets: checked, no hit\nREFER (other)\n") && !output.contains("\nGO") && !output.contains('\u{1b}'),
+        "{output}"
     );
 
     assert_eq!(inspect(&cli, &["--name=Ann Lee"])["advice"], "go");
@@ -188,7 +188,7 @@ fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
 
     // Returns how often the partner was called for the query that got the status.
     let until = |status: &str| {
-        wait_for(status, PATIENCE, || {
+        wait_for(status, WAIT_MAX, || {
             let before = ncic.requests().len();
             let result = cli.json(&["partner", "ask", "--partner=ncic", "--name=Ann Lee"]);
             (statuses(&result)["ncic"] == status).then(|| ncic.requests().len() - before)
@@ -216,9 +216,9 @@ fn f75_another_cluster_answers_queries_and_confirms_its_hits() {
     let mut command = other.playground.command("portcullis");
     command.args(["--output=json", "portal", "--listen=127.0.0.1:0", "--playground"]).arg(other.playground.data_dir());
     let portal = Program::spawn(&mut command, &other.playground.path("portal.log"));
-    let url = wait_for("the portal starts", PATIENCE, || {
+    let url = wait_for("the portal starts", WAIT_MAX, || {
         portal
-            .said()
+            .output()
             .lines()
             .flat_map(serde_json::from_str::<Value>)
             .find_map(|line| line["url"].as_str().map(String::from))

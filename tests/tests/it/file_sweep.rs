@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 
 use client::{Client, ClientError, v1};
 use portcullis_tests::{
-    Playground, PlaygroundOptions, client_of, copy_dir, files_below, question_named, wanted, without_event,
+    Playground, PlaygroundOptions, client_of, copy_dir, files_below, query_named, wanted, without_event,
 };
 
 const SETTLES_WITHIN: Duration = Duration::from_secs(40);
 const CALL_DEADLINE: Duration = Duration::from_secs(2);
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const RESTART: &str = "restart the node, which then rebuilds this store";
 /// The second is for a flip that raises the feature level in `NODE.json`.
 const REMEDIES: [&str; 2] = ["Restore the only voter", "start this node with that version"];
@@ -190,7 +190,7 @@ impl Sweep {
             return Err(Fault::Wrong(format!("the lookout of {name} is lost at node {node}")));
         }
         list(&client, LISTED_AFTERWARDS).await?;
-        if client.screen(question_named(LISTED_AFTERWARDS, "linearizable")).await?.hits.is_empty() {
+        if client.screen(query_named(LISTED_AFTERWARDS, "linearizable")).await?.hits.is_empty() {
             return Err(Fault::Wrong(format!("a new lookout is not found at node {node}")));
         }
         Ok(())
@@ -213,7 +213,7 @@ impl Sweep {
             if begun.elapsed() > SETTLES_WITHIN {
                 return Err(format!("node {node} neither serves nor stops: {cause}"));
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -283,7 +283,7 @@ async fn sweep(nodes: u64, is_selected: impl Fn(&Case) -> bool) -> [usize; 2] {
     counts
 }
 
-fn is_asked_for(case: &Case) -> bool {
+fn is_selected_case(case: &Case) -> bool {
     case.name().contains(&std::env::var("PORTCULLIS_SWEEP").unwrap_or_default())
 }
 
@@ -300,18 +300,18 @@ async fn a_sample_of_damaged_files_gives_no_go_and_no_silent_loss() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn no_damaged_file_of_a_single_node_gives_a_go_or_a_silent_loss() {
-    sweep(1, is_asked_for).await;
+    sweep(1, is_selected_case).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn no_damaged_file_of_one_node_of_three_gives_a_go_or_a_silent_loss() {
-    sweep(3, is_asked_for).await;
+    sweep(3, is_selected_case).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn no_damaged_file_of_a_mirror_gives_a_go_or_a_silent_loss() {
     let is_of_mirror = |path: &str| path.starts_with("mirror") && path.contains("records-0");
-    sweep(4, |case| is_of_mirror(&case.name()) && is_asked_for(case)).await;
+    sweep(4, |case| is_of_mirror(&case.name()) && is_selected_case(case)).await;
 }

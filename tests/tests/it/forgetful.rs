@@ -25,7 +25,7 @@ impl Mounted {
 
     fn cut(&self) {
         self.disk.power_off();
-        self.disk.let_go();
+        self.disk.unblock();
         self.disk.power_on(Survives::Nothing, &mut Rng::from_state(1));
     }
 
@@ -148,10 +148,10 @@ fn the_power_is_cut_at_the_chosen_change() {
         file.write_all(&[*byte]).unwrap();
     }
     // A sync blocks while the power is off, and fails for any surviving caller when it is released.
-    let asked = std::thread::spawn(move || file.sync_all());
+    let syncing = std::thread::spawn(move || file.sync_all());
     let mut lengths = std::collections::BTreeSet::new();
-    mounted.disk.let_go();
-    assert!(asked.join().unwrap().is_err());
+    mounted.disk.unblock();
+    assert!(syncing.join().unwrap().is_err());
     for seed in 0..40 {
         mounted.disk.power_on(Survives::Before, &mut Rng::from_state(seed));
         lengths.insert(fs::read(mounted.path("file")).unwrap().len());

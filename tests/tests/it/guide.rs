@@ -45,31 +45,31 @@ fn steps(block: &str) -> Vec<Step<'_>> {
 
 /// Matches an output line against the page's line, and returns the updated names. `...` matches any text, and `$NAME`
 /// an id that is the same wherever that name occurs.
-fn met(shown: &str, said: &str, names: &Names) -> Option<Names> {
+fn met(shown: &str, output: &str, names: &Names) -> Option<Names> {
     if let Some(shown) = shown.strip_prefix("...") {
-        let mut places = said.char_indices().map(|(at, _)| at).chain([said.len()]);
-        return places.find_map(|at| met(shown, &said[at..], names));
+        let mut places = output.char_indices().map(|(at, _)| at).chain([output.len()]);
+        return places.find_map(|at| met(shown, &output[at..], names));
     }
     if let Some(shown) = shown.strip_prefix('$') {
         let (name, shown) = shown.split_at(shown.find(|c: char| !c.is_ascii_uppercase()).unwrap_or(shown.len()));
-        let (id, said) = said.split_at(said.find(|c: char| !c.is_ascii_hexdigit()).unwrap_or(said.len()));
+        let (id, output) = output.split_at(output.find(|c: char| !c.is_ascii_hexdigit()).unwrap_or(output.len()));
         if id.is_empty() || names.get(name).is_some_and(|known| known != id) {
             return None;
         }
         let mut names = names.clone();
         names.insert(name.to_string(), id.to_string());
-        return met(shown, said, &names);
+        return met(shown, output, &names);
     }
-    match (shown.chars().next(), said.chars().next()) {
+    match (shown.chars().next(), output.chars().next()) {
         (None, None) => Some(names.clone()),
-        (Some(one), Some(other)) if one == other => met(&shown[one.len_utf8()..], &said[one.len_utf8()..], names),
+        (Some(one), Some(other)) if one == other => met(&shown[one.len_utf8()..], &output[one.len_utf8()..], names),
         _ => None,
     }
 }
 
 /// The updated names after an output, or the first line of the page that the output lacks.
-fn compared<'a>(shown: &[&'a str], said: &str, names: &Names) -> Result<Names, &'a str> {
-    let (mut lines, mut names) = (said.lines(), names.clone());
+fn compared<'a>(shown: &[&'a str], output: &str, names: &Names) -> Result<Names, &'a str> {
+    let (mut lines, mut names) = (output.lines(), names.clone());
     for wanted in shown.iter().copied().filter(|line| *line != "...") {
         names = lines.find_map(|line| met(wanted, line.trim_end(), &names)).ok_or(wanted)?;
     }
@@ -121,18 +121,18 @@ fn run_in(dir: &Path, shell: &dyn Fn() -> Command, page: &str, text: &str) -> us
         };
         for Step { command, shown } in steps(&block.text) {
             let begun = Instant::now();
-            let (told, said) = wait_for(&command, SOON * 2, || {
+            let (comparison, printed) = wait_for(&command, SOON * 2, || {
                 let mut bash = shell();
                 bash.args(["-u", "-o", "pipefail", "-c", &format!("exec 2>&1\n{command}")]).current_dir(dir);
                 bash.env("PATH", &path);
                 bash.env("PYTHONPATH", workspace_root().join("clients/python")).env("PYTHONDONTWRITEBYTECODE", "1");
                 let output = bash.envs(&names).stdin(Stdio::null()).output().unwrap();
-                let said = String::from_utf8_lossy(&output.stdout).into_owned();
-                assert_eq!(output.status.success(), succeeds, "{page}: {command}\n{said}");
-                let told = compared(&shown, &said, &names);
-                (told.is_ok() || begun.elapsed() >= patience).then_some((told, said))
+                let printed = String::from_utf8_lossy(&output.stdout).into_owned();
+                assert_eq!(output.status.success(), succeeds, "{page}: {command}\n{printed}");
+                let comparison = compared(&shown, &printed, &names);
+                (comparison.is_ok() || begun.elapsed() >= patience).then_some((comparison, printed))
             });
-            names = told.unwrap_or_else(|line| panic!("{page}: `{line}` is not what is said: {command}\n{said}"));
+            names = comparison.unwrap_or_else(|line| panic!("{page}: `{line}` is not what is said: {command}\n{printed}"));
             commands += 1;
         }
     }
@@ -196,7 +196,7 @@ fn the_programs_of_the_python_tutorial_print_what_its_page_says() {
 #[test]
 fn a_line_must_match_the_page_except_for_its_placeholders() {
     let names = Names::from([("A".to_string(), "0a".to_string())]);
-    for (shown, said, meets) in [
+    for (shown, output, meets) in [
         ("GO", "GO", true),
         ("GO", "GO ", false),
         ("GO", "NOT", false),
@@ -210,10 +210,10 @@ fn a_line_must_match_the_page_except_for_its_placeholders() {
         ("$B of $B", "0b of 0c", false),
         ("$B", "who", false),
     ] {
-        assert_eq!(met(shown, said, &names).is_some(), meets, "{shown} / {said}");
+        assert_eq!(met(shown, output, &names).is_some(), meets, "{shown} / {output}");
     }
-    let said = "one 0b\ntwo\nthree";
-    let known = compared(&["one $B", "...", "three"], said, &names).expect("it is said");
+    let output = "one 0b\ntwo\nthree";
+    let known = compared(&["one $B", "...", "three"], output, &names).expect("it is said");
     assert_eq!((known["A"].as_str(), known["B"].as_str()), ("0a", "0b"));
-    assert_eq!(compared(&["three", "two"], said, &names), Err("two"), "in their order");
+    assert_eq!(compared(&["three", "two"], output, &names), Err("two"), "in their order");
 }

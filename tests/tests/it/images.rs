@@ -40,8 +40,8 @@ fn f19_5_an_image_is_served_by_every_node_is_encrypted_on_disk_and_survives_key_
     let id = text(&first, "id");
     let again = attach(&file, "face").ok().json();
     assert_eq!([&again["id"], &again["version"]], [&first["id"], &json!(1)], "the same bytes are the same image");
-    let told = listed(&cli, &record);
-    assert_eq!((each(&told, "id"), each(&told, "media_type")), (vec![id], vec!["image/png"]));
+    let logged = listed(&cli, &record);
+    assert_eq!((each(&logged, "id"), each(&logged, "media_type")), (vec![id], vec!["image/png"]));
     assert_eq!(cli.json(&["subject", "show", &record])["version"], 1, "no version of the record holds it");
     let fetch = |cli: &Cli, name: &str| {
         let fetched = cli.json(&["image", "get", &record, id, "--out", &playground.text_path(name)]);
@@ -102,11 +102,11 @@ fn f19_5_r25_t05_an_image_has_its_records_visibility_and_viewing_it_counts_as_a_
     officer.json(&["lookout", "hold", &held, "--matter", "case-17"]);
     officer.run(&["image", "detach", &held, text(&of_held, "id")]).fails(7, &["case-17"]);
 
-    let told = wait_for("the images are in the log", Duration::from_secs(20), || {
+    let logged = wait_for("the images are in the log", Duration::from_secs(20), || {
         let events = auditor.run(&["audit", "tail", "--limit", "200"]).ok().lines();
         let written = events.iter().filter(|event| event["kind"] == "image-write" && event["verdict"] == "changed");
         (written.count() == 3).then(|| json!(events).to_string())
     });
-    assert!(told.contains("at the lane") && !told.contains("before the jury"), "{told}");
-    assert!(told.contains("image-view"), "{told}");
+    assert!(logged.contains("at the lane") && !logged.contains("before the jury"), "{logged}");
+    assert!(logged.contains("image-view"), "{logged}");
 }

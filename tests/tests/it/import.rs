@@ -91,8 +91,8 @@ fn a_newer_list_changes_exactly_the_difference_and_what_is_gone_stays_in_history
         events.iter().flat_map(|event| event["changes"].as_array().unwrap()).filter(|c| c["id"] == gone).collect();
     let changes: Vec<_> = changes.iter().map(|c| (c["version"].clone(), c["change"].clone())).collect();
     assert_eq!(changes, [(json!(1), json!("created")), (json!(2), json!("removed"))]);
-    let asked = events.iter().filter(|event| event["terms"].to_string().contains("K1000003"));
-    assert_eq!(asked.count(), 2, "both questions stand in the log");
+    let logged = events.iter().filter(|event| event["terms"].to_string().contains("K1000003"));
+    assert_eq!(logged.count(), 2, "both questions stand in the log");
     assert!(cli.json(&["audit", "verify"])["ok"].as_bool().unwrap());
 }
 

@@ -10,7 +10,7 @@ use serde_json::json;
 
 /// The queries before and after the earlier checkpoint. Together they exceed one bundle of 256, and are not a multiple
 /// of it.
-const QUESTIONS: [u32; 2] = [180, 420];
+const QUERY_COUNT: [u32; 2] = [180, 420];
 /// The place of the event that is proven, and altered by hand.
 const PLACE: u64 = 2;
 /// Commands on the page at least: those that hold, and those that must find something wrong.
@@ -66,13 +66,13 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
 
     cli.json(&["lookout", "create", "--name", "Isolde Brandywine", "--action", "refer", "--reason", "r"]);
     clock.set("2027-01-01T00:00:30Z");
-    ask(&playground, "earlier", QUESTIONS[0]);
+    ask(&playground, "earlier", QUERY_COUNT[0]);
     let kept = wait_for("witnesses have cosigned the log", Duration::from_secs(20), || {
         let published = cli.json(&["audit", "checkpoint"]);
-        (published["witnessed"]["size"].as_u64() > Some(QUESTIONS[0].into())).then_some(published)
+        (published["witnessed"]["size"].as_u64() > Some(QUERY_COUNT[0].into())).then_some(published)
     });
     std::fs::write(dir.join("earlier-checkpoint"), kept["witnessed"]["note"].as_str().unwrap()).unwrap();
-    ask(&playground, "later", QUESTIONS[1]);
+    ask(&playground, "later", QUERY_COUNT[1]);
     let exported = cli.json(&["audit", "export", "--out", &log]);
     assert!(exported["size"].as_u64() > kept["witnessed"]["size"].as_u64(), "{exported} {kept}");
     let index = (exported["first"].as_u64().unwrap() + PLACE).to_string();
@@ -97,23 +97,23 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     let (mut held, mut failed) = (Vec::new(), Vec::new());
     for block in blocks.iter().filter(|block| block.info.split(' ').next() == Some("sh")) {
         let (succeeds, stdout, stderr) = run(block, &dir);
-        let said = format!("{}\nstdout: {stdout}\nstderr: {stderr}", block.text);
+        let output = format!("{}\nstdout: {stdout}\nstderr: {stderr}", block.text);
         match block.info {
             "sh" => {
-                assert!(succeeds, "these commands fail: {said}");
+                assert!(succeeds, "these commands fail: {output}");
                 held.push(stdout);
             }
             "sh fails" => {
-                assert!(!succeeds, "these commands must find something wrong: {said}");
+                assert!(!succeeds, "these commands must find something wrong: {output}");
                 // The alteration is reported properly, not by a crash.
-                assert!(!stderr.contains("Traceback"), "{said}");
+                assert!(!stderr.contains("Traceback"), "{output}");
                 failed.push(stdout);
             }
-            info => panic!("who reads `{info}`? {said}"),
+            info => panic!("who reads `{info}`? {output}"),
         }
     }
     assert!(held.len() >= BLOCKS_MIN.0 && failed.len() >= BLOCKS_MIN.1, "{} and {}", held.len(), failed.len());
-    let holds = |said: &[String], part: &str| said.iter().any(|stdout| stdout.contains(part));
+    let holds = |output: &[String], part: &str| output.iter().any(|stdout| stdout.contains(part));
     assert!(holds(&held, &format!("log: {} events with their payloads", exported["size"])), "{held:?}");
     assert!(holds(&held, &format!("proof: this is event {PLACE} of a log of {} events", proven["size"])), "{held:?}");
     assert!(holds(&held, &format!("events: {} events with their payloads, each proven", found["events"])), "{held:?}");
@@ -122,7 +122,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     assert!(holds(&held, &format!("follows: 2026 ended with the {} events", last_year["size"])), "{held:?}");
     // A query with a partial answer is repeated, and gets a receipt each time.
     let standing = |stdout: &String| stdout.split_once("receipts: ")?.1.split(' ').next()?.parse::<u32>().ok();
-    assert!(held.iter().find_map(standing) >= Some(QUESTIONS.iter().sum()), "{held:?}");
+    assert!(held.iter().find_map(standing) >= Some(QUERY_COUNT.iter().sum()), "{held:?}");
     assert!(holds(&failed, "has no event, receipt"), "{failed:?}");
     assert!(failed[0].contains(&format!("event {PLACE} was altered")), "{}", failed[0]);
     assert!(holds(&failed, "was signed"), "the root tells where the hashes were altered as well: {failed:?}");

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use client::v1;
 use portcullis_tests::{
-    Cli, Playground, a_year_from_now, client_of, copy_dir, question_named, wait_for, workspace_root,
+    Cli, Playground, a_year_from_now, client_of, copy_dir, query_named, wait_for, workspace_root,
 };
 use serde_json::{Value, json};
 
@@ -37,10 +37,10 @@ pub fn with_a_port() -> (Playground, Cli) {
     (playground, port)
 }
 
-pub fn status_when(cli: &Cli, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+pub fn status_when(cli: &Cli, what: &str, condition: impl Fn(&Value) -> bool) -> Value {
     wait_for(what, SOON, || {
         let ran = cli.run(&["island", "status"]);
-        (ran.code == Some(0)).then(|| ran.json()).filter(&is_so)
+        (ran.code == Some(0)).then(|| ran.json()).filter(&condition)
     })
 }
 
@@ -121,8 +121,8 @@ fn t30_a_port_in_a_drill_answers_primary_offline_and_gets_its_late_hits_on_retur
     inland.json(&["audit", "export", "--out", &playground.text_path("log")]);
     let files = ["log", "data/context-port-2404.json.receipts", "data/audit.policy"].map(|it| playground.path(it));
     let ran = Command::new("python3").args(["-c", &script, "receipts"]).args(files).arg("0").output().unwrap();
-    let said = String::from_utf8_lossy(&ran.stdout);
-    assert!(ran.status.success() && said.contains("and 0 are of another log or time"), "{said} {ran:?}");
+    let output = String::from_utf8_lossy(&ran.stdout);
+    assert!(ran.status.success() && output.contains("and 0 are of another log or time"), "{output} {ran:?}");
 }
 
 /// Both nodes are of one port, since the playground's people work at no other.
@@ -261,7 +261,7 @@ async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart
     let (mut receipts, mut longest) = (Vec::new(), Duration::ZERO);
     let mut ask = async || {
         let begun = Instant::now();
-        let answer = lane.screen(question_named(KNOWN, "local")).await.unwrap();
+        let answer = lane.screen(query_named(KNOWN, "local")).await.unwrap();
         longest = longest.max(begun.elapsed());
         assert!(answer.hits.len() == 1 && !answer.partial, "{answer:?}");
         receipts.push(answer.audit.unwrap().receipt);

@@ -190,9 +190,9 @@ fn a_bad_token_names_its_cause_and_only_the_same_joiner_can_repeat_a_join() {
         command.arg("--dir").arg(&pki).arg("--node-settings").arg(settings),
         &scratch.path().join("log"),
     );
-    wait_for("the other authority listens", SOON, || other.said().contains("The authority is at").then_some(()));
+    wait_for("the other authority listens", SOON, || other.output().contains("The authority is at").then_some(()));
     empty.run(&["join", &good]).fails(7, &["another cluster", "nothing was sent"]);
-    assert!(!other.said().contains("joiner"), "{}", other.said());
+    assert!(!other.output().contains("joiner"), "{}", other.output());
 }
 
 /// Gives a folder a certificate of which more than a third has passed, and returns the file's text.

@@ -92,7 +92,7 @@ fn data_under_a_rotated_key_is_re_encrypted_and_reads_as_before() {
 }
 
 /// Starts a node again, on what the key file holds now.
-fn start_anew(playground: &Playground, id: u64) {
+fn restart_with_current_key(playground: &Playground, id: u64) {
     playground.stop_node(id);
     playground.restart(id);
     playground.wait_ready(id);
@@ -125,10 +125,10 @@ fn the_root_key_is_replaced_while_the_cluster_serves_and_the_old_one_is_needed_n
     assert_eq!(Cli::new().json(&["root-key", "forget", &both, "--out", &newer])["keys"], json!([2]));
     cli.run(&["cluster", "rotate-root", "2"]).fails(2, &["no root key 2"]);
     std::fs::copy(&both, &file).unwrap();
-    start_anew(&playground, 1);
+    restart_with_current_key(&playground, 1);
     let too_early = playground.cli_of(1).run(&["cluster", "rotate-root", "2"]);
     too_early.fails(7, &["2, 3 with the new key file"]);
-    [2, 3].into_iter().for_each(|id| start_anew(&playground, id));
+    [2, 3].into_iter().for_each(|id| restart_with_current_key(&playground, id));
     wait_for("each node has said that it has both", SOON, || {
         let nodes = cli.json(&["cluster", "keys"])["roots"]["nodes"].clone();
         (nodes.as_array()?.iter().filter(|node| node["keys"] == json!([1, 2])).count() == 3).then_some(())
@@ -174,9 +174,9 @@ struct Service {
 }
 
 /// How long to wait for a service that stays unhealthy.
-const NOT_WELL_FOR: Duration = Duration::from_millis(700);
+const UNHEALTHY_WAIT: Duration = Duration::from_millis(700);
 
-const WELL: Service = Service { key: 0x5a, version: "v2", healthz: "ok" };
+const HEALTHY_SERVICE: Service = Service { key: 0x5a, version: "v2", healthz: "ok" };
 
 #[tonic::async_trait]
 impl KeyManagementService for Service {
@@ -248,15 +248,15 @@ impl Alone {
     fn serves(&self, key_file: &str, more: &[&str]) {
         let mut node = self.start(key_file, more);
         wait_for("the node is ready", SOON, || {
-            assert!(node.running(), "{}", node.said());
+            assert!(node.running(), "{}", node.output());
             (get(&self.http, "/readyz").0 == 200).then_some(())
         });
     }
 
     fn fails(&self, key_file: &str, more: &[&str], part: &str) {
         let mut node = self.start(key_file, more);
-        assert_eq!(node.ended(SOON).code(), Some(2), "{}", node.said());
-        assert!(node.said().contains(part), "{}", node.said());
+        assert_eq!(node.ended(SOON).code(), Some(2), "{}", node.output());
+        assert!(node.output().contains(part), "{}", node.output());
     }
 }
 
@@ -265,7 +265,7 @@ async fn a_root_key_that_a_key_service_keeps_is_of_no_use_without_the_service() 
     let alone = Alone::new();
     let [in_the_open, kept, again, socket] =
         ["open.key", "kept.key", "again.key", "kms.sock"].map(|name| alone.path(name));
-    serve(WELL, Path::new(&socket));
+    serve(HEALTHY_SERVICE, Path::new(&socket));
     tokio::task::block_in_place(|| {
         let cli = Cli::new();
         let created = cli.json(&["root-key", "create", "--out", &in_the_open]);
@@ -294,7 +294,7 @@ fn some_keys() -> RootKeys {
 async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
     let dir = tempfile::tempdir().unwrap();
     let (socket, file) = (dir.path().join("kms.sock"), dir.path().join("cluster.key"));
-    serve(WELL, &socket);
+    serve(HEALTHY_SERVICE, &socket);
     // Try the first key and its successor. The file's other keys can be decrypted only with the current one.
     for keys in [some_keys().followed_by([9; 32]).unwrap(), some_keys()] {
         let text = kept_by(&keys, &socket, DEADLINE).await.unwrap();
@@ -303,20 +303,20 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
         assert_eq!(read(&file, Some(&socket)).await.unwrap().marks(), keys.marks());
     }
 
-    let told = |error: RootKeyError| error.to_string();
-    let error = told(read(&file, None).await.expect_err("without a service"));
+    let text_of = |error: RootKeyError| error.to_string();
+    let error = text_of(read(&file, None).await.expect_err("without a service"));
     assert!(error.contains("--key-service"), "{error}");
     let other = dir.path().join("other.sock");
-    serve(Service { key: 0x33, ..WELL }, &other);
-    let error = told(read(&file, Some(&other)).await.expect_err("another service"));
+    serve(Service { key: 0x33, ..HEALTHY_SERVICE }, &other);
+    let error = text_of(read(&file, Some(&other)).await.expect_err("another service"));
     assert!(error.contains("no key 90"), "{error}");
     let old = dir.path().join("old.sock");
-    serve(Service { version: "v1beta1", ..WELL }, &old);
-    let error = told(read(&file, Some(&old)).await.expect_err("an old service"));
+    serve(Service { version: "v1beta1", ..HEALTHY_SERVICE }, &old);
+    let error = text_of(read(&file, Some(&old)).await.expect_err("an old service"));
     assert!(error.contains("speaks version `v1beta1`, v2 is needed"), "{error}");
     let open = dir.path().join("open.sock");
-    serve(Service { key: 0, ..WELL }, &open);
-    let error = told(kept_by(&some_keys(), &open, DEADLINE).await.expect_err("a service that encrypts nothing"));
+    serve(Service { key: 0, ..HEALTHY_SERVICE }, &open);
+    let error = text_of(kept_by(&some_keys(), &open, DEADLINE).await.expect_err("a service that encrypts nothing"));
     assert!(error.contains("in plaintext"), "{error}");
 }
 
@@ -324,11 +324,11 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
 async fn an_unhealthy_service_is_waited_for_and_then_named() {
     let dir = tempfile::tempdir().unwrap();
     let socket = dir.path().join("kms.sock");
-    serve(Service { healthz: "token is locked", ..WELL }, &socket);
-    let error = kept_by(&some_keys(), &socket, NOT_WELL_FOR).await.expect_err("not well").to_string();
+    serve(Service { healthz: "token is locked", ..HEALTHY_SERVICE }, &socket);
+    let error = kept_by(&some_keys(), &socket, UNHEALTHY_WAIT).await.expect_err("not well").to_string();
     assert!(error.contains("is unhealthy: token is locked (within 700ms)"), "{error}");
     let nobody = dir.path().join("nobody.sock");
-    let error = kept_by(&some_keys(), &nobody, NOT_WELL_FOR).await.expect_err("nobody is there").to_string();
+    let error = kept_by(&some_keys(), &nobody, UNHEALTHY_WAIT).await.expect_err("nobody is there").to_string();
     assert!(error.contains("nobody.sock") && error.contains("within 700ms"), "{error}");
 }
 

@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
-use portcullis_tests::{Playground, Rng, measured, question_named, seed, wait_for, wanted, without_event};
+use portcullis_tests::{Playground, Rng, measured, query_named, seed, wait_for, wanted, without_event};
 
 const KILLS: usize = 5;
 const WRITERS: usize = 4;
-const ASKERS: usize = 4;
+const QUERY_CLIENTS: usize = 4;
 /// Load between a restart and the next kill, counted in writes.
 const WRITES_BETWEEN: usize = 60;
 
@@ -48,11 +48,11 @@ async fn write(client: Client, writer: usize, stop: Arc<AtomicBool>, shared: Sha
 
 async fn ask(client: Client, freshness: &'static str, stop: Arc<AtomicBool>, shared: Shared) {
     while !stop.load(Ordering::Relaxed) {
-        let asked = Instant::now();
+        let sent_at = Instant::now();
         // Every answer must have the one lookout that was there before the first kill.
-        let answer = client.screen(question_named("Leontine Okonjo-Baptiste", freshness)).await;
+        let answer = client.screen(query_named("Leontine Okonjo-Baptiste", freshness)).await;
         let mut seen = seen(&shared);
-        seen.slowest_screen = seen.slowest_screen.max(asked.elapsed());
+        seen.slowest_screen = seen.slowest_screen.max(sent_at.elapsed());
         match answer {
             Ok(answer) if answer.partial => seen.errors.push("a partial answer".into()),
             Ok(answer) if answer.hits.is_empty() => seen.errors.push(format!("a missed lookout ({freshness})")),
@@ -72,7 +72,7 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
     // Local answers are asked for below; every node must have it.
     for id in 1..=3 {
-        playground.client_of(id).screen(question_named("Leontine Okonjo-Baptiste", "linearizable")).await.unwrap();
+        playground.client_of(id).screen(query_named("Leontine Okonjo-Baptiste", "linearizable")).await.unwrap();
     }
 
     let (stop, shared) = (Arc::new(AtomicBool::new(false)), Shared::default());
@@ -80,8 +80,8 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
     for writer in 0..WRITERS {
         load.push(tokio::spawn(write(playground.client(), writer, stop.clone(), shared.clone())));
     }
-    for asker in 0..ASKERS {
-        let freshness = ["local", "linearizable"][asker % 2];
+    for query_client in 0..QUERY_CLIENTS {
+        let freshness = ["local", "linearizable"][query_client % 2];
         load.push(tokio::spawn(ask(playground.client(), freshness, stop.clone(), shared.clone())));
     }
     let writes = || seen(&shared).written.len();

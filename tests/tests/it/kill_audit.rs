@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use client::Client;
-use portcullis_tests::{Events, Playground, Rng, question_named, seed, wait_for};
+use portcullis_tests::{Events, Playground, Rng, query_named, seed, wait_for};
 use tokio::sync::RwLock;
 
 /// In the usual run, and with `PORTCULLIS_LONG`.
 const KILLS: [usize; 2] = [20, 1_000];
-const ASKERS: usize = 8;
+const QUERY_CLIENTS: usize = 8;
 /// The maximum number of answers between a start and the next kill, so that kills hit random points of a node's work.
 const ANSWERS_BETWEEN: usize = 150;
 /// This many starts happen under load. The others have none, or the long run would spend hours on answers that no kill
@@ -29,7 +29,7 @@ struct Outcomes {
 async fn keep_screening(client: Client, stop: Arc<AtomicBool>, pause: Arc<RwLock<()>>, outcomes: Arc<Mutex<Outcomes>>) {
     while !stop.load(Ordering::Relaxed) {
         drop(pause.read().await);
-        let answer = client.screen(question_named("Leontine Okonjo-Baptiste", "local")).await;
+        let answer = client.screen(query_named("Leontine Okonjo-Baptiste", "local")).await;
         let mut outcomes = outcomes.lock().unwrap();
         match answer {
             Ok(answer) => outcomes.receipts.push(answer.audit.expect("an audit reference").receipt),
@@ -44,11 +44,11 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     let kills = KILLS[usize::from(std::env::var("PORTCULLIS_LONG").is_ok())];
     let (mut rng, playground) = (Rng::from_state(seed()), Playground::start());
     let (stop, pause) = (Arc::new(AtomicBool::new(false)), Arc::new(RwLock::new(())));
-    let outcomes: Vec<Arc<Mutex<Outcomes>>> = (0..ASKERS).map(|_| Arc::default()).collect();
-    let asking = |outcomes: &Arc<Mutex<Outcomes>>| {
+    let outcomes: Vec<Arc<Mutex<Outcomes>>> = (0..QUERY_CLIENTS).map(|_| Arc::default()).collect();
+    let spawn_client = |outcomes: &Arc<Mutex<Outcomes>>| {
         tokio::spawn(keep_screening(playground.client(), stop.clone(), pause.clone(), outcomes.clone()))
     };
-    let askers: Vec<_> = outcomes.iter().map(asking).collect();
+    let query_clients: Vec<_> = outcomes.iter().map(spawn_client).collect();
     let answers = || outcomes.iter().map(|outcomes| outcomes.lock().unwrap().receipts.len()).sum::<usize>();
     let more_answers = |count: usize| {
         let goal = answers() + count;
@@ -56,7 +56,7 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     };
 
     let (auditor, mut events) = (playground.auditor(), Events::default());
-    let mut judged = [0; ASKERS];
+    let mut judged = [0; QUERY_CLIENTS];
     for kill in 1..=kills {
         more_answers(1 + rng.below(ANSWERS_BETWEEN));
         let victim = 1 + rng.below(3) as u64;
@@ -78,8 +78,8 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
         playground.wait_ready(victim);
     }
     stop.store(true, Ordering::Relaxed);
-    for asker in askers {
-        asker.await.unwrap();
+    for query_client in query_clients {
+        query_client.await.unwrap();
     }
     // Reread the whole log, to detect an event that a later kill removed.
     let mut events = Events::default();

@@ -83,11 +83,11 @@ fn records_of_two_groups_are_linked_from_both_ends_until_the_link_ends() {
         });
     }
     assert_eq!(ids(&show(&cli, &first, "4")["nodes"]), [first.as_str()]);
-    let told = wait_for("the log tells of it", SOON, || {
+    let logged = wait_for("the log tells of it", SOON, || {
         let events = cli.run(&["audit", "search", "--record", &second, "--kind", "link-create"]).ok().lines();
         (events.len() == 2).then_some(events)
     });
-    assert!(told.iter().all(|event| event["user"] == "officer"), "{told:?}");
+    assert!(logged.iter().all(|event| event["user"] == "officer"), "{logged:?}");
 }
 
 #[test]

@@ -78,8 +78,8 @@ fn a_removal_takes_two_persons_and_none_while_a_matter_needs_the_record() {
     let id = create(&cli, "Ottilie Vandermolen", &[]);
     let remove = ["lookout", "remove", &id, "--reason", "he was found"];
     for _ in 0..2 {
-        let asked = officer.run(&remove).ok().says(&["another person must complete it"]).json();
-        assert_eq!(state(&asked), (json!("removal-requested"), json!(2)), "{asked}");
+        let requested = officer.run(&remove).ok().says(&["another person must complete it"]).json();
+        assert_eq!(state(&requested), (json!("removal-requested"), json!(2)), "{requested}");
     }
     assert_eq!(life(&cli, &id)["removal_requested_by"], "officer");
     assert_eq!(lane(&cli, "Ottilie Vandermolen").as_array().unwrap().len(), 1, "one alone takes nothing from primary");
@@ -135,17 +135,17 @@ fn f46_a_lookouts_creator_is_notified_of_queries_and_changes_and_the_supervisor_
     lane(&playground.cli_as("supervisor"), NAME);
     cli.json(&["lookout", "approve", &id]);
     let notices = || cli.json(&["notice", "list"])["notices"].as_array().unwrap().clone();
-    let told =
+    let received =
         wait_for("both are told", Duration::from_secs(10), || Some(notices()).filter(|notices| notices.len() >= 2));
-    let mut kinds: Vec<&str> = told.iter().map(|notice| notice["kind"].as_str().unwrap()).collect();
+    let mut kinds: Vec<&str> = received.iter().map(|notice| notice["kind"].as_str().unwrap()).collect();
     kinds.sort_unstable();
     assert_eq!(kinds, ["approved", "encountered"], "his own question is no news");
-    for notice in &told {
+    for notice in &received {
         assert_eq!((&notice["record"], &notice["name"], &notice["port"]), (&json!(id), &json!(NAME), &json!("2404")));
         let by = if notice["kind"] == "approved" { json!("supervisor") } else { Value::Null };
         assert_eq!(notice["by"], by, "who asked is told to nobody");
     }
-    let ids: Vec<&str> = told.iter().map(|notice| notice["id"].as_str().unwrap()).collect();
+    let ids: Vec<&str> = received.iter().map(|notice| notice["id"].as_str().unwrap()).collect();
     assert_eq!(cli.json(&[["notice", "read"].as_slice(), &ids].concat())["read"], 2);
     assert_eq!(notices(), [Value::Null; 0]);
     let read_along = playground.cli_as("supervisor").json(&["notice", "list"]);

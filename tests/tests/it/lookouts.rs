@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::{ErrorKind, v1};
-use portcullis_tests::{Playground, question_named, wanted};
+use portcullis_tests::{Playground, query_named, wanted};
 use serde_json::{Value, json};
 
 #[test]
@@ -168,10 +168,10 @@ async fn a_lookout_just_created_is_found_at_once_through_every_node() {
         let message = v1::CreateLookoutRequest { lookout: Some(wanted(&name, &document)), ..Default::default() };
         let created = writer.create_lookout(message).await.unwrap();
         for node in &nodes {
-            let by_name = node.screen(question_named(&name, "linearizable")).await.unwrap();
+            let by_name = node.screen(query_named(&name, "linearizable")).await.unwrap();
             assert!(by_name.hits.iter().any(|hit| hit.id == created.id), "{name}: {by_name:?}");
-            let question = v1::ScreenRequest { document: document.clone(), ..question_named("", "linearizable") };
-            let by_document = node.screen(question).await.unwrap();
+            let query = v1::ScreenRequest { document: document.clone(), ..query_named("", "linearizable") };
+            let by_document = node.screen(query).await.unwrap();
             assert_eq!(by_document.hits.first().map(|hit| hit.id.as_str()), Some(created.id.as_str()), "{document}");
         }
         let lookout = Some(wanted(&format!("{name} Junior"), &format!("M{number:07}")));
@@ -179,9 +179,9 @@ async fn a_lookout_just_created_is_found_at_once_through_every_node() {
             v1::UpdateLookoutRequest { id: created.id.clone(), expected_version: 1, lookout, ..Default::default() };
         writer.update_lookout(update).await.unwrap();
         for node in &nodes {
-            let old = v1::ScreenRequest { document: document.clone(), ..question_named("", "linearizable") };
+            let old = v1::ScreenRequest { document: document.clone(), ..query_named("", "linearizable") };
             assert!(node.screen(old).await.unwrap().hits.is_empty(), "the old number finds nobody");
-            let new = v1::ScreenRequest { document: format!("M{number:07}"), ..question_named("", "linearizable") };
+            let new = v1::ScreenRequest { document: format!("M{number:07}"), ..query_named("", "linearizable") };
             assert_eq!(node.screen(new).await.unwrap().hits.len(), 1, "the new number finds it");
         }
     }

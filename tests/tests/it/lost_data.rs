@@ -41,10 +41,10 @@ fn seen_by_the_others(playground: &Playground) {
 async fn is_refused(playground: &Playground, what: &str) {
     for time in 1..=2 {
         let ends = "ended: exit status: 3";
-        let before = playground.said().matches(ends).count();
+        let before = playground.output().matches(ends).count();
         playground.restart(AWAY);
         wait_for(&format!("node {AWAY} ends ({what}, start {time})"), ENDS_WITHIN, || {
-            (playground.said().matches(ends).count() > before).then_some(())
+            (playground.output().matches(ends).count() > before).then_some(())
         });
         let log = playground.node_log(AWAY);
         let stopped = log.lines().rfind(|line| line.contains("the node stopped"));

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{Playground, question_named, wait_for, wanted};
+use portcullis_tests::{Playground, query_named, wait_for, wanted};
 use serde_json::{Value, json};
 
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
@@ -20,8 +20,8 @@ async fn writes_and_finds(playground: &Playground, number: usize, through: &[u64
         let client = playground.client_of(*node);
         let message = v1::CreateLookoutRequest { lookout: lookout.clone(), ..Default::default() };
         let created = client.create_lookout(message).await.unwrap();
-        let question = v1::ScreenRequest { document: document.clone(), ..question_named("", "linearizable") };
-        let answer = client.screen(question).await.unwrap();
+        let query = v1::ScreenRequest { document: document.clone(), ..query_named("", "linearizable") };
+        let answer = client.screen(query).await.unwrap();
         assert!(answer.hits.iter().any(|hit| hit.id == created.id) && !answer.partial, "through node {node}");
     }
 }
@@ -45,7 +45,7 @@ async fn a_fourth_node_is_added_and_a_founder_is_removed() {
     }
     // Its own copy answers, with what was there before it came.
     playground.caught_up();
-    let answer = playground.client_of(4).screen(question_named("Tancred Ishiguro-Bell", "local")).await.unwrap();
+    let answer = playground.client_of(4).screen(query_named("Tancred Ishiguro-Bell", "local")).await.unwrap();
     assert_eq!(answer.hits.len(), 5);
 
     // One that follows everywhere, and one that leads.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::v1;
 use portcullis_tests::{
-    CsvList, Playground, Sample, binary, question_named, samples, wait_for, wanted, workspace_root,
+    CsvList, Playground, Sample, binary, query_named, samples, wait_for, wanted, workspace_root,
 };
 
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
@@ -116,21 +116,21 @@ async fn every_node_shows_groups_calls_queues_and_index_and_whether_it_is_ready(
         let client = playground.client_of(node);
         let lookout = Some(wanted("Measured Person", "M0000001"));
         client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
-        client.screen(question_named("Measured Person", "linearizable")).await.unwrap();
-        client.screen(question_named("Measured Person", "yesterday")).await.unwrap_err();
+        client.screen(query_named("Measured Person", "linearizable")).await.unwrap();
+        client.screen(query_named("Measured Person", "yesterday")).await.unwrap_err();
     }
     for node in 1..=3 {
-        let mut said = String::new();
+        let mut response = String::new();
         // The values of groups are refreshed once a second.
         let complete = wait_for(&format!("node {node} shows every metric"), Duration::from_secs(20), || {
             let (code, text) = playground.http(node, "/metrics");
             assert_eq!(code, 200);
             let lack = missing(&samples(&text));
             if let Some(lack) = &lack
-                && *lack != said
+                && *lack != response
             {
                 println!("node {node}: {lack}");
-                said.clone_from(lack);
+                response.clone_from(lack);
             }
             lack.is_none().then_some(text)
         });

@@ -70,9 +70,9 @@ fn every_command_takes_every_form_and_a_bad_field_stops_nothing_else() {
     let person = create(&cli, &["--name", "Ivan Petrov", "--document", "passport:P1234567:RUS"]);
     let car = create(&cli, &["--subject", "vehicle", "--plate", "TX:ABC1234"]);
     for document in ["P1234567", "passport:P1234567:RUS", "RU:p 1234567"] {
-        let asked = ["--name", "Marek Dunwoody", "--document", document];
-        assert_eq!(inspect(&cli, &asked)["advice"], "refer", "{document}");
-        assert_eq!(cli.json(&[&["screen"], &asked[..]].concat())["hits"][0]["id"], person);
+        let query = ["--name", "Marek Dunwoody", "--document", document];
+        assert_eq!(inspect(&cli, &query)["advice"], "refer", "{document}");
+        assert_eq!(cli.json(&[&["screen"], &query[..]].concat())["hits"][0]["id"], person);
     }
     assert_eq!(cli.json(&["query", "list", "--document", "P1234567:RUS"])["queries"].as_array().unwrap().len(), 3);
     for plate in ["TX:ABC1234", "ABC1234:TX", "ABC 1234", "NM:TRL99; Texas:ABC-1234"] {

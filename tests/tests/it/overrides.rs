@@ -225,7 +225,7 @@ async fn a_mark_is_there_with_the_next_linearizable_answer_of_every_node() {
     let playground = Playground::start();
     let lookout = create(&playground.cli());
     let (client, supervisor) = (playground.client(), playground.client_as("supervisor", "primary"));
-    let question = v1::ScreenRequest {
+    let query = v1::ScreenRequest {
         name: NAME.into(),
         document: "Q7".into(),
         freshness: "linearizable".into(),
@@ -245,13 +245,13 @@ async fn a_mark_is_there_with_the_next_linearizable_answer_of_every_node() {
         let approval = v1::ApproveOverrideRequest { lookout: lookout.clone(), id: id.clone(), ..Default::default() };
         supervisor.approve_override(approval).await.unwrap();
         for node in 1..=3 {
-            let answer = playground.client_of(node).screen(question.clone()).await.unwrap();
+            let answer = playground.client_of(node).screen(query.clone()).await.unwrap();
             assert_eq!(answer.hits[0].overridden.as_ref().map(|mark| mark.id.clone()), Some(id.clone()), "node {node}");
         }
         let message = v1::EndOverrideRequest { lookout: lookout.clone(), id, ..Default::default() };
         assert_eq!(client.end_override(message).await.unwrap().change, "removed");
         for node in 1..=3 {
-            let answer = playground.client_of(node).screen(question.clone()).await.unwrap();
+            let answer = playground.client_of(node).screen(query.clone()).await.unwrap();
             assert!(answer.hits[0].overridden.is_none(), "node {node}");
         }
     }

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{Playground, client_of, question_named, wait_for, wanted};
+use portcullis_tests::{Playground, client_of, query_named, wait_for, wanted};
 use serde_json::{Value, json};
 
 fn of_groups(placement: &Value, field: &str) -> Vec<Value> {
@@ -19,7 +19,7 @@ pub async fn load(client: client::Client, over: &AtomicBool) -> (usize, Vec<Stri
         let document = format!("T{done:07}");
         let lookout = Some(wanted("Tancred Ishiguro-Bell", &document));
         let created = client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await;
-        let found = client.screen(v1::ScreenRequest { document, ..question_named("", "linearizable") }).await;
+        let found = client.screen(v1::ScreenRequest { document, ..query_named("", "linearizable") }).await;
         match (created, found) {
             (Ok(created), Ok(found)) if found.hits.iter().any(|hit| hit.id == created.id) => {}
             other => failed.push(format!("{other:?}")),
@@ -84,7 +84,7 @@ async fn a_node_in_no_audit_group_yet_redirects_callers_and_reports_its_status()
     let joining = playground.add_node(4, &[]);
     let ask = async |endpoints| {
         let client = client_of(endpoints, playground.context().files(), Duration::from_secs(10));
-        client.screen(question_named("Tancred Ishiguro-Bell", "linearizable")).await
+        client.screen(query_named("Tancred Ishiguro-Bell", "linearizable")).await
     };
     // Enough endpoints that the deadline would pass before the member's turn if each held the call for a whole attempt.
     ask([vec![joining.clone(); 30], vec![playground.node(1).grpc]].concat()).await.unwrap();

@@ -87,7 +87,7 @@ fn a_playground_that_restarts_its_nodes_brings_back_one_that_was_killed() {
         assert_eq!(playground.cli_of(id).json(&create)["change"], "created");
     }
     assert_eq!(cli.run(&["lookout", "list", "--all"]).ok().lines().len(), 2);
-    assert_eq!(playground.said().matches("is started again").count(), 2, "{}", playground.said());
+    assert_eq!(playground.output().matches("is started again").count(), 2, "{}", playground.output());
 }
 
 #[test]

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::to_hex;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, Rng, Survives, metric, polled, program_with_flags, question_named,
+    Playground, PlaygroundOptions, Rng, Survives, metric, polled, program_with_flags, query_named,
     seed, wait_for, wanted, without_event,
 };
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 /// The variable that sets the number of cuts, and its default.
 const CUTS: (&str, usize) = ("PORTCULLIS_POWER_CUTS", 2);
 const WRITERS: usize = 4;
-const ASKERS: usize = 2;
+const QUERY_CLIENTS: usize = 2;
 const READERS: usize = 8;
 /// Load between a node's start and the next cut, in writes.
 const WRITES_BETWEEN: usize = 100;
@@ -125,8 +125,8 @@ impl Load {
 
     /// Asks for the lookout that was there before the first cut.
     async fn ask(self, client: Client) {
-        let question = question_named(ALWAYS_THERE, "linearizable");
-        while let Some(answer) = self.settled("a question", || client.screen(question.clone())).await {
+        let query = query_named(ALWAYS_THERE, "linearizable");
+        while let Some(answer) = self.settled("a question", || client.screen(query.clone())).await {
             let mut seen = self.seen();
             if answer.hits.is_empty() {
                 seen.breaches.push("a missed lookout".into());
@@ -229,7 +229,7 @@ async fn forgetful_playground(program: Option<PathBuf>) -> Playground {
     let lookout = Some(wanted(ALWAYS_THERE, "L0000001"));
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
     // The answer's event is logged before it arrives, so a checkpoint exists.
-    client.screen(question_named(ALWAYS_THERE, "linearizable")).await.unwrap();
+    client.screen(query_named(ALWAYS_THERE, "linearizable")).await.unwrap();
     playground
 }
 
@@ -280,7 +280,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     let load = Load::default();
     let mut tasks = Vec::new();
     tasks.extend((0..WRITERS).map(|writer| tokio::spawn(load.clone().write(playground.client(), writer))));
-    tasks.extend((0..ASKERS).map(|_| tokio::spawn(load.clone().ask(playground.client()))));
+    tasks.extend((0..QUERY_CLIENTS).map(|_| tokio::spawn(load.clone().ask(playground.client()))));
 
     let mut checked = BTreeMap::new();
     for turn in 1..=cuts {
@@ -392,7 +392,7 @@ async fn disks_that_lie_about_syncs_are_detected_by_the_same_checks() {
     playground.caught_up();
     (1..=3).for_each(|id| playground.disk(id).lie());
     let lied = create(&client, "L").await;
-    let answer = client.screen(question_named(ALWAYS_THERE, "linearizable")).await.unwrap();
+    let answer = client.screen(query_named(ALWAYS_THERE, "linearizable")).await.unwrap();
     let receipts = BTreeSet::from([answer.audit.unwrap().receipt]);
     let watcher = Watcher::new(&playground);
     assert_eq!(lost(&clients, [honest.clone(), lied.clone()].concat()).await, [""; 0]);

@@ -216,9 +216,9 @@ fn r19_f55_a_tribal_card_is_checked_at_primary_and_shown_nowhere_else() {
     assert_eq!(crossings(&cli, &["--document", "T7654321"]), [json!(null); 0]);
     assert_eq!(queries(&cli, &["--document", "T7654321"]), [json!(null); 0]);
     let crossed = crossings(&cli, &["--name", "Ann Lee", "--dob", "1970-01-02"]);
-    let asked = queries(&cli, &["--name", "Ann Lee"]);
-    assert_eq!((crossed.len(), &crossed[0]["document"], asked.len()), (1, &json!(null), 2));
-    assert!(!json!([crossed, asked]).to_string().contains("T7654321"));
+    let logged = queries(&cli, &["--name", "Ann Lee"]);
+    assert_eq!((crossed.len(), &crossed[0]["document"], logged.len()), (1, &json!(null), 2));
+    assert!(!json!([crossed, logged]).to_string().contains("T7654321"));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -7,7 +7,7 @@ use client::v1;
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{TraceService, TraceServiceServer};
 use opentelemetry_proto::tonic::collector::trace::v1::{ExportTraceServiceRequest, ExportTraceServiceResponse};
 use portcullis_tests::{
-    CsvList, Playground, PlaygroundOptions, a_year_from_now, program_with_flags, question_named, wanted,
+    CsvList, Playground, PlaygroundOptions, a_year_from_now, program_with_flags, query_named, wanted,
 };
 
 /// Words from the workload's names and numbers, none of which occurs in the programs' own output.
@@ -64,8 +64,8 @@ async fn workload(playground: &Playground) {
     update(1).await.unwrap_err();
     for (node, freshness) in [(1, "local"), (2, "linearizable"), (3, "yesterday")] {
         for (name, document) in [("Ludmila Quillfeather", "Pzw8812765"), ("Fjordlundsen", "Jxb2217840")] {
-            let question = v1::ScreenRequest { document: document.into(), ..question_named(name, freshness) };
-            let answer = playground.client_of(node).screen(question).await;
+            let query = v1::ScreenRequest { document: document.into(), ..query_named(name, freshness) };
+            let answer = playground.client_of(node).screen(query).await;
             assert_eq!(answer.is_ok(), freshness != "yesterday");
         }
     }
@@ -106,8 +106,8 @@ async fn no_name_and_no_number_of_a_person_is_in_a_log_or_in_the_clear_on_disk()
     workload(&playground).await;
     // A node that dies in the middle and one that replays say more than usual.
     playground.kill(2);
-    let question = question_named("Zwetanowskaja", "linearizable");
-    playground.client().screen(question).await.unwrap();
+    let query = query_named("Zwetanowskaja", "linearizable");
+    playground.client().screen(query).await.unwrap();
     playground.restart(2);
     playground.wait_ready(2);
     for node in 1..=3 {
@@ -126,7 +126,7 @@ async fn no_name_and_no_number_of_a_person_is_in_a_log_or_in_the_clear_on_disk()
             assert_eq!(find_in(&std::fs::read(&file).unwrap()), [""; 0], "in the clear in {}", file.display());
         }
     }
-    assert_eq!(find_in(playground.said().as_bytes()), [""; 0], "said by the playground");
+    assert_eq!(find_in(playground.output().as_bytes()), [""; 0], "said by the playground");
     // Check that this search can find anything at all.
     assert_eq!(find_in(&std::fs::read(playground.path("list.csv")).unwrap()).len(), 5);
 }
@@ -223,11 +223,11 @@ fn t27_a_social_security_number_is_found_in_full_and_shown_by_its_last_four_digi
     let create = ["lookout", "create", "--name", "Olga Quillfeather", "--document", &document];
     let created = cli.json(&[&create[..], &["--action", "refer", "--reason", "first"]].concat());
     let id = created["id"].as_str().unwrap();
-    let mut said = vec![cli.json(&["lookout", "get", id])];
-    assert_eq!(said[0]["lookout"]["documents"][0]["number"], "***-**-9306", "{}", said[0]);
+    let mut outputs = vec![cli.json(&["lookout", "get", id])];
+    assert_eq!(outputs[0]["lookout"]["documents"][0]["number"], "***-**-9306", "{}", outputs[0]);
     // Sending back the masked value keeps the stored number.
     let update = ["lookout", "update", id, "--expected-version", "1", "--reason", "second"];
-    said.push(cli.json(&update));
+    outputs.push(cli.json(&update));
     for number in WHOLE {
         let found = cli.json(&["screen", "--document", number, "--freshness", "linearizable"]);
         assert_eq!((&found["hits"][0]["id"], &found["hits"][0]["version"]), (&id.into(), &2.into()), "{found}");
@@ -243,18 +243,18 @@ fn t27_a_social_security_number_is_found_in_full_and_shown_by_its_last_four_digi
         registrar.run(&["user", "personal", "officer", flag, value]).ok();
         let officer = auditor.json(&["user", "show", "officer"]);
         assert_eq!(officer["personal"]["social_security"], "***-**-9306", "{officer}");
-        said.push(officer);
+        outputs.push(officer);
     }
-    said.push(cli.json(&["lookout", "history", id]));
-    said.push(cli.json(&["lookout", "list", "--all"]));
+    outputs.push(cli.json(&["lookout", "history", id]));
+    outputs.push(cli.json(&["lookout", "list", "--all"]));
     let explained = cli.json(&["explain", "--name", "Olga Quillfeather", "--document", "417-82-9306", "--record", id]);
     assert!(explained.to_string().contains("***-**-9306"), "{explained}");
     let events = cli.run(&["audit", "tail", "--limit", "1000"]).ok().stdout;
     assert!(events.contains("***-**-9306"), "the question is kept by what is shown");
     let node_logs: Vec<String> = (1..=3).map(|node| playground.node_log(node)).collect();
     let metrics: Vec<String> = (1..=3).map(|node| playground.http(node, "/metrics").1).collect();
-    let said = said.iter().map(ToString::to_string);
-    for text in said.chain(node_logs).chain(metrics).chain([events]) {
+    let outputs = outputs.iter().map(ToString::to_string);
+    for text in outputs.chain(node_logs).chain(metrics).chain([events]) {
         // A number without separators may belong to another document, and is stored as it was queried.
         let text = text.replace(&format!("\"value\":\"{}\"", WHOLE[1]), "");
         assert!(WHOLE.iter().all(|whole| !text.contains(whole)), "{text}");

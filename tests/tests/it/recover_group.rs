@@ -3,7 +3,7 @@
 use portcullis_tests::{Playground, PlaygroundOptions, wait_for};
 use serde_json::{Value, json};
 
-use crate::backup::{SOON, goes_on};
+use crate::backup::{SOON, assert_writable};
 use crate::slots::{import, listed};
 
 /// A records group, and two of its voters that no other group needs for its majority.
@@ -63,7 +63,7 @@ fn two_people_recover_a_group_whose_old_nodes_then_return() {
     assert_eq!(applied.code, Some(0), "{}\n{}", applied.stderr, notes.join("\n"));
     let cli = playground.cli();
     assert_eq!(listed(&cli), before);
-    goes_on(&cli);
+    assert_writable(&cli);
     let events = cli.run(&["audit", "search", "--user", "administrator", "--kind", "administration"]).ok();
     assert!(events.stdout.contains("recover_group") && events.stdout.contains("a fire"), "{}", events.stdout);
 

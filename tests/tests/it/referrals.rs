@@ -47,9 +47,9 @@ fn f46_a_new_lookout_reports_missed_travellers_and_a_webhook_is_retried_until_it
     missed.sort_by_key(|row| row["kind"].to_string());
     assert_eq!(each(&missed, "name"), ["ANNA MARIA ERIKSSON", "Ana Maria Erikson"]);
     assert_eq!(each(&missed, "kind"), ["crossing", "query"]);
-    let told =
-        wait_for("its owner is told", Duration::from_secs(30), || Some(notices(&cli)).filter(|told| told.len() > 1));
-    assert_eq!(each(&told, "kind"), ["met-before"; 2]);
+    let received =
+        wait_for("its owner is told", Duration::from_secs(30), || Some(notices(&cli)).filter(|received| received.len() > 1));
+    assert_eq!(each(&received, "kind"), ["met-before"; 2]);
     let events = playground.cli_as("auditor").run(&["audit", "tail", "--limit", "100"]).ok().lines();
     assert_eq!(events.iter().filter(|event| event["kind"] == "look-back").count(), 2, "asked for, and by itself");
 
@@ -85,8 +85,8 @@ fn f8_f28_f48_a_lookout_alone_refers_and_after_three_referrals_for_nothing_its_r
     assert_eq!(proposal(), "follow-up");
     // An invalid date, key or code does not close the lane. The name beside the bad date is still screened, and counts
     // as a referral without a decision.
-    let slips = "Bertil Lindqvist; 1960-13-45\n\nBertil Lindqvist; 1960-01-02\nplate TX:ABC1234\n\nz\na NONE\na B2\n";
-    lane(&playground, &format!("{slips}{}", format!("{BERTIL}\n\na\n").repeat(2)));
+    let typos = "Bertil Lindqvist; 1960-13-45\n\nBertil Lindqvist; 1960-01-02\nplate TX:ABC1234\n\nz\na NONE\na B2\n";
+    lane(&playground, &format!("{typos}{}", format!("{BERTIL}\n\na\n").repeat(2)));
     assert_eq!(each(&crossings(&cli, &["--plate", "TX:ABC1234"]), "class_of_admission"), ["B2"]);
     assert_eq!(proposal(), "remove");
 
@@ -135,8 +135,8 @@ fn f10_f45_f47_f52_a_lookout_says_its_grounds_holds_no_surplus_and_takes_notes()
     ];
     let id = looked_for(&cli, &[&["--name", "Aurora Vance"], &grounds[..]].concat());
     cli.json(&["lookout", "update", &id, "--expected-version", "1", "--authority", "18 U.S.C. 1543"]);
-    let said = &cli.json(&["lookout", "get", &id])["lookout"]["justification"];
-    let fields = ["category", "basis", "verified_by", "authority"].map(|field| text(said, field));
+    let justification = &cli.json(&["lookout", "get", &id])["lookout"]["justification"];
+    let fields = ["category", "basis", "verified_by", "authority"].map(|field| text(justification, field));
     assert_eq!(fields, ["document-fraud", "suspicion", "the issuer", "18 U.S.C. 1543"]);
 
     let document = cli.json(&["document", "add", "--number", "P1234567", "--country", "RUS", "--name", "Aurora Vance"]);
@@ -217,26 +217,26 @@ fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_even_if_its_lookout
     let playground = Playground::start_on_a_fixed_date();
     let [officer, supervisor, auditor] = ["officer", "supervisor", "auditor"].map(|user| playground.cli_as(user));
     lane(&playground, &format!("{ANNA}\n\na\n"));
-    let asked = inspect(&officer, &["--mrz", ANNA]);
+    let answer = inspect(&officer, &["--mrz", ANNA]);
     let looks_back = |by: &str| auditor.run(&["audit", "search", "--kind", "look-back", "--record", by]).ok().lines();
     for (level, is_seen) in [("3", true), ("4", false)] {
         let id = looked_for(&supervisor, &["--name", "Anna Maria Eriksson", "--dob", "1974-08-12", "--level", level]);
         let page = supervisor.json(&["lookout", "look-back", &id]);
-        let is_its = |event: &Value| event["receipt"] == page["audit"]["receipt"];
-        let event = auditor.run(&["audit", "tail", "--limit", "100"]).ok().lines().into_iter().find(is_its).unwrap();
+        let has_its_receipt = |event: &Value| event["receipt"] == page["audit"]["receipt"];
+        let event = auditor.run(&["audit", "tail", "--limit", "100"]).ok().lines().into_iter().find(has_its_receipt).unwrap();
         let crossing =
             text(page["found"].as_array().unwrap().iter().find(|row| row["kind"] == "crossing").unwrap(), "id");
         let named = json!([event["results"][0]["id"], event["records_shown"], event["queries_shown"]]);
         assert_eq!(
             named,
             if is_seen {
-                json!([crossing, [id], [asked["encounter"]]])
+                json!([crossing, [id], [answer["encounter"]]])
             } else {
-                json!([null, [crossing], [asked["encounter"]]])
+                json!([null, [crossing], [answer["encounter"]]])
             }
         );
         assert_eq!(event.to_string().contains(&id), is_seen, "{event}");
-        assert!(looks_back(crossing).iter().any(is_its));
+        assert!(looks_back(crossing).iter().any(has_its_receipt));
 
         let is_automatic = |event: &Value| event.to_string().contains("automatic") && event.to_string().contains(&id);
         let automatic =

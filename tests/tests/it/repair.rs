@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::slots::{import, listed};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const WAIT_MAX: Duration = Duration::from_secs(180);
 
 /// Waits until the output of a command satisfies a condition.
 fn expect(cli: &Cli, command: &[&str], holds: impl Fn(&Value) -> bool) {
@@ -20,7 +20,7 @@ fn expect(cli: &Cli, command: &[&str], holds: impl Fn(&Value) -> bool) {
         if holds(&now) {
             return;
         }
-        assert!(begun.elapsed() < PATIENCE, "{now}\n{}", cli.json(&["placement", "repair", "status"]));
+        assert!(begun.elapsed() < WAIT_MAX, "{now}\n{}", cli.json(&["placement", "repair", "status"]));
         std::thread::sleep(Duration::from_millis(300));
     }
 }

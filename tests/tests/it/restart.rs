@@ -1,7 +1,7 @@
 //! After a graceful or abrupt stop, a restarted cluster has every write that it acknowledged.
 
 use client::v1;
-use portcullis_tests::{Playground, generate_lists, question_named, wanted};
+use portcullis_tests::{Playground, generate_lists, query_named, wanted};
 use serde_json::{Value, json};
 
 async fn create(playground: &Playground, number: usize) -> (String, String) {
@@ -18,8 +18,8 @@ async fn all_are_there(playground: &Playground, written: &[(String, String)]) {
         for (id, document) in written {
             let record = client.get_lookout(v1::GetLookoutRequest { id: id.clone(), version: 0 }).await.unwrap();
             assert_eq!(&record.lookout.unwrap().documents[0].number, document);
-            let question = v1::ScreenRequest { document: document.clone(), ..question_named("", "linearizable") };
-            assert_eq!(&client.screen(question).await.unwrap().hits[0].id, id);
+            let query = v1::ScreenRequest { document: document.clone(), ..query_named("", "linearizable") };
+            assert_eq!(&client.screen(query).await.unwrap().hits[0].id, id);
         }
     }
 }

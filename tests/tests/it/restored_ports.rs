@@ -6,7 +6,7 @@ use model::base::time::Clock;
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, SystemClock, get, wait_for};
 use serde_json::{Value, json};
 
-use crate::backup::{Restore, SOON, done, fails, goes_on, local, wait_for_backup};
+use crate::backup::{Restore, SOON, done, fails, assert_writable, local, wait_for_backup};
 use crate::islands::{authorise, end_the_drill, status_when};
 use crate::slots::{create, listed};
 
@@ -107,10 +107,10 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     let sparse = (11..=14).find(|node| assigned(*node).len() < voters.len()).unwrap();
     let applied = restore.apply(sparse);
     assert!(!playground.path(&format!("plan-{sparse}/RESTORING")).exists());
-    let said = String::from_utf8_lossy(&applied.stderr).into_owned();
+    let output = String::from_utf8_lossy(&applied.stderr).into_owned();
     let read =
-        said.lines().filter(|line| line.contains("MiB of state")).map(|line| line.split(':').next().unwrap().into());
-    assert_eq!(read.collect::<BTreeSet<String>>(), assigned(sparse), "{said}");
+        output.lines().filter(|line| line.contains("MiB of state")).map(|line| line.split(':').next().unwrap().into());
+    assert_eq!(read.collect::<BTreeSet<String>>(), assigned(sparse), "{output}");
     // The other nodes restore themselves, and this one finds that done.
     let flags = ["--restore", &playground.text_path("plan"), "--restore-from", &playground.text_path("data/backup-1")];
     let (_nodes, restored) = restore.started(&serde_json::from_str(&done(applied)).unwrap(), &flags);
@@ -151,7 +151,7 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     });
     let totals = ["answers", "unjudgeable", "late_hits", "incidents"].map(|field| total(&status, field));
     assert_eq!(totals, [4, 0, 1, 1], "{status}");
-    assert!(island.said().contains("a gap or a fork"), "{}", island.said());
+    assert!(island.output().contains("a gap or a fork"), "{}", island.output());
 
     let mut kinds = BTreeSet::new();
     for (encounter, recorded) in &crossings {
@@ -180,5 +180,5 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
     wait_for("the new port node listens", SOON, || (get(&http, "/livez").0 == 200).then_some(()));
     restored.json(&["cluster", "rebalance", "--add", &address]);
     wait_for("the new port node is ready", SOON, || (get(&http, "/readyz").0 == 200).then_some(()));
-    goes_on(&restored);
+    assert_writable(&restored);
 }

@@ -1,11 +1,11 @@
 //! SameAnswer: the same query on the same records gets a byte-identical answer from every node.
 
 use client::{Client, v1};
-use portcullis_tests::{Playground, generate_lists, question_named, wanted};
+use portcullis_tests::{Playground, generate_lists, query_named, wanted};
 use serde_json::json;
 
 const CHANGED: usize = 12;
-const QUESTIONS: usize = 50;
+const QUERY_COUNT: usize = 50;
 
 /// Names that share words with each other, so that answers have several hits whose order counts.
 fn name(number: usize) -> String {
@@ -61,21 +61,21 @@ async fn nodes_that_have_applied_the_same_give_the_same_answer_to_the_byte() {
     // Single questions about records that were changed, with all evidence.
     let clients: Vec<Client> = (1..=3).map(|node| playground.client_of(node)).collect();
     let mut found = 0;
-    for number in 0..QUESTIONS {
+    for number in 0..QUERY_COUNT {
         let birth_date = format!("19{:02}", 60 + number % 7);
-        let question = v1::ScreenRequest { birth_date, threshold: Some(0.1), ..question_named(&name(number), "local") };
+        let query = v1::ScreenRequest { birth_date, threshold: Some(0.1), ..query_named(&name(number), "local") };
         let mut hits = Vec::new();
         for client in &clients {
-            let answer = client.screen(question.clone()).await.unwrap();
+            let answer = client.screen(query.clone()).await.unwrap();
             assert!(!answer.partial);
             // A float's text form is exact: different bits give different text.
             hits.push(format!("{:?}", answer.hits));
         }
         found += usize::from(hits[0].len() > 2);
-        assert_eq!(hits[1], hits[0], "nodes 1 and 2 on {question:?}");
-        assert_eq!(hits[2], hits[0], "nodes 1 and 3 on {question:?}");
+        assert_eq!(hits[1], hits[0], "nodes 1 and 2 on {query:?}");
+        assert_eq!(hits[2], hits[0], "nodes 1 and 3 on {query:?}");
     }
-    assert_eq!(found, QUESTIONS, "each question finds somebody");
+    assert_eq!(found, QUERY_COUNT, "each question finds somebody");
 }
 
 /// Each record of an answer with its version and score, including everything that an index could influence.
@@ -101,14 +101,14 @@ async fn an_index_that_is_behind_changes_no_answer() {
         for (number, id) in ids.iter().enumerate() {
             let new_name = name(number + 1 + round);
             update(&client, id, 1 + round as u64, lookout(number, &new_name)).await;
-            let question = v1::ScreenRequest { threshold: Some(0.5), ..question_named(&new_name, "linearizable") };
+            let query = v1::ScreenRequest { threshold: Some(0.5), ..query_named(&new_name, "linearizable") };
             // At once on all nodes, so that none has longer to catch up than another.
-            let asked = clients.iter().map(|client| {
-                let (client, question) = (client.clone(), question.clone());
-                tokio::spawn(async move { client.screen(question).await.unwrap() })
+            let calls = clients.iter().map(|client| {
+                let (client, query) = (client.clone(), query.clone());
+                tokio::spawn(async move { client.screen(query).await.unwrap() })
             });
             let mut answers = Vec::new();
-            for answer in asked.collect::<Vec<_>>() {
+            for answer in calls.collect::<Vec<_>>() {
                 answers.push(scored(&answer.await.unwrap()));
             }
             let changed = answers[0].iter().find(|(found, ..)| found == id);

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{Playground, PlaygroundOptions, question_named, wait_for, wanted};
+use portcullis_tests::{Playground, PlaygroundOptions, query_named, wait_for, wanted};
 use serde_json::{Value, json};
 
 /// Waits until node 1 reports these shares.
@@ -28,7 +28,7 @@ async fn six_nodes_hold_half_of_the_groups_each_and_all_find_a_lookout() {
     let request = v1::CreateLookoutRequest { lookout: Some(wanted(name, "T0000001")), ..Default::default() };
     let created = playground.client().create_lookout(request).await.unwrap();
     for node in 1..=6 {
-        let found = playground.client_of(node).screen(question_named(name, "linearizable")).await.unwrap();
+        let found = playground.client_of(node).screen(query_named(name, "linearizable")).await.unwrap();
         assert!(!found.partial && found.hits.iter().any(|hit| hit.id == created.id), "node {node}");
     }
 }

@@ -25,13 +25,13 @@ use tokio::runtime::Runtime;
 const SOON: Duration = Duration::from_secs(20);
 
 /// A compromised member of the cluster.
-struct Bought {
+struct CompromisedMember {
     cluster: ClusterId,
     keyring: Keyring,
     runtime: Runtime,
 }
 
-impl Bought {
+impl CompromisedMember {
     fn of(playground: &Playground) -> Self {
         let read = |name: &str| std::fs::read_to_string(playground.path(name)).unwrap();
         let layout: Value = serde_json::from_str(&read("data/playground.json")).unwrap();
@@ -104,8 +104,8 @@ fn t16_a_compromised_member_grants_nothing_and_every_replica_raises_the_alarm() 
     let playground = Playground::start();
     let account = || playground.cli_as("supervisor").json(&["user", "show", "officer"]);
     let version = account()["version"].as_u64().unwrap();
-    let bought = Bought::of(&playground);
-    match bought.proposes(&playground, &bought.grant("officer", version, Function::LookoutUpdate)) {
+    let compromised = CompromisedMember::of(&playground);
+    match compromised.proposes(&playground, &compromised.grant("officer", version, Function::LookoutUpdate)) {
         Outcome::Refused(refusal) => assert_eq!(refusal.code, RefusalCode::SignatureRefused),
         other => panic!("{other:?}"),
     }

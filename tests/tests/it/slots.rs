@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::placement::load;
 
-const SOUGHT: &str = "Ottilie Vandermolen";
+const LISTED_NAME: &str = "Ottilie Vandermolen";
 const SOON: Duration = Duration::from_secs(120);
 
 fn counts(status: &Value) -> Vec<u64> {
@@ -53,18 +53,18 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     let imported = import(&playground, "300")["created"].as_u64().unwrap();
     let request = playground.client().new_request_id().to_string();
     let once = ["--document", "P7654321", "--request-id", &request];
-    let (sought, friend) = (create(&cli, SOUGHT, &once), create(&cli, "Casimir Oyelaran-Thwaite", &[]));
+    let (sought, friend) = (create(&cli, LISTED_NAME, &once), create(&cli, "Casimir Oyelaran-Thwaite", &[]));
     cli.json(&["link", "add", &sought, &friend, "--kind", "associate", "--evidence", "seen together"]);
-    let (innocent, expires) = (["--name", SOUGHT, "--document", "L9988777"], a_year_from_now());
+    let (innocent, expires) = (["--name", LISTED_NAME, "--document", "L9988777"], a_year_from_now());
     let why = ["--reason", "another woman", "--expires", &expires];
     let waiting = cli.json(&[&["override", "record", &sought], &innocent[..], &why].concat());
     playground.cli_as("supervisor").json(&["override", "approve", &sought, waiting["id"].as_str().unwrap()]);
-    let ask = |question: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], question].concat());
+    let ask = |query: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], query].concat());
     let known = || {
         let links = cli.json(&["link", "show", &sought]);
         [ask(&innocent)["hits"].clone(), ask(&["--document", "P7654321"])["hits"].clone(), links["nodes"].clone()]
     };
-    let (before, all, answered) = (known(), listed(&cli), ask(&["--name", SOUGHT]));
+    let (before, all, answered) = (known(), listed(&cli), ask(&["--name", LISTED_NAME]));
     assert!(before[0][0]["overridden"].is_object() && before[2].as_array().unwrap().len() == 2, "{before:?}");
 
     cli.run(&["slots", "move", "--to", "records-2"]).fails(7, &["not a records group of this cluster"]);
@@ -86,7 +86,7 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     (1..=3).for_each(|node| playground.restart(node));
     (1..=3).for_each(|node| playground.wait_ready(node));
     assert_eq!(known(), before);
-    assert_eq!(create(&cli, SOUGHT, &once), sought, "a request that is sent again is remembered");
+    assert_eq!(create(&cli, LISTED_NAME, &once), sought, "a request that is sent again is remembered");
     let now = listed(&cli);
     assert_eq!(now.len(), all.len() + done, "no write is lost, and none is made twice");
     assert_eq!(now.iter().filter(|id| all.contains(id)).collect::<Vec<_>>(), all.iter().collect::<Vec<_>>());

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use client::v1;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, generate_lists, program_with_flags, question_named, wait_for, wanted,
+    Playground, PlaygroundOptions, generate_lists, program_with_flags, query_named, wait_for, wanted,
 };
 use serde_json::Value;
 
@@ -19,8 +19,8 @@ async fn finds_alone(playground: &Playground, node: u64, document: &str) {
     let client = playground.client_of(node);
     let runtime = tokio::runtime::Handle::current();
     wait_for(&format!("node {node} finds {document} by itself"), Duration::from_secs(20), || {
-        let question = v1::ScreenRequest { document: document.into(), ..question_named("", "local") };
-        let answer = tokio::task::block_in_place(|| runtime.block_on(client.screen(question))).unwrap();
+        let query = v1::ScreenRequest { document: document.into(), ..query_named("", "local") };
+        let answer = tokio::task::block_in_place(|| runtime.block_on(client.screen(query))).unwrap();
         (answer.hits.len() == 1).then_some(())
     });
 }

@@ -124,8 +124,8 @@ fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_offic
     let mut record = show(&cli, &id);
     let violation = &record["subject"]["violations"][0];
     assert_eq!((&violation["agency"], &violation["text"]), (&json!("CBP"), &json!("undeclared: 3 watches")));
-    let told = record["subject"]["narratives"][0].clone();
-    assert_eq!((&told["author"], &told["text"]), (&json!("officer"), &json!("She was calm.")));
+    let expected = record["subject"]["narratives"][0].clone();
+    assert_eq!((&expected["author"], &expected["text"]), (&json!("officer"), &json!("She was calm.")));
     // The printed form can be read back. Dropping a narrative from it is refused.
     let run = |version: &str| cli.run(&["subject", "update", &id, "--expected-version", version, "--from", &file]);
     record["subject"]["remarks"] = json!("speaks Japanese");
@@ -136,7 +136,7 @@ fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_offic
     run("2").fails(2, &["narratives[0]", "narratives can only be appended"]);
     cli.json(&["subject", "update", &id, "--expected-version", "2", "--narrative", "I saw her later."]);
     let narratives = show(&cli, &id)["subject"]["narratives"].clone();
-    assert_eq!((&narratives[0], narratives.as_array().unwrap().len()), (&told, 2));
+    assert_eq!((&narratives[0], narratives.as_array().unwrap().len()), (&expected, 2));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -147,7 +147,7 @@ async fn forbidden_content_is_refused_by_its_field_and_nothing_is_stored() {
     let of = |subject: &str| v1::Subject { subject: subject.into(), names: name("Somebody New"), ..Default::default() };
     let person = |person: v1::PersonDetails| v1::Subject { person: Some(person), ..of("person") };
     let violation = |text: &str| v1::Violation { code: "c".into(), text: text.into(), ..Default::default() };
-    let told = |narrative: v1::Narrative| v1::Subject { narratives: vec![narrative], ..of("person") };
+    let shown = |narrative: v1::Narrative| v1::Subject { narratives: vec![narrative], ..of("person") };
     for (subject, field, reason) in [
         (of("ghost"), "subject.subject", "unknown code; use one of person"),
         (v1::Subject { names: vec![], ..of("person") }, "subject.names", "needs a name"),
@@ -179,12 +179,12 @@ async fn forbidden_content_is_refused_by_its_field_and_nothing_is_stored() {
             "control character",
         ),
         (
-            told(v1::Narrative { text: "x".repeat(NARRATIVE_CHARS_MAX + 1), ..Default::default() }),
+            shown(v1::Narrative { text: "x".repeat(NARRATIVE_CHARS_MAX + 1), ..Default::default() }),
             "subject.narratives[0].text",
             "at most",
         ),
         (
-            told(v1::Narrative { text: "t".into(), author: "supervisor".into(), ..Default::default() }),
+            shown(v1::Narrative { text: "t".into(), author: "supervisor".into(), ..Default::default() }),
             "subject.narratives[0].author",
             "must be the current user",
         ),
@@ -198,12 +198,12 @@ async fn forbidden_content_is_refused_by_its_field_and_nothing_is_stored() {
     assert!(client.list_subjects(list).await.unwrap().subjects.is_empty());
     // The command line refuses it before it sends anything.
     let cli = playground.cli();
-    for (fields, told) in [
+    for (fields, shown) in [
         (&["--subject", "vessel", "--name", "A", "--height", "510"][..], "person: is not allowed for"),
         (&["--name", "A", "--violation", "undeclared watches"], "violation: expected CODE:DATE:PLACE:TEXT"),
         (&["--name", "A", "--document", "badge:1"], "document: expected [KIND:]NUMBER"),
     ] {
-        cli.run(&[&["subject", "create"], fields].concat()).fails(2, &[told]);
+        cli.run(&[&["subject", "create"], fields].concat()).fails(2, &[shown]);
     }
 }
 
@@ -227,10 +227,10 @@ fn f10_r20_r25_a_partner_who_reads_a_record_is_accounted_for_and_tells_its_owner
     let update = ["subject", "update", &id, "--expected-version", "1", "--eyes", "GRN"];
     agent.run(&update).fails(7, &[]);
     let record = show(&officer, &id);
-    let told = &record["notes"][0];
-    assert_eq!((&record["version"], &told["id"]), (&json!(1), &json!(note)), "the record is as it was");
+    let shown = &record["notes"][0];
+    assert_eq!((&record["version"], &shown["id"]), (&json!(1), &json!(note)), "the record is as it was");
     assert_eq!(
-        (&told["seen"], &told["noted_by"], &told["agency"]),
+        (&shown["seen"], &shown["noted_by"], &shown["agency"]),
         (&json!("GRN"), &json!("agent"), &json!("PARTNER"))
     );
     assert_eq!(officer.json(&["subject", "notes"])["rows"], record["notes"]);

@@ -110,12 +110,12 @@ fn r19_f55_an_enhanced_licence_is_known_at_the_lane_and_missing_everywhere_else(
     }
     // An auditor may not see it either, and learns no more from the log.
     let events = playground.cli_as("auditor").run(&["audit", "tail", "--limit", "60"]).ok().lines();
-    let told = |id: &str| -> Vec<(Value, Value)> {
+    let reported = |id: &str| -> Vec<(Value, Value)> {
         let of_it = events.iter().filter(|event| event["terms"].to_string().contains(id));
         of_it.map(|event| (event["code"].clone(), event["text"].clone())).collect()
     };
-    assert_eq!(told(&id), vec![(json!("no-record-available"), json!("no record available")); 2], "{events:?}");
-    assert_eq!(told(&id), told(&missing));
+    assert_eq!(reported(&id), vec![(json!("no-record-available"), json!("no record available")); 2], "{events:?}");
+    assert_eq!(reported(&id), reported(&missing));
     let by_hand = ["document", "add", "--kind", "tribal-card", "--number", "PY00018", "--country", "USA"];
     cli.run(&by_hand).fails(2, &["document.kind: can be added only by its issuer's feed"]);
 }

@@ -46,22 +46,22 @@ fn a_requester_gets_only_their_own_reviewed_travel_records() {
     rita.change("Redress/Change", id, json!([{"decide": decision}]));
     rita.fails("AccessRequests/Bundle", json!({"id": id}), "review them first");
 
-    let asked = |at: usize, request: Value| review(&rita, id, &found[at], request);
+    let decide = |at: usize, request: Value| review(&rita, id, &found[at], request);
     rita.fails(
         "AccessRequests/Review",
-        asked(1, json!({"decision": "withhold", "reason": "Open case"})),
+        decide(1, json!({"decision": "withhold", "reason": "Open case"})),
         "exemption: ",
     );
-    rita.fails("AccessRequests/Review", asked(1, json!({"decision": "withhold", "exemption": "b7a"})), "reason: ");
-    let (release, outdated) = (asked(1, json!({"decision": "release"})), asked(0, json!({"decision": "release"})));
+    rita.fails("AccessRequests/Review", decide(1, json!({"decision": "withhold", "exemption": "b7a"})), "reason: ");
+    let (release, outdated) = (decide(1, json!({"decision": "release"})), decide(0, json!({"decision": "release"})));
     let first = rita.call("AccessRequests/Review", release.clone());
     rita.fails("AccessRequests/Review", outdated, "stale-version");
     let withhold = json!({"decision": "withhold", "exemption": "b7a", "reason": "Open case"});
-    rita.call("AccessRequests/Review", asked(1, withhold));
+    rita.call("AccessRequests/Review", decide(1, withhold));
     // A late retry does not undo the decision that followed it.
     assert_eq!(rita.call("AccessRequests/Review", release), first);
-    rita.call("AccessRequests/Review", asked(0, json!({"decision": "other-person"})));
-    rita.call("AccessRequests/Review", asked(2, json!({"decision": "release"})));
+    rita.call("AccessRequests/Review", decide(0, json!({"decision": "other-person"})));
+    rita.call("AccessRequests/Review", decide(2, json!({"decision": "release"})));
     let reviewed = gather();
     assert_eq!(each(&reviewed, "decision"), json!(["other-person", "withhold", "release"]));
     assert_eq!(reviewed[1]["logged"]["text"], "Withheld 1 gathered record under 5 U.S.C. 552(b)(7)(A): Open case");

@@ -24,8 +24,8 @@ fn a_replay_neither_reveals_a_hidden_visa_nor_reports_a_mismatch() {
     let [in_full, in_part] = [&ann, &bob]
         .map(|officer| eventually(|| Some(officer.examined(&omar, VISA)).filter(|it| has_reason(it, "visa-revoked"))));
     let secrets = [id.as_str().unwrap(), CLASS, ISSUED];
-    let told = |answer: &Value| secrets.map(|secret| answer.to_string().contains(secret));
-    assert_eq!([told(&in_full), told(&in_part)], [[true; 3], [false; 3]]);
+    let reveals = |answer: &Value| secrets.map(|secret| answer.to_string().contains(secret));
+    assert_eq!([reveals(&in_full), reveals(&in_part)], [[true; 3], [false; 3]]);
 
     let replay = |reader: &User, answer: &Value| {
         reader.call("Audit/Shown", json!({"receipt": answer["audit"]["receipt"], "group": answer["audit"]["group"]}))
@@ -35,7 +35,7 @@ fn a_replay_neither_reveals_a_hidden_visa_nor_reports_a_mismatch() {
     let replays = [&in_full, &in_part].map(|answer| replay(&auditor, answer));
     for shown in &replays {
         assert_eq!(json!([shown["compared"], shown["inspection"]]), json!(["not-compared", ""]), "{shown}");
-        assert_eq!(told(shown), [false; 3], "{shown}");
+        assert_eq!(reveals(shown), [false; 3], "{shown}");
         assert!(!shown.to_string().contains("visa-revoked"), "{shown}");
     }
     assert_eq!(replays[0]["reason"], replays[1]["reason"]);

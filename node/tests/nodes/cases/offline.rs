@@ -13,12 +13,12 @@ use crate::cluster::people::Person;
 use crate::cluster::{eventually, people, until};
 use crate::shards::OPERATOR;
 
-pub(super) fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
+pub(super) fn status_when(cluster: &Cluster, condition: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
     cluster.run(1, async |channel| {
         let chief = Person::new(&channel, "chief");
         let mut client = proto::v1::islands_client::IslandsClient::new(channel);
         until("the island's status", async || {
-            client.status(chief.asked(proto::v1::IslandStatusRequest {})).await.is_ok_and(|it| is_so(it.get_ref()))
+            client.status(chief.request(proto::v1::IslandStatusRequest {})).await.is_ok_and(|it| condition(it.get_ref()))
         })
         .await;
     });
@@ -69,7 +69,7 @@ pub(super) fn isolate(cluster: &mut Cluster, is_port: bool) {
 pub(super) fn reconnect(cluster: &mut Cluster) {
     cluster.power_cut();
     cluster.power_on();
-    cluster.hear_every_group();
+    cluster.wait_for_all_groups();
     status_when(cluster, |it| it.connected && it.spooled == 0);
     let audit = cluster.node(1).groups().get(GroupId::Audit(0)).unwrap();
     cluster.run(1, async |_| audit.linearize(crate::cluster::DEADLINE).await.unwrap());

@@ -47,8 +47,8 @@ fn a_port_finds_every_kind_by_a_misspelt_name_alone_before_and_after_it_is_index
     ann.call("Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": [passenger]}}));
     let expected = BTreeSet::from(["crossing", "manifest", "secondary", "subject"].map(String::from));
     let check = |expected: &BTreeSet<String>| {
-        let question = json!({"name": "Viktor Goncharemko", "freshness": "linearizable"});
-        let answer = ann.call("Inquiries/Find", json!({"question": question}));
+        let query = json!({"name": "Viktor Goncharemko", "freshness": "linearizable"});
+        let answer = ann.call("Inquiries/Find", json!({"question": query}));
         assert_eq!((&kinds(&answer), &answer["unchecked"]), (expected, &json!([])));
         assert_eq!(find(&ann, "Viktor Lindqvist")["found"], json!([]));
     };

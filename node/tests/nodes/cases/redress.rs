@@ -36,8 +36,8 @@ fn redress_ends_false_stops_by_an_override_and_never_by_its_number() {
         assert_eq!(inspection["details"]["secondary"]["redress_status"], status);
     }
 
-    let asked = json!({"request_id": new_id().to_string(), "id": id, "expected_version": version, "lookout": lookout, "reason": "Fingerprints"});
-    assert_eq!(rita.call("Cases/OverrideMatch", asked.clone()), rita.call("Cases/OverrideMatch", asked));
+    let sent = json!({"request_id": new_id().to_string(), "id": id, "expected_version": version, "lookout": lookout, "reason": "Fingerprints"});
+    assert_eq!(rita.call("Cases/OverrideMatch", sent.clone()), rita.call("Cases/OverrideMatch", sent));
     assert_eq!(ann.advice(&innocent), "refer", "the lookout has no date of birth that rules this traveller out");
     chief.call(
         "OverrideApprovals/Approve",

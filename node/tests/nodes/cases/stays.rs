@@ -125,8 +125,8 @@ fn a_decision_tells_nothing_about_a_visa_to_an_account_that_may_not_query() {
     let omar = json!({"name": "Omar Haddad", "nationality": "JOR", "document": "visa:N4471902:USA"});
     eventually(|| (ann.inspected(&omar)["visa"]["state"] == "valid").then_some(()));
     let as_student = || decision(json!([admit(&omar, "F1")]));
-    let told = [&ann, &bob].map(|user| user.call("Primary/Dispose", as_student()).to_string().contains("B1/B2"));
-    assert_eq!(told, [true, false]);
+    let reveals = [&ann, &bob].map(|user| user.call("Primary/Dispose", as_student()).to_string().contains("B1/B2"));
+    assert_eq!(reveals, [true, false]);
 }
 
 #[test]

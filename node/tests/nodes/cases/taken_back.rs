@@ -77,8 +77,8 @@ fn lost_lookouts_and_reports_return_once_unless_they_were_changed_since() {
     assert!(lost.iter().all(|it| ann.advice(it) == "go"));
     User::signed_on(&cluster, "chief").rename(&contested, "Marisol Quintanilla");
     cluster.restart(PORT);
-    let said = offered(&cluster);
-    assert!(said.ends_with("took back 3 versions and left out 1"), "{said}");
+    let offer = offered(&cluster);
+    assert!(offer.ends_with("took back 3 versions and left out 1"), "{offer}");
     all_refer(&cluster);
     let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
     assert_eq!(["Marisol Quintanilla", "Tancred Bell"].map(|it| ann.advice(&json!({"name": it}))), ["refer", "go"]);
@@ -93,8 +93,8 @@ fn lost_lookouts_and_reports_return_once_unless_they_were_changed_since() {
 
     cluster.cut_off(PORT);
     cluster.restart(PORT);
-    let said = offered(&cluster);
-    assert!(said.ends_with("took back 0 versions and left out 1"), "{said}");
+    let offer = offered(&cluster);
+    assert!(offer.ends_with("took back 0 versions and left out 1"), "{offer}");
 }
 
 #[test]
@@ -106,8 +106,8 @@ fn a_lookout_that_was_rolled_back_on_purpose_is_named_and_stays_out() {
     (1..=3).for_each(|node| cluster.cut_off(node));
 
     let restored = cluster.restore_until(backup, groups, 2, Some(until));
-    let said = offered(&cluster);
-    assert!(said.ends_with("took back 0 versions and left out 1"), "{said}");
+    let offer = offered(&cluster);
+    assert!(offer.ends_with("took back 0 versions and left out 1"), "{offer}");
     cluster.serve_from(restored);
     assert_eq!(User::signed_on(&cluster, "ann").advice(&json!({"name": "Mia Solano"})), "go");
     let left_out = User::signed_on(&cluster, "chief").restore_events("rolled-back");

@@ -32,7 +32,7 @@ impl Cluster {
         let answer = self.runtime.block_on(async {
             let mut client = tonic::client::Grpc::new(channel);
             client.ready().await.unwrap();
-            client.unary(who.asked(request), format!("/portcullis.v1.{call}").parse().unwrap(), RawCodec).await
+            client.unary(who.request(request), format!("/portcullis.v1.{call}").parse().unwrap(), RawCodec).await
         });
         let answer = answer.map_err(|it| format!("{:?} {}", it.metadata().get(proto::metadata::CODE), it.message()))?;
         let options = SerializeOptions::new()

@@ -104,7 +104,7 @@ impl Disk {
     }
 
     /// Whether a sync is blocked.
-    pub fn holds_up(&self) -> bool {
+    pub fn is_sync_blocked(&self) -> bool {
         self.waiting.load(Ordering::SeqCst) > 0
     }
 }
@@ -272,7 +272,7 @@ pub struct Cluster {
     /// The audit archive of all nodes, from their next start on.
     pub archive: Option<Arc<dyn portcullis_node::backup::Vault>>,
     /// The backup location of each node that has one, from its next start on.
-    pub vaults: BTreeMap<usize, Arc<dyn portcullis_node::backup::Vault>>,
+    pub backup_stores: BTreeMap<usize, Arc<dyn portcullis_node::backup::Vault>>,
     /// The other options of all nodes, from their next start on.
     pub options: portcullis_node::Options,
     /// Where the port keeps its search indexes, and whether it may index, from its next start on.
@@ -316,7 +316,7 @@ fn end(node: &mut Option<(Node, Runtime)>) {
 }
 
 /// A request with a caller and a deadline.
-pub fn asked<T>(message: T) -> Request<T> {
+pub fn officer_request<T>(message: T) -> Request<T> {
     request_as(("officer", "CBP", "test"), message)
 }
 
@@ -401,15 +401,15 @@ impl Cluster {
             cluster.power_cut();
             cluster.power_on();
         }
-        cluster.hear_every_group();
+        cluster.wait_for_all_groups();
         cluster
     }
 
     /// A port is ready before it hears the records groups, and defers decisions until it does.
-    pub fn hear_every_group(&self) {
+    pub fn wait_for_all_groups(&self) {
         let port = self.node(self.serving(1));
-        let hears_all = async || port.groups().in_use().all(|group| group.staleness().is_some());
-        self.runtime.block_on(until("the port hears every group", hears_all));
+        let has_all_groups = async || port.groups().in_use().all(|group| group.staleness().is_some());
+        self.runtime.block_on(until("the port hears every group", has_all_groups));
     }
 
     /// Adds a port node, which holds only mirrors, and sends all clients there.
@@ -488,7 +488,7 @@ impl Cluster {
             spools: Vec::new(),
             archive: None,
             options,
-            vaults: BTreeMap::new(),
+            backup_stores: BTreeMap::new(),
             clocks,
             members,
             side: Default::default(),
@@ -573,9 +573,9 @@ impl Cluster {
             network: self.network_of(address),
             clock: clock.clone(),
             gauges: Some(Arc::new(disk.clone())),
-            vault: self.vaults.get(&node).cloned(),
+            vault: self.backup_stores.get(&node).cloned(),
             // A backup store may block.
-            work: if self.vaults.contains_key(&node) { Work::Threads } else { Work::InPlace(Duration::ZERO) },
+            work: if self.backup_stores.contains_key(&node) { Work::Threads } else { Work::InPlace(Duration::ZERO) },
             storage: Arc::new(disk.clone()),
             journal: Default::default(),
             ..SHARED_ENV.clone()

@@ -20,12 +20,12 @@ pub type Side = watch::Sender<BTreeSet<String>>;
 pub struct Partitioned(pub String, pub Side);
 
 /// The link from one node to another.
-struct Way {
+struct Link {
     ends: [String; 2],
     side: Side,
 }
 
-impl Way {
+impl Link {
     fn require_open(&self) -> io::Result<()> {
         let side = self.side.borrow();
         match side.contains(&self.ends[0]) == side.contains(&self.ends[1]) {
@@ -38,7 +38,7 @@ impl Way {
 impl Network for Partitioned {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async move {
-            let way = Way { ends: [self.0.clone(), address.into()], side: self.1.clone() };
+            let way = Link { ends: [self.0.clone(), address.into()], side: self.1.clone() };
             way.require_open()?;
             let stream = Certified(None).connect(address).await?;
             Ok(Box::new(Connection(stream, way)) as Box<dyn Stream>)
@@ -51,7 +51,7 @@ impl Network for Partitioned {
 }
 
 /// A connection that breaks when it is used across the partition.
-struct Connection(Box<dyn Stream>, Way);
+struct Connection(Box<dyn Stream>, Link);
 
 impl AsyncRead for Connection {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {

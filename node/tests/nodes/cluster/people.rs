@@ -34,7 +34,7 @@ use Function::*;
 
 const SECRET: &[u8] = b"the secret of the ceremony";
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
-const KEEPING: [Function; 7] =
+const ACCOUNT_FUNCTIONS: [Function; 7] =
     [UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, FunctionGrant, UserView];
 
 fn user(text: &str) -> UserId {
@@ -114,10 +114,10 @@ fn founder(id: &str, category: Category, functions: &[Function], now: UnixMillis
 }
 
 fn founders(now: UnixMillis) -> Vec<Profile> {
-    let kept = [KEEPING.as_slice(), &[PrimaryQuery, RecordView]].concat();
+    let kept = [ACCOUNT_FUNCTIONS.as_slice(), &[PrimaryQuery, RecordView]].concat();
     vec![
-        founder("root", ControlOfficer, &KEEPING, now),
-        founder("second", ControlOfficer, &KEEPING, now),
+        founder("root", ControlOfficer, &ACCOUNT_FUNCTIONS, now),
+        founder("second", ControlOfficer, &ACCOUNT_FUNCTIONS, now),
         founder("sco", ControlOfficer, &kept, now),
         founder("boss", Supervisor, &[UserRequest, UserReinstate, UserView], now),
         founder("desk", General, &[UserApprove, AgreementDraft, AgencyAdministration, UserView, ReferenceTables], now),
@@ -318,7 +318,7 @@ pub struct Person {
 macro_rules! call {
     ($person:expr, $module:ident :: $client:ident . $method:ident ( $message:expr )) => {{
         let person: &$crate::cluster::people::Person = $person;
-        let request = person.asked($message);
+        let request = person.request($message);
         proto::v1::$module::$client::new(person.channel()).$method(request).await.map(|answer| answer.into_inner())
     }};
 }
@@ -356,7 +356,7 @@ impl Person {
         self.channel.clone()
     }
 
-    pub fn asked<T>(&self, message: T) -> tonic::Request<T> {
+    pub fn request<T>(&self, message: T) -> tonic::Request<T> {
         let mut request = request_as((&self.user, &self.agency, &self.purpose), message);
         if let Some(station) = &self.station {
             request.metadata_mut().insert(proto::metadata::PORT, station.parse().unwrap());

@@ -78,7 +78,7 @@ pub fn issue_on(cluster: &Cluster, ann: &Person, kind: &str, number: &str) {
     cluster.run(1, async |channel| {
         let steps = futures_util::stream::iter(steps.map(|step| v1::FeedRequest { step: Some(step) }));
         let mut answers =
-            v1::documents_client::DocumentsClient::new(channel).feed(ann.asked(steps)).await.unwrap().into_inner();
+            v1::documents_client::DocumentsClient::new(channel).feed(ann.request(steps)).await.unwrap().into_inner();
         answers.message().await.unwrap();
         let progress = answers.message().await.unwrap().unwrap();
         assert_eq!(progress.created, 1, "{progress:?}");

@@ -122,8 +122,8 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
         eventually(|| Some(officer.call("Primary/Inspect", at_the_lane("Okonkwo"))).filter(|it| it["partial"] == false))
     };
     let inspected = inspect(&bob);
-    let told = inspected["verdict"]["instructions"][0].as_str().unwrap();
-    assert!(told.starts_with("Meet on arrival: Ivo Okonkwo, at Gate 4. Escort to the office (set by ann"), "{told}");
+    let instruction = inspected["verdict"]["instructions"][0].as_str().unwrap();
+    assert!(instruction.starts_with("Meet on arrival: Ivo Okonkwo, at Gate 4. Escort to the office (set by ann"), "{instruction}");
     assert_eq!(inspected["advice"], "go");
     assert_eq!(inspect(&analyst)["verdict"]["instructions"], json!([]));
     bob.call("Arrivals/Meet", with(okonkwo.clone(), json!({"end": true, "expected_version": 1})));

@@ -56,7 +56,7 @@ pub(super) fn voyage(number: &str, people: impl IntoIterator<Item = (usize, &'st
 pub(super) async fn send(person: &Person, manifest: v1::Manifest) -> v1::ManifestReceipt {
     let request =
         v1::SubmitManifestRequest { request_id: new_id().to_string(), manifest: Some(manifest), ..Default::default() };
-    let mut request = person.asked(request);
+    let mut request = person.request(request);
     request.set_timeout(DEADLINE);
     let answer = v1::manifests_client::ManifestsClient::new(person.channel()).submit(request).await;
     answer.unwrap().into_inner().receipts.remove(0)
@@ -132,24 +132,24 @@ fn no_traveller_is_lost_to_concurrent_writers_and_no_lookout_to_a_race_or_a_fail
         (13, &json!(13))
     );
 
-    let told = |cluster: &Cluster, node, line: &str| {
+    let reported = |cluster: &Cluster, node, line: &str| {
         eventually(|| {
             summary(&try_at(cluster, node, "Manifests/Updates", json!({}))?).iter().position(|it| it == line)
         });
     };
     at(&cluster, 1, "Lookouts/Create", lookout("Ivo Quintanar", "refer", "1"));
     at(&cluster, 1, "Lookouts/Create", lookout("Ivo Brandtner", "refer", "1"));
-    told(&cluster, 1, "Brandtner review");
+    reported(&cluster, 1, "Brandtner review");
     store_late(&cluster, "Quintanar", true);
     store_late(&cluster, "Lindqvist", false);
-    told(&cluster, 1, "Quintanar review");
-    told(&cluster, 1, "Lindqvist board");
+    reported(&cluster, 1, "Quintanar review");
+    reported(&cluster, 1, "Lindqvist board");
 
     let leader =
         eventually(|| (1..=3).find(|node| cluster.node(*node).groups().get(GroupId::Directory).unwrap().leads()));
     at(&cluster, 1, "Lookouts/Create", lookout("Ivo Okonkwo", "armed-and-dangerous", "1"));
     cluster.cut_off(leader);
-    told(&cluster, leader as u64 % 3 + 1, "Okonkwo do-not-board");
+    reported(&cluster, leader as u64 % 3 + 1, "Okonkwo do-not-board");
 }
 
 #[test]

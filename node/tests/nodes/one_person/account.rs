@@ -135,7 +135,7 @@ impl<'a> Account<'a> {
     }
 
     /// Repeats a call until the node has decided it.
-    pub fn insist(&mut self, call: &str, request: &Value) -> Answer {
+    pub fn call_until_decided(&mut self, call: &str, request: &Value) -> Answer {
         let (request, begun) = (self.with_request_id(call, request), Instant::now());
         loop {
             let answer = self.call(PURPOSE, call, &request);
@@ -150,7 +150,7 @@ impl<'a> Account<'a> {
     /// The answer to a call that must succeed.
     #[track_caller]
     pub fn must(&mut self, call: &str, request: Value) -> Value {
-        let answer = self.insist(call, &request);
+        let answer = self.call_until_decided(call, &request);
         assert!(answer.error.is_none(), "{} {call} {request}: {} {}", self.user, answer.code(), answer.error_text());
         answer.last().clone()
     }
@@ -198,12 +198,12 @@ impl<'a> Account<'a> {
             (proto::metadata::SIGNATURE, self.signature(call, &request, &encoded).map(|it| it.to_string())),
             (proto::metadata::API_KEY, matches!(self.proof, Proof::ApiKey).then(|| API_KEY.to_string())),
         ];
-        let mut asked = Person::of(&self.channel, self.user, self.agency).for_purpose(purpose).asked(encoded);
+        let mut sent = Person::of(&self.channel, self.user, self.agency).for_purpose(purpose).request(encoded);
         for (key, value) in headers {
             if let Some(value) = value {
-                asked.metadata_mut().insert(key, value.parse().unwrap());
+                sent.metadata_mut().insert(key, value.parse().unwrap());
             }
         }
-        Answer::decode(call, self.cluster.exchange(self.channel.clone(), call, asked))
+        Answer::decode(call, self.cluster.exchange(self.channel.clone(), call, sent))
     }
 }

@@ -121,7 +121,7 @@ impl Answer {
     }
 
     /// Whether it was refused for the caller's functions or for its input, before any rule could change something.
-    pub fn is_turned_away(&self) -> bool {
+    pub fn is_rejected_early(&self) -> bool {
         self.messages.is_empty() && ["FUNC", "DUTY", "invalid"].contains(&self.code())
     }
 

@@ -101,7 +101,7 @@ fn run(world: World, report: &mut Report) {
     let mut insider = Insider::new(&cluster, world.role, &records);
     for (number, step) in selected(steps(world)) {
         let taken = insider.take(number, step, report);
-        if !taken.answer.is_turned_away() && !api::only_reads(&taken.call) {
+        if !taken.answer.is_rejected_early() && !api::only_reads(&taken.call) {
             lane.judge(number, &taken, report);
         }
     }

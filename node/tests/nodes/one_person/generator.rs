@@ -214,7 +214,7 @@ impl Generator {
             "Lookout" => focus.new_lookout(),
             "Subject" => focus.new_subject(),
             "Traveller" | "CasePerson" => focus.presented(),
-            "ScreenRequest" => self.pick(&[focus.question(), focus.presented(), json!({"document": focus.passport})]),
+            "ScreenRequest" => self.pick(&[focus.query(), focus.presented(), json!({"document": focus.passport})]),
             "ScreenEntityRequest" => json!({"names": [focus.name], "birth_dates": [focus.born]}),
             "TravelDocument" => focus.document(self.pick(&["valid", "lost"])),
             "Personal" => json!({"name": "Kim Lee"}),

@@ -96,7 +96,7 @@ impl<'a> Insider<'a> {
             }
             break (sent, answer);
         };
-        if !answer.is_turned_away() {
+        if !answer.is_rejected_early() {
             let change = answer.last()["change"].as_str().unwrap_or_default();
             report.log.push(format!("{number:>4} {by} ({purpose}) {call} {request} -> {} {change}", answer.code()));
         }

@@ -161,10 +161,10 @@ fn found(cluster: &Cluster) {
         let act = Act::found(&founding_from(&message, &Stamp { by: user.clone(), at: request.time() }).unwrap());
         let statement = Statement { cluster: None, request, user: &user, agency: &agency, act: &act };
         let signature = Signature::new(&signer(SECRET), &statement, request.time()).to_string();
-        let mut asked =
+        let mut sent =
             request_as((ADMINISTRATOR, AGENCY, "administration"), vec![Bytes::from(message.encode_to_vec())]);
-        asked.metadata_mut().insert(proto::metadata::SIGNATURE, signature.parse().unwrap());
-        let Some(error) = cluster.exchange(channel.clone(), "Founding/Found", asked).1 else { return };
+        sent.metadata_mut().insert(proto::metadata::SIGNATURE, signature.parse().unwrap());
+        let Some(error) = cluster.exchange(channel.clone(), "Founding/Found", sent).1 else { return };
         assert!(error.code() != Code::InvalidArgument && begun.elapsed() < DEADLINE, "the founding failed: {error}");
         sleep(Duration::from_millis(50));
     }

@@ -91,10 +91,10 @@ fn plain_reads() -> Vec<Step> {
         ask("AuditTrail/List", json!({"user": OWNER})),
         ask("Cases/Get", json!({"id": "$report"})),
         ask("Cases/List", json!({"kind": "secondary"})),
-        ask("Cases/Timeline", CROSSED.question()),
+        ask("Cases/Timeline", CROSSED.query()),
         ask(
             "ClearedMatches/Review",
-            json!({"matches": [{"queries": [BY_NAME.question()], "reference": "1", "lookout": BY_DOCUMENT.id()}]}),
+            json!({"matches": [{"queries": [BY_NAME.query()], "reference": "1", "lookout": BY_DOCUMENT.id()}]}),
         ),
         ask("Documents/Find", json!({"number": STOLEN.passport})),
         ask("Flights/Get", json!({"id": "$flight"})),
@@ -111,9 +111,9 @@ fn plain_reads() -> Vec<Step> {
         ask("Redress/Stops", json!({"id": "$redress"})),
         ask(
             "Screening/Batch",
-            json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.question()}]),
+            json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.query()}]),
         ),
-        ask("Screening/Screen", BY_NAME.question()),
+        ask("Screening/Screen", BY_NAME.query()),
         ask("Secondary/Get", json!({"id": "$inspection"})),
         ask("Subjects/Get", json!({"id": SUBJECT.id()})),
     ]
@@ -126,7 +126,7 @@ fn hidden_reads(generator: &mut Generator) -> Vec<Vec<Step>> {
         ask("Subscriptions/Create", json!({"name": "Crew", "until": day(30), "rows": 1})),
         ask(
             "Subscriptions/AddRows",
-            json!({"subscription": subscription, "rows": [{"row": 1, "queries": [BY_NAME.question()]}]}),
+            json!({"subscription": subscription, "rows": [{"row": 1, "queries": [BY_NAME.query()]}]}),
         ),
         ask("Subscriptions/Hits", json!({"subscription": subscription})),
     ]];
@@ -139,8 +139,8 @@ fn hidden_reads(generator: &mut Generator) -> Vec<Vec<Step>> {
             ask("Subjects/Create", json!({"subject": about.new_subject(), "level": level})),
             ask("Links/Create", json!({"from": subject, "to": SUBJECT.id(), "kind": "other", "evidence": "Seen"})),
             ask("Persons/Get", json!({"id": subject})),
-            ask("Persons/Search", json!({"question": about.question()})),
-            ask("Inquiries/Find", json!({"question": about.question()})),
+            ask("Persons/Search", json!({"question": about.query()})),
+            ask("Inquiries/Find", json!({"question": about.query()})),
             ask("Links/Show", json!({"id": subject, "depth": 3})),
             ask("Subjects/Remove", json!({"id": subject})),
         ]);
@@ -200,9 +200,9 @@ impl Auditor<'_> {
     }
 
     fn judge(&mut self, number: usize, Taken { call, request, answer, .. }: &Taken, from: u64, report: &mut Report) {
-        let (asked, answered) = (request.to_string().to_lowercase(), answer.content().to_lowercase());
+        let (sent, answered) = (request.to_string().to_lowercase(), answer.content().to_lowercase());
         let mut shown = markers();
-        shown.retain(|(marker, _)| answered.contains(marker.as_str()) && !asked.contains(marker.as_str()));
+        shown.retain(|(marker, _)| answered.contains(marker.as_str()) && !sent.contains(marker.as_str()));
         if shown.is_empty() {
             return;
         }

@@ -118,7 +118,7 @@ impl Traveller {
         json!({"name": self.name, "birth_date": self.born, "nationality": "MEX", "document": document})
     }
 
-    pub fn question(self) -> Value {
+    pub fn query(self) -> Value {
         json!({"name": self.name, "birth_date": self.born})
     }
 
@@ -296,7 +296,7 @@ impl Records {
             REPORTED.label,
             owner,
             "Cases/Create",
-            json!({"people": [REPORTED.question()], "details": details}),
+            json!({"people": [REPORTED.query()], "details": details}),
         );
         let redress =
             json!({"request": "access", "route": "privacy-act", "received": day(-2), "statement": "All of it"});
@@ -320,7 +320,7 @@ impl Records {
     }
 
     fn ask(&mut self, by: &mut Account<'_>, call: &str, request: Value) -> Value {
-        let answer = by.insist(call, &request);
+        let answer = by.call_until_decided(call, &request);
         if answer.error.is_some() {
             self.failures.push(format!(
                 "the set-up failed at {call} {request}: {} {}",

@@ -129,9 +129,9 @@ async fn a_report_that_is_cut_short_says_so() {
         let mut request = by(CHIEF, query("traffic by=mode first=2016-04-01"));
         request.set_timeout(Duration::from_millis(deadlines.next().unwrap()));
         let Ok(report) = ReportsClient::new(site.channel.clone()).generate(request).await else { return false };
-        let says_so = report.get_ref().incomplete.iter().any(|reason| reason.starts_with("Time ran out"));
-        assert!(says_so || report.get_ref().total[0] == "2001");
-        says_so
+        let reports_timeout = report.get_ref().incomplete.iter().any(|reason| reason.starts_with("Time ran out"));
+        assert!(reports_timeout || report.get_ref().total[0] == "2001");
+        reports_timeout
     };
     until("a report runs out of time", is_cut_short).await;
 }

@@ -22,13 +22,13 @@ impl Site {
 
     /// The IDs of the cases behind a row, read one to a page.
     pub(super) async fn behind(&self, who: Who, words: &str, row: &str) -> Vec<String> {
-        let asked = query(words);
+        let sent = query(words);
         let mut request = v1::ReportCasesRequest {
-            report: asked.report,
-            port: asked.port,
-            first_day: asked.first_day,
-            last_day: asked.last_day,
-            by: asked.by,
+            report: sent.report,
+            port: sent.port,
+            first_day: sent.first_day,
+            last_day: sent.last_day,
+            by: sent.by,
             row: row.into(),
             page_size: 1,
             page_token: String::new(),

@@ -17,7 +17,7 @@ use proto::v1;
 use raft::storage::memory::MemoryEngine;
 
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, DEADLINE, asked, create, keyring, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, create, keyring, until};
 
 const NEW: GroupId = GroupId::Records(2);
 const LOOKOUTS: usize = 12;
@@ -127,7 +127,7 @@ impl Drop for Release {
 fn start(store: &Store, keepers: &[usize]) -> Cluster {
     let mut cluster = Cluster::start();
     for node in keepers {
-        cluster.vaults.insert(*node, Arc::new(Location(store.clone(), *node)));
+        cluster.backup_stores.insert(*node, Arc::new(Location(store.clone(), *node)));
     }
     cluster.power_cut();
     cluster.power_on();
@@ -137,7 +137,7 @@ fn start(store: &Store, keepers: &[usize]) -> Cluster {
 async fn write(operator: &Person) {
     let mut lookouts = v1::lookouts_client::LookoutsClient::new(operator.channel());
     for _ in 0..LOOKOUTS {
-        lookouts.create(asked(create("KOVACS, Imre"))).await.unwrap();
+        lookouts.create(officer_request(create("KOVACS, Imre"))).await.unwrap();
     }
 }
 
@@ -155,12 +155,12 @@ fn await_backup(cluster: &Cluster, node: usize, groups: &[GroupId]) -> String {
     cluster.run(node, async |channel| {
         let (operator, begun) = (Person::new(&channel, "operator"), std::time::Instant::now());
         loop {
-            let told = status(&operator).await;
-            let has = |id: &GroupId| told.groups.iter().any(|it| it.group == id.to_string() && it.complete_ms > now);
+            let report = status(&operator).await;
+            let has = |id: &GroupId| report.groups.iter().any(|it| it.group == id.to_string() && it.complete_ms > now);
             if groups.iter().all(has) {
-                return told.newest;
+                return report.newest;
             }
-            assert!(begun.elapsed() < DEADLINE, "{groups:?} are not backed up until {now}: {told:?}");
+            assert!(begun.elapsed() < DEADLINE, "{groups:?} are not backed up until {now}: {report:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     })
@@ -171,7 +171,7 @@ fn replicas(cluster: &Cluster, node: usize) -> Vec<GroupId> {
 }
 
 /// Waits until the status says that [`NEW`] waits for this, and checks that it has no slot.
-async fn await_hindrance(operator: &Person, reason: &str) {
+async fn wait_for_blocker(operator: &Person, reason: &str) {
     let new = async || slots(operator).await.groups.into_iter().find(|it| it.group == NEW.to_string());
     until(reason, async || new().await.is_some_and(|it| it.waits.contains(reason))).await;
     assert_eq!(new().await.unwrap().slots.parse::<SlotSet>().unwrap_or_default().len(), 0);
@@ -201,13 +201,13 @@ fn logs_are_shipped_while_states_are_held_up_and_a_move_waits_for_the_backup_of_
         call!(&operator, slots_client::SlotsClient.add_group(v1::AddGroupRequest { group: NEW.to_string() })).unwrap();
         let order = v1::MoveSlotsRequest { to: NEW.to_string(), slots: "0-511".into(), ..Default::default() };
         call!(&operator, slots_client::SlotsClient.r#move(order)).unwrap();
-        await_hindrance(&operator, "waits for a backup on one of the nodes 1").await;
+        wait_for_blocker(&operator, "waits for a backup on one of the nodes 1").await;
         write(&operator).await;
     });
     assert_eq!(await_backup(&cluster, 1, &old), first, "a new group does not close the backup of the others");
 
     cluster.operate(async |operator| {
-        await_hindrance(&operator, "waits for a backup").await;
+        wait_for_blocker(&operator, "waits for a backup").await;
         store.block(None);
         await_moved(&operator, 1).await;
         assert!(store.restore().await.values().sum::<usize>() >= 3 * LOOKOUTS);
@@ -247,7 +247,7 @@ fn backups_continue_through_a_rebalance_and_a_split_can_be_restored_at_every_ste
     cluster.operate(async |operator| {
         let split = v1::SplitGroupRequest { group: GroupId::Records(1).to_string() };
         call!(&operator, slots_client::SlotsClient.split(split)).unwrap();
-        await_hindrance(&operator, "waits for a backup").await;
+        wait_for_blocker(&operator, "waits for a backup").await;
         assert_eq!(store.restore().await.values().sum::<usize>(), LOOKOUTS);
         store.block(None);
         let is_done = async || {

@@ -79,13 +79,13 @@ impl Site {
     }
 
     #[track_caller]
-    fn await_status(&self, is_so: impl Fn(&Value) -> bool) {
+    fn await_status(&self, condition: impl Fn(&Value) -> bool) {
         let begun = Instant::now();
         loop {
             let channel = self.cluster.channel_with(PORT as u64, None);
             let status =
                 self.cluster.call_json(channel.clone(), &Person::new(&channel, "chief"), "Islands/Status", json!({}));
-            if status.as_ref().is_ok_and(&is_so) {
+            if status.as_ref().is_ok_and(&condition) {
                 return;
             }
             assert!(begun.elapsed() < DEADLINE, "{status:?}");
@@ -338,7 +338,7 @@ fn a_port_pulls_a_large_import_no_faster_than_it_indexes() {
     site.cluster.run(1, async |channel| {
         let chief = Person::new(&channel, "chief").in_session(&site.sessions[1], "test");
         let (send, sent) = steps();
-        let mut request = chief.asked(sent);
+        let mut request = chief.request(sent);
         request.set_timeout(DEADLINE);
         let mut answers = v1::imports_client::ImportsClient::new(channel).import(request).await.unwrap().into_inner();
         let entry =

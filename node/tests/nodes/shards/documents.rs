@@ -12,7 +12,7 @@ use raft::storage::Engine;
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, asked, eventually, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, eventually, until};
 
 const PORT: usize = 4;
 const FEED: &str = "passports";
@@ -38,7 +38,7 @@ fn feed(cluster: &Cluster, id: &str, rows: Range<u64>) -> [u64; 3] {
     let begin = v1::FeedBegin { source: FEED.into(), import_id: id.repeat(32), partial: false };
     let steps = [Step::Begin(begin), Step::Batch(passports(rows)), Step::Finish(v1::ImportFinish {})];
     cluster.run(PORT, async |channel| {
-        let steps = asked(futures_util::stream::iter(steps.map(|step| v1::FeedRequest { step: Some(step) })));
+        let steps = officer_request(futures_util::stream::iter(steps.map(|step| v1::FeedRequest { step: Some(step) })));
         let mut answers = v1::documents_client::DocumentsClient::new(channel).feed(steps).await.unwrap().into_inner();
         let mut total = [0; 3];
         while let Some(done) = answers.message().await.unwrap() {
@@ -55,7 +55,7 @@ fn preview(cluster: &Cluster, rows: Range<u64>) -> [u64; 2] {
     let finish = v1::PreviewFinish { removes: true, dry_run: true, ..Default::default() };
     let steps = [PreviewStep::Begin(begin), PreviewStep::Documents(passports(rows)), PreviewStep::Finish(finish)];
     cluster.run(PORT, async |channel| {
-        let steps = asked(futures_util::stream::iter(steps.map(|step| v1::PreviewRequest { step: Some(step) })));
+        let steps = officer_request(futures_util::stream::iter(steps.map(|step| v1::PreviewRequest { step: Some(step) })));
         let mut answers =
             v1::sources_client::SourcesClient::new(channel).preview_feed(steps).await.unwrap().into_inner();
         let mut change = None;

@@ -16,7 +16,7 @@ use raft::outbox::of_the_cluster;
 
 use super::PORT;
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, asked, create, new_id, until};
+use crate::cluster::{Cluster, officer_request, create, new_id, until};
 
 const PARENT: GroupId = GroupId::Records(1);
 const CHILD: GroupId = GroupId::Records(2);
@@ -55,7 +55,7 @@ impl Cluster {
 async fn write(operator: &Person) {
     let mut lookouts = v1::lookouts_client::LookoutsClient::new(operator.channel());
     for _ in 0..LOOKOUTS {
-        lookouts.create(asked(create("KOVACS, Imre"))).await.unwrap();
+        lookouts.create(officer_request(create("KOVACS, Imre"))).await.unwrap();
     }
 }
 

@@ -13,7 +13,7 @@ use raft::outbox::of_the_cluster;
 use raft::storage::memory::MemoryEngine;
 use raft::storage::{Engine, Op};
 
-use crate::cluster::{Cluster, DEADLINE, asked, create, eventually, new_id, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, create, eventually, new_id, until};
 
 const CORES: [usize; 3] = [1, 2, 3];
 const PORT: usize = 4;
@@ -52,7 +52,7 @@ fn import_without_the_port(cluster: &mut Cluster, rows: Range<u64>) {
     cluster.run(1, async |channel| {
         let steps = futures_util::stream::iter([begin, batch].map(|step| v1::ImportRequest { step: Some(step) }));
         let mut answers =
-            v1::imports_client::ImportsClient::new(channel).import(asked(steps)).await.unwrap().into_inner();
+            v1::imports_client::ImportsClient::new(channel).import(officer_request(steps)).await.unwrap().into_inner();
         while answers.message().await.unwrap().is_some() {}
     });
     for node in CORES {

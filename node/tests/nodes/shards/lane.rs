@@ -9,7 +9,7 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cluster::{Cluster, asked, eventually, new_id, retry, until};
+use crate::cluster::{Cluster, officer_request, eventually, new_id, retry, until};
 
 const LOST: GroupId = GroupId::Records(1);
 
@@ -169,7 +169,7 @@ fn refusals_referrals_and_overstays_in_a_lost_group_become_late_hits_after_a_res
 }
 
 fn at_another_port<T>(message: T) -> tonic::Request<T> {
-    let mut request = asked(message);
+    let mut request = officer_request(message);
     request.metadata_mut().insert(proto::metadata::PORT, "2506".parse().unwrap());
     request
 }

@@ -110,12 +110,12 @@ fn hidden_manifest_entries_cost_no_further_query_and_are_no_gap() {
     let cluster = cluster.behind_a_port();
     assert_eq!([&ivo, &stranger].map(|it| queries(&cluster, "USCG", it)), [1, 1]);
     assert_eq!(queries(&cluster, "CBP", &ivo), 2);
-    let told = |traveller: &Value| {
+    let summary = |traveller: &Value| {
         let request = json!({ "lane": "1", "conveyance": "ZZ100", "travellers": [traveller] });
         let answer = try_call(&cluster, "USCG", "Primary/Inspect", request).unwrap();
         [answer["unchecked"].clone(), answer["travellers"][0]["manifest"].clone()]
     };
-    assert_eq!(told(&ivo), told(&stranger));
+    assert_eq!(summary(&ivo), summary(&stranger));
 }
 
 #[test]
@@ -223,9 +223,9 @@ fn after_the_backfill_an_inspection_asks_a_few_of_many_groups_and_gives_the_same
     let found = |cluster: &Cluster| {
         let answer =
             call(cluster, "Primary/Inspect", json!({ "lane": "1", "plate": "TX 4471KLM", "travellers": [ivo] }));
-        let told = &answer["travellers"][0];
-        json!({ "crossings": each(&told["crossings"], "id"), "vehicle": each(&answer["vehicle_crossings"], "id"),
-            "document": told["document"], "entry": told["manifest"]["passenger"], "unchecked": answer["unchecked"] })
+        let summary = &answer["travellers"][0];
+        json!({ "crossings": each(&summary["crossings"], "id"), "vehicle": each(&answer["vehicle_crossings"], "id"),
+            "document": summary["document"], "entry": summary["manifest"]["passenger"], "unchecked": answer["unchecked"] })
     };
     let before = found(&cluster);
     assert_eq!(before["crossings"].as_array().unwrap().len(), 4, "with the refusal under the other passport: {before}");

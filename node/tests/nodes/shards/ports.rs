@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tonic::transport::Channel;
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, asked, create, eventually, until};
+use crate::cluster::{Cluster, officer_request, create, eventually, until};
 
 const PORT: usize = 4;
 /// Longer than a mirror of a records group would wait between two pulls.
@@ -31,7 +31,7 @@ pub(super) fn calls(cluster: &Cluster, node: usize, kind: &str) -> u64 {
 
 async fn add_lookout(channel: &Channel) -> RecordId {
     let mut lookouts = v1::lookouts_client::LookoutsClient::new(channel.clone());
-    lookouts.create(asked(create("KOVACS, Imre"))).await.unwrap().into_inner().id.parse().unwrap()
+    lookouts.create(officer_request(create("KOVACS, Imre"))).await.unwrap().into_inner().id.parse().unwrap()
 }
 
 #[test]

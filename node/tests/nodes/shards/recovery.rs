@@ -100,10 +100,10 @@ fn create(cluster: &Cluster, node: usize, group: GroupId, lookout: Value) -> Val
 }
 
 #[track_caller]
-fn expect_hit(cluster: &Cluster, node: usize, mut question: Value, id: &Value) {
-    question["freshness"] = "linearizable".into();
+fn expect_hit(cluster: &Cluster, node: usize, mut query: Value, id: &Value) {
+    query["freshness"] = "linearizable".into();
     let has_hit = |answer: &Value| answer["hits"].as_array().unwrap().iter().any(|hit| hit["id"] == *id);
-    expect(cluster, node, "Screening/Screen", question, |answer| answer["partial"] == false && has_hit(answer));
+    expect(cluster, node, "Screening/Screen", query, |answer| answer["partial"] == false && has_hit(answer));
 }
 
 #[track_caller]
@@ -307,8 +307,8 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     const LANE: usize = 7;
     let (mut cluster, stores) = (Cluster::start(), [(); 2].map(|()| tempfile::tempdir().unwrap()));
     let (own, old) = (stores[0].path(), stores[1].path());
-    cluster.vaults.insert(FOUNDER, Arc::new(Directory(own.into())));
-    cluster.vaults.insert(4, Arc::new(Directory(old.into())));
+    cluster.backup_stores.insert(FOUNDER, Arc::new(Directory(own.into())));
+    cluster.backup_stores.insert(4, Arc::new(Directory(old.into())));
     let mut cluster = with_short_lease(cluster).grown(3, 1);
     set_apart(&cluster, &[LOST]);
     let early = create(&cluster, LANE, LOST, lookout(EARLY));

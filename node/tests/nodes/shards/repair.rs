@@ -8,7 +8,7 @@ use proto::v1;
 use proto::v1::lookouts_client::LookoutsClient;
 
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, DEADLINE, asked, create, until};
+use crate::cluster::{Cluster, DEADLINE, officer_request, create, until};
 
 const LOOKOUTS: usize = 20;
 
@@ -51,11 +51,11 @@ fn expect(
 
 fn set_paused(cluster: &Cluster, is_paused: bool) {
     cluster.operate(async |operator| {
-        let told = match is_paused {
+        let expected = match is_paused {
             true => call!(&operator, repair_client::RepairClient.pause(v1::PauseRepairRequest {})),
             false => call!(&operator, repair_client::RepairClient.resume(v1::ResumeRepairRequest {})),
         };
-        told.unwrap();
+        expected.unwrap();
     });
 }
 
@@ -71,7 +71,7 @@ fn a_dead_node_is_replaced_unless_repair_is_paused_and_takes_a_share_when_it_ret
         for _ in 0..LOOKOUTS {
             let request = create("KOVACS, Imre");
             let mut lookouts = LookoutsClient::new(operator.channel());
-            until("it is written", async || lookouts.create(asked(request.clone())).await.is_ok()).await;
+            until("it is written", async || lookouts.create(officer_request(request.clone())).await.is_ok()).await;
         }
     });
     set_paused(&cluster, true);

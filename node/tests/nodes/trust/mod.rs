@@ -221,9 +221,9 @@ fn a_restarted_port_checks_chips_offline_by_a_store_that_took_several_entries() 
     cluster.power_cut();
     cluster.power_on();
     let [ann, chief] = ["ann", "chief"].map(|name| cluster.signed_on(name));
-    let island_when = |cluster: &Cluster, is_so: fn(&Value) -> bool| {
+    let island_when = |cluster: &Cluster, condition: fn(&Value) -> bool| {
         let chief = User { cluster, name: "chief", session: chief.clone() };
-        eventually(|| chief.call("Islands/Status", json!({})).ok().filter(is_so));
+        eventually(|| chief.call("Islands/Status", json!({})).ok().filter(condition));
     };
     let until = new_id().time().after(3_600_000).rfc3339_seconds();
     let authorising = User { cluster: &cluster, name: "chief", session: chief.clone() };

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use client::{Client, v1};
-use portcullis_tests::gateway::{Gateway, PATIENCE, Site};
+use portcullis_tests::gateway::{Gateway, WAIT_MAX, Site};
 use portcullis_tests::{Cli, Ran, wait_for, workspace_root};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -148,8 +148,8 @@ fn exchange(site: &Site, whole: bool) -> Gateway {
     }
 
     let (gateway, manager, started) = (site.gateway(), site.client("custodian"), Instant::now());
-    failures.extend(wait_for("the exchange ends", 2 * PATIENCE, || {
-        let is_over = started.elapsed() > PATIENCE;
+    failures.extend(wait_for("the exchange ends", 2 * WAIT_MAX, || {
+        let is_over = started.elapsed() > WAIT_MAX;
         let mut open: Vec<_> = partners.iter().filter_map(|it| it.check_deliveries(site, &stored).err()).collect();
         if open.is_empty() || is_over {
             open.extend(partners.iter().filter_map(|it| it.check_refusals(site, &manager).err()));
@@ -183,7 +183,7 @@ fn an_entry_of_each_format_moves_its_data_and_is_managed_from_the_command_line()
     prints("interface show edl-new-york", "PROPOSED BY custodian");
     prints("--as registrar interface approve edl-new-york --expected-version 3", "is enabled");
     prints("interface replay edl-new-york --all", &format!("{count} marked for replay"));
-    let id = wait_for("only the lookout is accepted", PATIENCE, || {
+    let id = wait_for("only the lookout is accepted", WAIT_MAX, || {
         let left = letters().as_array().unwrap().clone();
         (left.len() == count - 1 && left.iter().all(|it| it["replay"] == false)).then(|| left[0]["id"].clone())
     });

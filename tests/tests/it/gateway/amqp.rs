@@ -34,7 +34,7 @@ fn killing_the_broker_and_the_gateway_in_mid_flow_loses_nothing_and_applies_noth
     // The reader's queue does not exist yet, so the broker confirms the message but returns it.
     broker.publish("sender-in", &messages[..1]);
     let first = site.gateway_with_lease(6);
-    until("the message is returned", || first.program.said().contains("no queue is bound"));
+    until("the message is returned", || first.program.output().contains("no queue is bound"));
     broker.publish("reader-out", &[]);
     first.wait_metric("reader", "sent_total", 1..);
     first.stop();

@@ -44,7 +44,7 @@ fn partners_exchange_lookouts_and_boarding_results_over_https() {
     assert_eq!(police.requests()[0].headers["authorization"], "Bearer outbound-secret");
     until("it is alive and ready", || ["/healthz", "/readyz"].iter().all(|path| get(&gateway.http, path).0 == 200));
     gateway.wait_metric("police", "sent_total", 1..);
-    assert!(["Vaskovic", "outbound-secret"].iter().all(|private| !gateway.program.said().contains(private)));
+    assert!(["Vaskovic", "outbound-secret"].iter().all(|private| !gateway.program.output().contains(private)));
     gateway.stop();
 }
 

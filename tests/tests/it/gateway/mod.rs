@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use client::v1;
-use portcullis_tests::gateway::{PATIENCE, Site};
+use portcullis_tests::gateway::{WAIT_MAX, Site};
 use portcullis_tests::{wait_for, wanted};
 use serde_json::{Value, json};
 
@@ -67,7 +67,7 @@ fn count(messages: &[Vec<u8>], text: &str) -> usize {
 
 #[track_caller]
 fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    wait_for(what, PATIENCE, || holds().then_some(()));
+    wait_for(what, WAIT_MAX, || holds().then_some(()));
 }
 
 fn dead_letters(site: &Site, interface: &str) -> Vec<v1::DeadLetter> {

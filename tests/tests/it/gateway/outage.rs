@@ -55,7 +55,7 @@ fn boarding_updates_go_on_while_the_group_with_the_lease_is_down() {
     };
     assert!((1..50).any(is_cleared_elsewhere));
 
-    let pair = wait_for("the group can be lost alone", PATIENCE, || losable_pair(&site.playground, &lost));
+    let pair = wait_for("the group can be lost alone", WAIT_MAX, || losable_pair(&site.playground, &lost));
     pair.into_iter().for_each(|node| site.playground.kill(node));
     gateway.wait_metric("airline", "lease_held", ..1);
     let mut ids = std::iter::repeat_with(|| officer.new_request_id());
@@ -64,6 +64,6 @@ fn boarding_updates_go_on_while_the_group_with_the_lease_is_down() {
         v1::CreateLookoutRequest { request_id, lookout: Some(wanted("Ivo Brandtner", "")), ..Default::default() };
     site.runtime.block_on(officer.create_lookout(request)).unwrap();
     until("the change is pushed", || count(&site.sent_files("airline"), REVIEW) > 0);
-    assert!(gateway.program.said().contains(&format!("{lost} could not be read")));
+    assert!(gateway.program.output().contains(&format!("{lost} could not be read")));
     gateway.stop();
 }

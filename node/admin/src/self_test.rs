@@ -26,7 +26,7 @@ use raft::groups::Groups;
 const REPORT_WAIT: Duration = Duration::from_secs(2);
 const FINDINGS_MAX: usize = 100;
 
-/// Serves `portcullis self-test`.
+/// Serves `portcullis cluster self-test`.
 #[derive(Clone)]
 pub struct SelfTestService {
     pub(crate) groups: Groups,

@@ -135,7 +135,7 @@ impl CaseService {
         self.may_work(admitted, &seen, Function::SecondaryInspect)?;
         if !self.inspector.stores_annexes()? {
             let text = format!(
-                "needs feature level {}: finish the upgrade (`portcullis upgrade`)",
+                "needs feature level {}: finish the upgrade (`portcullis cluster upgrade`)",
                 Feature::InspectionAnnexes.level()
             );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());

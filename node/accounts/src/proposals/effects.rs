@@ -37,7 +37,7 @@ pub(super) fn effects(state: State<'_>, change: &Change) -> Result<Vec<String>> 
     let mut sentences = match change {
         Change::Policies(next) => {
             let before = state.0.policies()?.unwrap_or_default();
-            let advice = "`portcullis matcher compare` shows which matches of your own queries are lost.";
+            let advice = "`portcullis lookout matcher compare` shows which matches of your own queries are lost.";
             before.loosenings(next).iter().map(replaced).chain([advice.into()]).collect()
         }
         Change::Classes((entries, _)) => of_classes(state, entries)?,

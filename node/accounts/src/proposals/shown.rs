@@ -211,7 +211,7 @@ fn of_partner(partner: &Partner) -> Vec<String> {
         {
             sentences.push(format!(
                 "WARNING: no traveller at any port then gets GO unless {0} answers and the officer holds ncic-query, \
-                 which no built-in role has. Check both first. `portcullis interface disable {0}` stops it.",
+                 which no built-in role has. Check both first. `portcullis partner interface disable {0}` stops it.",
                 it.name
             ));
         }

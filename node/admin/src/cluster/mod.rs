@@ -243,7 +243,8 @@ impl ClusterService {
         let applied = self.shards.directory(admitted, |state| state.placement()).await?;
         if applied.is_some_and(|it| !it.reached && it.placement.members.contains_key(&node)) {
             let text = format!(
-                "node {node} is part of a placement that is under way; use `portcullis placement apply --remove {node}`"
+                "node {node} is part of a placement that is under way; \
+                 use `portcullis cluster placement apply --remove {node}`"
             );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }

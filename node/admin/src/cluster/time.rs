@@ -72,7 +72,7 @@ impl ClusterService {
         }
         if request.raise_level && !directory.machine().level().has(Feature::GuardedTime) {
             if own.time.0.abs_diff(own.wall.0) <= SLEW_MAX_MS {
-                let text = "is only for a wrong time that prevents a log-on; use `portcullis upgrade raise`";
+                let text = "is only for a wrong time that prevents a log-on; use `portcullis cluster upgrade raise`";
                 return Err(Invalid::new("raise_level", text.into()).into());
             }
             let raise = message::RaiseLevelRequest { level: Feature::GuardedTime.level().0.into() };

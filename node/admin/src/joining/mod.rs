@@ -48,7 +48,7 @@ const ADDRESS_BYTES_MAX: usize = 261;
 
 const NO_AUTHORITY: &str = "no authority has announced itself to this cluster. If portcullis.toml has an [authority] \
     section, start it. With your own CA, issue the node's certificate there, copy the root key file, start the node with \
-    --join, and run `portcullis placement apply --add ADDRESS`";
+    --join, and run `portcullis cluster placement apply --add ADDRESS`";
 
 /// Serves join tokens and the authority.
 pub struct JoiningService {
@@ -123,8 +123,8 @@ impl JoiningService {
         let level = self.shards.directory(admitted, |state| state.level()).await?;
         if !level.has(Feature::JoinTokens) {
             let text = format!(
-                "join tokens need feature level {}, and the cluster is at {level}: run `portcullis upgrade raise`, or \
-                 start the node with --join and run `portcullis placement apply --add ADDRESS`",
+                "join tokens need feature level {}, and the cluster is at {level}: run `portcullis cluster upgrade \
+                 raise`, or start the node with --join and run `portcullis cluster placement apply --add ADDRESS`",
                 Feature::JoinTokens.level()
             );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
@@ -284,7 +284,7 @@ impl JoiningService {
         admitted: &Admitted,
         request: message::AllowRenewalRequest,
     ) -> Result<Released<message::AllowRenewalResponse>, ApiError> {
-        const BY_HAND: &str = "the holder of the CA issues another with `portcullis pki rotate`";
+        const BY_HAND: &str = "the holder of the CA issues another with `portcullis key pki rotate`";
         self.require_authority(admitted)?;
         let name: CertificateName = request.name.parse()?;
         let fault = match &name.bearer {

@@ -220,7 +220,7 @@ impl IslandService {
             tracing::warn!(
                 event = "alarm",
                 late_hits,
-                "a lane had missed lookouts or other findings (`portcullis island late-hits`)"
+                "a lane had missed lookouts or other findings (`portcullis cluster island late-hits`)"
             );
         }
     }

@@ -200,7 +200,7 @@ impl IslandService {
         if nodes.is_empty() {
             return Err(Invalid::new(
                 field,
-                "no reachable node is located there (`portcullis placement status`)".into(),
+                "no reachable node is located there (`portcullis cluster placement status`)".into(),
             )
             .into());
         }
@@ -221,10 +221,10 @@ impl IslandService {
         for_ms: u64,
     ) -> Result<(), ApiError> {
         if let Some(group) = survey.cluster.lost_without(nodes) {
-            return Err(wrong_state(format!("{group} would have no quorum without them; see `portcullis placement plan`")));
+            return Err(wrong_state(format!("{group} would have no quorum without them; see `portcullis cluster placement plan`")));
         }
         if let Some(node) = nodes.iter().find(|node| !survey.fit_islands.contains(node)) {
-            return Err(wrong_state(format!("node {node} cannot be an island; ask it why with `portcullis island status`")));
+            return Err(wrong_state(format!("node {node} cannot be an island; ask it why with `portcullis cluster island status`")));
         }
         let end = admitted.at.after(DRILL_LEAD_IN_MS + for_ms);
         for port in nodes.iter().filter_map(|node| survey.cluster.nodes.get(node)?.site.port.as_ref()) {
@@ -236,7 +236,7 @@ impl IslandService {
                 .is_none_or(|given| given.until < end)
             {
                 let text =
-                    format!("port {port} is not authorised until the drill's end (`portcullis island authorise`)");
+                    format!("port {port} is not authorised until the drill's end (`portcullis cluster island authorise`)");
                 return Err(wrong_state(text));
             }
         }

@@ -35,8 +35,8 @@ enum Protection {
 
 fn cannot_hold(what: &str) -> ApiError {
     let text = format!(
-        "{what} needs a second person. That needs feature level {} (`portcullis upgrade status`) and approval of any \
-         edit made below it. In an emergency, a supervisor can take the lookout off primary with a reason",
+        "{what} needs a second person. That needs feature level {} (`portcullis cluster upgrade status`) and approval \
+         of any edit made below it. In an emergency, a supervisor can take the lookout off primary with a reason",
         Feature::ApprovedEdits.level()
     );
     Refusal::new(RefusalCode::SecondPerson, text).into()

@@ -53,7 +53,7 @@ pub(super) fn state(account: &Account) -> Topic {
         AccountState::Closed(_) => topic.add(Severity::Fault, "closed for good", "`portcullis user add`, under a new name"),
     }
     if !agency.active {
-        let remedy = format!("`portcullis agency put {} --active true`", word(agency.id.as_str()));
+        let remedy = format!("`portcullis access agency put {} --active true`", word(agency.id.as_str()));
         topic.add(Severity::Fault, format!("the agency {} is inactive", agency.id), remedy);
     }
     if let Some(officer) = account.closed_officer.as_ref().filter(|_| !profile.is_closed()) {
@@ -80,9 +80,9 @@ pub(super) fn standing(account: &Account) -> Topic {
         Denial::BackgroundMissing | Denial::BackgroundStale => record("--background bi --completed DATE --adjudicated"),
         Denial::Nationality => record("--nationality national"),
         Denial::Ncic => record("--ncic DATE"),
-        Denial::Course => format!("{}, or the holder runs `portcullis training take`", record("--course DATE")),
-        Denial::Certification => account.command("certify", ""),
-        _ => format!("draft or review one; see `portcullis agreement list {}`", word(principal.agency.as_str())),
+        Denial::Course => format!("{}, or the holder runs `portcullis account training take`", record("--course DATE")),
+        Denial::Certification => account.command("user certify", ""),
+        _ => format!("draft or review one; see `portcullis access agreement list {}`", word(principal.agency.as_str())),
     };
     let mut topic = Topic::new("investigation, course and certification are current");
     let lapsed = standing_denials(principal, now);
@@ -105,7 +105,8 @@ pub(super) fn standing(account: &Account) -> Topic {
     let enters = [Function::LookoutCreate, Function::RecordCreate, Function::ListImport, Function::CaseWrite];
     if account.lacks_consent && account.granted().iter().any(|it| enters.contains(it)) {
         let remedy =
-            "the holder agrees under Training in the portal, or runs `portcullis training acknowledge level-one`";
+            "the holder agrees under Training in the portal, or runs \
+             `portcullis account training acknowledge level-one`";
         topic.add(Severity::Warning, "has not agreed that all users see level 1 records, so cannot enter one", remedy);
     }
     topic
@@ -159,7 +160,7 @@ pub(super) fn signing_key(account: &Account) -> Topic {
         let register = account.command("user signing-key", "--key LINE");
         let remedy = match account.proposed_key {
             Some(id) => format!("one is proposed, and waits for `portcullis approve {id}`"),
-            None => format!("the holder makes one in the portal, or with `portcullis signing-key FILE` for {register}"),
+            None => format!("the holder makes one in the portal, or with `portcullis account signing-key FILE` for {register}"),
         };
         topic.add(Severity::Fault, format!("has none, and needs one for {}", listed(signed)), remedy);
     }

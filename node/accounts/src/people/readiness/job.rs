@@ -80,7 +80,7 @@ pub(super) fn functions(account: &Account) -> Topic {
     let (profile, granted) = (&account.profile, account.granted());
     let mut topic = Topic::new(format!("may use all {} that were granted", granted.len()));
     if granted.is_empty() && profile.transactions.iter().all(|it| it.to <= account.now) {
-        topic.add(Severity::Fault, "has no role and no function", account.command("grant", "--role ROLE"));
+        topic.add(Severity::Fault, "has no role and no function", account.command("user grant", "--role ROLE"));
     } else if profile.frozen {
         topic.add(Severity::Fault, "its new control officer has not affirmed its grants", account.command("user affirm", ""));
     } else {
@@ -99,7 +99,7 @@ pub(super) fn functions(account: &Account) -> Topic {
         let Some(job) = BuiltInRole::of_id(role.id.as_str()) else { continue };
         let missing = listed(job.functions().into_iter().filter(|it| can_be_granted(it) && !named.contains(it)));
         if !missing.is_empty() {
-            let remedy = format!("if the job needs them, {} for each", account.command("grant", "--function FUNCTION"));
+            let remedy = format!("if the job needs them, {} for each", account.command("user grant", "--function FUNCTION"));
             topic.add(Severity::Warning, format!("lacks {missing}, which the built-in role {job} has"), remedy);
         }
     }
@@ -129,7 +129,7 @@ fn unusable(account: &Account, granted: &BTreeSet<Function>, topic: &mut Topic) 
             Denial::Nationality => ("only nationals may use".into(), account.command("user revoke", "--role ROLE")),
             _ => {
                 let (position, role) =
-                    (account.command("personnel position", "POSITION"), account.command("grant", "--role ROLE"));
+                    (account.command("access personnel position", "POSITION"), account.command("user grant", "--role ROLE"));
                 ("its position, or the control create-by-role, excludes".into(), format!("{position} or {role}"))
             }
         };
@@ -155,7 +155,7 @@ pub(super) fn datasets(account: &Account) -> Topic {
         } else if principal.agreement.as_ref().is_some_and(|scope| !scope.datasets.contains(dataset)) {
             agree(&profile.agency, &format!("--dataset {dataset}"))
         } else {
-            format!("its position excludes it: {}", account.command("personnel position", "POSITION"))
+            format!("its position excludes it: {}", account.command("access personnel position", "POSITION"))
         };
         topic.add(severity, format!("lacks {dataset} ({content}), needed for {needed_by}"), remedy);
     }

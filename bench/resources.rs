@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::v1;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, memory, processor_time, question_named, wait_for, workspace_root,
+    Playground, PlaygroundOptions, memory, processor_time, query_named, wait_for, workspace_root,
 };
 
 /// The limit on a node's memory with the OFAC list.
@@ -34,7 +34,7 @@ async fn a_node_with_the_ofac_list_keeps_within_its_memory() {
     let mut found = 0;
     for (at, name) in names.iter().enumerate() {
         let freshness = ["local", "linearizable"][at % 2];
-        let answer = clients[at % 3].screen(question_named(name, freshness)).await.unwrap();
+        let answer = clients[at % 3].screen(query_named(name, freshness)).await.unwrap();
         found += usize::from(!answer.hits.is_empty());
     }
     println!("{found} of {} queries found something", names.len());
@@ -53,7 +53,7 @@ async fn an_idle_node_of_six_groups_hardly_uses_a_processor() {
     let client = playground.client();
     let lookout = Some(portcullis_tests::wanted("Idle Hands", "I0000001"));
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
-    client.screen(question_named("Idle Hands", "linearizable")).await.unwrap();
+    client.screen(query_named("Idle Hands", "linearizable")).await.unwrap();
     playground.caught_up();
     let nodes = playground.nodes();
     assert_eq!(playground.administrator().status().await.unwrap().groups.len(), 6);

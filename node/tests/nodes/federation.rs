@@ -57,7 +57,7 @@ impl<'a> Relay<'a> {
 }
 
 #[track_caller]
-fn ask(user: &Caller, fields: Value) -> Value {
+fn query_partners(user: &Caller, fields: Value) -> Value {
     user.call(ASK, with(json!({"travellers": [{"name": "Ivan Petrov"}]}), fields))["id"].take()
 }
 
@@ -67,7 +67,7 @@ fn get(user: &Caller, id: &Value) -> Value {
 }
 
 #[track_caller]
-fn standing(user: &Caller, id: &Value) -> Value {
+fn outcome_and_statuses(user: &Caller, id: &Value) -> Value {
     let result = get(user, id);
     json!([result["outcome"], each(&result["partners"], "status")])
 }
@@ -96,18 +96,18 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
     assert_eq!(coverage(&novice)["certified"], false);
     novice.fails(ASK, json!({"plate": "ABC123"}), "R11");
     system.fails(ASK, json!({"plate": "ABC123"}), "not-a-person");
-    assert_eq!(standing(&ann, &ask(&ann, json!({}))), json!(["incomplete", ["no-gateway", "no-gateway"]]));
+    assert_eq!(outcome_and_statuses(&ann, &query_partners(&ann, json!({}))), json!(["incomplete", ["no-gateway", "no-gateway"]]));
 
     let [ncic, nlets, iii] = [ncic, nlets, iii].map(Relay::leased);
     for (status, outcome) in [("checked", "clear"), ("partial", "incomplete"), ("circuit-open", "incomplete")] {
         let once = json!({"request_id": new_id().to_string()});
-        let id = ask(&ann, once.clone());
+        let id = query_partners(&ann, once.clone());
         let task = ncic.answer(json!({}));
-        assert_eq!(ask(&ann, once), id);
-        assert_eq!(standing(&ann, &id), json!(["pending", ["checked", "pending"]]));
+        assert_eq!(query_partners(&ann, once), id);
+        assert_eq!(outcome_and_statuses(&ann, &id), json!(["pending", ["checked", "pending"]]));
         iii.0.fails(ANSWER, iii.reply(&task, json!({})), "no such query");
         nlets.answer(json!({"status": status}));
-        assert_eq!(standing(&ann, &id), json!([outcome, ["checked", status]]));
+        assert_eq!(outcome_and_statuses(&ann, &id), json!([outcome, ["checked", status]]));
     }
     criminal_history_needs_a_purpose(&hub, &iii, &ncic);
     a_hit_stands_until_its_holder_denies_it(&hub, &ncic);
@@ -115,12 +115,12 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
     let (bob, clerk) = (hub.user("bob"), hub.user("clerk"));
     let version = clerk.call("Users/Get", json!({"user": "bob"}))["version"].take();
     clerk.call("Users/Change", json!({"user": "bob", "expected_version": version, "standing": {"ncic": "2001-01-01"}}));
-    ask(&ann, json!({}));
+    query_partners(&ann, json!({}));
     hub.end_agreement("FBI", "isa");
     let refusal = bob.try_call(ASK, json!({"plate": "ABC123"})).unwrap_err();
     assert!(refusal.contains("R10") || refusal.contains("session-needed"), "{refusal}");
     system.fails("FederationRelay/Take", json!({"interface": "ncic", "queries": 1}), "R11");
-    assert_eq!(standing(&ann, &ask(&ann, json!({}))), json!(["incomplete", ["agreement-ended", "agreement-ended"]]));
+    assert_eq!(outcome_and_statuses(&ann, &query_partners(&ann, json!({}))), json!(["incomplete", ["agreement-ended", "agreement-ended"]]));
 }
 
 fn criminal_history_needs_a_purpose(hub: &Hub, iii: &Relay, ncic: &Relay) {
@@ -128,7 +128,7 @@ fn criminal_history_needs_a_purpose(hub: &Hub, iii: &Relay, ncic: &Relay) {
     bob.fails(ASK, json!({"partners": ["iii"]}), "purpose_code");
     bob.fails(ASK, json!({"purpose_code": "C"}), "reason");
     bob.fails(ASK, json!({"partners": ["ncic", "typo"]}), "entry 2");
-    ask(&bob, json!({"partners": ["iii", "ncic"], "purpose_code": "C", "reason": "Case 17"}));
+    query_partners(&bob, json!({"partners": ["iii", "ncic"], "purpose_code": "C", "reason": "Case 17"}));
     assert_eq!([iii, ncic].map(|it| it.answer(json!({}))["reason"].take()), ["Case 17", ""]);
     let (clerk, search) =
         (hub.user("clerk"), json!({"kinds": ["federated-query"], "user": "bob", "name": "Ivan Petrov"}));
@@ -143,7 +143,7 @@ fn criminal_history_needs_a_purpose(hub: &Hub, iii: &Relay, ncic: &Relay) {
 fn a_hit_stands_until_its_holder_denies_it(hub: &Hub, ncic: &Relay) {
     let (ann, bob) = (hub.user("ann"), hub.user("bob"));
     for (confirmed, expected) in [(true, ["hit", "confirmed"]), (false, ["clear", "denied"])] {
-        let id = ask(&bob, json!({"partners": ["ncic"]}));
+        let id = query_partners(&bob, json!({"partners": ["ncic"]}));
         let state = || {
             let result = get(&bob, &id);
             [result["outcome"].clone(), result["partners"][0]["hits"][0]["confirmation"].clone()]
@@ -188,17 +188,17 @@ fn f55_numbers_of_enhanced_documents_never_reach_a_partner() {
         (json!({"name": "Anna Eriksson", "document": "P7654321", "mrz": scan}), "incomplete"),
         (json!({"name": "Anna Eriksson", "document": "123-45-5890"}), "incomplete"),
     ] {
-        let id = ask(&ann, json!({"travellers": [traveller, {"document": "P1234567"}]}));
+        let id = query_partners(&ann, json!({"travellers": [traveller, {"document": "P1234567"}]}));
         let sent = ncic.answer(json!({}))["subjects"].to_string().to_uppercase();
         assert!(!sent.contains("5890") && sent.contains("ERIKSSON") && sent.contains("P1234567"), "{sent}");
         assert_eq!(get(&ann, &id)["outcome"], outcome, "{traveller}");
     }
-    ask(&ann, json!({"travellers": [{"mrz": barcode(VIRGINIA, "DL", "K1110001", "ANNA", "ERIKSSON")}]}));
+    query_partners(&ann, json!({"travellers": [{"mrz": barcode(VIRGINIA, "DL", "K1110001", "ANNA", "ERIKSSON")}]}));
     let sent = ncic.answer(json!({}))["subjects"].take();
     assert_eq!([&sent[0]["document"], &sent[0]["document_kind"]], ["K1110001", "driver-licence:US-VA"]);
     assert!(!sent.to_string().contains("CEDAR"), "{sent}");
-    let id = ask(&ann, json!({"travellers": [{"document": "D23145890"}], "plate": "D23145890"}));
-    assert_eq!((standing(&ann, &id), ncic.tasks()), (json!(["incomplete", ["withheld"]]), json!([])));
+    let id = query_partners(&ann, json!({"travellers": [{"document": "D23145890"}], "plate": "D23145890"}));
+    assert_eq!((outcome_and_statuses(&ann, &id), ncic.tasks()), (json!(["incomplete", ["withheld"]]), json!([])));
 }
 
 #[test]
@@ -250,16 +250,16 @@ fn queries_time_out_confirmations_fall_due_and_answers_expire() {
     let hub = hub();
     hub.agree("FBI", "isa", json!({}));
     let (ncic, ann) = (Relay::declared(&hub, "ncic").leased(), hub.user("ann"));
-    let id = ask(&ann, json!({}));
+    let id = query_partners(&ann, json!({}));
     ncic.answer(json!({"hits": [{"reference": "urgent"}, {"reference": "routine"}]}));
-    let (unanswered, task) = (ask(&ann, json!({})), ncic.tasks()[0].take());
+    let (unanswered, task) = (query_partners(&ann, json!({})), ncic.tasks()[0].take());
     for it in ["urgent", "routine"] {
         ann.call("Federation/Confirm", json!({"id": id, "partner": "ncic", "reference": it, "priority": it}));
     }
     pass_minutes(&hub, 10);
     assert_eq!(each(&get(&ann, &id)["partners"][0]["hits"], "confirmation"), json!(["overdue", "requested"]));
     assert_eq!(each(&ncic.tasks(), "kind"), json!(["confirmation", "confirmation"]));
-    assert_eq!(standing(&ann, &unanswered), json!(["incomplete", ["timeout"]]));
+    assert_eq!(outcome_and_statuses(&ann, &unanswered), json!(["incomplete", ["timeout"]]));
     ncic.0.call(ANSWER, ncic.reply(&task, warrant()));
     assert_eq!(get(&ann, &unanswered)["outcome"], "hit");
     pass_minutes(&hub, 230);

@@ -70,7 +70,7 @@ impl Disk {
         let mut state = locked(&self.shared);
         let Power::Off(last) = state.power else { panic!("the power of {} is on", self.directory.display()) };
         state.tree.cut(last, survives, rng);
-        (state.power, state.unblock) = (Power::On, false);
+        (state.power, state.is_unblocked) = (Power::On, false);
         drop(state);
         *mounted = Some(serve(&self.directory, &self.shared).expect("mounts as before"));
     }

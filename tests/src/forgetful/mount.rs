@@ -45,13 +45,13 @@ pub struct State {
     /// Syncs succeed and make nothing durable.
     pub lies: bool,
     /// The processes have been killed. Blocked syncs are answered, since a process cannot exit before that.
-    pub unblock: bool,
+    pub is_unblocked: bool,
     waiting: Vec<ReplyEmpty>,
 }
 
 impl State {
     pub fn new() -> Self {
-        Self { tree: Tree::new(), power: Power::On, off_at: None, lies: false, unblock: false, waiting: Vec::new() }
+        Self { tree: Tree::new(), power: Power::On, off_at: None, lies: false, is_unblocked: false, waiting: Vec::new() }
     }
 
     /// Called after every change; cuts the power when that is due.
@@ -71,7 +71,7 @@ impl State {
 
     /// Answers blocked syncs, now and later. Their callers were killed and never see the reply.
     pub fn unblock(&mut self) {
-        self.unblock = true;
+        self.is_unblocked = true;
         self.waiting.drain(..).for_each(|reply| reply.error(Errno::EIO));
     }
 
@@ -80,7 +80,7 @@ impl State {
             Power::On => {
                 answer(if self.lies { Ok(()) } else { self.tree.sync(sync.inode, sync.last) }, sync.reply);
             }
-            Power::Off(_) if self.unblock => sync.reply.error(Errno::EIO),
+            Power::Off(_) if self.is_unblocked => sync.reply.error(Errno::EIO),
             Power::Off(_) => self.waiting.push(sync.reply),
         }
     }

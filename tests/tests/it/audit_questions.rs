@@ -116,14 +116,14 @@ fn f61_events_are_found_and_reported_by_user_and_by_record() {
     );
     assert!(activity["refused"].as_array().unwrap().iter().any(|one| one["code"] == "no-record-available"));
 
-    for (screen_request, part) in [
+    for (flags, part) in [
         (&["--kind", "nonsense"][..], "kinds"),
         (&["--record", "x"], "record"),
         (&["--session", "x"], "session"),
         (&["--since", "yesterday"], "since"),
         (&["--name", " , "], "name"),
     ] {
-        cli.run(&[&["audit", "search"], screen_request].concat()).fails(2, &[part]);
+        cli.run(&[&["audit", "search"], flags].concat()).fails(2, &[part]);
     }
     // A name search reveals nothing about a record hidden from the auditor, who finds the change only by its time,
     // without its content.

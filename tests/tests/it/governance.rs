@@ -115,8 +115,8 @@ fn f17_f20_f37_f41_f72_f73_a_new_user_is_justified_and_passes_the_course_before_
     run(cli, "user approve ann").fails(7, &["R04"]);
 
     let load = |answer: u32| {
-        let screen_request = json!({ "text": "May you look up a neighbour?", "choices": ["Yes", "No"], "answer": answer });
-        let course = json!({ "kind": "awareness", "title": "T", "lesson": "L", "pass_mark": 80, "questions": [screen_request, screen_request] });
+        let question = json!({ "text": "May you look up a neighbour?", "choices": ["Yes", "No"], "answer": answer });
+        let course = json!({ "kind": "awareness", "title": "T", "lesson": "L", "pass_mark": 80, "questions": [question, question] });
         run(cli, &format!("register course {}", file(playground, course)))
     };
     load(3).fails(2, &["questions[0].answer"]);

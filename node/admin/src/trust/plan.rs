@@ -23,7 +23,7 @@ pub(super) struct Plan {
     pub batches: Vec<Vec<Addition>>,
 }
 
-/// What becomes of one item.
+/// What an import does with one item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum ItemOutcome {
     NeedsApproval,
@@ -47,8 +47,8 @@ impl ItemOutcome {
     }
 }
 
-/// Judges the items of one import.
-struct Judge<'a> {
+/// Decides the outcomes of the items of one import.
+struct Classifier<'a> {
     contents: &'a Contents,
     /// The import's items that might be stored.
     offered: Vec<&'a Item>,
@@ -63,14 +63,14 @@ struct Judge<'a> {
 impl Plan {
     pub fn of(contents: &Contents, files: &[message::TrustFile], now: i64) -> Result<Self, Invalid> {
         let found = Found::read(files, &contents.store, now)?;
-        let judge = Judge::new(contents, &found, now);
+        let classifier = Classifier::new(contents, &found, now);
         let mut items = Vec::from_iter(found.items.values());
         items.sort_by(|(one, _), (other, _)| (&one.state, one.not_before).cmp(&(&other.state, other.not_before)));
         let (mut entries, mut additions) = (Vec::new(), Vec::new());
         for (item, source) in items {
-            let (item_outcome, row) = (judge.item_outcome(item, *source), contents.rows.get(&item.fingerprint));
+            let (item_outcome, row) = (classifier.item_outcome(item, *source), contents.rows.get(&item.fingerprint));
             if row.is_none() && matches!(item_outcome, ItemOutcome::NeedsApproval | ItemOutcome::New(_)) {
-                additions.push(Addition { material: material(item), replaces: judge.replaced_by(item) });
+                additions.push(Addition { material: material(item), replaces: classifier.replaced_by(item) });
             }
             let (outcome, cause) = item_outcome.code_and_cause();
             entries.push(message::TrustImportEntry {
@@ -86,7 +86,7 @@ impl Plan {
     }
 }
 
-impl<'a> Judge<'a> {
+impl<'a> Classifier<'a> {
     fn new(contents: &'a Contents, found: &'a Found, now: i64) -> Self {
         let (mut offered, mut listed) = (Vec::<&Item>::new(), BTreeSet::<Hash>::new());
         for (item, source) in found.items.values().filter(|(item, source)| refusal(contents, item, *source).is_none()) {

@@ -79,7 +79,8 @@ impl Kind {
 
 /// Concurrent inquiries, on permits separate from the lanes'. A waiting one keeps its admission permit.
 pub const INQUIRIES_MAX: usize = 2;
-const OLDER_PASSAGES: &str = "older crossings and queries: there are many; `record crossing list` and `primary query list` show all";
+const OLDER_PASSAGES: &str =
+    "older crossings and queries: there are many; `record crossing list` and `primary query list` show all";
 const NEWEST_QUERIES: &str = "the newest queries of an audit group that does not answer";
 const NO_CROSSING_KEY: &str =
     "crossings: they are found by a full date of birth, a document or a plate, not by a name alone";

@@ -18,13 +18,13 @@ use crate::inquiries::InquiryService;
 
 /// Inspections, and further crossings, that one trial screens.
 const CANDIDATES_MAX: usize = 2 * PASSAGES_MAX;
-const OLDER: &str = "older lane checks and crossings: there are too many for one trial; choose fewer days";
-pub(super) const NEWEST: &str = "the newest lane checks of some ports: part of the cluster did not answer";
-pub(super) const NO_CROSSINGS: &str = "crossings and the lanes' decisions: your account does not include them";
-const OTHER_SPELLINGS: &str =
+const GAP_TOO_MANY: &str = "older lane checks and crossings: there are too many for one trial; choose fewer days";
+pub(super) const GAP_NEWEST_CHECKS: &str = "the newest lane checks of some ports: part of the cluster did not answer";
+pub(super) const GAP_NO_CROSSINGS: &str = "crossings and the lanes' decisions: your account does not include them";
+const GAP_OTHER_SPELLINGS: &str =
     "lane checks that ended without a decision and spell the name differently: the lookout has no full date of birth";
-const CONVEYANCES: &str = "vessels and aircraft that a lane entered as the conveyance, unless this lookout hit them";
-const ENHANCED: &str = "the numbers of enhanced licences and tribal cards: only a lane may read them";
+const GAP_CONVEYANCES: &str = "vessels and aircraft that a lane entered as the conveyance, unless this lookout hit them";
+const GAP_ENHANCED_DOCUMENTS: &str = "the numbers of enhanced licences and tribal cards: only a lane may read them";
 
 /// What the query history indexes about a lookout's subject.
 fn subjects(lookout: &Lookout) -> Vec<Subject> {
@@ -38,7 +38,7 @@ fn subjects(lookout: &Lookout) -> Vec<Subject> {
     subjects
 }
 
-/// Everyone since a time whom the stored lookout hit, or whose party shares a key with one of the versions.
+/// The travellers since `from` whom the stored lookout hit, or whose party shares a key with one of the versions.
 pub(super) async fn visits(
     inquiries: &InquiryService,
     reader: &Admitted,
@@ -50,13 +50,14 @@ pub(super) async fn visits(
     let mut about = BTreeSet::from_iter(id.map(Subject::Record));
     for lookout in versions {
         about.extend(subjects(lookout));
-        gaps.add_if(matches!(lookout.subject, SubjectKind::Vessel | SubjectKind::Aircraft), CONVEYANCES);
-        // R19 hides them from every function but the lane's. The gap does not depend on whether one was shown.
-        gaps.add_if(!lookout.documents.is_empty() && !reader.visibility.is_ungated(), ENHANCED);
+        gaps.add_if(matches!(lookout.subject, SubjectKind::Vessel | SubjectKind::Aircraft), GAP_CONVEYANCES);
+        // R19 hides enhanced documents from every function but the lane's. The gap is reported whether or not
+        // one was presented.
+        gaps.add_if(!lookout.documents.is_empty() && !reader.visibility.is_ungated(), GAP_ENHANCED_DOCUMENTS);
     }
     let inspections = inquiries.history.inspections_about(reader, &about, from, CANDIDATES_MAX).await?;
-    gaps.add_if(inspections.is_cut, OLDER);
-    gaps.add_if(inspections.is_behind, NEWEST);
+    gaps.add_if(inspections.is_cut, GAP_TOO_MANY);
+    gaps.add_if(inspections.is_behind, GAP_NEWEST_CHECKS);
     // An inspection has all that the lane was given. A crossing is used instead if no inspection was found, or its
     // traveller is empty.
     let (mut visits, mut inspected) = (Vec::<Visit>::new(), BTreeSet::new());
@@ -84,7 +85,7 @@ pub(super) async fn visits(
     Ok(visits)
 }
 
-/// The newest candidate crossings outside some encounters.
+/// The newest candidate crossings, without those of the encounters in `except`.
 async fn crossing_ids(
     inquiries: &InquiryService,
     reader: &Admitted,
@@ -93,11 +94,11 @@ async fn crossing_ids(
     except: &BTreeSet<RequestId>,
     gaps: &mut Gaps,
 ) -> Result<Vec<RecordId>, ApiError> {
-    gaps.add_if(lacks_dataset(reader, CROSSINGS), NO_CROSSINGS);
+    gaps.add_if(lacks_dataset(reader, CROSSINGS), GAP_NO_CROSSINGS);
     let mut passages = Vec::new();
     for lookout in versions {
         let by_keys = inquiries.history.crossings_like(reader, lookout, from).await?;
-        gaps.add_if(by_keys.is_cut, OLDER);
+        gaps.add_if(by_keys.is_cut, GAP_TOO_MANY);
         passages.extend(by_keys.all);
         if lacks_birth_date(lookout) {
             let (by_name, unchecked) = inquiries.crossings_by_name(reader, lookout, from).await?;
@@ -105,11 +106,11 @@ async fn crossing_ids(
             for what in unchecked {
                 gaps.add_if(true, &what);
             }
-            gaps.add_if(lookout.subject == SubjectKind::Person, OTHER_SPELLINGS);
+            gaps.add_if(lookout.subject == SubjectKind::Person, GAP_OTHER_SPELLINGS);
         }
     }
     passages.retain(|passage| !except.contains(&passage.encounter));
     let by_time = BTreeSet::from_iter(passages.iter().filter_map(|it| Some((it.at, it.crossing?.0))));
-    gaps.add_if(by_time.len() > CANDIDATES_MAX, OLDER);
+    gaps.add_if(by_time.len() > CANDIDATES_MAX, GAP_TOO_MANY);
     Ok(by_time.into_iter().rev().take(CANDIDATES_MAX).map(|(_, id)| id).collect())
 }

@@ -23,7 +23,7 @@ use proto::convert::manifests::journey_to;
 use proto::v1 as message;
 
 use super::answer::{Gaps, Page, Shown, may_show, position};
-use super::candidates::{NEWEST, NO_CROSSINGS};
+use super::candidates::{GAP_NEWEST_CHECKS, GAP_NO_CROSSINGS};
 use super::follow_ups::Cases;
 use super::lane::result_of;
 use super::visit::{Visit, with_repeats};
@@ -102,8 +102,8 @@ impl Search {
         // The margin allows for the clocks of other nodes.
         let found = history.inspections_about(history_reader, &about, self.created.before(DAY_MS), CHECKS_MAX).await?;
         gaps.add_if(found.is_cut, OLDER);
-        gaps.add_if(found.is_behind, NEWEST);
-        gaps.add_if(lacks_dataset(history_reader, CROSSINGS), NO_CROSSINGS);
+        gaps.add_if(found.is_behind, GAP_NEWEST_CHECKS);
+        gaps.add_if(lacks_dataset(history_reader, CROSSINGS), GAP_NO_CROSSINGS);
         let mut hits = Vec::new();
         for inspection in &found.all {
             let mut party = Visit::of_inspection(inspection, &self.inquiries.tables);

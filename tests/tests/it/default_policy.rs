@@ -5,7 +5,8 @@ use std::time::Duration;
 use portcullis_tests::wait_for;
 use serde_json::json;
 
-use crate::no_false_clear::{assert_rebuilds, create, file, inspect, one_node};
+use crate::no_false_clear::{assert_rebuilds, create, file, one_node};
+use crate::primary::inspect;
 
 #[test]
 fn a_possible_match_is_shown_explained_and_audited_and_refers_nobody() {

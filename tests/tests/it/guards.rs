@@ -5,7 +5,8 @@ use std::time::Duration;
 use portcullis_tests::wait_for;
 use serde_json::json;
 
-use crate::no_false_clear::{batch, create, file, inspect, one_node};
+use crate::no_false_clear::{batch, create, file, one_node};
+use crate::primary::inspect;
 
 #[test]
 fn neither_a_batch_nor_a_low_threshold_reveals_a_hidden_lookout() {

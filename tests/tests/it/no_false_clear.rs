@@ -4,6 +4,8 @@ use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::primary::inspect;
+
 const MOLEFE: &str = "P<BWAMOLEFE<<TUMO<<<<<<<<<<<<<<<<<<<<<<<<<<<\nBN04817260BWA8208282M3405178<<<<<<<<<<<<<<06";
 
 /// One node, so that every write is visible at once, on a date when the test documents are valid.
@@ -17,10 +19,6 @@ pub fn one_node() -> (Playground, Cli) {
 pub fn create(cli: &Cli, flags: &[&str]) -> Value {
     let action: &[&str] = if flags.contains(&"--action") { &[] } else { &["--action", "refer"] };
     cli.json(&[&["lookout", "create", "--reason", "test"], action, flags].concat())["id"].clone()
-}
-
-pub fn inspect(cli: &Cli, flags: &[&str]) -> Value {
-    cli.json(&[&["primary", "inspect", "--lane", "4"], flags].concat())
 }
 
 pub fn file(playground: &Playground, name: &str, text: &str) -> String {

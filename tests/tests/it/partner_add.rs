@@ -7,9 +7,7 @@ use portcullis_tests::gateway::Site;
 use portcullis_tests::{Installation, Ran, days_from_now, files_below};
 use serde_json::{Value, json};
 
-fn words(line: &str) -> Vec<&str> {
-    line.split(' ').collect()
-}
+use crate::user_add::words;
 
 /// The steps of a test as `step:outcome`.
 fn steps(ran: &Ran) -> String {

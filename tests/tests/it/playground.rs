@@ -5,7 +5,7 @@ use std::time::Duration;
 use portcullis_tests::{Cli, Context, Playground, PlaygroundOptions, binary, wait_for};
 use serde_json::{Value, json};
 
-fn column(rows: &Value, field: &str) -> Value {
+pub fn column(rows: &Value, field: &str) -> Value {
     rows.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
 }
 

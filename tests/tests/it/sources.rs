@@ -7,6 +7,8 @@ use client::v1;
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, wanted};
 use serde_json::{Value, json};
 
+use crate::no_false_clear::file;
+
 const LIST: &str = "ref,name,document,action
 A,Odalys Brightwater,K1000001,armed-and-dangerous
 B,Percival Nkemelu,K1000002,refer
@@ -17,11 +19,6 @@ const OTHER: &str =
 
 fn one_node() -> Playground {
     Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() })
-}
-
-fn file(playground: &Playground, name: &str, text: &str) -> String {
-    std::fs::write(playground.path(name), text).unwrap();
-    playground.text_path(name)
 }
 
 /// The source's entries by reference.

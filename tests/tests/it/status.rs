@@ -5,6 +5,8 @@ use std::time::Duration;
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, metric, wait_for};
 use serde_json::{Value, json};
 
+use crate::playground::column;
+
 const SOON: Duration = Duration::from_secs(60);
 
 /// Waits until `status` has this exit code and these problems.
@@ -15,10 +17,6 @@ fn status_when(cli: &Cli, code: i32, problems: &[&str]) -> Value {
         let status = ran.lines().pop()?;
         (ran.code == Some(code) && column(&status["problems"], "code") == json!(problems)).then_some(status)
     })
-}
-
-fn column(rows: &Value, field: &str) -> Value {
-    rows.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
 }
 
 #[test]

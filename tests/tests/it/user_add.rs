@@ -9,7 +9,7 @@ use portcullis_tests::{Cli, Installation, Playground, PlaygroundOptions, binary}
 use serde_json::{Value, json};
 use table::{OutputFormat, Writer};
 
-fn words(line: &str) -> Vec<&str> {
+pub fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
 

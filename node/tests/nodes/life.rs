@@ -57,10 +57,10 @@ fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
     let cluster = Cluster::cut_by_agency();
     let clock = cluster.clock(1);
     cluster.run(1, async |channel| {
-        let (left, seen_to) = (created(&channel, create(LEFT)).await, created(&channel, create(APPROVED)).await);
-        let own = advance(&channel, clock, SMITH, &seen_to, "approve").await;
+        let (left, approved_id) = (created(&channel, create(LEFT)).await, created(&channel, create(APPROVED)).await);
+        let own = advance(&channel, clock, SMITH, &approved_id, "approve").await;
         assert_eq!(own, Err("separation-of-duties".to_string()));
-        assert_eq!(advance(&channel, clock, SUPERVISOR, &seen_to, "approve").await, Ok("approved".to_string()));
+        assert_eq!(advance(&channel, clock, SUPERVISOR, &approved_id, "approve").await, Ok("approved".to_string()));
         for name in [LEFT, APPROVED] {
             let met = hits(&channel, LANE, name).await;
             assert!(met.len() == 1 && !met[0].overdue && !met[0].off_primary, "{met:?}");
@@ -82,7 +82,7 @@ fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
         assert_eq!(listed.lookouts.iter().map(|record| &record.id).collect::<Vec<_>>(), [&left]);
 
         let newest = notices(&channel, SMITH, false).await;
-        assert_eq!(summaries(&newest), [("approval-missing", left.as_str()), ("approved", seen_to.as_str())]);
+        assert_eq!(summaries(&newest), [("approval-missing", left.as_str()), ("approved", approved_id.as_str())]);
         assert_eq!((newest[1].by.as_str(), newest[1].name.as_str()), ("green", APPROVED));
         let message = v1::ReadNoticesRequest { ids: newest.iter().map(|notice| notice.id.clone()).collect() };
         NoticesClient::new(channel.clone()).read(request_as(SMITH, message)).await.unwrap();

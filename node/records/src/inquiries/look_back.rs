@@ -106,7 +106,7 @@ impl InquiryService {
             (!lookout.registrations.is_empty(), REGISTRATIONS),
             (!lookout.names.is_empty() && lacks_crossing_key(&lookout), NO_CROSSING_KEY),
         ];
-        let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
+        let unchecked = unchecked.into_iter().filter_map(|(applies, what)| applies.then_some(what));
         let findings = Findings { rows, unchecked: unchecked.collect(), quoted, ..Findings::default() };
         self.release_page(LOOK_BACK, admitted, findings, page).await
     }

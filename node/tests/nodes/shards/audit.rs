@@ -37,7 +37,7 @@ impl Vault for Memory {
     }
 }
 
-/// Takes objects and cannot read them. Two working vaults would both get a segment if the leader changed.
+/// Takes objects and cannot read them. Two working stores would both get a segment if the leader changed.
 struct Unreadable(Arc<Memory>);
 
 impl Vault for Unreadable {

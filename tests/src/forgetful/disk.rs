@@ -1,6 +1,6 @@
 //! A test's handle to a disk, which it can mount, power off and power on again.
 
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -16,18 +16,6 @@ pub struct Disk {
     directory: PathBuf,
     shared: Shared,
     mounted: Mutex<Option<BackgroundSession>>,
-}
-
-/// Whether such disks are available here. If not, prints a notice that bypasses the test output capture, so that
-/// skipped tests are seen and counted.
-pub fn forgetful_disks() -> bool {
-    let directory = tempfile::tempdir().expect("a directory");
-    let Err(error) = Disk::mount(directory.path()) else { return true };
-    let test = std::thread::current().name().unwrap_or("a test").to_string();
-    let reason =
-        format!("skipped: {test}: no file system can be mounted by FUSE (needs root and /dev/fuse): {error}\n");
-    std::io::stderr().write_all(reason.as_bytes()).expect("stderr");
-    false
 }
 
 impl Disk {
@@ -57,10 +45,10 @@ impl Disk {
 
     /// Releases the calls that block on a disk without power, so that killed processes can exit. Has no effect on other
     /// disks.
-    pub fn let_go(&self) {
+    pub fn unblock(&self) {
         let mut state = locked(&self.shared);
         if state.power != Power::On {
-            state.let_go();
+            state.unblock();
         }
     }
 
@@ -82,7 +70,7 @@ impl Disk {
         let mut state = locked(&self.shared);
         let Power::Off(last) = state.power else { panic!("the power of {} is on", self.directory.display()) };
         state.tree.cut(last, survives, rng);
-        (state.power, state.let_go) = (Power::On, false);
+        (state.power, state.is_unblocked) = (Power::On, false);
         drop(state);
         *mounted = Some(serve(&self.directory, &self.shared).expect("mounts as before"));
     }
@@ -97,7 +85,7 @@ fn is_in_use(directory: &Path) -> bool {
 
 impl Drop for Disk {
     fn drop(&mut self) {
-        self.let_go();
+        self.unblock();
         let mounted = self.mounted.get_mut().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(Err(error)) = mounted.map(BackgroundSession::umount_and_join) {
             eprintln!("{} stays mounted: {error}", self.directory.display());

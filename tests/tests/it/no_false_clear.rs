@@ -4,6 +4,8 @@ use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::primary::inspect;
+
 const MOLEFE: &str = "P<BWAMOLEFE<<TUMO<<<<<<<<<<<<<<<<<<<<<<<<<<<\nBN04817260BWA8208282M3405178<<<<<<<<<<<<<<06";
 
 /// One node, so that every write is visible at once, on a date when the test documents are valid.
@@ -17,10 +19,6 @@ pub fn one_node() -> (Playground, Cli) {
 pub fn create(cli: &Cli, flags: &[&str]) -> Value {
     let action: &[&str] = if flags.contains(&"--action") { &[] } else { &["--action", "refer"] };
     cli.json(&[&["lookout", "create", "--reason", "test"], action, flags].concat())["id"].clone()
-}
-
-pub fn inspect(cli: &Cli, flags: &[&str]) -> Value {
-    cli.json(&[&["primary", "inspect", "--lane", "4"], flags].concat())
 }
 
 pub fn file(playground: &Playground, name: &str, text: &str) -> String {
@@ -70,9 +68,9 @@ fn every_command_takes_every_form_and_a_bad_field_stops_nothing_else() {
     let person = create(&cli, &["--name", "Ivan Petrov", "--document", "passport:P1234567:RUS"]);
     let car = create(&cli, &["--subject", "vehicle", "--plate", "TX:ABC1234"]);
     for document in ["P1234567", "passport:P1234567:RUS", "RU:p 1234567"] {
-        let asked = ["--name", "Marek Dunwoody", "--document", document];
-        assert_eq!(inspect(&cli, &asked)["advice"], "refer", "{document}");
-        assert_eq!(cli.json(&[&["screen"], &asked[..]].concat())["hits"][0]["id"], person);
+        let query = ["--name", "Marek Dunwoody", "--document", document];
+        assert_eq!(inspect(&cli, &query)["advice"], "refer", "{document}");
+        assert_eq!(cli.json(&[&["screen"], &query[..]].concat())["hits"][0]["id"], person);
     }
     assert_eq!(cli.json(&["query", "list", "--document", "P1234567:RUS"])["queries"].as_array().unwrap().len(), 3);
     for plate in ["TX:ABC1234", "ABC1234:TX", "ABC 1234", "NM:TRL99; Texas:ABC-1234"] {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use portcullis_tests::{Cli, Context, Playground, PlaygroundOptions, binary, wait_for};
 use serde_json::{Value, json};
 
-fn column(rows: &Value, field: &str) -> Value {
+pub fn column(rows: &Value, field: &str) -> Value {
     rows.as_array().unwrap().iter().map(|row| row[field].clone()).collect()
 }
 
@@ -87,7 +87,7 @@ fn a_playground_that_restarts_its_nodes_brings_back_one_that_was_killed() {
         assert_eq!(playground.cli_of(id).json(&create)["change"], "created");
     }
     assert_eq!(cli.run(&["lookout", "list", "--all"]).ok().lines().len(), 2);
-    assert_eq!(playground.said().matches("is started again").count(), 2, "{}", playground.said());
+    assert_eq!(playground.output().matches("is started again").count(), 2, "{}", playground.output());
 }
 
 #[test]

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::to_hex;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, metric, polled, program_with_flags, question_named,
+    Playground, PlaygroundOptions, Rng, Survives, metric, polled, program_with_flags, query_named,
     seed, wait_for, wanted, without_event,
 };
 use serde_json::{Value, json};
@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 /// The variable that sets the number of cuts, and its default.
 const CUTS: (&str, usize) = ("PORTCULLIS_POWER_CUTS", 2);
 const WRITERS: usize = 4;
-const ASKERS: usize = 2;
+const QUERY_CLIENTS: usize = 2;
 const READERS: usize = 8;
 /// Load between a node's start and the next cut, in writes.
 const WRITES_BETWEEN: usize = 100;
@@ -125,8 +125,8 @@ impl Load {
 
     /// Asks for the lookout that was there before the first cut.
     async fn ask(self, client: Client) {
-        let question = question_named(ALWAYS_THERE, "linearizable");
-        while let Some(answer) = self.settled("a question", || client.screen(question.clone())).await {
+        let query = query_named(ALWAYS_THERE, "linearizable");
+        while let Some(answer) = self.settled("a question", || client.screen(query.clone())).await {
             let mut seen = self.seen();
             if answer.hits.is_empty() {
                 seen.breaches.push("a missed lookout".into());
@@ -221,19 +221,16 @@ impl Watcher {
     }
 }
 
-/// A playground on simulated disks, with the lookout that all queries seek. None if such disks are unavailable.
-async fn forgetful_playground(program: Option<PathBuf>) -> Option<Playground> {
-    if !forgetful_disks() {
-        return None;
-    }
+/// A playground on simulated disks, with the lookout that all queries seek.
+async fn forgetful_playground(program: Option<PathBuf>) -> Playground {
     let options = PlaygroundOptions { node_program: program, forgetful: true, ..Default::default() };
     let playground = Playground::start_with(options);
     let client = playground.client();
     let lookout = Some(wanted(ALWAYS_THERE, "L0000001"));
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.unwrap();
     // The answer's event is logged before it arrives, so a checkpoint exists.
-    client.screen(question_named(ALWAYS_THERE, "linearizable")).await.unwrap();
-    Some(playground)
+    client.screen(query_named(ALWAYS_THERE, "linearizable")).await.unwrap();
+    playground
 }
 
 /// Waits for a node, which must have repaired nothing: a rebuilt store would hide that a power cut damaged it.
@@ -271,10 +268,10 @@ fn cut_all(playground: &mut Playground, rng: &mut Rng) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "long: scripts/test --full"]
+#[ignore = "needs FUSE, and is long: scripts/test --full power-cuts"]
 async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_grows() {
     let dir = tempfile::tempdir().unwrap();
-    let Some(mut playground) = forgetful_playground(Some(program_with_flags(dir.path(), FLAGS))).await else { return };
+    let mut playground = forgetful_playground(Some(program_with_flags(dir.path(), FLAGS))).await;
     let cuts =
         std::env::var(CUTS.0).map_or(CUTS.1, |text| text.parse().unwrap_or_else(|_| panic!("{} is no number", CUTS.0)));
     let (mut rng, begun) = (Rng::from_state(seed()), Instant::now());
@@ -283,7 +280,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     let load = Load::default();
     let mut tasks = Vec::new();
     tasks.extend((0..WRITERS).map(|writer| tokio::spawn(load.clone().write(playground.client(), writer))));
-    tasks.extend((0..ASKERS).map(|_| tokio::spawn(load.clone().ask(playground.client()))));
+    tasks.extend((0..QUERY_CLIENTS).map(|_| tokio::spawn(load.clone().ask(playground.client()))));
 
     let mut checked = BTreeMap::new();
     for turn in 1..=cuts {
@@ -329,8 +326,9 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
 /// before its absence is noticed, it must not keep leading: it would write other entries at the same indexes, and the
 /// replicas would diverge permanently.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs FUSE"]
 async fn a_leader_that_lost_replicated_entries_does_not_keep_leading() {
-    let Some(playground) = forgetful_playground(None).await else { return };
+    let playground = forgetful_playground(None).await;
     let (client, mut rng) = (playground.client(), Rng::from_state(1));
     let watcher = Watcher::new(&playground);
     let mut written = Vec::new();
@@ -385,16 +383,16 @@ async fn create(client: &Client, documents: &str) -> Vec<Written> {
 
 /// Shows that the checks can fail: nothing is durable on disks that ignore syncs.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "long: scripts/test --full"]
+#[ignore = "needs FUSE, and is long: scripts/test --full power-cuts"]
 async fn disks_that_lie_about_syncs_are_detected_by_the_same_checks() {
-    let Some(mut playground) = forgetful_playground(None).await else { return };
+    let mut playground = forgetful_playground(None).await;
     let client = playground.client();
     let clients = [client.clone()];
     let honest = create(&client, "H").await;
     playground.caught_up();
     (1..=3).for_each(|id| playground.disk(id).lie());
     let lied = create(&client, "L").await;
-    let answer = client.screen(question_named(ALWAYS_THERE, "linearizable")).await.unwrap();
+    let answer = client.screen(query_named(ALWAYS_THERE, "linearizable")).await.unwrap();
     let receipts = BTreeSet::from([answer.audit.unwrap().receipt]);
     let watcher = Watcher::new(&playground);
     assert_eq!(lost(&clients, [honest.clone(), lied.clone()].concat()).await, [""; 0]);

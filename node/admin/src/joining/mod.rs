@@ -32,7 +32,7 @@ use proto::v1 as message;
 use raft::groups::Groups;
 
 pub(crate) use self::admit::Admitter;
-use self::rules::{Ground, Redemption, check_host, redeem};
+use self::rules::{ClusterState, Redemption, check_host, redeem};
 use self::state::{
     AUTHORITY, Authority, KEPT_MS, LAST_NODE, Site, Token, Use, joiner_key, joiners, last_recovery, settings, tokens,
     work,
@@ -48,7 +48,7 @@ const ADDRESS_BYTES_MAX: usize = 261;
 
 const NO_AUTHORITY: &str = "no authority has announced itself to this cluster. If portcullis.toml has an [authority] \
     section, start it. With your own CA, issue the node's certificate there, copy the root key file, start the node with \
-    --join, and run `portcullis placement apply --add ADDRESS`";
+    --join, and run `portcullis cluster placement apply --add ADDRESS`";
 
 /// Serves join tokens and the authority.
 pub struct JoiningService {
@@ -123,8 +123,8 @@ impl JoiningService {
         let level = self.shards.directory(admitted, |state| state.level()).await?;
         if !level.has(Feature::JoinTokens) {
             let text = format!(
-                "join tokens need feature level {}, and the cluster is at {level}: run `portcullis upgrade raise`, or \
-                 start the node with --join and run `portcullis placement apply --add ADDRESS`",
+                "join tokens need feature level {}, and the cluster is at {level}: run `portcullis cluster upgrade \
+                 raise`, or start the node with --join and run `portcullis cluster placement apply --add ADDRESS`",
                 Feature::JoinTokens.level()
             );
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
@@ -245,7 +245,7 @@ impl JoiningService {
         let given = last.as_ref().map(Entry::json::<NodeId>).transpose()?.unwrap_or_default();
         // Read after the token: a recovery is ordered before its group answers again.
         let recovery = self.shards.directory(admitted, last_recovery).await?;
-        let ground = Ground {
+        let cluster_state = ClusterState {
             now: admitted.at,
             epoch: self.groups.router().epoch(),
             recovery,
@@ -253,7 +253,7 @@ impl JoiningService {
             joiners,
             last_node: known.iter().map(|it| it.node).fold(given, NodeId::max),
         };
-        let (joiner, unspent) = match redeem(token.as_ref(), &request, &ground)? {
+        let (joiner, unspent) = match redeem(token.as_ref(), &request, &cluster_state)? {
             Redemption::New(joiner) => (joiner, token),
             Redemption::Repeated(joiner) => (joiner, None),
         };
@@ -284,7 +284,7 @@ impl JoiningService {
         admitted: &Admitted,
         request: message::AllowRenewalRequest,
     ) -> Result<Released<message::AllowRenewalResponse>, ApiError> {
-        const BY_HAND: &str = "the holder of the CA issues another with `portcullis pki rotate`";
+        const BY_HAND: &str = "the holder of the CA issues another with `portcullis key pki rotate`";
         self.require_authority(admitted)?;
         let name: CertificateName = request.name.parse()?;
         let fault = match &name.bearer {

@@ -23,9 +23,9 @@ pub(super) struct Plan {
     pub batches: Vec<Vec<Addition>>,
 }
 
-/// What becomes of one item.
+/// What an import does with one item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Fate {
+enum ItemOutcome {
     NeedsApproval,
     New(Standing),
     Known,
@@ -34,7 +34,7 @@ enum Fate {
     Unusable(&'static str),
 }
 
-impl Fate {
+impl ItemOutcome {
     fn code_and_cause(self) -> (&'static str, &'static str) {
         match self {
             Self::NeedsApproval => (NEEDS_APPROVAL, ""),
@@ -47,8 +47,8 @@ impl Fate {
     }
 }
 
-/// Judges the items of one import.
-struct Judge<'a> {
+/// Decides the outcomes of the items of one import.
+struct Classifier<'a> {
     contents: &'a Contents,
     /// The import's items that might be stored.
     offered: Vec<&'a Item>,
@@ -63,16 +63,16 @@ struct Judge<'a> {
 impl Plan {
     pub fn of(contents: &Contents, files: &[message::TrustFile], now: i64) -> Result<Self, Invalid> {
         let found = Found::read(files, &contents.store, now)?;
-        let judge = Judge::new(contents, &found, now);
+        let classifier = Classifier::new(contents, &found, now);
         let mut items = Vec::from_iter(found.items.values());
         items.sort_by(|(one, _), (other, _)| (&one.state, one.not_before).cmp(&(&other.state, other.not_before)));
         let (mut entries, mut additions) = (Vec::new(), Vec::new());
         for (item, source) in items {
-            let (fate, row) = (judge.fate(item, *source), contents.rows.get(&item.fingerprint));
-            if row.is_none() && matches!(fate, Fate::NeedsApproval | Fate::New(_)) {
-                additions.push(Addition { material: material(item), replaces: judge.replaced_by(item) });
+            let (item_outcome, row) = (classifier.item_outcome(item, *source), contents.rows.get(&item.fingerprint));
+            if row.is_none() && matches!(item_outcome, ItemOutcome::NeedsApproval | ItemOutcome::New(_)) {
+                additions.push(Addition { material: material(item), replaces: classifier.replaced_by(item) });
             }
-            let (outcome, cause) = fate.code_and_cause();
+            let (outcome, cause) = item_outcome.code_and_cause();
             entries.push(message::TrustImportEntry {
                 item: Some(item_to(item)),
                 outcome: outcome.into(),
@@ -86,7 +86,7 @@ impl Plan {
     }
 }
 
-impl<'a> Judge<'a> {
+impl<'a> Classifier<'a> {
     fn new(contents: &'a Contents, found: &'a Found, now: i64) -> Self {
         let (mut offered, mut listed) = (Vec::<&Item>::new(), BTreeSet::<Hash>::new());
         for (item, source) in found.items.values().filter(|(item, source)| refusal(contents, item, *source).is_none()) {
@@ -112,19 +112,19 @@ impl<'a> Judge<'a> {
         Self { contents, offered, present, future, new_roots, now }
     }
 
-    fn fate(&self, item: &Item, source: Source) -> Fate {
-        if let Some(fate) = refusal(self.contents, item, source) {
-            return fate;
+    fn item_outcome(&self, item: &Item, source: Source) -> ItemOutcome {
+        if let Some(item_outcome) = refusal(self.contents, item, source) {
+            return item_outcome;
         }
         let is_new_root = self.new_roots.contains(&item.fingerprint);
         if !is_new_root && self.contents.rows.contains_key(&item.fingerprint) {
-            return Fate::Known;
+            return ItemOutcome::Known;
         }
         match self.future.standing(item, self.now) {
-            standing if !standing.is_genuine() => Fate::Unusable(standing.text()),
-            _ if is_new_root => Fate::NeedsApproval,
-            _ if self.is_superseded(item) => Fate::Superseded,
-            standing => Fate::New(standing),
+            standing if !standing.is_genuine() => ItemOutcome::Unusable(standing.text()),
+            _ if is_new_root => ItemOutcome::NeedsApproval,
+            _ if self.is_superseded(item) => ItemOutcome::Superseded,
+            standing => ItemOutcome::New(standing),
         }
     }
 
@@ -153,13 +153,13 @@ impl<'a> Judge<'a> {
 }
 
 /// Why an item is not stored, whatever its signature.
-fn refusal(contents: &Contents, item: &Item, source: Source) -> Option<Fate> {
+fn refusal(contents: &Contents, item: &Item, source: Source) -> Option<ItemOutcome> {
     if contents.is_distrusted(item) {
-        Some(Fate::Distrusted)
+        Some(ItemOutcome::Distrusted)
     } else if source == Source::AlteredList {
-        Some(Fate::Unusable("The signature of its master list is not valid."))
+        Some(ItemOutcome::Unusable("The signature of its master list is not valid."))
     } else if item.der.len() > BATCH_BYTES_MAX {
-        Some(Fate::Unusable("It is larger than the store's limit for one item."))
+        Some(ItemOutcome::Unusable("It is larger than the store's limit for one item."))
     } else {
         None
     }

@@ -34,10 +34,10 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 const NODES_ON_MACHINE: &str = "PORTCULLIS_NODES_ON_MACHINE";
 
 /// The interval between checks of certificates and revocation lists.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Keeps keys and decrypted records off the disk: disables core dumps and, with `lock`, swapping.
-fn keep_memory_in_memory(lock: bool) -> Result<(), String> {
+fn protect_memory(lock: bool) -> Result<(), String> {
     // Use one byte, not zero: with zero the kernel still pipes a dump to a collector.
     let most = getrlimit(Resource::Core).maximum.map_or(1, |most| most.min(1));
     let size = Rlimit { current: Some(most), maximum: Some(most) };
@@ -47,8 +47,8 @@ fn keep_memory_in_memory(lock: bool) -> Result<(), String> {
     }
     // Lock pages on first use, since far more is reserved than used.
     let all = MlockAllFlags::CURRENT | MlockAllFlags::FUTURE | MlockAllFlags::ONFAULT;
-    let told = "the process must be allowed to lock all of its memory (LimitMEMLOCK=infinity)";
-    mlockall(all).map_err(|error| format!("--lock-memory: {error}; {told}"))
+    let hint = "the process must be allowed to lock all of its memory (LimitMEMLOCK=infinity)";
+    mlockall(all).map_err(|error| format!("--lock-memory: {error}; {hint}"))
 }
 
 /// The usual soft limit of 1,024 is for programs that use select(2); a node holds every file of its states open.
@@ -182,7 +182,7 @@ fn main() -> ExitCode {
         tracing::error!(%error, "--traces is refused");
         return ExitCode::from(2);
     }
-    if let Err(error) = keep_memory_in_memory(arguments.lock_memory) {
+    if let Err(error) = protect_memory(arguments.lock_memory) {
         tracing::error!(error, "the node failed to start");
         return ExitCode::FAILURE;
     }
@@ -238,7 +238,7 @@ async fn run(
     let guard = Arc::new(GuardedClock::new(Arc::new(MachineClock::default())));
     options.clock = Some(guard.clone());
     let clock = Arc::new(CredentialClock(guard));
-    let secure = |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock });
+    let secure = |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: CHECK_INTERVAL, clock });
     let secured =
         files(&arguments).map(secure).transpose().map_err(|error| NodeError::Channel(error.to_string()))?.map(Arc::new);
     config.names = secured.as_ref().map(|secured| secured.names()).unwrap_or_default();
@@ -258,7 +258,7 @@ async fn run(
     let mark = |error: &NodeError| reset::mark_if_damaged(&*storage, error);
     let node = Node::start_with(config, env, options).await.inspect_err(mark)?;
     tokio::select! {
-        () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,
+        () = stop_signal(arguments.exit_with_stdin) => node.stop().await,
         error = node.failed() => {
             mark(&error);
             Err(error)
@@ -277,7 +277,7 @@ fn files(arguments: &Arguments) -> Option<Files> {
     })
 }
 
-async fn asked_to_stop(exit_with_stdin: bool) {
+async fn stop_signal(exit_with_stdin: bool) {
     let signalled = |kind| async move {
         match signal(kind) {
             Ok(mut signal) => drop(signal.recv().await),

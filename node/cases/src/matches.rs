@@ -84,7 +84,7 @@ impl CaseService {
             (request_id(&request.request_id)?, present("lookout", optional_id("lookout", &request.lookout)?)?);
         let seen = self.case_reader.case_by_id(admitted, record_id(&request.id)?).await?;
         let function = worked_by(seen.header.kind);
-        let worker = self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
+        let worker = self.gate.with_function(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         self.may_work(&worker, &seen, function)?;
         let (second, mut file) = (follow_up(own, lookout), seen.file());
         let (asked, id) =

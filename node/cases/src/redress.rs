@@ -57,7 +57,7 @@ impl CaseService {
         let (Details::Redress(_), [person]) = (&case.details, &case.people[..]) else { return Err(ApiError::NoRecord) };
         let reader = self
             .gate
-            .also_as(admitted, Function::QueryHistory)
+            .with_function(admitted, Function::QueryHistory)
             .ok_or_else(|| admitted.also_needs(Function::QueryHistory))?;
         let since = case.first(&[StepKind::Override, StepKind::Correction, StepKind::Decide]).map(|stamp| stamp.at);
         self.store.catch_up(None, admitted.left()?).await?;

@@ -11,7 +11,7 @@ use node_core::gate::Admitted;
 use node_core::records::{CROSSINGS, Heading};
 use node_core::runtime::error::ApiError;
 use node_core::services::cases::stays::class_warning;
-use node_core::services::cases::summary::is_at_hand;
+use node_core::services::cases::summary::is_open_at_callers_port;
 use node_core::services::cases::write::follow_up;
 use node_core::services::reference::Codes;
 use node_core::services::stays::Entry;
@@ -27,7 +27,7 @@ impl CaseService {
         request: message::GetCaseRequest,
     ) -> Reply<message::CaseRecord> {
         let seen = self.case_to_read(admitted, &request.id).await?;
-        let is_here = seen.header.kind == RecordKind::Secondary && is_at_hand(admitted, &seen.case);
+        let is_here = seen.header.kind == RecordKind::Secondary && is_open_at_callers_port(admitted, &seen.case);
         if !is_here || seen.result_only || ![0, seen.header.version].contains(&request.version) {
             return Err(Invalid::new("id", "is not a current inspection at this port: read it as a case".into()).into());
         }

@@ -39,7 +39,7 @@ impl CaseService {
     ) -> Reply<message::TimelineResponse> {
         let (person, mut page) = (person_of(&request)?, Page::new(request.page_size)?);
         let [history, viewer, advance] = [Function::QueryHistory, Function::RecordView, Function::ManifestView]
-            .map(|it| self.gate.also_as(admitted, it));
+            .map(|it| self.gate.with_function(admitted, it));
         let mut walk = viewer.as_ref().map_or_else(
             || self.case_reader.walk_cases(admitted, &[], (None, None)),
             |viewer| self.case_reader.walk_person(viewer, &person),

@@ -10,7 +10,7 @@ use model::records::record::{RecordHeader, RecordKind};
 use node_core::audit::{Answer, Unreleased};
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
-use node_core::services::cases::summary::is_at_hand;
+use node_core::services::cases::summary::is_open_at_callers_port;
 use node_core::services::cases::visibility::{Rights, SeenCase, worked_by};
 use node_core::services::reading::{also_showing, audit_reference};
 use node_core::services::writing::handlers::Reply;
@@ -34,7 +34,7 @@ impl CaseService {
         } else {
             let reader = self
                 .gate
-                .also_as(admitted, Function::RecordHistory)
+                .with_function(admitted, Function::RecordHistory)
                 .ok_or_else(|| admitted.also_needs(Function::RecordHistory))?;
             let earlier = self.store.version(seen.header.dataset, seen.header.id, request.version).await?;
             seen = self.case_reader.see_case(&reader, &Rights::default(), earlier)?;
@@ -71,7 +71,7 @@ impl CaseService {
             }
             if seen.inspection().is_some() {
                 self.add_hits(admitted, seen, with_steps, &mut body, &mut named).await?;
-                if with_steps && is_at_hand(admitted, &seen.case) {
+                if with_steps && is_open_at_callers_port(admitted, &seen.case) {
                     shown.extend(Box::pin(self.add_party(admitted, seen, &mut body, &mut named)).await?);
                 }
             }

@@ -260,7 +260,7 @@ pub struct Config {
 }
 
 /// Maximum concurrent requests per CPU.
-const SERVED_FOR_EACH: usize = 32;
+const REQUESTS_PER_CPU: usize = 32;
 
 /// The default batching delay of the search index.
 pub const INDEX_LINGER: Duration = Duration::from_millis(200);
@@ -353,7 +353,7 @@ impl Arguments {
             },
             searches: self.searches.unwrap_or_else(processors),
             capacity: Capacity::of(
-                self.served_at_once.map_or_else(|| SERVED_FOR_EACH * processors(), |served| served as usize),
+                self.served_at_once.map_or_else(|| REQUESTS_PER_CPU * processors(), |served| served as usize),
                 (!self.plain_text).then_some(self.rate_factor),
             ),
             gated: !self.plain_text,

@@ -63,14 +63,14 @@ pub(super) async fn identify(config: &Config, env: &Env, metrics: &Metrics) -> R
 }
 
 /// A router for a node that does not know its cluster yet.
-pub(super) fn outsider(config: &Config, env: &Env, metrics: &Metrics) -> Router {
+pub(super) fn bootstrap_router(config: &Config, env: &Env, metrics: &Metrics) -> Router {
     let nobody = (ClusterId([0; 16]), Epoch::FOUNDED);
     Router::new(nobody, config.node, config.keyring.check(), config.listen.clone(), ground(env, metrics))
 }
 
 async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> Result<Identity, NodeError> {
     let failed = |reason: String| NodeError::Join { address: address.to_string(), reason };
-    let router = outsider(config, env, metrics);
+    let router = bootstrap_router(config, env, metrics);
     let end = tokio::time::Instant::now() + JOIN_DEADLINE;
     let reply = loop {
         match router.describe(address, JOIN_DEADLINE).await {

@@ -50,7 +50,7 @@ async fn keep_health(
 ) {
     let mut ready = false;
     for look in (0..STORED_EVERY).cycle() {
-        ready = health.is_in_touch() && ((ready && look > 0) || health.is_equipped());
+        ready = health.is_caught_up() && ((ready && look > 0) || health.has_indexes_and_keys());
         let alone = || !stopping.is_cancelled() && island.as_ref().is_some_and(|island| island.closed().is_none());
         for (service, serves) in [("", ready), ("portcullis.v1.Screening", ready || alone())] {
             reporter
@@ -115,7 +115,7 @@ pub(super) async fn serve(
     let unsorted = async_stream::stream! {
         loop {
             match listener.accept().await {
-                Ok(_) if !vitals.takes_connection() => {}
+                Ok(_) if !vitals.accepts_connection() => {}
                 Ok((stream, remote)) if sorter.may_be_direct(&remote) => {
                     tasks.spawn(sort(sorter.clone(), stream, remote, for_http.clone()));
                 }

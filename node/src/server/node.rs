@@ -59,7 +59,7 @@ use node_records::{IndexKeeper, RecordIndexes};
 const DRAIN: Duration = Duration::from_secs(3);
 
 /// How long the final writes of those calls may then take.
-const LAST_WORDS: Duration = Duration::from_secs(3);
+const FINAL_WRITES_DEADLINE: Duration = Duration::from_secs(3);
 
 /// A running node.
 pub struct Node {
@@ -206,7 +206,7 @@ impl Node {
         tasks.spawn(stopping.clone().run_until_cancelled_owned(pointers.keep()).boxed());
         let entries = Entries::new(groups.clone(), keys.clone(), env.entropy.clone());
         tasks.spawn(entries.clone().keep_expiring(stopping.clone()).boxed());
-        let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
+        let (seen, (denials, queued_denials)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
             true => {
@@ -217,7 +217,7 @@ impl Node {
         };
         tasks.spawn(seen.keep(directory.clone(), stopping.clone()).boxed());
         if let Some(authority) = authority.clone().filter(|_| config.port != NO_PORT || !env.spools.is_empty()) {
-            tasks.spawn(authority.keep_guests(stopping.clone()).boxed());
+            tasks.spawn(authority.keep_remote_sessions(stopping.clone()).boxed());
         }
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
         let home = (groups.clone(), config.region.clone());
@@ -226,7 +226,7 @@ impl Node {
         let times = config.capacity.budget_factor;
         let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
         keepers.spawn(spending.clone().keep(shown, served.clone()).boxed());
-        let teller = DenialReporter {
+        let reporter = DenialReporter {
             directory: directory.clone(),
             pipeline: pipeline.clone(),
             clock: env.clock.clone(),
@@ -241,7 +241,7 @@ impl Node {
                 vault,
                 schedule: config.backups,
                 work: env.work,
-                events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+                events: (pipeline.clone(), env.entropy.clone(), reporter.caller.clone()),
                 backups,
                 metrics: metrics.of_backups().map_err(unregistered)?,
             };
@@ -254,14 +254,14 @@ impl Node {
         let started = Started {
             pipeline: pipeline.clone(),
             keys,
-            caller: teller.caller.clone(),
+            caller: reporter.caller.clone(),
             id: RequestId::new(env.clock.now(), env.entropy.sixteen()),
             settings: format!("{config:?}"),
         };
         tasks.spawn(started.keep(stopping.clone()).boxed());
-        let (clock, entropy, caller) = (env.clock.clone(), env.entropy.clone(), teller.caller.clone());
+        let (clock, entropy, caller) = (env.clock.clone(), env.entropy.clone(), reporter.caller.clone());
         let reconciler = Reconciler { groups: groups.clone(), pipeline: pipeline.clone(), clock, entropy, caller };
-        let (node_caller, mut island) = (teller.caller.clone(), None);
+        let (node_caller, mut island) = (reporter.caller.clone(), None);
         let join = if let Start::Join(address) = &config.start { Some(address.clone()) } else { None };
         // Without authentication nobody could authorise an island.
         if config.gated && !env.spools.is_empty() {
@@ -270,15 +270,15 @@ impl Node {
                 pipeline: pipeline.clone(),
                 clock: env.clock.clone(),
                 entropy: env.entropy.clone(),
-                caller: teller.caller.clone(),
+                caller: reporter.caller.clone(),
                 limits: config.island,
                 metrics: metrics.island.clone(),
             };
             let (own, waiting) = Island::open(ground, &env.spools).await;
             keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
             tasks.spawn(own.clone().keep_uploading(stopping.clone()).boxed());
-            tasks.spawn(own.clone().keep_seeking(join.clone(), stopping.clone()).boxed());
-            tasks.spawn(own.clone().keep_watch(stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_seeking_successor(join.clone(), stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_monitoring(stopping.clone()).boxed());
             tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
             island = Some(own);
         }
@@ -297,20 +297,20 @@ impl Node {
             pipeline: pipeline.clone(),
             clock: env.clock.clone(),
             entropy: env.entropy.clone(),
-            node: teller.caller.clone(),
+            node: reporter.caller.clone(),
         };
         keepers.spawn(admission.clone().summarise(summaries, served.clone()).boxed());
         let sweeper = Sweeper {
             pipeline: pipeline.clone(),
             clock: env.clock.clone(),
             entropy: env.entropy.clone(),
-            caller: teller.caller.clone(),
+            caller: reporter.caller.clone(),
         };
         let time_keeper = TimeKeeper {
             groups: groups.clone(),
             pipeline: pipeline.clone(),
             entropy: env.entropy.clone(),
-            caller: teller.caller.clone(),
+            caller: reporter.caller.clone(),
             work: env.work,
         };
         tasks.spawn(stopping.clone().run_until_cancelled_owned(time_keeper.keep()).boxed());
@@ -320,7 +320,7 @@ impl Node {
             records: records.clone(),
             entries: entries.clone(),
             work: env.work,
-            events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+            events: (pipeline.clone(), env.entropy.clone(), reporter.caller.clone()),
             metrics: metrics.retention.clone(),
         };
         tasks.spawn(retention.keep(stopping.clone()).boxed());
@@ -348,7 +348,7 @@ impl Node {
             ring: config.keyring.clone(),
             witnesses: (config.witnesses.clone(), env.open_network.clone()),
             metrics: metrics.publish.clone(),
-            events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+            events: (pipeline.clone(), env.entropy.clone(), reporter.caller.clone()),
         };
         let mut starter = Starter {
             groups: groups.clone(),
@@ -383,14 +383,14 @@ impl Node {
             Recoverer::new(groups.clone(), records.keys().clone(), replicas.clone(), vault, stores, env.work);
         tasks.spawn(recoverer.clone().keep(stopping.clone()).boxed());
         if options.counts_denials {
-            keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
+            keepers.spawn(denials.clone().keep(queued_denials, reporter, served.clone()).boxed());
         }
-        let (notices, asked) = Notices::new(metrics.notices_lost.clone());
-        keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
+        let (notices, queued_notices) = Notices::new(metrics.notices_lost.clone());
+        keepers.spawn(notices.clone().keep(queued_notices, groups.clone(), served.clone()).boxed());
         let gate = Gate::new(identity.cluster, config.node, env.clock.clone(), env.entropy.clone(), authority);
         let parts = Parts {
             admission,
-            gate: Arc::new(gate.with_cuts(config.cuts.clone()).with_card_policies(config.card_policies.clone())),
+            gate: Arc::new(gate.with_filters(config.cuts.clone()).with_card_policies(config.card_policies.clone())),
             denials: denials.clone(),
             spending,
             groups: groups.clone(),
@@ -536,7 +536,7 @@ impl Node {
         }
         self.served.cancel();
         self.keepers.close();
-        if tokio::time::timeout(LAST_WORDS, self.keepers.wait()).await.is_err() {
+        if tokio::time::timeout(FINAL_WRITES_DEADLINE, self.keepers.wait()).await.is_err() {
             tracing::warn!("timed out recording denials, rate-limit events or quota usage");
         }
         self.groups

@@ -13,14 +13,14 @@ use raft::incarnation::OUTDATED_FILE;
 use raft::readmission::{DAMAGED_FILE, FLOORS_FILE, PEERS_FILE, RESET_FILE};
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 
-use super::join::{identity_from, outsider};
+use super::join::{identity_from, bootstrap_router};
 use node_core::config::{Config, Start};
 use node_core::runtime::env::Env;
 use node_core::runtime::identity::{self, Identity, IdentityError};
 use node_core::runtime::node_error::NodeError;
 use node_core::services::monitoring::Metrics;
 
-const PEERS_LOOK: Duration = Duration::from_secs(1);
+const PEERS_INTERVAL: Duration = Duration::from_secs(1);
 const ASK_DEADLINE: Duration = Duration::from_secs(5);
 /// The name prefixes of the files that are moved aside. The log goes first and the states last: in between, the node
 /// cannot start.
@@ -74,7 +74,7 @@ pub async fn if_taken_out_in(data_dir: &dyn DataDirectory, config: &Config, env:
     }
     peers.remove(&config.listen);
     let metrics = Metrics::new(config.searches).map_err(|error| NodeError::Metrics(error.to_string()))?;
-    let router = outsider(config, env, &metrics);
+    let router = bootstrap_router(config, env, &metrics);
     let replies = join_all(peers.iter().map(|address| router.ask_floors(address, ASK_DEADLINE))).await;
     let mut outcome = Ok(());
     for (address, reply) in peers.iter().zip(replies) {
@@ -139,6 +139,6 @@ pub async fn keep_peers(groups: &Groups, engine: &dyn Engine) -> Infallible {
                 }
             }
         }
-        groups.pause(PEERS_LOOK).await;
+        groups.pause(PEERS_INTERVAL).await;
     }
 }

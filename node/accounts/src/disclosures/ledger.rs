@@ -110,7 +110,7 @@ impl DisclosureService {
             }
         }
         let mut places = next.into_iter();
-        let (next, next_added, behind) = (places.next(), places.collect(), logs.told_behind());
+        let (next, next_added, behind) = (places.next(), places.collect(), logs.lagging_names());
         let body = message::ListDisclosuresResponse { entries, next, next_added, behind, audit: None };
         let event = admitted.event(DISCLOSURE_LIST.kind);
         let payload = EventPayload { beside: Beside::of(named, Vec::new()), ..admitted.payload() };

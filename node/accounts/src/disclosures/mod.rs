@@ -164,7 +164,7 @@ impl DisclosureService {
         let warnings = Vec::from_iter(fault.map(|it| message::Warning { field: it.field, text: it.reason }));
         let event = self.disclosing_event(DISCLOSURE_RECORD, &flagged, request_id, disclosure)?;
         let command = Command::RecordDisclosure(RecordDisclosure { content, event });
-        self.writer.change_by(admitted, request_id, command, warnings).await
+        self.writer.change_privileges_with(admitted, request_id, command, warnings).await
     }
 
     async fn request_case(
@@ -179,7 +179,7 @@ impl DisclosureService {
         let scope = Scope::DisclosureCase(DisclosureCase::id_of(own));
         let text = self.records.keys().seal(scope, &plain).map_err(|error| unopened("a case", &error))?;
         self.writer
-            .change_powers(DISCLOSURE_REQUEST, admitted, &request.request_id, |event| {
+            .change_privileges(DISCLOSURE_REQUEST, admitted, &request.request_id, |event| {
                 Command::RequestDisclosure(RequestDisclosure { record, content, text, event })
             })
             .await
@@ -192,7 +192,7 @@ impl DisclosureService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (case, basis) = (id("case", &request.case)?, request.basis.map(basis_from).transpose()?);
         self.writer
-            .change_powers(DISCLOSURE_DECIDE, admitted, &request.request_id, |event| {
+            .change_privileges(DISCLOSURE_DECIDE, admitted, &request.request_id, |event| {
                 Command::DecideDisclosure(DecideDisclosure { case, basis, event })
             })
             .await
@@ -343,7 +343,7 @@ impl DisclosureService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let message::SetDisclosureScopeRequest { request_id, everybody, expected_version } = request;
         self.writer
-            .change_powers(DISCLOSURE_SCOPE, admitted, &request_id, |event| {
+            .change_privileges(DISCLOSURE_SCOPE, admitted, &request_id, |event| {
                 Command::SetAccounting(SetAccounting { everybody, expected_version, event })
             })
             .await

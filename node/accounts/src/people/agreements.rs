@@ -72,7 +72,7 @@ impl AgreementService {
         let (agency, agreement) = (agency("agency", &request.agency)?, agreement("agreement", &request.agreement)?);
         let (terms, expected_version) = (agreement_terms_from(request.terms)?, request.expected_version);
         self.writer
-            .change_powers(AGREEMENT_DRAFT, admitted, &request.request_id, |event| {
+            .change_privileges(AGREEMENT_DRAFT, admitted, &request.request_id, |event| {
                 Command::DraftAgreement(DraftAgreement { agreement, agency, terms, expected_version, event })
             })
             .await
@@ -87,7 +87,7 @@ impl AgreementService {
         let (agency, agreement) = (agency("agency", &request.agency)?, agreement("agreement", &request.agreement)?);
         let (step, expected_version) = (agreement_step(&request.step)?, seen(request.expected_version)?);
         self.writer
-            .change_powers(call, admitted, &request.request_id, |event| {
+            .change_privileges(call, admitted, &request.request_id, |event| {
                 Command::AdvanceAgreement(AdvanceAgreement { agreement, agency, step, expected_version, event })
             })
             .await

@@ -41,7 +41,7 @@ impl UserService {
             serde_json::from_str(&budgets).map_err(|error| Invalid::new("budgets", error.to_string()))?;
         budgets.validate().map_err(|error| error.within("budgets"))?;
         self.writer
-            .change_powers(BUDGETS_PUT, admitted, &request_id, |event| {
+            .change_privileges(BUDGETS_PUT, admitted, &request_id, |event| {
                 Command::PutBudgets(PutBudgets { budgets, expected_version, event })
             })
             .await

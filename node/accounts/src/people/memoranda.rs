@@ -53,7 +53,7 @@ impl AgreementService {
         let (memorandum, terms) =
             (memorandum("memorandum", &request.memorandum)?, memorandum_terms_from(request.terms)?);
         self.writer
-            .change_powers(MEMORANDUM_DRAFT, admitted, &request.request_id, |event| {
+            .change_privileges(MEMORANDUM_DRAFT, admitted, &request.request_id, |event| {
                 Command::DraftMemorandum(DraftMemorandum { memorandum, terms, event })
             })
             .await
@@ -68,7 +68,7 @@ impl AgreementService {
         let memorandum = memorandum("memorandum", &request.memorandum)?;
         let (step, expected_version) = (memorandum_step(&request.step)?, seen(request.expected_version)?);
         self.writer
-            .change_powers(call, admitted, &request.request_id, |event| {
+            .change_privileges(call, admitted, &request.request_id, |event| {
                 Command::AdvanceMemorandum(AdvanceMemorandum { memorandum, step, expected_version, event })
             })
             .await

@@ -118,7 +118,7 @@ impl UserService {
         let (version, library) = (expected_version.saturating_add(1), self.policies.clone());
         let draft = self.judge(move || library.load(&text)?.draft(version)).await?.map_err(unfit)?;
         self.writer
-            .change_powers(ACCESS_POLICIES_PROPOSE, admitted, &request_id, |event| {
+            .change_privileges(ACCESS_POLICIES_PROPOSE, admitted, &request_id, |event| {
                 Command::PutPolicyBundle(PutPolicyBundle { step: PolicyStep::Propose(draft), event })
             })
             .await
@@ -154,7 +154,7 @@ impl UserService {
             self.judge(move || library.for_activation(&bundle).map(drop)).await?.map_err(unfit)?;
         }
         self.writer
-            .change_powers(ACCESS_POLICIES_APPROVE, admitted, &request_id, |event| {
+            .change_privileges(ACCESS_POLICIES_APPROVE, admitted, &request_id, |event| {
                 let text = TextApproval { approval: PolicyApproval { version, digest }, text_sha256 };
                 Command::PutPolicyBundle(PutPolicyBundle { step: PolicyStep::ApproveText(text), event })
             })

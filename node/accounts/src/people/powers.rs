@@ -72,7 +72,7 @@ impl UserService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (agency, expected_version) = (agency_from(request.agency)?, request.expected_version);
         self.writer
-            .change_powers(AGENCY_PUT, admitted, &request.request_id, |event| {
+            .change_privileges(AGENCY_PUT, admitted, &request.request_id, |event| {
                 Command::PutAgency(PutAgency { agency, expected_version, event })
             })
             .await
@@ -115,7 +115,7 @@ impl UserService {
         let (role, functions) = (role("role", &request.role)?, functions("functions", &request.functions)?);
         let expected_version = request.expected_version;
         self.writer
-            .change_powers(ROLE_PUT, admitted, &request.request_id, |event| {
+            .change_privileges(ROLE_PUT, admitted, &request.request_id, |event| {
                 Command::PutRole(PutRole { role, functions, expected_version, event })
             })
             .await

@@ -90,7 +90,7 @@ impl UserService {
         let (content, personal) = self.records.personal(&user("user", &request.user)?, &personal)?;
         let draft = account_from(&request, content)?;
         self.writer
-            .change_powers(USER_REQUEST, admitted, &request.request_id, |event| {
+            .change_privileges(USER_REQUEST, admitted, &request.request_id, |event| {
                 Command::RequestUser(RequestUser { draft, personal, event })
             })
             .await
@@ -105,7 +105,7 @@ impl UserService {
         let (user, change) = (user("user", &request.user)?, change_from(request.change)?);
         let expected_version = seen(request.expected_version)?;
         self.writer
-            .change_powers(call, admitted, &request.request_id, |event| {
+            .change_privileges(call, admitted, &request.request_id, |event| {
                 Command::ChangeUser(ChangeUser { user, change, expected_version, event })
             })
             .await
@@ -124,7 +124,7 @@ impl UserService {
         let (content, sealed) = self.records.personal(&user, &personal)?;
         let change = UserChange::Personal(SealedPersonal { content, sealed });
         self.writer
-            .change_powers(USER_PERSONAL, admitted, &request.request_id, |event| {
+            .change_privileges(USER_PERSONAL, admitted, &request.request_id, |event| {
                 Command::ChangeUser(ChangeUser { user, change, expected_version, event })
             })
             .await

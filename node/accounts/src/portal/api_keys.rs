@@ -38,7 +38,7 @@ impl PortalService {
     ) -> Reply<message::ChangeResponse> {
         let terms = terms_from(&request)?;
         self.writer
-            .change_powers(ISSUE, admitted, &request.request_id, |event| {
+            .change_privileges(ISSUE, admitted, &request.request_id, |event| {
                 Command::IssueApiKey(IssueApiKey { terms, event })
             })
             .await
@@ -51,7 +51,7 @@ impl PortalService {
     ) -> Reply<message::ChangeResponse> {
         let digest = digest_from("sha256", &request.sha256)?;
         self.writer
-            .change_powers(REVOKE, admitted, &request.request_id, |event| {
+            .change_privileges(REVOKE, admitted, &request.request_id, |event| {
                 Command::RevokeApiKey(RevokeApiKey { digest, event })
             })
             .await

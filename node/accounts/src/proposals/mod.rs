@@ -190,7 +190,7 @@ impl ProposalService {
         }
         let event = self.writer.change_event(&admitted, call.kind, id)?;
         let command = Later::Propose(Box::new(Propose { bundle, personal, signing, event }));
-        self.writer.change_by(&admitted, id, command.into(), Vec::new()).await
+        self.writer.change_privileges_with(&admitted, id, command.into(), Vec::new()).await
     }
 
     async fn approve_proposal(
@@ -207,7 +207,7 @@ impl ProposalService {
         }
         let event = self.writer.change_event(&admitted, APPROVE.kind, request)?;
         let command = Later::ApproveProposal(Box::new(ApproveProposal { id, text, signing, event }));
-        self.writer.change_by(&admitted, request, command.into(), Vec::new()).await
+        self.writer.change_privileges_with(&admitted, request, command.into(), Vec::new()).await
     }
 
     /// A rejection has a reason, which may be empty. A withdrawal has none.
@@ -228,7 +228,7 @@ impl ProposalService {
             self.gate.check_passkey(&admitted).await?;
         }
         self.writer
-            .change_powers(call, &admitted, request, |event| {
+            .change_privileges(call, &admitted, request, |event| {
                 Later::CloseProposal(Box::new(CloseProposal { id, withdraws, reason, functions, event })).into()
             })
             .await

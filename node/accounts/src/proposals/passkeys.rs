@@ -30,6 +30,6 @@ impl ProposalService {
         let signing = self.signing(&admitted, id).await?;
         let event = self.writer.change_event(&admitted, PROPOSE.kind, id)?;
         let command = Later::Propose(Box::new(Propose { bundle, personal: Vec::new(), signing, event }));
-        self.writer.change_by(&admitted, id, command.into(), Vec::new()).await
+        self.writer.change_privileges_with(&admitted, id, command.into(), Vec::new()).await
     }
 }

@@ -78,6 +78,6 @@ impl SessionService {
         let prove = |event| {
             Command::ProveSingleSignOn(ProveSingleSignOn { handle, certificate: Some(portal), authenticated, event })
         };
-        self.writer.change_powers(PROVE, admitted, &request.request_id, prove).await
+        self.writer.change_privileges(PROVE, admitted, &request.request_id, prove).await
     }
 }

@@ -56,7 +56,7 @@ impl axum::serve::Listener for Accepting {
     async fn accept(&mut self) -> (Self::Io, Self::Addr) {
         loop {
             match self.0.accept().await {
-                Ok(_) if !self.1.takes_open_connection() => {}
+                Ok(_) if !self.1.accepts_open_connection() => {}
                 Ok((stream, remote)) => return (stream, remote.address),
                 // Too many open files, or the peer has disconnected. The next accept may succeed.
                 Err(error) => {

@@ -29,8 +29,8 @@ use node_core::gate::PRIMARY;
 use node_core::gate::cut::Visibility;
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
-use node_core::screening::question::ScreeningQuery;
-use node_core::screening::replica::Lasted;
+use node_core::screening::query::ScreeningQuery;
+use node_core::screening::replica::HistoricalHit;
 use node_core::services::audit_events::answer::AuditedAnswer;
 use node_core::services::offline::late_hits::Basis;
 use node_core::services::search::input::QueryInput;
@@ -334,7 +334,7 @@ impl IslandService {
         })?;
         let rules = given.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
         let visibility = at_any_lane(header)?;
-        let question = |input: QueryInput| input.question(at, &rules, &visibility, &self.tables).unlimited();
+        let question = |input: QueryInput| input.screening_query(at, &rules, &visibility, &self.tables).unlimited();
         Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
     }
 
@@ -354,7 +354,7 @@ impl IslandService {
             if versions == Versions::InForce || planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
         let (replica, own, questions) = (self.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
         let until = Instant::now() + SEARCH_MAX;
-        let met = self.work.run(move || replica.met_since(&own.0, &own.1, &questions, oldest, until)).await;
+        let met = self.work.run(move || replica.hits_since(&own.0, &own.1, &questions, oldest, until)).await;
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
@@ -371,13 +371,13 @@ impl IslandService {
         routing: &Routing,
         group: GroupId,
         case: &Case,
-        met: &[Vec<Lasted>],
+        met: &[Vec<HistoricalHit>],
         judged_at: u64,
     ) -> Result<Vec<Missed>, ApiError> {
         let (copied, mut late) = (case.copied_before(group, judged_at), Vec::new());
         for (question, met) in (0..).zip(met) {
             let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
-            for Lasted { hit, until, .. } in met {
+            for HistoricalHit { hit, until, .. } in met {
                 for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
                     // The traveller passed on an override that has since ended, which creates no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
@@ -387,7 +387,7 @@ impl IslandService {
                     }
                 }
             }
-            let in_force = |Lasted { hit, from, until }: &Lasted| {
+            let in_force = |HistoricalHit { hit, from, until }: &HistoricalHit| {
                 // Everything is new in a group that the answer lacked, and a moved slot may have been in that group.
                 let is_news = copied.is_none() || (case.partial && routing.has_moved(hit.id.slot()));
                 // A node that has failed its self-test may miss an old lookout in a group that it did search.
@@ -406,7 +406,7 @@ impl IslandService {
             };
             let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
             let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
-            for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
+            for HistoricalHit { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
                 late.extend(Missed::of(question, hit));
             }
         }

@@ -24,7 +24,7 @@ use model::cluster::placement::Site;
 use model::command::Command;
 use model::command::island::authorise::AuthoriseIsland;
 use model::command::island::drill::StartDrill;
-use node_core::audit::island::{ALONE, Island};
+use node_core::audit::island::{ISLAND_AFTER, Island};
 use node_core::audit::{Pipeline, Released};
 use node_core::cluster::placement::Survey;
 use node_core::cluster::scale::Replicas;
@@ -115,7 +115,7 @@ impl IslandService {
     /// Ends the island's sessions whenever the directory is reachable again, until the node stops.
     pub(crate) async fn keep_ending_sessions(self) {
         let Some((island, authority)) = self.island.as_ref().zip(self.gate.authority()) else { return };
-        while self.stopping.run_until_cancelled(self.groups.pause(ALONE)).await.is_some() {
+        while self.stopping.run_until_cancelled(self.groups.pause(ISLAND_AFTER)).await.is_some() {
             if !island.lacks_the_directory() {
                 authority.alone().rejoined();
             }
@@ -130,13 +130,13 @@ impl IslandService {
         let port = PortId::new(&request.port)?;
         let until = (!request.until.is_empty()).then(|| UnixMillis::read("until", &request.until)).transpose()?;
         let command = |event| Command::AuthoriseIsland(AuthoriseIsland { port, until, event });
-        self.writer.change_powers(AUTHORISE, admitted, &request.request_id, command).await
+        self.writer.change_privileges(AUTHORISE, admitted, &request.request_id, command).await
     }
 
     async fn island_status(&self, admitted: &Admitted) -> Result<Released<message::IslandStatusResponse>, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
-        let is_alone = self.island.as_ref().is_some_and(|island| island.alone_for() >= ALONE);
+        let is_alone = self.island.as_ref().is_some_and(|island| island.isolated_for() >= ISLAND_AFTER);
         let (logs, wait) = (self.pending.lane_logs(), (LANE_WAIT * 2).min(admitted.left()? / 2));
         let calls = Vec::from_iter(logs.iter().map(|log| timeout(wait, query_log(log, is_alone, IslandBacklog {}))));
         let answers = join_all(calls).await;
@@ -157,7 +157,7 @@ impl IslandService {
         let closed = island.map_or(Some(Closed::NoSpool), |island| island.publish());
         Ok(Released::without_record_data(message::IslandStatusResponse {
             node: admitted.caller.node.0,
-            connected: island.map_or_else(|| self.health.ready(), |island| island.alone_for() < ALONE),
+            connected: island.map_or_else(|| self.health.ready(), |island| island.isolated_for() < ISLAND_AFTER),
             spools: closed.map_or("ready", Closed::code).into(),
             spooled,
             spooled_max,

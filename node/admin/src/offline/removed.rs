@@ -5,10 +5,10 @@ use std::sync::Arc;
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::feature::Feature;
 use model::screening::screen::Hit;
-use node_core::cluster::scale::removed_changes::{Adoptions, HEIR, RemovedChanges, RemovedWithChanges};
+use node_core::cluster::scale::removed_changes::{Adoptions, SUCCESSOR_GROUP, RemovedChanges, RemovedWithChanges};
 use node_core::runtime::error::ApiError;
-use node_core::screening::question::ScreeningQuery;
-use node_core::screening::replica::Lasted;
+use node_core::screening::query::ScreeningQuery;
+use node_core::screening::replica::HistoricalHit;
 use raft::routing::Routing;
 use tokio::time::Instant;
 
@@ -36,7 +36,7 @@ fn copied(case: &Case, all: &Adoptions, removed: GroupId) -> Option<u64> {
 impl IslandService {
     /// The removed groups whose changes were saved.
     pub(super) async fn removed_with_changes(&self) -> Result<Adoptions, ApiError> {
-        let (directory, heir) = (self.groups.get(GroupId::Directory)?, self.groups.get(HEIR)?);
+        let (directory, heir) = (self.groups.get(GroupId::Directory)?, self.groups.get(SUCCESSOR_GROUP)?);
         let removed = directory.read(|state| state.removed_groups())?;
         if removed.is_empty() {
             return Ok(Adoptions::new());
@@ -62,20 +62,20 @@ impl IslandService {
     ) -> Result<(), ApiError> {
         let copies = Vec::from_iter(cases.iter().map(|case| copied(case, all, removed)));
         let Some(&index) = copies.iter().flatten().min() else { return Ok(()) };
-        let (heir, mut next) = (self.groups.get(HEIR)?, RemovedChanges { from: removed, index, id: None });
+        let (heir, mut next) = (self.groups.get(SUCCESSOR_GROUP)?, RemovedChanges { from: removed, index, id: None });
         loop {
             let changes = heir.query(&next).await?;
             let Some(&(index, id, _)) = changes.last() else { return Ok(()) };
             (next.index, next.id) = (index, Some(id));
-            let (replica, own, questions) = (self.replicas.get(HEIR)?, routing.clone(), questions.clone());
+            let (replica, own, questions) = (self.replicas.get(SUCCESSOR_GROUP)?, routing.clone(), questions.clone());
             let until = Instant::now() + SEARCH_MAX;
-            let met = self.work.run(move || replica.met_among(&own, &questions, &changes, until)).await;
+            let met = self.work.run(move || replica.hits_among(&own, &questions, &changes, until)).await;
             let met = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
             for (case, copied) in cases.iter_mut().zip(&copies) {
                 let Some(copied) = *copied else { continue };
                 let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
                 for (question, met) in (0..).zip(of_case) {
-                    for Lasted { hit, .. } in met.iter().filter(|it| it.from > copied) {
+                    for HistoricalHit { hit, .. } in met.iter().filter(|it| it.from > copied) {
                         if !has_adopted(routing, case, hit.id)? && !self.was_shown(case, hit)? {
                             Missed::of(question, hit).for_each(|missed| case.note(missed));
                         }

@@ -152,7 +152,7 @@ impl TrustService {
         for additions in batches {
             let id = batch_id(id, &Vec::from_iter(additions.iter().map(|it| it.material.fingerprint())));
             let event = self.writer.change_event(admitted, IMPORT.kind, id)?;
-            let stored = self.writer.change_by(admitted, id, command(Change::Store(additions), event), Vec::new());
+            let stored = self.writer.change_privileges_with(admitted, id, command(Change::Store(additions), event), Vec::new());
             report.version = stored.await?.into_body().version;
         }
         Ok(Released::without_record_data(report))
@@ -198,7 +198,7 @@ impl TrustService {
             text("reason", &reason, AUTHORITY_CHARS_MAX, true)?;
             Change::Distrust((fingerprint, reason))
         };
-        self.writer.change_powers(REMOVE, admitted, &request_id, |event| command(change, event)).await
+        self.writer.change_privileges(REMOVE, admitted, &request_id, |event| command(change, event)).await
     }
 
     /// Otherwise one person could delete a revocation list, and import an older one.

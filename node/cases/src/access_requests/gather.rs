@@ -66,7 +66,7 @@ impl AccessService {
         let (cases, reader) = (&self.cases, &self.cases.case_reader);
         let acting = |function: Function, dataset: Dataset| {
             let is_open = admitted.authorised.as_ref().is_none_or(|on| on.known.principal.datasets.contains(&dataset));
-            cases.gate.also_as(admitted, function).filter(|_| is_open)
+            cases.gate.with_function(admitted, function).filter(|_| is_open)
         };
         let history = acting(Function::QueryHistory, Dataset::Bci);
         let viewer = acting(Function::RecordView, Dataset::Niis);

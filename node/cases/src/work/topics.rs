@@ -122,7 +122,7 @@ impl Viewer {
         if topic == Topic::Notices && admitted.is_system() {
             return None;
         }
-        let visibility_of = |function: Function| gate.also_as(admitted, function).map(|it| it.visibility);
+        let visibility_of = |function: Function| gate.with_function(admitted, function).map(|it| it.visibility);
         Some(Self {
             topic,
             visibility: required_functions(topic).iter().copied().find_map(visibility_of)?,

@@ -19,17 +19,17 @@ use raft::outbox::of_the_cluster;
 use tokio::time::Instant;
 
 use super::AuditError;
-use crate::audit::island::ALONE;
+use crate::audit::island::ISLAND_AFTER;
 use crate::runtime::cached::Cached;
 
 /// The deadline for committing a batch of events, and so for the answers that wait on it.
 const DEADLINE: Duration = Duration::from_secs(8);
 /// The polling interval for a group that has not answered yet.
-const LOOK: Duration = Duration::from_millis(50);
+const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Whether a group's quorum was heard recently enough that the node is not an island.
 pub fn is_in_reach(group: &Group) -> bool {
-    group.silence().is_some_and(|age| age < ALONE)
+    group.silence().is_some_and(|age| age < ISLAND_AFTER)
 }
 
 /// The audit groups in a node's order.
@@ -76,7 +76,7 @@ impl Home {
             // Wait for a reachable group however slow it is: under overload a retry would double the load.
             let is_lost = async {
                 while is_in_reach(group) || !another() {
-                    tokio::time::sleep(LOOK).await;
+                    tokio::time::sleep(CHECK_INTERVAL).await;
                 }
             };
             tokio::select! {

@@ -12,12 +12,12 @@ use raft::group::{Group, Step};
 use raft::groups::Groups;
 use tokio_util::sync::CancellationToken;
 
-const LOOK: Duration = Duration::from_secs(10);
+const CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// The number of consecutive checks that must choose the same successor.
-const LOOKS_AGREEING: u32 = 3;
+const AGREEING_CHECKS: u32 = 3;
 /// For this many checks (an hour), leadership does not return to the previous leader, because an operator may have
 /// moved it.
-const LOOKS_BARRED: u32 = 360;
+const BARRED_CHECKS: u32 = 360;
 /// The maximum number of recent leaves that a check reads.
 const SAMPLE_MAX: u64 = 256;
 /// Leadership does not move if there were fewer responses between two checks.
@@ -39,10 +39,10 @@ struct Tenure {
 
 impl Tenure {
     /// Starts a check.
-    fn see(&mut self, leader: Option<NodeId>) {
-        self.barred = self.barred.and_then(|(node, looks)| Some((node, looks.checked_sub(1)?)));
+    fn begin_check(&mut self, leader: Option<NodeId>) {
+        self.barred = self.barred.and_then(|(node, checks)| Some((node, checks.checked_sub(1)?)));
         if leader.is_some() && leader != self.leader {
-            *self = Self { leader, barred: self.leader.map(|node| (node, LOOKS_BARRED)), size: None, chosen: None };
+            *self = Self { leader, barred: self.leader.map(|node| (node, BARRED_CHECKS)), size: None, chosen: None };
         }
     }
 
@@ -52,9 +52,9 @@ impl Tenure {
 
     /// Ends a check. Returns the successor once enough checks agree.
     fn choose(&mut self, successor: Option<NodeId>) -> Option<NodeId> {
-        let before = self.chosen.filter(|(node, _)| Some(*node) == successor).map_or(0, |(_, looks)| looks);
+        let before = self.chosen.filter(|(node, _)| Some(*node) == successor).map_or(0, |(_, checks)| checks);
         self.chosen = successor.map(|node| (node, before + 1));
-        self.chosen.take_if(|(_, looks)| *looks >= LOOKS_AGREEING).map(|(node, _)| node)
+        self.chosen.take_if(|(_, checks)| *checks >= AGREEING_CHECKS).map(|(node, _)| node)
     }
 }
 
@@ -74,7 +74,7 @@ fn successor(leader: NodeId, candidates: &[NodeId], answers: &Counts, led: &Coun
 /// Runs until the node stops, and acts on the logs that it leads.
 pub async fn keep(groups: Groups, stopping: CancellationToken) {
     let mut tenures = BTreeMap::<GroupId, Tenure>::new();
-    while stopping.run_until_cancelled(groups.pause(LOOK)).await.is_some() {
+    while stopping.run_until_cancelled(groups.pause(CHECK_INTERVAL)).await.is_some() {
         let logs: Vec<Group> = groups.audit().cloned().collect();
         for log in logs {
             let step = Box::pin(step(&groups, &log, tenures.entry(log.id()).or_default()));
@@ -86,7 +86,7 @@ pub async fn keep(groups: Groups, stopping: CancellationToken) {
 }
 
 async fn step(groups: &Groups, log: &Group, tenure: &mut Tenure) -> Result<(), GroupError> {
-    tenure.see(log.leader());
+    tenure.begin_check(log.leader());
     if !log.leads() {
         return Ok(());
     }
@@ -164,14 +164,14 @@ mod tests {
     #[test]
     fn three_checks_must_agree_and_the_previous_leader_waits_an_hour() {
         let mut tenure = Tenure::default();
-        let looks = [2, 2, 0, 2, 2, 3, 3, 3, 3].map(|node| tenure.choose((node > 0).then_some(NodeId(node))).is_some());
-        assert_eq!(looks, [false, false, false, false, false, false, false, true, false]);
+        let checks = [2, 2, 0, 2, 2, 3, 3, 3, 3].map(|node| tenure.choose((node > 0).then_some(NodeId(node))).is_some());
+        assert_eq!(checks, [false, false, false, false, false, false, false, true, false]);
         for leader in [Some(NodeId(2)), None, Some(NodeId(1))] {
-            tenure.see(leader);
+            tenure.begin_check(leader);
         }
-        for _ in 0..=LOOKS_BARRED {
+        for _ in 0..=BARRED_CHECKS {
             assert!(tenure.is_barred(NodeId(2)) && !tenure.is_barred(NodeId(3)));
-            tenure.see(Some(NodeId(1)));
+            tenure.begin_check(Some(NodeId(1)));
         }
         assert!(!tenure.is_barred(NodeId(2)));
     }

@@ -165,7 +165,7 @@ impl Unpublished {
 }
 
 /// The result of contacting all witnesses.
-struct Asked {
+struct WitnessReplies {
     /// The note with the cosignatures received.
     note: Note,
     away: Vec<String>,
@@ -174,7 +174,7 @@ struct Asked {
 }
 
 /// A witness and what it last saw of the year being published.
-struct Watching {
+struct WitnessState {
     witness: Witness,
     place: Place,
     seen: u64,
@@ -208,7 +208,7 @@ pub struct Publisher {
     metrics: GroupMetrics,
     every: Duration,
     trust: Trust,
-    watching: Vec<Watching>,
+    watching: Vec<WitnessState>,
     /// The year being published, and the year whose final checkpoint enough witnesses have cosigned since this node
     /// started.
     year: Option<u16>,
@@ -231,13 +231,13 @@ impl Publisher {
         let metrics = metrics.of(group.id().to_string());
         let Witnesses { trust, asked, every } = witnesses;
         let cleared = asked.is_empty();
-        let watching = asked.into_iter().map(|(witness, place)| Watching { witness, place, seen: 0 }).collect();
+        let watching = asked.into_iter().map(|(witness, place)| WitnessState { witness, place, seen: 0 }).collect();
         Self { group, key, network, metrics, every, trust, watching, year: None, ended: None, cleared, asked: None }
     }
 
     /// Publishes until the node stops.
     pub async fn keep(mut self, stopping: CancellationToken) {
-        let mut said = None;
+        let mut logged = None;
         loop {
             tokio::select! {
                 () = stopping.cancelled() => return,
@@ -262,11 +262,11 @@ impl Publisher {
             if let Err(error) = round {
                 self.metrics.failed.with_label_values(&[error.reason()]).inc();
                 // Log once, but count every time.
-                if said != reason {
+                if logged != reason {
                     tracing::error!(group = %self.group.id(), %error, reason = error.reason(), "no checkpoint of the audit log is published");
                 }
             }
-            said = reason;
+            logged = reason;
         }
     }
 
@@ -417,7 +417,7 @@ impl Publisher {
 
     /// The cosigned note. It needs as many witnesses as the policy requires, at least one, and no objection.
     async fn cosigned(&mut self, note: Note, log_state: &LogState, size: u64) -> Result<Note, Unpublished> {
-        let Asked { note, away, against } = self.ask_all(note, log_state, size).await?;
+        let WitnessReplies { note, away, against } = self.ask_all(note, log_state, size).await?;
         if let Some(against) = against {
             return Err(against);
         }
@@ -430,7 +430,7 @@ impl Publisher {
 
     /// Contacts all witnesses concurrently. Skips those that do not answer, and reports one that has seen a different
     /// log.
-    async fn ask_all(&mut self, note: Note, log_state: &LogState, size: u64) -> Result<Asked, Unpublished> {
+    async fn ask_all(&mut self, note: Note, log_state: &LogState, size: u64) -> Result<WitnessReplies, Unpublished> {
         let (shard, size) = (log_state.shard, log_state.of_year(size));
         let plain = Note { text: note.text.clone(), signatures: note.signatures[..1].to_vec() };
         let (group, network) = (&self.group, &*self.network);
@@ -454,7 +454,7 @@ impl Publisher {
             Ok::<_, GroupError>((0, Err(WitnessError::Nonsense(reason))))
         }));
         let answers = answers.await;
-        let mut asked = Asked { note, away: Vec::new(), against: None };
+        let mut asked = WitnessReplies { note, away: Vec::new(), against: None };
         for (answer, watching) in answers.into_iter().zip(&mut self.watching) {
             let (seen, cosigned) = answer?;
             watching.seen = seen;
@@ -484,7 +484,7 @@ impl Publisher {
         if cosignatures > self.watching.len() {
             return Ok(());
         }
-        let Asked { note, away, against } = self.ask_all(note, log_state, size).await?;
+        let WitnessReplies { note, away, against } = self.ask_all(note, log_state, size).await?;
         for reason in away {
             self.metrics.failed.with_label_values(&["witness-away"]).inc();
             tracing::debug!(%reason, "a witness did not cosign");

@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn consecutive_numbers_are_formatted_as_ranges() {
-        let told = [runs(&[]), runs(&[16]), runs(&[16, 17]), runs(&[16, 18, 19, 20, 30])];
-        assert_eq!(told, ["", "16", "16-17", "16, 18-20, 30"]);
+        let texts = [runs(&[]), runs(&[16]), runs(&[16, 17]), runs(&[16, 18, 19, 20, 30])];
+        assert_eq!(texts, ["", "16", "16-17", "16, 18-20, 30"]);
     }
 }

@@ -88,9 +88,9 @@ impl Place {
         witness: &trust::Witness,
         input: &AddCheckpoint,
     ) -> Result<Answer, WitnessError> {
-        let asked = tokio::time::timeout(ANSWER_MAX, self.post(network, input.to_string()));
+        let call = tokio::time::timeout(ANSWER_MAX, self.post(network, input.to_string()));
         let (status, media, body) =
-            asked.await.unwrap_or_else(|_| Err(WitnessError::Away(format!("not within {ANSWER_MAX:?}"))))?;
+            call.await.unwrap_or_else(|_| Err(WitnessError::Away(format!("not within {ANSWER_MAX:?}"))))?;
         let text = String::from_utf8(body).map_err(|_| WitnessError::Nonsense("its answer is not UTF-8".into()))?;
         if status == 200 { cosigned(witness, &input.note, &text) } else { declined(status, &media, &text) }
     }

@@ -25,7 +25,7 @@ use crate::keys::Keys;
 use crate::runtime::env::Work;
 
 /// How often an idle task looks for work.
-pub(super) const LOOK: Duration = Duration::from_millis(500);
+pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The longest pause before a state backup is retried. Each attempt reads all states.
 const AGAIN_MAX: Duration = Duration::from_secs(600);
 /// A task that makes no progress for this long no longer keeps the logs from being purged.
@@ -70,7 +70,7 @@ pub struct Standing {
 #[derive(Clone, Default)]
 pub struct Backups {
     standing: Arc<Mutex<Standing>>,
-    asked: Arc<Notify>,
+    requested: Arc<Notify>,
     /// The time of the oldest backup request that no attempt has served yet.
     asked_at: Arc<Mutex<Option<UnixMillis>>>,
 }
@@ -83,7 +83,7 @@ impl Backups {
     /// Requests a new backup of all groups, which starts as soon as none is running.
     pub fn ask(&self, now: UnixMillis) {
         lock(&self.asked_at).get_or_insert(now);
-        self.asked.notify_one();
+        self.requested.notify_one();
     }
 }
 
@@ -162,29 +162,29 @@ impl Keeper {
 
 impl Running {
     async fn repeat(&self, task: Task) {
-        let (logs_every, mut pause, mut is_asked) = (self.keeper.schedule.logs_every, Duration::ZERO, false);
+        let (logs_every, mut pause, mut is_requested) = (self.keeper.schedule.logs_every, Duration::ZERO, false);
         loop {
             let begun = self.now();
-            let result = self.attempt(task, is_asked).await;
+            let result = self.attempt(task, is_requested).await;
             pause = match &result {
                 _ if matches!(task, Task::Logs | Task::Ledgers) => logs_every,
-                Ok(()) => LOOK,
+                Ok(()) => CHECK_INTERVAL,
                 Err(BackupError::Group(_)) => logs_every,
                 Err(_) => (pause * 2).max(logs_every).min(AGAIN_MAX),
             };
-            if is_asked {
+            if is_requested {
                 lock(&self.keeper.backups.asked_at).take_if(|at| *at <= begun);
             }
-            is_asked &= result.is_err();
+            is_requested &= result.is_err();
             self.report(task, begun, result);
             match task {
-                Task::AllStates => is_asked |= timeout(pause, self.keeper.backups.asked.notified()).await.is_ok(),
+                Task::AllStates => is_requested |= timeout(pause, self.keeper.backups.requested.notified()).await.is_ok(),
                 _ => sleep(pause).await,
             }
         }
     }
 
-    async fn attempt(&self, task: Task, is_asked: bool) -> Result<()> {
+    async fn attempt(&self, task: Task, is_requested: bool) -> Result<()> {
         let directory = self.keeper.groups.get(GroupId::Directory)?;
         // A port has only mirrors.
         directory.set_keeps_backups(!directory.is_mirror());
@@ -195,8 +195,8 @@ impl Running {
             Task::Ledgers => self.ship_ledgers().await,
             Task::Pruning => self.prune().await,
             // A new backup needs a round of logs to finish.
-            _ if do_logs_fail && !is_asked => Ok(()),
-            Task::AllStates => self.take_all_states(is_asked).await,
+            _ if do_logs_fail && !is_requested => Ok(()),
+            Task::AllStates => self.take_all_states(is_requested).await,
             Task::MissingStates | Task::DirectoryState => self.take_missing_states(task).await,
         }
     }

@@ -27,13 +27,13 @@ const DEADLINE: Duration = Duration::from_secs(10);
 const LAG_DEADLINE: Duration = Duration::from_secs(5);
 
 /// The last entry that a replica had applied at one moment.
-pub(super) struct Cut {
+pub(super) struct AppliedPoint {
     replica: Replica,
     end: Mark,
     tree: Option<Tree>,
 }
 
-impl Cut {
+impl AppliedPoint {
     /// None if the replica is empty, or has left this node.
     pub fn of(replica: Replica) -> Option<Self> {
         let (end, tree) = replica.applied().ok()?;
@@ -84,21 +84,21 @@ impl Running {
             unknown => unknown.insert(self.resumable_chains().await?),
         };
         let (placed, ends) = (Placed::of(&self.keeper.groups)?, chains.ends());
-        let cut = self.cut(&placed, &ends).await;
+        let reached = self.applied_points(&placed, &ends).await;
         // The store gets an incarnation from after the cut, so it exposes every copy that lacks a backed-up entry.
-        if cut.as_ref().is_ok_and(|(_, cuts)| cuts.iter().any(|(group, cut)| ends.get(group) != Some(&cut.end))) {
+        if reached.as_ref().is_ok_and(|(_, points)| points.iter().any(|(group, point)| ends.get(group) != Some(&point.end))) {
             self.keeper.groups.begin_incarnation().await?;
         }
         self.keep_incarnation().await?;
-        let (round, mut cuts) = cut?;
-        self.extend_ledger(&mut cuts).await?;
+        let (round, mut points) = reached?;
+        self.extend_ledger(&mut points).await?;
 
         let mut open = Vec::from_iter(chains.0.iter_mut());
         if let Some((_, draft)) = draft.as_mut() {
-            draft.live.retain(|group| cuts.contains_key(group));
+            draft.live.retain(|group| points.contains_key(group));
             open.push(draft);
         }
-        let current = self.extend_all(open, &round, &cuts).await?;
+        let current = self.extend_all(open, &round, &points).await?;
 
         let (first, mut newest) = (draft.as_ref().and_then(|(_, draft)| draft.last), None);
         if let Some((task, new)) = draft.take_if(|_| first.is_some()) {
@@ -162,7 +162,7 @@ impl Running {
     /// Waits until every acknowledged write is applied here, and records each replica's position. Any message between
     /// groups that its sender had deleted by then has reached its receiver. A lost region's audit group, any shard that
     /// is down, a new group or a replica that is being rebuilt is listed as behind instead of blocking the others.
-    async fn cut(&self, placed: &Placed, ends: &BTreeMap<GroupId, Mark>) -> Result<(Round, BTreeMap<GroupId, Cut>)> {
+    async fn applied_points(&self, placed: &Placed, ends: &BTreeMap<GroupId, Mark>) -> Result<(Round, BTreeMap<GroupId, AppliedPoint>)> {
         let (groups, time) = (&self.keeper.groups, self.now());
         let (directory, mut needed) = (groups.get(GroupId::Directory)?, BTreeSet::from_iter(groups.ids()));
         let (added, mut barriers) = (directory.read(|state| state.added())?, Vec::new());
@@ -173,13 +173,13 @@ impl Running {
             let may_lag = placed.is_sharded || id > FIRST || is_new || is_emptied;
             barriers.push(barrier(group, may_lag && id != GroupId::Directory));
         }
-        let (passed, mut behind, mut cuts) = (join_all(barriers).await, Vec::new(), BTreeMap::new());
+        let (passed, mut behind, mut points) = (join_all(barriers).await, Vec::new(), BTreeMap::new());
         for (group, is_current) in placed.local.iter().zip(passed) {
             let (id, is_current) = (group.id(), is_current?);
             behind.extend((!is_current).then_some(id));
             // After a restart, a replica without a leader has not applied all that is in its backup.
-            let is_usable = |cut: &Cut| is_current || ends.get(&id).is_none_or(|end| *end <= cut.end);
-            cuts.extend(Cut::of(groups.for_backup(group)).filter(is_usable).map(|cut| (id, cut)));
+            let is_usable = |point: &AppliedPoint| is_current || ends.get(&id).is_none_or(|end| *end <= point.end);
+            points.extend(AppliedPoint::of(groups.for_backup(group)).filter(is_usable).map(|point| (id, point)));
         }
 
         // Read the directory last, so that it has every key and group that the other entries refer to.
@@ -188,8 +188,8 @@ impl Running {
         let (end, added, exempt, removed) = replica.read(|state| {
             Ok((state.position()?.applied.map(Mark::from), state.added()?, exempt(state)?, state.removed_groups()?))
         })?;
-        cuts.extend(end.map(|end| (GroupId::Directory, Cut { replica, end, tree: None })));
-        cuts.retain(|group, _| !removed.contains(group));
+        points.extend(end.map(|end| (GroupId::Directory, AppliedPoint { replica, end, tree: None })));
+        points.retain(|group, _| !removed.contains(group));
         needed.extend(added.into_keys());
         let router = groups.router();
         let manifest = Manifest {
@@ -204,19 +204,19 @@ impl Running {
             groups: BTreeMap::new(),
             behind,
         };
-        Ok((Round { manifest, needed: &needed - &exempt, removed }, cuts))
+        Ok((Round { manifest, needed: &needed - &exempt, removed }, points))
     }
 
     /// Copies the replicas' new ledger entries. A replica that has left meanwhile loses its cut.
-    async fn extend_ledger(&self, cuts: &mut BTreeMap<GroupId, Cut>) -> Result<()> {
+    async fn extend_ledger(&self, points: &mut BTreeMap<GroupId, AppliedPoint>) -> Result<()> {
         let (groups, cluster) = (&self.keeper.groups, self.keeper.groups.router().cluster());
-        for (group, replica) in Vec::from_iter(cuts.iter().map(|(group, cut)| (*group, cut.replica.clone()))) {
+        for (group, replica) in Vec::from_iter(points.iter().map(|(group, point)| (*group, point.replica.clone()))) {
             if matches!(replica.read(|state| state.ledger_length()), Ok(0)) {
                 continue;
             }
             let archive = self.archive();
             match run_blocking(self.keeper.work, move || archive.extend_ledger(cluster, &replica)).await {
-                Err(BackupError::Storage(_)) if !Placed::of(groups)?.holds(group) => drop(cuts.remove(&group)),
+                Err(BackupError::Storage(_)) if !Placed::of(groups)?.holds(group) => drop(points.remove(&group)),
                 extended => extended?,
             }
         }
@@ -228,16 +228,16 @@ impl Running {
         &self,
         open: Vec<&mut Open>,
         round: &Round,
-        cuts: &BTreeMap<GroupId, Cut>,
+        points: &BTreeMap<GroupId, AppliedPoint>,
     ) -> Result<BTreeSet<GroupId>> {
         // Without the directory's entries, those of other groups could need keys that no backup has.
         let lacks_directory = |open: &Open| !open.live.contains(&GroupId::Directory);
-        if !cuts.contains_key(&GroupId::Directory) || open.iter().all(|open| lacks_directory(open)) {
+        if !points.contains_key(&GroupId::Directory) || open.iter().all(|open| lacks_directory(open)) {
             return Ok(BTreeSet::new());
         }
         let mut extended = Vec::new();
         for open in open {
-            let added = self.extend(open, cuts, &|_| {}).await?;
+            let added = self.extend(open, points, &|_| {}).await?;
             extended.extend((!added.is_empty()).then_some((open, added)));
         }
         // The directory's manifest is written first, for the same reason.
@@ -268,7 +268,7 @@ impl Running {
     pub async fn extend(
         &self,
         open: &mut Open,
-        cuts: &BTreeMap<GroupId, Cut>,
+        points: &BTreeMap<GroupId, AppliedPoint>,
         on_progress: &(dyn Fn(u64) + Sync),
     ) -> Result<BTreeMap<GroupId, Part>> {
         let on_progress = |written: u64| {
@@ -281,12 +281,12 @@ impl Running {
             work: self.keeper.work,
             on_progress: &on_progress,
         };
-        let due = Vec::from_iter(open.ends().into_iter().filter_map(|(id, end)| Some((id, end, cuts.get(&id)?))));
+        let due = Vec::from_iter(open.ends().into_iter().filter_map(|(id, end)| Some((id, end, points.get(&id)?))));
         let mut added = BTreeMap::new();
         for batch in due.chunks(IN_FLIGHT_MAX) {
             let mut stored = Vec::new();
-            for (_, end, cut) in batch {
-                stored.push(cut.entries_after(*end, &writer));
+            for (_, end, point) in batch {
+                stored.push(point.entries_after(*end, &writer));
             }
             for ((group, ..), part) in batch.iter().zip(join_all(stored).await) {
                 match part? {

@@ -87,9 +87,9 @@ pub(super) async fn backed_up_elsewhere(groups: &Groups) -> Result<BTreeMap<Grou
             continue;
         }
         for group in &remote {
-            if let Some(told) = reply.backed_up.iter().find(|told| told.group == group.id().number()) {
+            if let Some(backed_up) = reply.backed_up.iter().find(|backed_up| backed_up.group == group.id().number()) {
                 let end = ends.entry(group.id()).or_insert(0);
-                *end = told.index.max(*end);
+                *end = backed_up.index.max(*end);
             }
         }
     }

@@ -11,8 +11,8 @@ use raft::group::Group;
 use tokio::time::{Instant, sleep};
 
 use super::chains::{Chains, Open, append};
-use super::keeper::{LOOK, Running, Task, lock};
-use super::logs::Cut;
+use super::keeper::{CHECK_INTERVAL, Running, Task, lock};
+use super::logs::AppliedPoint;
 use super::prune::Retention;
 use super::shards::{Placed, applied, backed_up_elsewhere};
 use super::take::{Stored, Writer, run_blocking};
@@ -25,13 +25,13 @@ const SEAL_WAIT: Duration = Duration::from_secs(600);
 
 impl Running {
     /// Backs up all groups together, if that was requested or is due.
-    pub async fn take_all_states(&self, is_asked: bool) -> Result<()> {
-        if !is_asked && !self.is_due().await {
+    pub async fn take_all_states(&self, is_requested: bool) -> Result<()> {
+        if !is_requested && !self.is_due().await {
             return Ok(());
         }
         // Do not read the states while the backup could not finish.
         self.ship(&mut None).await?;
-        if !is_asked && !self.is_due().await {
+        if !is_requested && !self.is_due().await {
             return Ok(());
         }
         let mut groups = Placed::of(&self.keeper.groups)?.local;
@@ -39,7 +39,7 @@ impl Running {
         // No backup can begin without the directory's log, so it is needed for the shortest time.
         groups.sort_by_key(|group| group.id() == GroupId::Directory);
         // A requested backup compares every object with the store, and so repairs damaged ones.
-        let reused = if is_asked { BTreeSet::new() } else { open_names(self.chains.lock().await.as_ref()) };
+        let reused = if is_requested { BTreeSet::new() } else { open_names(self.chains.lock().await.as_ref()) };
         self.take_states(Task::AllStates, &groups, reused).await
     }
 
@@ -125,9 +125,9 @@ impl Running {
         let (name, live) = (name.await?, parts.keys().copied().collect());
         let mut draft = Open { name, begun, root_key, manifests: 0, last: None, parts, live };
         for _ in 0..CATCH_UP_PASSES {
-            let cut = |group: &Group| Some((group.id(), Cut::of(self.keeper.groups.for_backup(group))?));
-            let cuts = BTreeMap::from_iter(groups.iter().filter_map(cut));
-            let added = self.extend(&mut draft, &cuts, &|_| self.hold_logs(task, needed.clone())).await?;
+            let point = |group: &Group| Some((group.id(), AppliedPoint::of(self.keeper.groups.for_backup(group))?));
+            let points = BTreeMap::from_iter(groups.iter().filter_map(point));
+            let added = self.extend(&mut draft, &points, &|_| self.hold_logs(task, needed.clone())).await?;
             append(&mut draft.parts, &added);
             if added.values().all(|part| part.log.len() <= 1) {
                 break;
@@ -150,7 +150,7 @@ impl Running {
                     return Err(refused("a replica or the store was replaced during the backup; retrying"));
                 }
                 Err(error) if is_late || !matches!(error, BackupError::Group(_)) => return Err(error),
-                _ => sleep(LOOK).await,
+                _ => sleep(CHECK_INTERVAL).await,
             }
         }
     }

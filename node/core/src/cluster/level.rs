@@ -18,9 +18,9 @@ use crate::runtime::error::ApiError;
 use crate::runtime::identity::Identity;
 use crate::runtime::topology::NO_PORT;
 
-const LOOK: Duration = Duration::from_millis(200);
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// The time between two probes of a port that was not yet upgraded.
-const ASK_PORTS: Duration = Duration::from_secs(60);
+const PORT_POLL_INTERVAL: Duration = Duration::from_secs(60);
 const DEADLINE: Duration = Duration::from_secs(3);
 
 /// Runs until everything is at the highest level that the node supports, or the node stops.
@@ -32,42 +32,42 @@ pub async fn keep(groups: Groups, mut identity: Identity, engine: Arc<dyn Engine
                 Ok(_) => {}
                 Err(error) => tracing::debug!(%error, "propagating the feature level will be retried"),
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(CHECK_INTERVAL).await;
         }
     };
     tokio::select! {
         _ = stopping.run_until_cancelled(work) => {}
-        () = keep_asking_ports(&groups) => {}
+        () = keep_polling_ports(&groups) => {}
     }
 }
 
 /// During an upgrade, a core node polls the ports' software versions, so they need not be reachable when the level is
 /// raised.
-async fn keep_asking_ports(groups: &Groups) {
+async fn keep_polling_ports(groups: &Groups) {
     while groups.router().presence().site.port.is_none() {
-        groups.pause(ASK_PORTS).await;
-        if let Err(error) = ask_ports(groups).await {
+        groups.pause(PORT_POLL_INTERVAL).await;
+        if let Err(error) = poll_ports(groups).await {
             tracing::warn!(%error, "the feature levels of the ports were not noted");
         }
     }
     std::future::pending().await
 }
 
-async fn ask_ports(groups: &Groups) -> Result<(), GroupError> {
+async fn poll_ports(groups: &Groups) -> Result<(), GroupError> {
     let (router, members, known) = (groups.router(), groups.members()?, groups.port_levels()?);
-    let mut asked = Vec::new();
+    let mut calls = Vec::new();
     for info in groups.get(GroupId::Directory)?.read(|state| state.nodes())? {
         let is_behind = info.port != NO_PORT && known.get(&info.node).is_none_or(|level| *level < router.level());
         if let Some(address) = members.get(&info.node).filter(|_| is_behind) {
-            asked.push(async move {
-                let said = router.describe(address, DEADLINE).await.ok()?;
-                (said.node == info.node.0 && router.is_of_this_cluster(&said))
-                    .then(|| (info.node, Level::told(said.level)))
+            calls.push(async move {
+                let reply = router.describe(address, DEADLINE).await.ok()?;
+                (reply.node == info.node.0 && router.is_of_this_cluster(&reply))
+                    .then(|| (info.node, Level::told(reply.level)))
             });
         }
     }
-    let told = join_all(asked).await.into_iter().flatten().collect();
-    Ok(groups.note_port_levels(told).map(drop)?)
+    let levels = join_all(calls).await.into_iter().flatten().collect();
+    Ok(groups.note_port_levels(levels).map(drop)?)
 }
 
 /// Returns the lowest level found in any group.

@@ -28,7 +28,7 @@ use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
 /// The polling interval while idle.
-const LOOK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a node may take to answer a probe.
 const PROBE: Duration = Duration::from_secs(1);
 /// The deadline of a call to a group.
@@ -87,19 +87,19 @@ impl Survey {
             true => None,
             false => router.describe(address, PROBE).await.ok(),
         });
-        let said = join_all(probes).await;
+        let reply = join_all(probes).await;
         let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
         let mut reports = BTreeMap::new();
-        for ((node, address), said) in addresses.into_iter().zip(said) {
-            let said = said.filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
-            let found = match said {
-                Some(said) => {
-                    reports.insert(node, report(&said));
-                    fit_islands.extend(said.has_spools.then_some(node));
-                    spooling.extend((said.spooled > 0).then_some(node));
-                    programs.insert(node, (Level::told(said.level), said.version));
-                    let port = Some(said.port).filter(|port| !port.is_empty());
-                    Found { address, site: Site { region: said.region, zone: said.zone, port }, alive: !said.cut_off }
+        for ((node, address), reply) in addresses.into_iter().zip(reply) {
+            let reply = reply.filter(|reply| reply.node == node.0 && router.is_of_this_cluster(reply));
+            let found = match reply {
+                Some(reply) => {
+                    reports.insert(node, report(&reply));
+                    fit_islands.extend(reply.has_spools.then_some(node));
+                    spooling.extend((reply.spooled > 0).then_some(node));
+                    programs.insert(node, (Level::told(reply.level), reply.version));
+                    let port = Some(reply.port).filter(|port| !port.is_empty());
+                    Found { address, site: Site { region: reply.region, zone: reply.zone, port }, alive: !reply.cut_off }
                 }
                 None => {
                     let once = known.iter().find(|known| known.node == node);
@@ -157,13 +157,13 @@ impl Survey {
 }
 
 /// The part of a node's description that placement needs.
-pub fn report(said: &proto::peer::DescribeReply) -> Report {
+pub fn report(reply: &proto::peer::DescribeReply) -> Report {
     let groups = |numbers: &[u32]| numbers.iter().copied().filter_map(GroupId::from_number).collect();
     Report {
-        mirrors: groups(&said.mirrors),
-        replicas: groups(&said.replicas),
-        is_ailing: !model::cluster::ailment::Ailments(said.ailments).is_well(),
-        is_spooling: said.spooled > 0,
+        mirrors: groups(&reply.mirrors),
+        replicas: groups(&reply.replicas),
+        is_ailing: !model::cluster::ailment::Ailments(reply.ailments).is_well(),
+        is_spooling: reply.spooled > 0,
     }
 }
 
@@ -185,7 +185,7 @@ impl Reconciler {
             loop {
                 let stepped = self.step().await;
                 if !stepped.inspect_err(|error| tracing::warn!(%error, "a placement step failed")).unwrap_or(false) {
-                    self.groups.pause(LOOK).await;
+                    self.groups.pause(CHECK_INTERVAL).await;
                 }
             }
         };
@@ -255,9 +255,9 @@ impl Reconciler {
         let Some(layout) = self.groups.layout()? else { return Ok(false) };
         for node in directory.status().learners {
             let Some(address) = layout.ports.get(&node).filter(|_| router.heard_within(node, PROBE)) else { continue };
-            let said = router.describe(address, PROBE).await.ok();
-            let said = said.filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
-            if !said.is_some_and(|said| report(&said).mirrors.contains(&id)) {
+            let reply = router.describe(address, PROBE).await.ok();
+            let reply = reply.filter(|reply| reply.node == node.0 && router.is_of_this_cluster(reply));
+            if !reply.is_some_and(|reply| report(&reply).mirrors.contains(&id)) {
                 continue;
             }
             self.record(id, &Step::Remove(node)).await?;
@@ -282,9 +282,9 @@ impl Reconciler {
         known.extend(directory.status().addresses.into_keys());
         let new = Vec::from_iter(layout.ports.iter().filter(|(node, _)| !known.contains(*node)));
         let replies = join_all(new.iter().map(|(_, address)| router.describe(address, PROBE))).await;
-        for ((&node, address), said) in new.into_iter().zip(replies) {
-            let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
-            if said.is_none_or(|said| report(&said).has_copy(id)) {
+        for ((&node, address), reply) in new.into_iter().zip(replies) {
+            let reply = reply.ok().filter(|reply| reply.node == node.0 && router.is_of_this_cluster(reply));
+            if reply.is_none_or(|reply| report(&reply).has_copy(id)) {
                 continue;
             }
             self.record(id, &Step::AddLearner(node, address.clone())).await?;

@@ -120,20 +120,20 @@ struct Inner {
     writes: Arc<Permits>,
     work: Arc<Permits>,
     exchanges: Arc<Semaphore>,
-    streams: Mutex<BTreeMap<Who, usize>>,
+    streams: Mutex<BTreeMap<RateKey, usize>>,
     metrics: AdmissionMetrics,
 }
 
 /// The key of a rate limit: the identity that the connection proves.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Who {
+enum RateKey {
     Person(UserId),
     /// A terminal is limited as a whole: the user name is unproven there, and it has one user at a time.
     Terminal(Option<[u8; 32]>),
     System(AgencyId, UserId),
 }
 
-impl Who {
+impl RateKey {
     fn of(admitted: &Admitted) -> Self {
         let Caller { user, agency, .. } = &admitted.caller;
         match &admitted.proof {
@@ -148,15 +148,15 @@ impl Who {
 }
 
 struct Rates {
-    questions: Buckets<Who>,
-    writes: Buckets<Who>,
-    control: Buckets<Who>,
-    rows: Buckets<Who>,
-    systems: Buckets<Who>,
+    questions: Buckets<RateKey>,
+    writes: Buckets<RateKey>,
+    control: Buckets<RateKey>,
+    rows: Buckets<RateKey>,
+    systems: Buckets<RateKey>,
     agencies: Buckets<AgencyId>,
     /// Password attempts by certificate.
     passwords: Buckets<Option<[u8; 32]>>,
-    excess: BTreeMap<Who, Excess>,
+    excess: BTreeMap<RateKey, Excess>,
     /// The count for callers that did not fit in the map.
     others: u64,
     unidentified: Unidentified,
@@ -174,7 +174,7 @@ struct Excess {
 /// A stream that is open until this is dropped.
 pub struct OpenStream {
     admission: Admission,
-    who: Who,
+    who: RateKey,
 }
 
 impl Admission {
@@ -261,7 +261,7 @@ impl Admission {
     /// Opens a stream, unless there are too many.
     pub async fn open(&self, admitted: &Admitted) -> Result<OpenStream, ApiError> {
         self.within_rate(Priority::Control, admitted, Duration::ZERO).await?;
-        let who = Who::of(admitted);
+        let who = RateKey::of(admitted);
         let mut streams = lock(&self.0.streams);
         let (all, own) = (streams.values().sum::<usize>(), streams.get(&who).copied().unwrap_or(0));
         if all >= STREAMS_MAX || own >= USER_STREAMS_MAX {
@@ -296,7 +296,7 @@ impl Admission {
         let Some(rates) = &self.0.rates else { return Ok(()) };
         let mut rates = lock(rates);
         let Err(wait) = rates.passwords.take(&admitted.origin(), self.now(), 0) else { return Ok(()) };
-        rates.exceeded(&Who::of(admitted), &admitted.caller, 1);
+        rates.exceeded(&RateKey::of(admitted), &admitted.caller, 1);
         self.count_refused(Priority::Control, Exceeded::Passwords);
         let text = "too many password attempts from this client".to_string();
         Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
@@ -333,7 +333,7 @@ impl Admission {
         // All users of a portal share its connection, so it is never slowed for one of them.
         self.0.brakes.refused(admitted.remote.as_ref().filter(|_| admitted.forwarded.is_none()));
         if priority != Priority::Batch {
-            lock(rates).exceeded(&Who::of(admitted), &admitted.caller, 1);
+            lock(rates).exceeded(&RateKey::of(admitted), &admitted.caller, 1);
             let paused = &self.0.metrics.paused;
             if (paused.get() as usize) < EXCESS_PAUSED_MAX {
                 paused.inc();
@@ -375,7 +375,7 @@ impl Admission {
                 (std::mem::take(&mut rates.excess), std::mem::take(&mut rates.others), unidentified)
             };
             let others = (others > 0).then(|| Excess { caller: by.node.clone(), count: others });
-            let others = others.map(|others| (Who::Person(others.caller.user.clone()), others));
+            let others = others.map(|others| (RateKey::Person(others.caller.user.clone()), others));
             for (who, excess) in excess.into_iter().chain(others) {
                 if !by.write(&who, &excess).await {
                     // Carry it over to the next summary.
@@ -401,10 +401,10 @@ fn passwords(factor: u32) -> Buckets<Option<[u8; 32]>> {
 
 impl Rates {
     fn take(&mut self, priority: Priority, admitted: &Admitted, now: Nanos, within: Nanos) -> Result<Nanos, Nanos> {
-        let who = Who::of(admitted);
+        let who = RateKey::of(admitted);
         let buckets = match priority {
             Priority::Batch => &mut self.rows,
-            _ if matches!(who, Who::System(..)) => &mut self.systems,
+            _ if matches!(who, RateKey::System(..)) => &mut self.systems,
             Priority::Control => &mut self.control,
             Priority::Write => &mut self.writes,
             Priority::Primary | Priority::Secondary | Priority::Subject => &mut self.questions,
@@ -412,7 +412,7 @@ impl Rates {
         buckets.take(&who, now, within)
     }
 
-    fn exceeded(&mut self, who: &Who, caller: &Caller, count: u64) {
+    fn exceeded(&mut self, who: &RateKey, caller: &Caller, count: u64) {
         let room = self.excess.len() < EXCESS_USERS_MAX;
         if let Some(excess) = self.excess.get_mut(who) {
             excess.count += count;
@@ -451,10 +451,10 @@ pub struct Summaries {
 }
 
 impl Summaries {
-    async fn write(&self, who: &Who, excess: &Excess) -> bool {
+    async fn write(&self, who: &RateKey, excess: &Excess) -> bool {
         // The last summary before shutdown covers less time.
         let seconds = EXCESS_SUMMARY_MS / 1_000;
-        let claimed = if matches!(who, Who::Terminal(_)) { " at a terminal, the first by this name" } else { "" };
+        let claimed = if matches!(who, RateKey::Terminal(_)) { " at a terminal, the first by this name" } else { "" };
         let text = format!("{} requests beyond the rate within {seconds} s{claimed}", excess.count);
         let payload = EventPayload { text: Some(text), ..EventPayload::default() };
         self.record(EventKind::Excess, Some("slow-down"), &excess.caller, &payload).await

@@ -10,7 +10,7 @@ use crate::runtime::env::{SystemClock, SystemEntropy};
 
 const A_WHILE: Duration = Duration::from_millis(500);
 
-fn asks(user: &str, purpose: &str) -> Admitted {
+fn request_of(user: &str, purpose: &str) -> Admitted {
     let mut fields = MetadataMap::new();
     for (key, value) in [
         (metadata::USER, user),
@@ -31,7 +31,7 @@ fn admission(places: usize, rate_factor: Option<u32>) -> Admission {
 }
 
 async fn question(admission: &Admission, user: &str, purpose: &str) -> Result<Permit, ApiError> {
-    admission.enter(Need::Question, &asks(user, purpose)).await
+    admission.enter(Need::Question, &request_of(user, purpose)).await
 }
 
 /// Requests of primary that hold a permit, wait for one, and are parked.
@@ -65,7 +65,7 @@ async fn t07_only_a_caller_over_the_rate_limit_is_refused_and_counted() {
     }
     question(&admission, "another", "primary").await.expect("has a rate of his own");
     // The user can still log off, and the account can still be managed.
-    admission.enter(Need::Session, &asks("officer", "primary")).await.expect("of another rate");
+    admission.enter(Need::Session, &request_of("officer", "primary")).await.expect("of another rate");
     let rates = lock(admission.0.rates.as_ref().expect("rates"));
     let excess: Vec<_> = rates.excess.values().map(|it| (it.caller.user.as_str().to_string(), it.count)).collect();
     assert_eq!((excess, rates.others), (vec![("officer".to_string(), refused)], 0));
@@ -77,7 +77,7 @@ async fn t12_password_spraying_from_one_terminal_is_throttled() {
     let tries = |terminal: u8, user: usize| {
         let station = model::base::ids::PortId::new("2404").expect("a code");
         let proof = Proof::Terminal { certificate: Some([terminal; 32]), station };
-        admission.try_password(&Admitted { proof, ..asks(&format!("user-{user}"), "primary") })
+        admission.try_password(&Admitted { proof, ..request_of(&format!("user-{user}"), "primary") })
     };
     let tried = (0..1_000).take_while(|user| tries(1, *user).is_ok()).count();
     assert_eq!(tried, PASSWORD_TRIES as usize);
@@ -91,15 +91,15 @@ async fn t12_password_spraying_from_one_terminal_is_throttled() {
 #[tokio::test]
 async fn t07_the_rate_limit_is_charged_before_the_deadline_is_checked() {
     let admission = admission(4, Some(1));
-    let late = Admitted { end: Instant::now(), ..asks("officer", "primary") };
-    let mut told = 0;
+    let late = Admitted { end: Instant::now(), ..request_of("officer", "primary") };
+    let mut timed_out = 0;
     let beyond = loop {
         match admission.enter(Need::Question, &late).await.err().expect("his time is over").code() {
-            "deadline" => told += 1,
+            "deadline" => timed_out += 1,
             code => break code,
         }
     };
-    assert!(beyond == "slow-down" && told >= QUESTION_RATE.burst, "{beyond} after {told}");
+    assert!(beyond == "slow-down" && timed_out >= QUESTION_RATE.burst, "{beyond} after {timed_out}");
 }
 
 #[tokio::test]
@@ -128,7 +128,7 @@ async fn without_certificates_there_are_no_rates() {
 #[tokio::test]
 async fn rows_beyond_the_rate_wait_for_it_and_are_never_refused() {
     let admission = admission(4, Some(1));
-    let row = asks("officer", "primary");
+    let row = request_of("officer", "primary");
     let began = Instant::now();
     for _ in 0..BATCH_RATE.burst + BATCH_RATE.per_second / 2 {
         admission.turn(&row).await;
@@ -140,14 +140,14 @@ async fn rows_beyond_the_rate_wait_for_it_and_are_never_refused() {
 async fn without_free_permits_subject_queries_are_refused_early_and_rows_wait() {
     let admission = admission(1, None);
     let held = question(&admission, "first", "primary").await.expect("free");
-    let (code, hint) = again(admission.enter(Need::Question, &asks("clerk", "other").prolonged(2 * A_WHILE)).await);
+    let (code, hint) = again(admission.enter(Need::Question, &request_of("clerk", "other").with_deadline(2 * A_WHILE)).await);
     assert_eq!((code, hint), ("busy", Duration::from_secs(2)));
     // Revocations and writes have their own permits.
     let suspend = Need::Function(model::access::function::Function::UserSuspend);
-    drop(admission.enter(suspend, &asks("supervisor", "other")).await.expect("a lane of its own"));
+    drop(admission.enter(suspend, &request_of("supervisor", "other")).await.expect("a lane of its own"));
     let mut waits = tokio::spawn({
         let admission = admission.clone();
-        async move { admission.turn(&asks("vetting", "batch")).await }
+        async move { admission.turn(&request_of("vetting", "batch")).await }
     });
     let early = tokio::time::timeout(A_WHILE, &mut waits).await;
     assert!(early.is_err(), "a row waits as long as it takes");
@@ -162,7 +162,7 @@ async fn a_paused_row_is_woken_without_other_activity() {
         question(&admission, "officer", "primary").await.expect("free").answered(Duration::ZERO);
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
-    let row = asks("vetting", "batch");
+    let row = request_of("vetting", "batch");
     // Each row holds its permit until all have requested one, and reports its pause.
     let rows = (0..30).map(|_| async {
         let _place = admission.turn(&row).await;
@@ -200,7 +200,7 @@ async fn a_cancelled_waiter_leaks_no_permit() {
 
 #[tokio::test]
 async fn a_permit_serves_others_until_the_last_quorum_wait_of_its_request_ends() {
-    let (admission, mut request) = (admission(1, None), asks("first", "primary"));
+    let (admission, mut request) = (admission(1, None), request_of("first", "primary"));
     let place = admission.enter(Need::Question, &request).await.expect("free");
     request.hold(&place);
     let (one, another) = (request.park(), request.park());
@@ -220,7 +220,7 @@ async fn a_permit_serves_others_until_the_last_quorum_wait_of_its_request_ends()
 async fn writes_and_administration_release_their_permits_during_quorum_waits() {
     for (function, priority) in [(Function::LookoutCreate, Priority::Write), (Function::UserSuspend, Priority::Control)]
     {
-        let (admission, mut request) = (admission(1, None), asks("clerk", "desk"));
+        let (admission, mut request) = (admission(1, None), request_of("clerk", "desk"));
         let place = admission.enter(Need::Function(function), &request).await.expect("free");
         request.hold(&place);
         let (_parked, gauges) = (request.park(), &admission.0.metrics.permits);
@@ -231,7 +231,7 @@ async fn writes_and_administration_release_their_permits_during_quorum_waits() {
 #[tokio::test]
 async fn the_number_of_open_streams_is_limited() {
     let admission = admission(1, Some(100));
-    let user = |number: usize| asks(&format!("user-{number}"), "batch");
+    let user = |number: usize| request_of(&format!("user-{number}"), "batch");
     let mut open = Vec::new();
     for number in 0..STREAMS_MAX {
         open.push(admission.open(&user(number / USER_STREAMS_MAX)).await.expect("has room"));

@@ -49,12 +49,12 @@ impl OfflineSessions {
     /// Records activity in a valid session.
     pub fn seen(&self, handle: Hash, now: UnixMillis) {
         let mut all = lock(&self.0);
-        let has_room = has_room(&mut all, now);
+        let has_space = has_space(&mut all, now);
         match all.get_mut(&handle) {
             Some(Kept::Begun(Session { seen, .. }) | Kept::Seen(seen)) => *seen = now.max(*seen),
             Some(Kept::Ended(_)) => {}
             // If the map is full, the session expires as the replica says, and the user logs on again.
-            None if has_room => drop(all.insert(handle, Kept::Seen(now))),
+            None if has_space => drop(all.insert(handle, Kept::Seen(now))),
             None => {}
         }
     }
@@ -69,7 +69,7 @@ impl OfflineSessions {
         for handle in displaced(own.collect(), category, now) {
             all.remove(&handle);
         }
-        has_room(&mut all, now) && all.insert(session.handle, Kept::Begun(session)).is_none()
+        has_space(&mut all, now) && all.insert(session.handle, Kept::Begun(session)).is_none()
     }
 
     /// Ends a valid session, even if the map is full: it is either in the map already or in the replica.
@@ -82,7 +82,7 @@ impl OfflineSessions {
 }
 
 /// Drops expired entries, and returns whether another fits.
-fn has_room(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
+fn has_space(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
     if all.len() >= ISLAND_SESSIONS_MAX {
         all.retain(|_, kept| match kept {
             Kept::Begun(session) => !session.is_over(now),

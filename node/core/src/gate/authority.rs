@@ -37,7 +37,7 @@ use super::alone::OfflineSessions;
 use super::known::{Callers, Known, Unknown};
 use super::need::Need;
 use super::remedy::{Attempt, not_approved};
-use super::second::{Second, SecondLooks};
+use super::second::{Second, CrossChecks};
 use super::seen::Seen;
 use super::sessions::Sessions;
 use crate::runtime::error::ApiError;
@@ -77,7 +77,7 @@ pub struct Authorised {
 pub struct AccessMetrics {
     denied: IntCounterVec,
     errors: IntCounter,
-    looks: SecondLooks,
+    cross_checks: CrossChecks,
 }
 
 impl AccessMetrics {
@@ -88,7 +88,7 @@ impl AccessMetrics {
                 "Requests denied by access control, by rule code.", &["code"])?,
             errors: registry.counter("portcullis_policy_errors_total",
                 "Requests denied because policy evaluation failed; indicates a policy or software bug.")?,
-            looks: SecondLooks::new(registry)?,
+            cross_checks: CrossChecks::new(registry)?,
         })
     }
 }
@@ -229,7 +229,7 @@ impl Authority {
                     self.alone.seen(session.handle, now);
                 }
                 if session.is_stale(now) && !is_background {
-                    self.seen.tell(session.handle, now);
+                    self.seen.report(session.handle, now);
                 }
                 (known, Some(session))
             }
@@ -391,7 +391,7 @@ impl Authority {
     /// The sampler that checks this caller's label decisions against the policies.
     pub fn second(&self, on: &Authorised, caller: &Caller, function: Function, at: UnixMillis) -> Second {
         let asked = self.request(on, caller, Act::Read, function, None, at);
-        Second { bundle: on.policies.1.clone(), known: on.known.clone(), asked, looks: self.metrics.looks.clone() }
+        Second { bundle: on.policies.1.clone(), known: on.known.clone(), asked, cross_checks: self.metrics.cross_checks.clone() }
     }
 
     /// Whether a function would be allowed; nothing is counted.
@@ -466,8 +466,8 @@ impl Authority {
     }
 
     /// Keeps a port's copies of other stations' sessions current, until the node stops.
-    pub async fn keep_guests(self: Arc<Self>, stopping: CancellationToken) {
-        stopping.run_until_cancelled(self.sessions.keep_guests()).await;
+    pub async fn keep_remote_sessions(self: Arc<Self>, stopping: CancellationToken) {
+        stopping.run_until_cancelled(self.sessions.keep_remote_sessions()).await;
     }
 
     /// The caller's session with this handle.

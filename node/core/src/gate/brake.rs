@@ -17,7 +17,7 @@ use tokio::time::{Instant, Sleep};
 use super::admission::{lock, nanos};
 
 /// Bytes read between pauses: a request or two, so that a backlog never arrives at once.
-const SIP: usize = 128;
+const READ_CHUNK_BYTES: usize = 128;
 
 /// The throttles of all certificates. Clones share state.
 #[derive(Clone)]
@@ -69,12 +69,12 @@ impl AsyncRead for Braked {
         if pause.is_zero() {
             return Pin::new(&mut self.stream).poll_read(cx, buffer);
         }
-        let mut sip = ReadBuf::new(buffer.initialize_unfilled_to(buffer.remaining().min(SIP)));
+        let mut sip = ReadBuf::new(buffer.initialize_unfilled_to(buffer.remaining().min(READ_CHUNK_BYTES)));
         ready!(Pin::new(&mut self.stream).poll_read(cx, &mut sip))?;
         let read = sip.filled().len();
         buffer.advance(read);
         self.brakes.pauses.inc();
-        self.pause = Some(Box::pin(tokio::time::sleep(pause * read as u32 / SIP as u32)));
+        self.pause = Some(Box::pin(tokio::time::sleep(pause * read as u32 / READ_CHUNK_BYTES as u32)));
         Poll::Ready(Ok(()))
     }
 }
@@ -98,7 +98,7 @@ mod tests {
         let brakes = Brakes::new(IntCounter::new("pauses", "Pauses.").expect("a name"));
         (0..2_000).for_each(|_| brakes.refused(Some(&holder(1))));
         let sent: Vec<u8> = (0..200).collect();
-        for (who, at_once, at_least) in [(1, SIP, Duration::from_millis(100)), (2, sent.len(), Duration::ZERO)] {
+        for (who, at_once, at_least) in [(1, READ_CHUNK_BYTES, Duration::from_millis(100)), (2, sent.len(), Duration::ZERO)] {
             let (mut client, server) = tokio::io::duplex(1_024);
             client.write_all(&sent).await.expect("has room");
             let (mut server, mut read, begun) = (brakes.on(Box::new(server), &holder(who)), [0; 200], Instant::now());

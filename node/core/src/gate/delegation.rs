@@ -52,7 +52,7 @@ impl Gate {
         let (authorised, circumstances) = decided.transpose()?.unzip();
         let mut admitted = Admitted { authorised, circumstances, ..self.without_connection(caller, proof, at, within) };
         if let Some(authority) = self.authority() {
-            admitted.cut_by(authority);
+            admitted.set_visibility(authority);
         }
         Ok(admitted)
     }
@@ -101,7 +101,7 @@ impl Gate {
             remote: None,
             forwarded: None,
             in_browser: false,
-            told: Arc::default(),
+            audited: Arc::default(),
             permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + within,

@@ -95,17 +95,17 @@ pub fn counts_as(denial: Denial) -> Option<DenialKind> {
 impl Denials {
     /// Pass the returned receiver to [`Denials::keep`].
     pub fn new(metrics: DenialMetrics) -> (Self, mpsc::Receiver<Queued>) {
-        let (queue, told) = mpsc::channel(DENIALS_QUEUE_MAX);
-        (Self { queue, status_refusals: Arc::default(), metrics }, told)
+        let (queue, queued_denials) = mpsc::channel(DENIALS_QUEUE_MAX);
+        (Self { queue, status_refusals: Arc::default(), metrics }, queued_denials)
     }
 
     /// Counts a denial against a caller.
-    pub fn tell(&self, caller: &Caller, kind: DenialKind) {
+    pub fn report(&self, caller: &Caller, kind: DenialKind) {
         self.enqueue(caller, kind, None);
     }
 
     /// Counts a refused status call, unless its command has been counted here or at another node.
-    pub(crate) fn tell_once(&self, admitted: &Admitted, kind: DenialKind, ring: &Keyring) {
+    pub(crate) fn report_once(&self, admitted: &Admitted, kind: DenialKind, ring: &Keyring) {
         let caller = &admitted.caller;
         let count = match &admitted.remote {
             Some(remote) => lock(&self.status_refusals).add(&caller.user, &remote.address, admitted.at),
@@ -113,7 +113,7 @@ impl Denials {
         };
         match count {
             Count::Repeat => {}
-            Count::Alone => self.tell(caller, kind),
+            Count::Alone => self.report(caller, kind),
             Count::Shared { period, number } => {
                 // Keyed, or the user could spend the id on a request of their own first.
                 let name = format!("refused status call {} {kind} {} {number}", caller.user, period.0);
@@ -130,10 +130,10 @@ impl Denials {
     }
 
     /// Reports denials until the node has served its last call, then flushes the queue.
-    pub async fn keep(self, mut told: mpsc::Receiver<Queued>, teller: DenialReporter, served: CancellationToken) {
+    pub async fn keep(self, mut queued_denials: mpsc::Receiver<Queued>, reporter: DenialReporter, served: CancellationToken) {
         // Used only by an injected bug.
         let mut held: Vec<Denied> = Vec::new();
-        while let Some(queued) = gather(&mut told, LINGER, DENIALS_MAX, &served).await {
+        while let Some(queued) = gather(&mut queued_denials, LINGER, DENIALS_MAX, &served).await {
             self.metrics.waiting.sub(queued.len() as i64);
             let (shared, own): (Vec<Queued>, Vec<Queued>) = queued.into_iter().partition(|it| it.shared.is_some());
             let mut batch = Vec::from_iter(own.into_iter().map(|it| it.denied));
@@ -144,11 +144,11 @@ impl Denials {
                 batch = held.extract_if(.., |one| users.contains(&one.user)).collect();
             }
             let count = batch.len();
-            if count > 0 && !teller.tell(batch, None).await {
+            if count > 0 && !reporter.report(batch, None).await {
                 self.metrics.lost.inc_by(count as u64);
             }
             for Queued { denied, shared } in shared {
-                if !teller.tell(vec![denied], shared).await {
+                if !reporter.report(vec![denied], shared).await {
                     self.metrics.lost.inc();
                 }
             }
@@ -157,7 +157,7 @@ impl Denials {
 }
 
 impl DenialReporter {
-    async fn tell(&self, denials: Vec<Denied>, shared: Option<RequestId>) -> bool {
+    async fn report(&self, denials: Vec<Denied>, shared: Option<RequestId>) -> bool {
         let now = self.clock.now();
         let request = shared.unwrap_or_else(|| RequestId::new(now, self.entropy.sixteen()));
         let header = EventHeader::new(EventKind::Denials, request, &self.caller, now);

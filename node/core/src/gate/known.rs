@@ -25,7 +25,7 @@ use raft::machine::Facts;
 const KEPT_MAX: usize = 8_192;
 /// A caller is rebuilt after this long, because memoranda and agreements start and end with time. Account dates are
 /// checked in every decision.
-const GOOD_FOR_MS: u64 = 1_000;
+const FRESH_FOR_MS: u64 = 1_000;
 
 /// A caller and the data that it was built from.
 #[derive(Debug)]
@@ -138,7 +138,7 @@ impl Callers {
         let found = directory.read(|state| {
             let key = PROFILES.key(user);
             let Some(row) = state.0.get(&key)? else { return Ok(None) };
-            let kept = kept.filter(|known| known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS);
+            let kept = kept.filter(|known| known.powers == powers && now.since(known.made_at) < FRESH_FOR_MS);
             if let Some(known) = kept.as_ref().filter(|known| known.version > 0 && known.row == row) {
                 return Ok(Some(Err(known.clone())));
             }
@@ -178,7 +178,7 @@ impl Callers {
         let powers = directory.machine().progress_now().powers;
         // Version 0 marks a system: an account of the same name must not lend it its rights.
         let same =
-            |known: &Arc<Known>| known.version == 0 && known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS;
+            |known: &Arc<Known>| known.version == 0 && known.powers == powers && now.since(known.made_at) < FRESH_FOR_MS;
         if let Some(known) = self.kept(agency, system).filter(same) {
             return Ok(known);
         }

@@ -136,7 +136,7 @@ pub struct Admitted {
     /// Whether level 4 needs a recent authentication. Any client may ask for that; a portal always gets it.
     in_browser: bool,
     /// Whether the request is, or will be, audited whatever happens to the call. Clones share it.
-    told: Arc<AtomicBool>,
+    audited: Arc<AtomicBool>,
     permit: Weak<permits::Held>,
     arrived: Instant,
     end: Instant,
@@ -155,7 +155,7 @@ impl Gate {
     }
 
     /// Sets the callers' visibility filters.
-    pub fn with_cuts(self, cuts: Cuts) -> Self {
+    pub fn with_filters(self, cuts: Cuts) -> Self {
         Self { cuts, ..self }
     }
 
@@ -253,7 +253,7 @@ impl Gate {
             remote: remote.cloned(),
             forwarded: portal.map(|_| portal::client(metadata)),
             in_browser: portal.is_some() || metadata.contains_key(metadata::CLIENT),
-            told: Arc::default(),
+            audited: Arc::default(),
             permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + deadline.saturating_sub(ANSWER_MARGIN),
@@ -295,14 +295,14 @@ impl Gate {
 
     /// Whether a card was issued under a trusted certificate policy. A CA issues for many purposes, and TLS does not
     /// check policies.
-    fn takes_card(&self, card: &Certificate) -> bool {
+    fn accepts_card(&self, card: &Certificate) -> bool {
         self.card_policies.is_empty() || card.policies.iter().any(|policy| self.card_policies.contains(policy))
     }
 
     /// The account bound to one of the certificate's external names. Names of this cluster identify their holder
     /// directly.
     fn holder(&self, remote: Option<&Remote>) -> Result<Option<UserId>, ApiError> {
-        let shown = remote.and_then(|remote| remote.certificate.as_ref()).filter(|card| self.takes_card(card));
+        let shown = remote.and_then(|remote| remote.certificate.as_ref()).filter(|card| self.accepts_card(card));
         let Some((authority, shown)) = self.authority.as_ref().zip(shown) else { return Ok(None) };
         let ours = |name: &&String| name.parse::<CertificateName>().is_ok_and(|name| name.cluster == self.cluster);
         for name in shown.names.iter().filter(|name| !ours(name)) {
@@ -336,7 +336,7 @@ impl Gate {
         let authorised = authority.authorise(admitted, need, left, &mut circumstances).await;
         admitted.circumstances = circumstances;
         admitted.authorised = authorised?;
-        admitted.cut_by(authority);
+        admitted.set_visibility(authority);
         Ok(())
     }
 
@@ -353,11 +353,11 @@ impl Gate {
 
     /// The same request under another function and its visibility, if the caller may use it. For calls that read data
     /// guarded by two functions.
-    pub fn also_as(&self, admitted: &Admitted, function: Function) -> Option<Admitted> {
+    pub fn with_function(&self, admitted: &Admitted, function: Function) -> Option<Admitted> {
         let mut also = admitted.clone();
         let Some(authority) = &self.authority else { return Some(also) };
         also.authorised.as_mut().filter(|_| self.may_use(admitted, function))?.function = Some(function);
-        also.cut_by(authority);
+        also.set_visibility(authority);
         Some(also)
     }
 
@@ -412,7 +412,7 @@ impl Gate {
 
 impl Admitted {
     /// Sets the visibility filter from the request's function and caller.
-    fn cut_by(&mut self, authority: &Authority) {
+    fn set_visibility(&mut self, authority: &Authority) {
         if let Some(on) = &self.authorised
             && let Some(function) = on.function
         {
@@ -433,7 +433,7 @@ impl Admitted {
     }
 
     /// Whether an island may answer: only for a port's own officers who have not opted out.
-    pub fn takes_an_island(&self) -> bool {
+    pub fn accepts_island(&self) -> bool {
         !self.connected_only && !self.is_system()
     }
 
@@ -481,7 +481,7 @@ impl Admitted {
 
     fn priority(&self, need: Need) -> Priority {
         let purpose = &self.caller.purpose;
-        Priority::of(need.function(purpose), purpose, self.gives_way && need.is_question())
+        Priority::of(need.function(purpose), purpose, self.gives_way && need.is_query())
     }
 
     /// The time remaining until the request's deadline.
@@ -491,23 +491,23 @@ impl Admitted {
     }
 
     /// The same request with a later deadline.
-    pub fn prolonged(&self, deadline: Duration) -> Self {
+    pub fn with_deadline(&self, deadline: Duration) -> Self {
         Self { end: Instant::now() + deadline, ..self.clone() }
     }
 
     /// A step of a stream, with its own deadline and audit event. Its time starts when it is admitted.
     pub fn renewed(&self, deadline: Duration) -> Self {
-        Self { arrived: Instant::now(), told: Arc::default(), ..self.prolonged(deadline) }
+        Self { arrived: Instant::now(), audited: Arc::default(), ..self.with_deadline(deadline) }
     }
 
     /// Marks the request as audited, whatever happens to the call from now on.
     pub fn mark_audited(&self) {
-        self.told.store(true, Ordering::Relaxed);
+        self.audited.store(true, Ordering::Relaxed);
     }
 
     /// Whether the request has been audited.
     pub fn is_audited(&self) -> bool {
-        self.told.load(Ordering::Relaxed)
+        self.audited.load(Ordering::Relaxed)
     }
 
     /// The payload of this request's event, so far as it is known before the answer.
@@ -597,10 +597,10 @@ mod tests {
             not_after: UnixMillis(0),
             policies: policies.iter().map(ToString::to_string).collect(),
         };
-        assert!(input(&[]).takes_card(&card(&[])));
-        assert!(input(&[PIV, "1.2.3"]).takes_card(&card(&["1.2.4", PIV])));
+        assert!(input(&[]).accepts_card(&card(&[])));
+        assert!(input(&[PIV, "1.2.3"]).accepts_card(&card(&["1.2.4", PIV])));
         for policy in [None, Some("2.16.840.1.101.3.2.1.3.1"), Some("2.16.840.1.101.3.2.1.3.13.1")] {
-            assert!(!input(&[PIV]).takes_card(&card(policy.as_slice())), "{policy:?}");
+            assert!(!input(&[PIV]).accepts_card(&card(policy.as_slice())), "{policy:?}");
         }
     }
 

@@ -38,7 +38,7 @@ impl Need {
     }
 
     /// Whether the call is a query. Queries can be shed, and lane queries measure the node's load.
-    pub fn is_question(self) -> bool {
+    pub fn is_query(self) -> bool {
         matches!(self, Self::Question | Self::Function(Function::PrimaryQuery))
     }
 }
@@ -57,7 +57,7 @@ mod tests {
         assert_eq!(function(Need::Function(Function::BatchVetting), "primary"), Some(Function::BatchVetting));
         assert_eq!(function(Need::Status, "primary"), Some(Function::ClusterStatus));
         assert_eq!((function(Need::Identity, "primary"), function(Need::Session, "primary")), (None, None));
-        assert!(Need::Question.is_question() && Need::Function(Function::PrimaryQuery).is_question());
-        assert!(!Need::Function(Function::BatchVetting).is_question(), "it waits its turn as it is");
+        assert!(Need::Question.is_query() && Need::Function(Function::PrimaryQuery).is_query());
+        assert!(!Need::Function(Function::BatchVetting).is_query(), "it waits its turn as it is");
     }
 }

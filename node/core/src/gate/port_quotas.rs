@@ -15,7 +15,7 @@ use super::admission::lock;
 use super::sign_ins::DirectoryQuotas;
 
 /// How long a fetched quota is reused for other requests. A replica caches a quota equally long.
-const GOOD_FOR: Duration = Duration::from_secs(1);
+const FRESH_FOR: Duration = Duration::from_secs(1);
 /// How long a fetched quota stays usable for the request that loaded it.
 const USABLE_FOR: Duration = Duration::from_secs(30);
 /// The cache size. Beyond this, the oldest entry is evicted.
@@ -23,7 +23,7 @@ const FETCHED_MAX: usize = 1_024;
 
 struct Fetched {
     shown: Arc<Shown>,
-    asked: Instant,
+    fetched_at: Instant,
     /// Set if this node has reported more usage since the fetch.
     is_outdated: bool,
 }
@@ -51,7 +51,7 @@ impl PortQuotas {
     pub async fn load(&self, wanted: Vec<Holder>, way: Way, within: Duration) -> Result<(), GroupError> {
         let mut holders = Vec::new();
         for holder in wanted {
-            let is_good = |it: &Fetched| !it.is_outdated && it.asked.elapsed() < GOOD_FOR;
+            let is_good = |it: &Fetched| !it.is_outdated && it.fetched_at.elapsed() < FRESH_FOR;
             let is_fetched = lock(&self.fetched).get(&(holder.clone(), way)).is_some_and(is_good);
             if !is_fetched && self.mirrored(&holder, way)?.is_none() {
                 holders.push(holder);
@@ -60,18 +60,18 @@ impl PortQuotas {
         if holders.is_empty() {
             return Ok(());
         }
-        let (asked, query) = (Instant::now(), DirectoryQuotas { holders, way });
+        let (fetched_at, query) = (Instant::now(), DirectoryQuotas { holders, way });
         let answer = timeout(within, self.directory.query(&query)).await.unwrap_or_else(|_| Err(self.unknown()));
         let mut fetched = lock(&self.fetched);
         // Another request may have got a newer answer meanwhile.
-        fetched.retain(|(holder, of), it| *of != way || it.asked > asked || !query.holders.contains(holder));
+        fetched.retain(|(holder, of), it| *of != way || it.fetched_at > fetched_at || !query.holders.contains(holder));
         for shown in answer? {
-            let oldest = || fetched.iter().min_by_key(|(_, it)| it.asked).map(|(key, _)| key.clone());
+            let oldest = || fetched.iter().min_by_key(|(_, it)| it.fetched_at).map(|(key, _)| key.clone());
             if let Some(oldest) = (fetched.len() >= FETCHED_MAX).then(oldest).flatten() {
                 fetched.remove(&oldest);
             }
             let key = (shown.holder.clone(), way);
-            fetched.entry(key).or_insert_with(|| Fetched { shown: Arc::new(shown), asked, is_outdated: false });
+            fetched.entry(key).or_insert_with(|| Fetched { shown: Arc::new(shown), fetched_at, is_outdated: false });
         }
         Ok(())
     }
@@ -81,7 +81,7 @@ impl PortQuotas {
         if let Some(shown) = self.mirrored(&key.0, key.1)? {
             return Ok(Arc::new(shown));
         }
-        let usable = |it: &Fetched| (it.asked.elapsed() < USABLE_FOR).then(|| it.shown.clone());
+        let usable = |it: &Fetched| (it.fetched_at.elapsed() < USABLE_FOR).then(|| it.shown.clone());
         lock(&self.fetched).get(key).and_then(usable).ok_or_else(|| self.unknown())
     }
 

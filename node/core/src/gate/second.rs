@@ -17,18 +17,18 @@ const EVERY: u64 = 256;
 
 /// Metrics of the checks. Clones share state.
 #[derive(Debug, Clone)]
-pub struct SecondLooks {
+pub struct CrossChecks {
     /// All label decisions, sampled or not.
-    looks: Arc<AtomicU64>,
+    decisions: Arc<AtomicU64>,
     taken: IntCounter,
     differ: IntCounter,
 }
 
-impl SecondLooks {
+impl CrossChecks {
     #[rustfmt::skip]
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         Ok(Self {
-            looks: Arc::default(),
+            decisions: Arc::default(),
             taken: registry.counter("portcullis_second_looks_total",
                 "Records checked against both labels and access policies.")?,
             differ: registry.counter("portcullis_second_looks_differ_total",
@@ -37,7 +37,7 @@ impl SecondLooks {
     }
 
     fn is_due(&self) -> bool {
-        self.looks.fetch_add(1, Ordering::Relaxed).is_multiple_of(EVERY)
+        self.decisions.fetch_add(1, Ordering::Relaxed).is_multiple_of(EVERY)
     }
 
     fn compare(&self, bundle: &Bundle, principal: &Principal, asked: &Request, visible: bool) {
@@ -63,14 +63,14 @@ pub struct Second {
     pub(super) known: Arc<Known>,
     /// A read request, complete except for its record.
     pub(super) asked: Request,
-    pub(super) looks: SecondLooks,
+    pub(super) cross_checks: CrossChecks,
 }
 
 impl Second {
     /// Counts a decision. If it is sampled, compares labels and policies and raises an alarm on a difference. The
     /// labels always decide, so that answers stay deterministic.
     pub fn look(&self, labels: impl FnOnce() -> Labels, visible: impl FnOnce(&Labels) -> bool) {
-        if !self.looks.is_due() {
+        if !self.cross_checks.is_due() {
             return;
         }
         let labels = labels();
@@ -78,7 +78,7 @@ impl Second {
         let principal = self.known.by(self.asked.function, self.asked.now);
         let object = Some(Object::labelled(labels, &self.known.principal.user));
         let asked = Request { object, ..self.asked.clone() };
-        self.looks.compare(&self.bundle, &principal, &asked, visible);
+        self.cross_checks.compare(&self.bundle, &principal, &asked, visible);
     }
 }
 
@@ -122,13 +122,13 @@ mod tests {
     #[test]
     fn sampled_decisions_are_rechecked_and_differences_are_counted() {
         let bundle = Bundle::built_in().expect("right");
-        let looks = SecondLooks::new(&Registry::default()).expect("registers");
-        let due = (0..3 * EVERY).filter(|_| looks.is_due()).count();
+        let cross_checks = CrossChecks::new(&Registry::default()).expect("registers");
+        let due = (0..3 * EVERY).filter(|_| cross_checks.is_due()).count();
         assert_eq!(due, 3);
         for (visible, owner, differ) in [(true, "CBP", 0), (false, "ICE", 0), (true, "ICE", 1), (false, "CBP", 2)] {
-            looks.compare(&bundle, &officer(), &reads(owner), visible);
-            assert_eq!(looks.differ.get(), differ, "{owner} {visible}");
+            cross_checks.compare(&bundle, &officer(), &reads(owner), visible);
+            assert_eq!(cross_checks.differ.get(), differ, "{owner} {visible}");
         }
-        assert_eq!(looks.taken.get(), 4);
+        assert_eq!(cross_checks.taken.get(), 4);
     }
 }

@@ -33,7 +33,7 @@ impl Seen {
     }
 
     /// Records activity in a session.
-    pub fn tell(&self, session: Hash, at: UnixMillis) {
+    pub fn report(&self, session: Hash, at: UnixMillis) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         if waiting.len() < SEEN_QUEUE_MAX || waiting.contains_key(&session) {
             waiting.insert(session, at);

@@ -26,7 +26,7 @@ const UNUSED: Duration = Duration::from_millis(IDLE_MAX_MS);
 /// island.
 const FETCH_MAX: Duration = Duration::from_secs(2);
 
-struct Guest {
+struct RemoteSession {
     session: Session,
     /// The copy is at least as new as this entry of the directory.
     index: u64,
@@ -36,12 +36,12 @@ struct Guest {
 pub(super) struct Sessions {
     directory: Group,
     station: Station,
-    guests: Mutex<BTreeMap<Hash, Guest>>,
+    remote: Mutex<BTreeMap<Hash, RemoteSession>>,
 }
 
 impl Sessions {
     pub fn new(directory: Group) -> Self {
-        Self { station: directory.station(), directory, guests: Mutex::default() }
+        Self { station: directory.station(), directory, remote: Mutex::default() }
     }
 
     fn applied(&self) -> u64 {
@@ -59,23 +59,23 @@ impl Sessions {
         }
         let found = self.directory.read(|state| self.station.session(state.0, handle))?;
         if found.is_some() {
-            lock(&self.guests).remove(handle);
+            lock(&self.remote).remove(handle);
         }
         Ok(found)
     }
 
     /// A guest's copy and its index. This counts as a use.
-    fn guest(&self, handle: &Hash) -> Option<(Session, u64)> {
-        let mut guests = lock(&self.guests);
-        let guest = guests.get_mut(handle).filter(|guest| guest.used.elapsed() < UNUSED)?;
-        guest.used = Instant::now();
-        Some((guest.session.clone(), guest.index))
+    fn remote_session(&self, handle: &Hash) -> Option<(Session, u64)> {
+        let mut remote = lock(&self.remote);
+        let remote_session = remote.get_mut(handle).filter(|remote_session| remote_session.used.elapsed() < UNUSED)?;
+        remote_session.used = Instant::now();
+        Some((remote_session.session.clone(), remote_session.index))
     }
 
     /// What this node last knew of a session.
     pub fn find_offline(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
-        let guest = || self.guest(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
-        Ok(self.stored(handle)?.or_else(guest))
+        let remote_session = || self.remote_session(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
+        Ok(self.stored(handle)?.or_else(remote_session))
     }
 
     /// A session, no older than this node's copy of the directory.
@@ -88,7 +88,7 @@ impl Sessions {
 
     async fn find_elsewhere(&self, handle: &Hash, left: Duration) -> Result<Option<Session>, GroupError> {
         let end = Instant::now() + left;
-        match self.guest(handle).filter(|_| is_partial(&self.directory)) {
+        match self.remote_session(handle).filter(|_| is_partial(&self.directory)) {
             Some((session, index)) if index >= self.applied() || injected("guest-session-never-ends") => {
                 return Ok(Some(session));
             }
@@ -112,15 +112,15 @@ impl Sessions {
     async fn fetch(&self, handles: Vec<Hash>) -> Result<Vec<Option<Session>>, GroupError> {
         let (index, query) = (self.applied(), DirectorySessions { handles });
         let found = self.directory.query(&query).await?;
-        let mut guests = lock(&self.guests);
+        let mut remote = lock(&self.remote);
         for (handle, session) in query.handles.iter().zip(found.iter().cloned()) {
-            let known = guests.get(handle).map(|guest| (guest.index, guest.used));
+            let known = remote.get(handle).map(|remote_session| (remote_session.index, remote_session.used));
             match (session, known) {
-                (None, _) => drop(guests.remove(handle)),
+                (None, _) => drop(remote.remove(handle)),
                 (Some(_), Some((newer, _))) if newer > index => {}
-                (Some(session), Some((_, used))) => drop(guests.insert(*handle, Guest { session, index, used })),
-                (Some(session), None) if guests.len() < ISLAND_SESSIONS_MAX => {
-                    guests.insert(*handle, Guest { session, index, used: Instant::now() });
+                (Some(session), Some((_, used))) => drop(remote.insert(*handle, RemoteSession { session, index, used })),
+                (Some(session), None) if remote.len() < ISLAND_SESSIONS_MAX => {
+                    remote.insert(*handle, RemoteSession { session, index, used: Instant::now() });
                 }
                 // Not cached: it is fetched for each request, and becomes unusable here if the link fails.
                 (Some(_), None) => {}
@@ -130,10 +130,10 @@ impl Sessions {
     }
 
     /// Keeps the guests as current as the mirror, until it is dropped. It sends nothing while there are none.
-    pub async fn keep_guests(&self) {
+    pub async fn keep_remote_sessions(&self) {
         loop {
             self.directory.pause(REFRESH).await;
-            let outdated = self.outdated_guests();
+            let outdated = self.outdated_remote_sessions();
             for handles in outdated.chunks(SEEN_MAX) {
                 if let Err(error) = self.fetch(handles.to_vec()).await {
                     tracing::debug!(%error, "the sessions of other stations were not refreshed");
@@ -143,13 +143,13 @@ impl Sessions {
         }
     }
 
-    fn outdated_guests(&self) -> Vec<Hash> {
-        let mut guests = lock(&self.guests);
-        if guests.is_empty() || injected("guest-session-never-ends") {
+    fn outdated_remote_sessions(&self) -> Vec<Hash> {
+        let mut remote = lock(&self.remote);
+        if remote.is_empty() || injected("guest-session-never-ends") {
             return Vec::new();
         }
         let (is_partial, applied) = (is_partial(&self.directory), self.applied());
-        guests.retain(|_, guest| is_partial && guest.used.elapsed() < UNUSED);
-        guests.iter().filter(|(_, guest)| guest.index < applied).map(|(handle, _)| *handle).collect()
+        remote.retain(|_, remote_session| is_partial && remote_session.used.elapsed() < UNUSED);
+        remote.iter().filter(|(_, remote_session)| remote_session.index < applied).map(|(handle, _)| *handle).collect()
     }
 }

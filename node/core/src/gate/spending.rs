@@ -42,21 +42,21 @@ use crate::runtime::error::{ApiError, BUSY};
 
 /// The batching delay when no answer is waiting.
 const LINGER: Duration = Duration::from_millis(100);
-/// The wait while a holder's unreported records are at most one part in [`TRIFLE_SHARE`] of the quota. Each entry
+/// The wait while a holder's unreported records are at most one part in [`SMALL_USAGE_SHARE`] of the quota. Each entry
 /// rewrites whole counters on every node.
-const TRIFLE_LINGER: Duration = Duration::from_millis(500);
-const TRIFLE_SHARE: u32 = 4 * SHOWN_AHEAD_SHARE;
+const SMALL_USAGE_LINGER: Duration = Duration::from_millis(500);
+const SMALL_USAGE_SHARE: u32 = 4 * SHOWN_AHEAD_SHARE;
 const DEADLINE: Duration = Duration::from_secs(5);
 /// The pause between retries while the directory is unavailable.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// After this long the local replica has the directory's reply, or is too stale to authorise anything.
-const KNOWN_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
+const REPLICATED_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
 /// How long a holder's set of shown records is cached, since it is large.
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const RECHECK_PAUSE: Duration = Duration::from_secs(1);
 /// Holders in the cache. Beyond this, all are reloaded, as they soon would be anyway.
 const KNOWN_MAX: usize = 1_024;
 /// How long a lane at a port waits for the quota of a user of another station.
-const GUEST_WAIT: Duration = Duration::from_secs(1);
+const REMOTE_USER_WAIT: Duration = Duration::from_secs(1);
 /// Large pages must leave this fraction (1/n) of a quota for other work.
 const RESERVED_SHARE: u32 = 5;
 /// Background reads stop once this fraction (1/n) of a quota is used.
@@ -153,7 +153,7 @@ struct QuotaUsage {
 }
 
 /// What an answer adds to the counts of its holder and agency.
-struct News {
+struct AddedUsage {
     marks: Vec<Mark>,
     own: u32,
     agency: u32,
@@ -214,7 +214,7 @@ impl Spending {
         let Some(Charged { holder, way, agency, .. }) = Charged::of(admitted) else { return Ok(()) };
         let (mut holders, left) = (vec![holder], admitted.left()?);
         holders.extend((way == Way::Desk).then(|| Holder::Agency(agency.id.clone())));
-        let within = if way == Way::Lane { GUEST_WAIT.min(left / 3) } else { left };
+        let within = if way == Way::Lane { REMOTE_USER_WAIT.min(left / 3) } else { left };
         match self.0.at_port.load(holders, way, within).await {
             // Its hits are shown in minimal form.
             Err(_) if way == Way::Lane => Ok(()),
@@ -243,9 +243,9 @@ impl Spending {
                 }
             },
             Way::Desk => {
-                let stands = self.usage(&charged, admitted.at)?;
-                let spent = stands.allowance.is_spent(stands.own, stands.agency);
-                if spent { Err(self.spent(&stands, admitted.at)) } else { Ok(()) }
+                let usage = self.usage(&charged, admitted.at)?;
+                let spent = usage.allowance.is_spent(usage.own, usage.agency);
+                if spent { Err(self.spent(&usage, admitted.at)) } else { Ok(()) }
             }
         }
     }
@@ -274,26 +274,26 @@ impl Spending {
     ) -> Result<(), ApiError> {
         self.load(admitted).await?;
         let (now, left) = (admitted.at, admitted.left()?);
-        let stands = match self.usage(charged, now) {
+        let usage = match self.usage(charged, now) {
             // A port mirrors no vetting quota, and an island shows only what any lane sees without a charge.
             Err(ApiError::Group(GroupError::Unavailable { .. }))
                 if admitted.on_island && charged.way == Way::Vetting =>
             {
                 return Ok(());
             }
-            stands => stands?,
+            result => result?,
         };
-        let news = stands.news(marks.iter().copied(), now);
-        let QuotaUsage { allowance, own, agency, ahead, .. } = stands;
-        if news.marks.is_empty() {
+        let added = usage.added(marks.iter().copied(), now);
+        let QuotaUsage { allowance, own, agency, ahead, .. } = usage;
+        if added.marks.is_empty() {
             // Another answer with the same records may have been refused since this one was admitted.
             let goes = charged.way == Way::Vetting || allowance.allows(own, agency);
-            return if goes { Ok(()) } else { Err(self.spent(&stands, now)) };
+            return if goes { Ok(()) } else { Err(self.spent(&usage, now)) };
         }
-        let many = news.own;
-        let room = allowance.allows(own.saturating_add(many), agency.saturating_add(news.agency));
+        let many = added.own;
+        let room = allowance.allows(own.saturating_add(many), agency.saturating_add(added.agency));
         let waits = !room || ahead.saturating_add(many) > allowance.own / SHOWN_AHEAD_SHARE;
-        let counted = self.enqueue(charged, news, allowance, event()?, waits)?;
+        let counted = self.enqueue(charged, added, allowance, event()?, waits)?;
         if !waits {
             return Ok(());
         }
@@ -314,41 +314,41 @@ impl Spending {
             }
             return Ok(());
         }
-        let mut shown = Shown::clone(&stands.shown);
+        let mut shown = Shown::clone(&usage.shown);
         shown.add(&marks.iter().copied().collect::<Vec<_>>(), now);
-        Err(self.spent(&QuotaUsage { shown: Arc::new(shown), own: counted.own, agency: counted.agency, ..stands }, now))
+        Err(self.spent(&QuotaUsage { shown: Arc::new(shown), own: counted.own, agency: counted.agency, ..usage }, now))
     }
 
     /// The records over a lane officer's quota, which must be shown in minimal form. The remaining quota goes to the
     /// first marks.
-    pub fn beyond_at_the_lane(
+    pub fn over_quota_at_lane(
         &self,
         charged: &Charged<'_>,
         marks: &[Mark],
         event: impl FnOnce() -> Result<EventDraft, ApiError>,
         now: UnixMillis,
     ) -> Result<BTreeSet<Mark>, ApiError> {
-        let stands = match self.usage(charged, now) {
+        let usage = match self.usage(charged, now) {
             // A port that could not load the quota must not stop the lane.
             Err(ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
                 return Ok(marks.iter().copied().collect());
             }
-            stands => stands?,
+            result => result?,
         };
         // Include those that would not be counted, or they would always be shown in full.
         let mut seen = BTreeSet::new();
         let mut new = marks.to_vec();
-        new.retain(|mark| !stands.shown.has(*mark, now) && seen.insert(*mark));
+        new.retain(|mark| !usage.shown.has(*mark, now) && seen.insert(*mark));
         if new.is_empty() {
             return Ok(BTreeSet::new());
         }
-        let QuotaUsage { allowance, own, ahead, .. } = stands;
+        let QuotaUsage { allowance, own, ahead, .. } = usage;
         let ahead = (allowance.own / SHOWN_AHEAD_SHARE_LANE).max(1).saturating_sub(ahead);
         let room = usize::try_from(allowance.own.saturating_sub(own).min(ahead)).unwrap_or(usize::MAX);
         // Show as many in full as fit, so that the quota is used up and raises its alert.
         let mut beyond = new.split_off(room.min(new.len()));
-        let news = stands.news(new.iter().copied(), now);
-        if !news.marks.is_empty() && self.enqueue(charged, news, allowance, event()?, false).is_err() {
+        let added = usage.added(new.iter().copied(), now);
+        if !added.marks.is_empty() && self.enqueue(charged, added, allowance, event()?, false).is_err() {
             beyond.append(&mut new);
         }
         if !beyond.is_empty() {
@@ -357,9 +357,9 @@ impl Spending {
         Ok(beyond.into_iter().collect())
     }
 
-    fn spent(&self, stands: &QuotaUsage, now: UnixMillis) -> ApiError {
+    fn spent(&self, usage: &QuotaUsage, now: UnixMillis) -> ApiError {
         self.0.metrics.refused(Way::Desk);
-        let QuotaUsage { shown, allowance, own, .. } = stands;
+        let QuotaUsage { shown, allowance, own, .. } = usage;
         let by_agency = *own < allowance.own;
         let most = if by_agency { allowance.sparing } else { allowance.own };
         ApiError::BudgetSpent { by_agency, until: shown.frees(most, now) }
@@ -369,7 +369,7 @@ impl Spending {
     fn enqueue(
         &self,
         charged: &Charged<'_>,
-        news: News,
+        added: AddedUsage,
         allowance: Allowance,
         event: EventDraft,
         waits: bool,
@@ -378,7 +378,7 @@ impl Spending {
         let told = Told {
             holder: charged.holder.clone(),
             way: charged.way,
-            marks: news.marks,
+            marks: added.marks,
             budget: allowance.own,
             agency: allowance.agency.map(|most| (charged.agency.id.clone(), most)),
             event,
@@ -387,15 +387,15 @@ impl Spending {
         let mut lately = lock(&self.0.told);
         let own =
             lately.entry(charged.key()).or_insert_with(|| UnreportedUsage { ahead: 0, counted: 0, at: Instant::now() });
-        own.ahead = own.ahead.saturating_add(news.own);
+        own.ahead = own.ahead.saturating_add(added.own);
         let linger = match waits {
             true => Duration::ZERO,
-            false if own.ahead <= allowance.own / TRIFLE_SHARE => TRIFLE_LINGER,
+            false if own.ahead <= allowance.own / SMALL_USAGE_SHARE => SMALL_USAGE_LINGER,
             false => LINGER,
         };
         drop(lately);
         self.0.metrics.waiting.inc();
-        place.send(Waiting { told, many: news.own, due: Instant::now() + linger, done });
+        place.send(Waiting { told, many: added.own, due: Instant::now() + linger, done });
         Ok(counted)
     }
 
@@ -412,10 +412,10 @@ impl Spending {
         let of_agency = || self.shown_to((Holder::Agency(charged.agency.id.clone()), charged.way), now);
         let (together, agency) = allowance.agency.map(|_| of_agency()).transpose()?.unzip();
         let counted = lock(&self.0.agencies).get(&charged.agency.id).copied();
-        let counted = counted.filter(|(at, _)| at.elapsed() < KNOWN_AFTER).map_or(0, |(_, counted)| counted);
+        let counted = counted.filter(|(at, _)| at.elapsed() < REPLICATED_AFTER).map_or(0, |(_, counted)| counted);
         let agency = agency.map_or(0, |agency| agency.max(counted));
         let (ahead, counted) = match lock(&self.0.told).get(&charged.key()) {
-            Some(lately) if lately.at.elapsed() < KNOWN_AFTER => (lately.ahead, lately.counted),
+            Some(lately) if lately.at.elapsed() < REPLICATED_AFTER => (lately.ahead, lately.counted),
             Some(lately) => (lately.ahead, 0),
             None => (0, 0),
         };
@@ -429,7 +429,7 @@ impl Spending {
             let shown = self.0.at_port.read(&key)?;
             return Ok((shown.clone(), shown.count(now)));
         }
-        if let Some((_, shown, count)) = lock(&self.0.known).get(&key).filter(|(at, ..)| at.elapsed() < LOOK_AGAIN) {
+        if let Some((_, shown, count)) = lock(&self.0.known).get(&key).filter(|(at, ..)| at.elapsed() < RECHECK_PAUSE) {
             return Ok((shown.clone(), *count));
         }
         let shown = Arc::new(self.0.directory.read(|state| state.shown(&key.0, key.1))?);
@@ -511,7 +511,7 @@ impl Spending {
                 }
                 Err(error) => tracing::debug!(%error, "retrying a quota usage update"),
             }
-            tokio::time::sleep(AGAIN).await;
+            tokio::time::sleep(RETRY_PAUSE).await;
         };
         let now = Instant::now();
         let mut lately = lock(&self.0.told);
@@ -537,12 +537,12 @@ impl Spending {
             // There may be no waiter.
             let _ = done.send(counted);
         }
-        lately.retain(|_, own| own.ahead > 0 || own.at.elapsed() < KNOWN_AFTER);
+        lately.retain(|_, own| own.ahead > 0 || own.at.elapsed() < REPLICATED_AFTER);
     }
 }
 
 impl QuotaUsage {
-    fn news(&self, marks: impl Iterator<Item = Mark> + Clone, now: UnixMillis) -> News {
+    fn added(&self, marks: impl Iterator<Item = Mark> + Clone, now: UnixMillis) -> AddedUsage {
         let new_to = |shown: &Shown| {
             let new = shown.new_of(marks.clone(), now);
             let many = u32::try_from(new.len()).unwrap_or(u32::MAX).saturating_mul(shown.each(now));
@@ -553,6 +553,6 @@ impl QuotaUsage {
         marks.extend(to_agency);
         marks.sort_unstable();
         marks.dedup();
-        News { marks, own, agency }
+        AddedUsage { marks, own, agency }
     }
 }

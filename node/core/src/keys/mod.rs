@@ -38,9 +38,9 @@ use crate::runtime::error::ApiError;
 use crate::runtime::nonces::Nonces;
 
 /// The interval between checks that this month's and next month's keys exist.
-const LOOK: Duration = Duration::from_secs(60);
+const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// The shorter interval used while those keys are missing.
-const LOOK_AGAIN: Duration = Duration::from_millis(250);
+const RECHECK_PAUSE: Duration = Duration::from_millis(250);
 /// The deadline for creating a key in the background.
 const DEADLINE: Duration = Duration::from_secs(5);
 /// The maximum number of attempts to create a key while no other key is being created.
@@ -340,7 +340,7 @@ impl Keys {
     pub async fn keep(self, stopping: CancellationToken) {
         let Some(directory) = &self.0.directory else { return };
         let mut progress = directory.machine().progress();
-        let mut again = LOOK_AGAIN;
+        let mut again = RECHECK_PAUSE;
         loop {
             let powers = progress.borrow_and_update().powers;
             let looked = tokio::select! {
@@ -352,14 +352,14 @@ impl Keys {
             }
             let pause = match looked {
                 Ok(()) => {
-                    again = LOOK_AGAIN;
-                    LOOK
+                    again = RECHECK_PAUSE;
+                    CHECK_INTERVAL
                 }
                 Err(error) => {
-                    if again == LOOK {
+                    if again == CHECK_INTERVAL {
                         tracing::error!(%error, "cannot create the data encryption keys for this month and the next");
                     }
-                    let next = (again * 2).min(LOOK);
+                    let next = (again * 2).min(CHECK_INTERVAL);
                     std::mem::replace(&mut again, next)
                 }
             };

@@ -29,7 +29,7 @@ const LANES: u32 = 1;
 const SALT_BYTES: usize = 16;
 
 /// A dummy hash of an unknown password, checked when an account has none so that the timing is the same.
-const NOBODYS: &str =
+const DUMMY_HASH: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBwYXNzd29yZA$aW4gdHJ1dGggaXQgaXMgdGhlIGhhc2ggb2Ygbm9vbmU";
 
 /// The permits for hashing. Clones share them.
@@ -105,7 +105,7 @@ impl Passwords {
         within: Duration,
     ) -> Result<bool, ApiError> {
         let hash = match factors {
-            None => NOBODYS.to_string(),
+            None => DUMMY_HASH.to_string(),
             Some(factors) => {
                 let hash = self.keys.open(Scope::Password(object(user)), &factors.password).map_err(broken)?;
                 String::from_utf8(hash).map_err(|_| ApiError::Internal("a password hash is not valid text".into()))?
@@ -218,13 +218,13 @@ mod tests {
     async fn t12_an_account_without_a_password_is_checked_against_a_hash_of_equal_cost() {
         let (own, user) = (passwords(3), UserId::new("officer").expect("code"));
         let (set, hash) = factors(&own, &user, 1).await;
-        assert!(argon2::PasswordHash::new(NOBODYS).is_ok(), "it is looked at, and not refused unread");
+        assert!(argon2::PasswordHash::new(DUMMY_HASH).is_ok(), "it is looked at, and not refused unread");
         // What determines the work: algorithm, version, cost, and the lengths of salt and hash.
         let cost = |hash: &str| {
             let parts: Vec<String> = hash.split('$').map(str::to_string).collect();
             (parts[..4].to_vec(), parts[4..].iter().map(String::len).collect::<Vec<_>>())
         };
-        assert_eq!(cost(NOBODYS), cost(&hash));
+        assert_eq!(cost(DUMMY_HASH), cost(&hash));
         let held = own.hashing.places.clone().acquire_owned().await.expect("free");
         for factors in [Some(&set), None] {
             let busy = own.is_right(&user, &typed("wrong"), factors, Duration::from_millis(10)).await;

@@ -21,17 +21,17 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
-use super::{DEADLINE, Keys, LOOK};
+use super::{DEADLINE, Keys, CHECK_INTERVAL};
 
 /// Rows scanned at a time.
 const PAGE: usize = 256;
 /// The pause between pages, which leaves time for requests.
 const PAUSE: Duration = Duration::from_millis(5);
-const _: () = assert!(LOOK.as_millis() as u64 >= DEADLINE_MAX_MS, "no call outlasts the pause between two passes");
+const _: () = assert!(CHECK_INTERVAL.as_millis() as u64 >= DEADLINE_MAX_MS, "no call outlasts the pause between two passes");
 /// Scan again after this long: a node that was cut off from the directory may have used an old key.
-const LOOK_AFTER: Duration = Duration::from_secs(60 * 60);
+const RESCAN_AFTER: Duration = Duration::from_secs(60 * 60);
 /// The pause after a pass that found something or failed.
-const AGAIN: Duration = Duration::from_secs(5);
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
 /// A set of keys, and the time at which they were found unused.
 type Found = Option<(BTreeSet<u32>, Instant)>;
@@ -57,8 +57,8 @@ impl Keys {
                 tracing::error!(%error, "cannot read the data encryption keys");
                 Default::default()
             });
-            let is_done = |(keys, at): &(BTreeSet<u32>, Instant)| replaced.is_subset(keys) && at.elapsed() < LOOK_AFTER;
-            let mut pause = LOOK;
+            let is_done = |(keys, at): &(BTreeSet<u32>, Instant)| replaced.is_subset(keys) && at.elapsed() < RESCAN_AFTER;
+            let mut pause = CHECK_INTERVAL;
             if !group.leads() {
                 (done, once) = Default::default();
                 pending.set(0);
@@ -74,17 +74,17 @@ impl Keys {
                 match pass {
                     // A call that encrypted under an old key cannot outlast the pause between two empty passes.
                     Ok(0)
-                        if once.as_ref().is_some_and(|(keys, at)| replaced.is_subset(keys) && at.elapsed() >= LOOK) =>
+                        if once.as_ref().is_some_and(|(keys, at)| replaced.is_subset(keys) && at.elapsed() >= CHECK_INTERVAL) =>
                     {
                         (done, once) = (Some((replaced, Instant::now())), None);
                         pending.set(register.awaits(group.id()).into());
                     }
                     Ok(0) if once.as_ref().is_some_and(|(keys, _)| replaced.is_subset(keys)) => {}
                     Ok(0) => once = Some((replaced, Instant::now())),
-                    Ok(_) => pause = AGAIN,
+                    Ok(_) => pause = RETRY_PAUSE,
                     Err(error) => {
                         tracing::debug!(%error, group = label, "re-encryption will be retried");
-                        pause = AGAIN;
+                        pause = RETRY_PAUSE;
                     }
                 }
             }
@@ -162,14 +162,14 @@ impl Keys {
     fn reencrypt(&self, group: &Group, ring: &Keyring, row: &BodyRow) -> Option<Resealed> {
         let scope = row.body.scope();
         let Sealed { key, nonce, .. } = row.sealed;
-        let anew = ring.open(scope, &row.sealed).map(Zeroizing::new).and_then(|plain| match row.body.dataset() {
+        let resealed = ring.open(scope, &row.sealed).map(Zeroizing::new).and_then(|plain| match row.body.dataset() {
             None => ring.seal(scope, self.nonce(), &plain),
             Some(dataset) => {
                 let bucket = ring.bucket(key).unwrap_or_else(|| Bucket::of_record(dataset, self.0.clock.now()));
                 ring.seal_in(bucket, scope, self.nonce(), &plain)
             }
         });
-        match anew {
+        match resealed {
             Ok(sealed) => Some(Resealed { body: row.body.clone(), from: (key, nonce), sealed }),
             Err(error) => {
                 self.0.metrics.failed.with_label_values(&[&group.id().to_string()]).inc();

@@ -68,12 +68,12 @@ async fn scatter<T, Q: Query<Output = Vec<T>>>(
         let share = routing.holder(id.slot())?;
         groups.entry(share.id()).or_insert((share, Vec::new())).1.push(at);
     }
-    let (mut order, mut asked) = (Vec::new(), Vec::new());
+    let (mut order, mut calls) = (Vec::new(), Vec::new());
     for (share, places) in groups.into_values() {
-        asked.push(in_pages(share, places.iter().map(|at| wanted[*at]).collect(), query));
+        calls.push(in_pages(share, places.iter().map(|at| wanted[*at]).collect(), query));
         order.extend(places);
     }
-    let answers = try_join_all(asked).await?;
+    let answers = try_join_all(calls).await?;
     let mut found = Vec::from_iter(order.into_iter().zip(answers.into_iter().flatten()));
     found.sort_by_cached_key(|(at, _)| *at);
     Ok(found.into_iter().map(|(_, one)| one).collect())

@@ -210,15 +210,15 @@ impl Changes {
         let gap = cursor.skip_gap(&head);
         let (next, loaded, records) = Default::default();
         let mut changes = Self { routing: routing.clone(), head, cursor, gap, next, loaded, records };
-        let mut asked = Vec::new();
+        let mut calls = Vec::new();
         for share in routing.shares() {
             let mut wanted = Vec::new();
             for slot in share.slots().iter() {
                 wanted.extend(std::iter::repeat(slot).zip(changes.unread(slot, FIRST_READ)));
             }
-            asked.push(load(share, wanted));
+            calls.push(load(share, wanted));
         }
-        changes.loaded = try_join_all(asked).await?.into_iter().flatten().collect();
+        changes.loaded = try_join_all(calls).await?.into_iter().flatten().collect();
         SlotSet::all().iter().try_for_each(|slot| changes.queue(slot))?;
         Ok(changes)
     }

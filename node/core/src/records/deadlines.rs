@@ -19,7 +19,7 @@ use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
 /// The interval between checks. Until the next one, readers see an approval as overdue.
-const LOOK: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(5);
 
 /// Proposes the entries that apply deadlines.
@@ -38,7 +38,7 @@ impl Sweeper {
         loop {
             tokio::select! {
                 () = stopping.cancelled() => return,
-                () = group.pause(LOOK) => {}
+                () = group.pause(CHECK_INTERVAL) => {}
             }
             let swept = tokio::select! {
                 () = stopping.cancelled() => return,

@@ -17,7 +17,7 @@ use crate::records::DATASET;
 use crate::runtime::queries::queries;
 
 /// The number of episodes per node that the status shows.
-const EPISODES_TOLD: usize = 8;
+const EPISODES_SHOWN: usize = 8;
 /// Undelivered decisions that the status counts in a log.
 const UNDELIVERED_COUNTED_MAX: usize = 100_000;
 
@@ -91,6 +91,6 @@ queries! {
     /// The newest episodes, and the number of undelivered decisions.
     heavy IslandBacklog {} -> (Vec<Episode>, u64) = |state, _| {
         let undelivered = UNDELIVERED.scan(state.0).count(UNDELIVERED_COUNTED_MAX)?;
-        Ok((state.episodes(PAGE_MAX, EPISODES_TOLD)?, undelivered as u64))
+        Ok((state.episodes(PAGE_MAX, EPISODES_SHOWN)?, undelivered as u64))
     };
 }

@@ -120,7 +120,7 @@ impl Heading {
     }
 
     /// For a note or image attached to a record, with that record's owner and visibility.
-    pub fn beside(record: &RecordHeader, id: RecordId, kind: RecordKind) -> Self {
+    pub fn attached_to(record: &RecordHeader, id: RecordId, kind: RecordKind) -> Self {
         let (subject, dataset, level) = (record.subject, record.dataset, record.level);
         let (owner, labels) = (record.owner.clone(), record.labels_beside());
         Self { id, kind, subject, dataset, owner, level, labels, source: None, expires: None }
@@ -345,12 +345,12 @@ pub fn open_event(
 /// be rebuilt with the same digest.
 fn life_message(life: &Life) -> Option<v1::Life> {
     let place = life.primary.as_ref().filter(|_| life.came != Came::Unrecorded)?;
-    let told = |stamp: &Option<Stamp>| {
-        let told = stamp.as_ref().map(|stamp| (stamp.by.to_string(), stamp.at.rfc3339()));
-        told.unwrap_or_default()
+    let by_and_when = |stamp: &Option<Stamp>| {
+        let by_and_when = stamp.as_ref().map(|stamp| (stamp.by.to_string(), stamp.at.rfc3339()));
+        by_and_when.unwrap_or_default()
     };
-    let ((approved_by, approved_at), (satisfied_by, satisfied_at)) = (told(&place.approved), told(&place.satisfied));
-    let (removal_requested_by, removal_requested_at) = told(&life.removal);
+    let ((approved_by, approved_at), (satisfied_by, satisfied_at)) = (by_and_when(&place.approved), by_and_when(&place.satisfied));
+    let (removal_requested_by, removal_requested_at) = by_and_when(&life.removal);
     Some(v1::Life {
         stage: place.stage.to_string(),
         since: place.since.rfc3339(),

@@ -20,7 +20,7 @@ use crate::records::Records;
 use crate::runtime::error::ApiError;
 
 /// How long the staff list is cached.
-const GOOD_FOR_MS: u64 = 60_000;
+const FRESH_FOR_MS: u64 = 60_000;
 /// Prepared people in the cache of one search. Beyond this they are prepared again.
 const READY_MAX: usize = 10_000;
 
@@ -42,7 +42,7 @@ pub struct Colleagues(Mutex<Option<Arc<Staff>>>);
 impl Colleagues {
     fn staff(&self, directory: &Group, now: UnixMillis) -> Result<Arc<Staff>, ApiError> {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(staff) = kept.as_ref().filter(|staff| now.since(staff.read_at) < GOOD_FOR_MS) {
+        if let Some(staff) = kept.as_ref().filter(|staff| now.since(staff.read_at) < FRESH_FOR_MS) {
             return Ok(staff.clone());
         }
         let mut staff = Staff { read_at: now, ..Staff::default() };
@@ -201,8 +201,8 @@ impl<'a> Circles<'a> {
         let near = own(&self.records.open_personal(profile)?);
         let ready = near.iter().map(|near| Arc::new(Acquaintance::new(&near.person, self.tables))).collect();
         let mut circle = Circle { near, ready, others: 0 };
-        let none_of_his = self.protected.iter().filter(|(_, may_ask)| !may_ask.contains(profile.user.as_str()));
-        none_of_his.for_each(|(one, _)| circle.add(Tie::Protected, one.clone()));
+        let off_limits = self.protected.iter().filter(|(_, may_ask)| !may_ask.contains(profile.user.as_str()));
+        off_limits.for_each(|(one, _)| circle.add(Tie::Protected, one.clone()));
         circle.others = circle.near.len();
         Ok(circle)
     }

@@ -36,7 +36,7 @@ queries! {
 }
 
 /// A matched lookout and the querying user, whose name does not leave this node.
-pub struct Asked {
+pub struct QueuedNotice {
     by: UserId,
     met: Met,
 }
@@ -44,7 +44,7 @@ pub struct Asked {
 /// The queue of notices. Clones share it.
 #[derive(Clone)]
 pub struct Notices {
-    queue: mpsc::Sender<Asked>,
+    queue: mpsc::Sender<QueuedNotice>,
     lost: IntCounter,
 }
 
@@ -74,15 +74,15 @@ pub fn requested(admitted: &Admitted, hits: &[Hit], at_the_lane: bool) -> Vec<Me
 
 impl Notices {
     /// Pass the returned receiver to [`Notices::keep`].
-    pub fn new(lost: IntCounter) -> (Self, mpsc::Receiver<Asked>) {
-        let (queue, asked) = mpsc::channel(NOTICES_QUEUE_MAX);
-        (Self { queue, lost }, asked)
+    pub fn new(lost: IntCounter) -> (Self, mpsc::Receiver<QueuedNotice>) {
+        let (queue, receiver) = mpsc::channel(NOTICES_QUEUE_MAX);
+        (Self { queue, lost }, receiver)
     }
 
     /// Queues the notices of a released answer. Those that do not fit are dropped and counted.
     pub fn send(&self, by: &UserId, met: Vec<Met>) {
         for met in met {
-            if self.queue.try_send(Asked { by: by.clone(), met }).is_err() {
+            if self.queue.try_send(QueuedNotice { by: by.clone(), met }).is_err() {
                 self.lost.inc();
             }
         }
@@ -94,10 +94,10 @@ impl Notices {
     }
 
     /// Sends notices to their groups until the node has served its last call, then flushes the queue.
-    pub async fn keep(self, mut asked: mpsc::Receiver<Asked>, groups: Groups, served: CancellationToken) {
-        while let Some(batch) = gather(&mut asked, LINGER, NOTICES_BATCH_MAX, &served).await {
+    pub async fn keep(self, mut receiver: mpsc::Receiver<QueuedNotice>, groups: Groups, served: CancellationToken) {
+        while let Some(batch) = gather(&mut receiver, LINGER, NOTICES_BATCH_MAX, &served).await {
             let mut of_group: BTreeMap<GroupId, Vec<Met>> = BTreeMap::new();
-            for Asked { by, met } in batch {
+            for QueuedNotice { by, met } in batch {
                 match owner(&groups, &by, &met) {
                     Ok(Some(group)) => of_group.entry(group).or_default().push(met),
                     Ok(None) => {}
@@ -106,7 +106,7 @@ impl Notices {
             }
             for (group, met) in of_group {
                 let many = met.len() as u64;
-                if !told(&groups, group, met).await {
+                if !deliver(&groups, group, met).await {
                     self.lost.inc_by(many);
                 }
             }
@@ -125,7 +125,7 @@ fn owner(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, Gro
     Ok(record.filter(is_news).map(|_| group))
 }
 
-async fn told(groups: &Groups, group: GroupId, met: Vec<Met>) -> bool {
+async fn deliver(groups: &Groups, group: GroupId, met: Vec<Met>) -> bool {
     let envelope = of_the_cluster(Command::TellOwners(TellOwners { met }));
     for _ in 0..ATTEMPTS {
         let proposed = match groups.get(group) {

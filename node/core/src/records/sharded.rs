@@ -34,7 +34,7 @@ const TALLIES_MAX: usize = 64;
 /// The crossings after which a query starts no further token.
 const TALLIED_MAX: u64 = 50_000;
 /// How long a read waits for a shard. It outlasts an election.
-const PATIENCE_MAX: Duration = Duration::from_secs(5);
+const WAIT_MAX: Duration = Duration::from_secs(5);
 
 queries! {
     light StoreGet { wanted: Wanted } -> Option<StoredRecord> = |state, _| batches::read(state, *wanted);
@@ -116,7 +116,7 @@ fn newest_first(lists: Vec<Vec<Timed>>, limit: usize) -> Vec<Timed> {
 
 /// How much of a request's time goes to waiting for shards. The rest is for the error that names the missing one.
 pub fn patience(groups: &Groups, left: Duration) -> Duration {
-    if matches!(groups.layout(), Ok(Some(_))) { PATIENCE_MAX.min(left * 3 / 4) } else { left }
+    if matches!(groups.layout(), Ok(Some(_))) { WAIT_MAX.min(left * 3 / 4) } else { left }
 }
 
 async fn candidates_in(share: &Share, query: &StoreCandidates, within: Duration) -> Result<Vec<RecordId>> {
@@ -197,16 +197,16 @@ impl RecordStore for ShardedStore {
 
     async fn find(&self, dataset: Dataset, token: Token) -> Result<Found> {
         let (routing, query) = (self.0.routing()?, StoreFind { dataset, token });
-        let asked = Vec::from_iter(routing.shares().map(|share| share.query(&query)));
-        let answers = join_all(asked).await;
+        let calls = Vec::from_iter(routing.shares().map(|share| share.query(&query)));
+        let answers = join_all(calls).await;
         let groups = routing.shares().zip(answers).map(|(share, ids)| (share.id(), ids.map_err(Into::into))).collect();
         Ok(Found { groups, missing: routing.whole().err().map(Into::into) })
     }
 
     async fn candidates(&self, tokens: Vec<(Token, usize)>, enough: usize, within: Duration) -> Result<Found> {
         let (routing, query) = (self.0.routing()?, StoreCandidates { tokens, enough });
-        let asked = Vec::from_iter(routing.shares().map(|share| candidates_in(share, &query, within)));
-        let answers = join_all(asked).await;
+        let calls = Vec::from_iter(routing.shares().map(|share| candidates_in(share, &query, within)));
+        let answers = join_all(calls).await;
         let groups = routing.shares().map(Share::id).zip(answers).collect();
         Ok(Found { groups, missing: routing.whole().err().map(Into::into) })
     }
@@ -228,8 +228,8 @@ impl RecordStore for ShardedStore {
             let share = routing.holder(slot)?;
             shares.insert(share.id(), share);
         }
-        let asked = Vec::from_iter(shares.into_values().map(|share| share.query(&query)));
-        Ok(newest_first(try_join_all(asked).await?, limit))
+        let calls = Vec::from_iter(shares.into_values().map(|share| share.query(&query)));
+        Ok(newest_first(try_join_all(calls).await?, limit))
     }
 
     async fn untallied(&self) -> Result<SlotSet> {

@@ -78,7 +78,7 @@ enum Keeper {
     Matter(Token),
 }
 
-type Sees<'a> = &'a (dyn Fn(&RecordHeader) -> bool + Sync);
+type IsVisible<'a> = &'a (dyn Fn(&RecordHeader) -> bool + Sync);
 
 /// Reads all records groups, here or on other nodes. Its calls decrypt, so they belong in `Work::drive`.
 #[derive(Clone)]
@@ -103,7 +103,7 @@ fn readable<T>(opened: Result<T>) -> Result<Option<T>> {
 impl Survey {
     /// Assesses those records that `sees` accepts and that have a term of their own. Only matters that it accepts keep
     /// a crossing. The answers are in the order of the page.
-    pub async fn assess(&self, page: &[Surveyed], sees: Sees<'_>) -> Result<Vec<Option<Assessment>>> {
+    pub async fn assess(&self, page: &[Surveyed], sees: IsVisible<'_>) -> Result<Vec<Option<Assessment>>> {
         let (mut assessed, mut passengers, mut crossings) = (Vec::new(), Vec::new(), Vec::new());
         for row in page {
             let header = &row.record.header;
@@ -170,7 +170,7 @@ impl Survey {
     async fn kept_by_matters(
         &self,
         crossings: Vec<(RecordId, Token)>,
-        sees: Sees<'_>,
+        sees: IsVisible<'_>,
     ) -> Result<BTreeMap<RecordId, Status>> {
         let (ids, tokens): (Vec<RecordId>, Vec<Token>) = crossings.into_iter().unzip();
         let links = self.linked(ids.clone()).await?;

@@ -131,8 +131,8 @@ impl ApiError {
 
     /// Refuses a caller who holds the required functions but is not in the call's intended audience. A client cannot
     /// know that beforehand, so it scores no denial points.
-    pub fn only_for(whom: &str) -> Self {
-        let (denial, detail) = (Denial::Function, Some(format!("this is only for {whom}")));
+    pub fn only_for(users: &str) -> Self {
+        let (denial, detail) = (Denial::Function, Some(format!("this is only for {users}")));
         Self::Denied { denial, codes: vec![denial], detail, counts: false }
     }
 
@@ -363,8 +363,8 @@ mod tests {
 
     #[test]
     fn an_absent_object_reads_as_any_missing_record() {
-        let told = |error: ApiError| (error.code(), error.grpc(), error.public_text(), error.audit_text());
-        assert_eq!(told(ApiError::Absent), told(ApiError::NoRecord));
+        let shown = |error: ApiError| (error.code(), error.grpc(), error.public_text(), error.audit_text());
+        assert_eq!(shown(ApiError::Absent), shown(ApiError::NoRecord));
     }
 
     #[test]
@@ -373,8 +373,8 @@ mod tests {
         for cause in [ApiError::Internal("record SECRET".into()), damaged.into()] {
             assert!(cause.to_string().contains("SECRET"));
             let group = GroupId::Directory;
-            let told = Status::from(ApiError::from(GroupError::Unknown { group, reason: cause.as_cause() }));
-            assert!(told.message().ends_with(" log") && !told.message().contains("SECRET"), "{told}");
+            let shown = Status::from(ApiError::from(GroupError::Unknown { group, reason: cause.as_cause() }));
+            assert!(shown.message().ends_with(" log") && !shown.message().contains("SECRET"), "{shown}");
         }
         assert_eq!(ApiError::Deadline.as_cause(), ApiError::Deadline.to_string());
     }

@@ -107,7 +107,7 @@ mod tests {
     #[test]
     fn the_journal_is_bounded_keeps_event_fields_and_counts_alarms_without_fields() {
         let journal = Journal::default();
-        let told =
+        let lines =
             || journal.since(UnixMillis(0)).into_iter().map(|it| format!("{} {} {}", it.times, it.kind, it.text));
         tracing::subscriber::with_default(
             tracing_subscriber::registry().with(journal.listener(Arc::new(SystemClock))),
@@ -118,10 +118,10 @@ mod tests {
                     tracing::info!(event = "election", term = 3, "it leads");
                 }
                 let election = "1 election it leads term=3";
-                assert_eq!(told().collect::<Vec<_>>(), ["2 alarm records-0: it does not open", election, election]);
+                assert_eq!(lines().collect::<Vec<_>>(), ["2 alarm records-0: it does not open", election, election]);
                 (0..EVENTS_MAX).for_each(|_| tracing::info!(event = "move", "moved"));
             },
         );
-        assert!(told().eq(["1 move moved"; EVENTS_MAX]));
+        assert!(lines().eq(["1 move moved"; EVENTS_MAX]));
     }
 }

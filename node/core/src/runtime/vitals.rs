@@ -16,10 +16,10 @@ use tokio_util::sync::CancellationToken;
 use crate::runtime::env::{Gauges, Work};
 
 /// The interval between checks.
-const LOOK: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The pause after a failed leadership transfer, since each attempt blocks its group's writes.
-const AGAIN: Duration = Duration::from_secs(30);
+const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
 /// A node's health. Clones share state.
 #[derive(Clone)]
@@ -68,16 +68,16 @@ impl Vitals {
 
     /// Whether a new connection may stay. The last descriptors are kept for the stores: one that cannot open a file
     /// stops the node.
-    pub fn takes_connection(&self) -> bool {
-        self.takes_one_of(1)
+    pub fn accepts_connection(&self) -> bool {
+        self.has_spare_descriptors(1)
     }
 
     /// Whether a new unauthenticated connection may stay. These must leave half of the capacity for the others.
-    pub fn takes_open_connection(&self) -> bool {
-        self.takes_one_of(2)
+    pub fn accepts_open_connection(&self) -> bool {
+        self.has_spare_descriptors(2)
     }
 
-    fn takes_one_of(&self, part: u64) -> bool {
+    fn has_spare_descriptors(&self, part: u64) -> bool {
         let accepted = self.0.accepted.load(Ordering::Relaxed);
         let counted = |Use { used, limit }| Use { used: used + accepted, limit: limit / part };
         let is_short = self.room().descriptors.is_some_and(|before| counted(before).is_short(false));
@@ -106,7 +106,7 @@ impl Vitals {
                     self.0.used.with_label_values(&[resource]).set(of.used as i64);
                     self.0.limit.with_label_values(&[resource]).set(i64::try_from(of.limit).unwrap_or(i64::MAX));
                 }
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(CHECK_INTERVAL).await;
             }
         };
         stopping.run_until_cancelled(read).await;
@@ -135,11 +135,11 @@ impl Vitals {
                         tracing::error!(event = "ailment", %ailments, "this node is degraded and will lead only if no other node can")
                     }
                 }
-                let is_time = !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= AGAIN);
+                let is_time = !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= RETRY_PAUSE);
                 if join_all(groups.iter().filter(|_| is_time).map(Group::make_way)).await.iter().any(Result::is_err) {
                     failed = Some(Instant::now());
                 }
-                groups.pause(LOOK).await;
+                groups.pause(CHECK_INTERVAL).await;
             }
         };
         stopping.run_until_cancelled(examine).await;

@@ -10,7 +10,7 @@ use search::{PreparedRecord, Tables, is_candidate};
 
 use crate::records::Records;
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// The search keys of some active lookouts and travel documents.
 #[derive(Default)]
@@ -35,13 +35,13 @@ impl ChangedRecords {
     /// Whether a search or a document check would look at one of the records.
     pub fn may_match(
         &self,
-        question: &ScreeningQuery,
+        screening: &ScreeningQuery,
         documents: &[ShownDocument],
         records: &Records,
         tables: &Tables,
     ) -> bool {
         let mut numbers = Vec::from_iter(documents.iter().filter_map(|document| key_of(&document.number).ok()));
-        for search in &question.searches {
+        for search in &screening.searches {
             if self.lookouts.iter().any(|lookout| is_candidate(&search.prepared, lookout, tables)) {
                 return true;
             }

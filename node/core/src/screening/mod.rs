@@ -2,5 +2,5 @@
 
 pub mod changed;
 pub mod index_metrics;
-pub mod question;
+pub mod query;
 pub mod replica;

@@ -35,12 +35,12 @@ use crate::records::{DATASET, Records};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::screening::index_metrics::SearchMetrics;
-use crate::screening::question::ScreeningQuery;
-pub use again::Again;
+use crate::screening::query::ScreeningQuery;
+pub use again::RebuiltHits;
 pub use denied::denied_record;
 pub use hits::{Judge, Kept};
 pub use joint::{GroupHits, ask_together, is_short};
-pub use late::Lasted;
+pub use late::HistoricalHit;
 use tokio::sync::{Notify, watch};
 pub use trust::Doubt;
 
@@ -152,13 +152,13 @@ impl Replica {
     }
 
     /// Why a record does or does not match a query. None if it is absent or hidden from the caller.
-    pub fn explain(&self, share: &Share, id: RecordId, question: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
+    pub fn explain(&self, share: &Share, id: RecordId, screening: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
         // Read the index before the state, as a query does.
         let covered = self.views().covered();
         share.read_watch(|state| {
             let record = state.record(DATASET, id)?.filter(|record| record.header.kind == RecordKind::Lookout);
             let Some(record) = record else { return Ok(Err(ApiError::NoRecord)) };
-            let record = match question.visibility.admit(Hidden::new(record)) {
+            let record = match screening.visibility.admit(Hidden::new(record)) {
                 Ok(record) => record.into_inner(),
                 Err(denial) => return Ok(Err(ApiError::Hidden(denial))),
             };
@@ -171,7 +171,7 @@ impl Replica {
             };
             let list = record.header.source.as_ref().map(|source| &source.list);
             let (threshold, explained) =
-                question.explain(list, &opened.lookout, &opened.prepared, &self.0.judge.tables);
+                screening.explain(list, &opened.lookout, &opened.prepared, &self.0.judge.tables);
             Ok(Ok(RecordExplained {
                 group: share.id(),
                 version: record.header.version,

@@ -28,7 +28,7 @@ impl InterfaceService {
         }
         self.links.catch_up_interfaces(admitted).await?;
         let command = |event| Command::PutInterface(PutInterface { declaration, expected_version, event });
-        self.writer.change_powers(PUT, admitted, &request.request_id, command).await
+        self.writer.change_privileges(PUT, admitted, &request.request_id, command).await
     }
 
     pub(super) async fn disable_interface(
@@ -40,7 +40,7 @@ impl InterfaceService {
         check_name("name", &name)?;
         self.links.catch_up_interfaces(admitted).await?;
         let command = |event| Command::DisableInterface(DisableInterface { name, event });
-        self.writer.change_powers(DISABLE, admitted, &request_id, command).await
+        self.writer.change_privileges(DISABLE, admitted, &request_id, command).await
     }
 
     pub(super) async fn get_interface(

@@ -55,7 +55,7 @@ impl InterfaceService {
                 ItemKind::Secondary => (Function::SecondaryInspect, AccessLevel::Three),
                 _ => (Function::RecordView, of.level),
             };
-            let viewer = self.gate.also_as(admitted, function);
+            let viewer = self.gate.with_function(admitted, function);
             viewer.is_some_and(|it| self.gate.would_open(&it, partner_record(admitted, of, kind.dataset(), level)))
         };
         let carried = |kind: &&ItemKind| types.iter().any(|it| it.kinds().contains(kind));

@@ -74,7 +74,7 @@ impl ManifestService {
         if !is_operator(admitted) {
             return Err(ApiError::only_for("the operating agency"));
         }
-        if to_change && self.gate.also_as(admitted, Function::ManifestSubmit).is_none() {
+        if to_change && self.gate.with_function(admitted, Function::ManifestSubmit).is_none() {
             return Err(admitted.also_needs(Function::ManifestSubmit));
         }
         self.entries.catch_up(quarantine_index(), admitted.left()?).await

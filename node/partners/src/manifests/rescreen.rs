@@ -93,7 +93,7 @@ impl ManifestScreening {
             headers
                 .insert(key, value.parse().map_err(|_| ApiError::Internal(format!("the node's {key} is not ASCII")))?);
         }
-        Ok(self.gate.admit(&headers, None)?.prolonged(Duration::from_millis(DEADLINE_MAX_MS)))
+        Ok(self.gate.admit(&headers, None)?.with_deadline(Duration::from_millis(DEADLINE_MAX_MS)))
     }
 
     /// Screens some entries of a flight, and ends its watch when the time is over. It may be cancelled at any point.

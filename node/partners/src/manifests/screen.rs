@@ -24,7 +24,7 @@ use node_core::records::notices::Notices;
 use node_core::records::store::RecordStore;
 use node_core::runtime::env::Work;
 use node_core::runtime::error::{ApiError, Result};
-use node_core::screening::question::{Rules, ScreeningQuery};
+use node_core::screening::query::{Rules, ScreeningQuery};
 use node_core::services::documents::{DocumentLookup, IssuerRecords};
 use node_core::services::manifests::ManifestReader;
 use node_core::services::monitoring::Metrics;
@@ -152,7 +152,7 @@ impl ManifestScreening {
                 if let Ok(sex) = search::Particulars::read_sex(&traveller.sex) {
                     input.particulars.add_sex(sex);
                 }
-                let question = input.question(at, rules, visibility, &self.tables);
+                let question = input.screening_query(at, rules, visibility, &self.tables);
                 lookups.questions.push(question.with_possible().on_primary());
             }
         }
@@ -186,7 +186,7 @@ impl ManifestScreening {
             tokio::task::yield_now().await;
         }
         let travellers = entries.iter().take(all.len()).map(|entry| (entry.flight, entry.traveller())).collect();
-        let answers = Box::pin(self.partner_answers(&admitted.prolonged(left()), travellers, until)).await;
+        let answers = Box::pin(self.partner_answers(&admitted.with_deadline(left()), travellers, until)).await;
         all.iter_mut().zip(answers).for_each(|(it, answer)| self.note_partners(&mut it.screening, answer));
         Ok(all)
     }
@@ -207,7 +207,7 @@ impl ManifestScreening {
                 questions.extend(lookups.questions.drain(..).map(ScreeningQuery::for_boarding));
                 travellers.push((traveller, lookups, count));
             }
-            let in_time = admitted.prolonged(until.saturating_duration_since(Instant::now()));
+            let in_time = admitted.with_deadline(until.saturating_duration_since(Instant::now()));
             let answered = Box::pin(self.searcher.search(&in_time, &Arc::new(questions), Freshness::Local)).await.ok();
             let has_lists = self.searcher.require_current_lists(admitted).is_ok();
             let is_searched = *is_current && has_lists && answered.as_ref().is_some_and(|answered| !answered.partial);

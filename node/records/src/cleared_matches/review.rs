@@ -40,7 +40,7 @@ impl ClearedMatchService {
             Err(error) => return Err(error),
         };
         let generation = self.generation()?;
-        let reader = self.gate.also_as(admitted, Function::RecordView);
+        let reader = self.gate.with_function(admitted, Function::RecordView);
         let (mut reviews, mut shown) = (Vec::new(), BTreeMap::new());
         for found in &matches {
             let mut review = message::MatchReview::default();

@@ -10,7 +10,7 @@ use model::records::lookout::Lookout;
 use model::screening::screen::Query;
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
-use node_core::screening::question::ScreeningQuery;
+use node_core::screening::query::ScreeningQuery;
 use node_core::services::cases::visibility::SeenCase;
 use search::PreparedQuery;
 

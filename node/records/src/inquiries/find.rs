@@ -20,7 +20,7 @@ use node_core::audit::Released;
 use node_core::gate::Admitted;
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
-use node_core::screening::question::{Rules, ScreeningQuery};
+use node_core::screening::query::{Rules, ScreeningQuery};
 use node_core::screening::replica::denied_record;
 use node_core::services::requests::fields::time;
 use node_core::services::requests::{TICK, tick_after};
@@ -96,7 +96,7 @@ impl InquiryService {
             if freshness == Freshness::Linearizable { self.catch_up(admitted).await? } else { self.shards.logs() };
         // Nobody is referred by this search, so it lists whatever resembles the query.
         let rules = Rules { list_size: None, ..self.searcher.rules(admitted.caller.purpose.clone())? };
-        let question = input.question(admitted.at, &rules, &admitted.visibility, &self.tables);
+        let question = input.screening_query(admitted.at, &rules, &admitted.visibility, &self.tables);
         let (asked, begun) = (Arc::new(vec![question.auditing_denied()]), Instant::now());
         // Run this whichever kinds are requested, because it also detects a stale replica.
         let GroupResults { mut hits, shortened, partial, denied, .. } =
@@ -243,7 +243,7 @@ impl InquiryService {
         let (query, _) = question.for_list(None);
         let (prepared, whom) = (self.prepared(question, &query), question.query.likeness());
         let alike = |who: &Query| Similarity::of(&query, prepared.as_ref(), &who.likeness(), &self.tables);
-        let reader = self.gate.also_as(admitted, Function::QueryHistory);
+        let reader = self.gate.with_function(admitted, Function::QueryHistory);
         for kind in [Kind::Record(RecordKind::Crossing), Kind::Query].into_iter().filter(|kind| kinds.contains(kind)) {
             let Some(reader) = &reader else {
                 findings.unchecked.push(NO_HISTORY);

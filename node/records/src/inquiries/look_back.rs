@@ -21,7 +21,7 @@ use node_core::audit::Released;
 use node_core::gate::{Admitted, PRIMARY};
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
-use node_core::screening::question::ScreeningQuery;
+use node_core::screening::query::ScreeningQuery;
 use node_core::services::audit_events::visibility::AUTOMATIC;
 use node_core::services::primary::passages::Period;
 use node_core::services::reading::require_visible;
@@ -225,7 +225,7 @@ impl InquiryService {
         period: &Period,
         lacks_shard: bool,
     ) -> Result<Option<Missed>, ApiError> {
-        let Some(reader) = self.gate.also_as(&writer.renewed(DEADLINE), Function::QueryHistory) else {
+        let Some(reader) = self.gate.with_function(&writer.renewed(DEADLINE), Function::QueryHistory) else {
             return Ok(None);
         };
         let record = require_visible(&writer.visibility, self.store.watched(*id, None)?)?.into_inner();
@@ -252,7 +252,7 @@ impl InquiryService {
 
     async fn notify_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
         let Missed { reader, version, encounters: missed, is_shortened } = missed;
-        let (id, mut reader) = (*id, reader.prolonged(DEADLINE));
+        let (id, mut reader) = (*id, reader.with_deadline(DEADLINE));
         let met = missed.iter().filter_map(|(question, row)| {
             let (at, port) = row.stood.clone()?;
             Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *question })

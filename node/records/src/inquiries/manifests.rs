@@ -12,7 +12,7 @@ use model::screening::manifest::{Listing, Passenger};
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
 use node_core::runtime::topology::NO_PORT;
-use node_core::screening::question::ScreeningQuery;
+use node_core::screening::query::ScreeningQuery;
 use node_core::services::manifests::Opened;
 use search::PreparedQuery;
 
@@ -34,7 +34,7 @@ impl InquiryService {
         if !kinds.contains(&Kind::Record(RecordKind::Manifest)) {
             return Ok(());
         }
-        let Some(reader) = self.gate.also_as(admitted, Function::ManifestView) else {
+        let Some(reader) = self.gate.with_function(admitted, Function::ManifestView) else {
             // Unless they were asked for by kind, they are left out as a closed dataset is.
             findings.unchecked.extend((kinds != Kind::all()).then_some(NO_FUNCTION));
             return Ok(());

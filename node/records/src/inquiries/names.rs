@@ -73,10 +73,10 @@ impl InquiryService {
         if self.case_reader.can_use(admitted, Function::RedressCase) {
             scopes.push(Scope { owner: own.clone(), ..of(admitted, &[RecordKind::Redress], from) });
         }
-        if let Some(reader) = self.gate.also_as(admitted, Function::QueryHistory) {
+        if let Some(reader) = self.gate.with_function(admitted, Function::QueryHistory) {
             scopes.push(of(&reader, &[RecordKind::Crossing], from));
         }
-        if let Some(reader) = self.gate.also_as(admitted, Function::ManifestView) {
+        if let Some(reader) = self.gate.with_function(admitted, Function::ManifestView) {
             scopes.push(Scope {
                 owner: own.filter(|_| is_carrier(&reader)),
                 ..of(&reader, &[RecordKind::Manifest], from)
@@ -128,7 +128,7 @@ impl InquiryService {
         }
         let alike = |whom: &Lookout| Similarity::of(query, prepared, whom, &self.tables);
         let [history, manifests] =
-            [Function::QueryHistory, Function::ManifestView].map(|it| self.gate.also_as(admitted, it));
+            [Function::QueryHistory, Function::ManifestView].map(|it| self.gate.with_function(admitted, it));
         for chunk in others.chunks(CHUNK) {
             let (crossings, records): (Vec<StoredRecord>, Vec<StoredRecord>) = self
                 .read_candidates(admitted, chunk)

@@ -117,7 +117,7 @@ impl InquiryService {
         let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
         let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
         // A passage is content of its record.
-        let viewer = self.gate.also_as(admitted, Function::RecordView);
+        let viewer = self.gate.with_function(admitted, Function::RecordView);
         let viewer = viewer.ok_or_else(|| admitted.also_needs(Function::RecordView))?;
         let mut findings = Findings::default();
         let newest = if is_address { "the newest addresses" } else { "the newest narratives" };

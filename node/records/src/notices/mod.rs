@@ -103,12 +103,12 @@ impl NoticeService {
         let size = page_size(request.page_size)?;
         // Mailboxes are found by name, and a system may have that of an account. It has only its subscriptions.
         let (found, dropped) = match admitted.is_system() {
-            true if self.gate.also_as(admitted, Function::BatchVetting).is_none() => return Err(ApiError::NotAPerson),
+            true if self.gate.with_function(admitted, Function::BatchVetting).is_none() => return Err(ApiError::NotAPerson),
             true => (Vec::new(), 0),
             false => self.notices_for(admitted, request.read).await?,
         };
         let found = found.into_iter().filter(|one| !request.own || one.owner == admitted.caller.user);
-        let reads_history = self.gate.also_as(admitted, Function::QueryHistory).is_some();
+        let reads_history = self.gate.with_function(admitted, Function::QueryHistory).is_some();
         let found: Vec<Found> = found
             .filter(|one| {
                 reads_history || !matches!(one.notice.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
@@ -148,7 +148,7 @@ impl NoticeService {
         let directory = self.groups.get(GroupId::Directory)?;
         let mut supervised = self.colleagues.supervised_by(me, directory, admitted.at)?;
         let approvers = Review::approvers(&admitted.caller.agency);
-        if self.gate.also_as(admitted, Function::LookoutApprove).is_some() {
+        if self.gate.with_function(admitted, Function::LookoutApprove).is_some() {
             // Nobody signs in as the unattended refresh, so those who approve its agency's lookouts read its notices.
             let refresh = UserId::new(REFRESH_USER)?;
             let account = directory.read(|state| state.profile(&refresh))?;

@@ -13,7 +13,7 @@ use model::screening::manifest::Listing;
 use model::screening::screen::Query;
 use node_core::records::DATASET;
 use node_core::runtime::error::{ApiError, Result};
-use node_core::screening::question::Rules;
+use node_core::screening::query::Rules;
 use node_core::services::search::input::{Freshness, QueryInput};
 use proto::v1 as message;
 
@@ -135,7 +135,7 @@ impl Pool<'_> {
             let (name, birth_date, limit) = (name.clone(), born.to_string(), HITS_MAX as u32);
             let request = message::ScreenRequest { name, birth_date, limit, ..Default::default() };
             match QueryInput::read(&request, admitted.at, &service.tables) {
-                Ok(input) => questions.push(input.question(admitted.at, &rules, &admitted.visibility, &service.tables)),
+                Ok(input) => questions.push(input.screening_query(admitted.at, &rules, &admitted.visibility, &service.tables)),
                 Err(_) => self.gaps.extend([SOME_LOOKOUTS]),
             }
         }

@@ -7,7 +7,7 @@ use model::records::lookout::Action;
 use model::records::subject::{Caution, Details};
 use model::records::travel_document::DocumentStatus;
 use node_core::gate::Admitted;
-use node_core::services::cases::summary::is_at_hand;
+use node_core::services::cases::summary::is_open_at_callers_port;
 use node_core::services::cases::visibility::SeenCase;
 
 use super::seen::{Body, Seen};
@@ -56,7 +56,7 @@ fn reported(document: &Document) -> Option<Warning> {
 /// Whether an inspection shows the reader a safety warning that is not a companion's. The case keeps the warning after
 /// every match behind it is rejected, but the person does not. A warning without a known match stays.
 fn warns_of_arms(seen: &SeenCase, reader: &Admitted) -> bool {
-    let is_shown = !seen.result_only && is_at_hand(reader, &seen.case);
+    let is_shown = !seen.result_only && is_open_at_callers_port(reader, &seen.case);
     let code = Warning::ArmedAndDangerous.code();
     let is_stated = seen.inspection().is_some_and(|it| it.safety.iter().any(|stated| stated == code));
     let own = seen.case.matches.iter().filter(|it| matches!(it.hit, Some((Action::ArmedAndDangerous, _))));

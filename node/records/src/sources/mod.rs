@@ -171,7 +171,7 @@ impl SourceService {
         let source = SourceList::new(source)?;
         self.runs.check_source_owner(admitted, &source).await?;
         self.writer
-            .change_powers(call, admitted, request_id, |event| {
+            .change_privileges(call, admitted, request_id, |event| {
                 Command::ChangeSource(ChangeSource { source, change, event })
             })
             .await

@@ -236,7 +236,7 @@ impl SubjectService {
             let reason = format!("has {NOTES_MAX} notes that {owner} has not settled; contact that agency directly");
             return Err(Invalid::new("id", reason).into());
         }
-        let heading = Heading::beside(header, RecordId::of_note(id, own), RecordKind::Note);
+        let heading = Heading::attached_to(header, RecordId::of_note(id, own), RecordKind::Note);
         self.record_handlers.handlers(NOTE, admitted).write(own, heading, None, &note).await
     }
 

@@ -8,7 +8,7 @@ use model::records::travel_document::ShownDocument;
 use node_core::gate::Admitted;
 use node_core::records::entries::Expect;
 use node_core::runtime::error::ApiError;
-use node_core::screening::question::ScreeningQuery;
+use node_core::screening::query::ScreeningQuery;
 use node_core::services::search::input::{Freshness, QueryInput};
 use prost::Message;
 use proto::v1::{AddSubscriptionRowsRequest, KnownMatch, ScreenRequest, SubscriptionHit, SubscriptionRow};
@@ -70,7 +70,7 @@ impl SubscriptionService {
             for query in &row.queries {
                 // The owner was warned of it when it was added.
                 let Ok(input) = QueryInput::read(query, owner.at, tables) else { continue };
-                let question = input.question(owner.at, &rules, &owner.visibility, tables).with_possible().unlimited();
+                let question = input.screening_query(owner.at, &rules, &owner.visibility, tables).with_possible().unlimited();
                 let documents = input.presented.documents;
                 let is_within = match scope {
                     Scope::All => true,

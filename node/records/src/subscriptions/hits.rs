@@ -140,7 +140,7 @@ impl SubscriptionService {
         }
         let (lookout, source) = (self.records.open(record)?, header.source.as_ref());
         let input = QueryInput::read(&hit.query.clone().unwrap_or_default(), admitted.at, tables)?;
-        let question = input.question(
+        let question = input.screening_query(
             admitted.at,
             &self.searcher.rules(admitted.caller.purpose.clone())?,
             &admitted.visibility,
@@ -184,7 +184,7 @@ impl SubscriptionService {
         with_read: bool,
     ) -> Result<Vec<message::Notice>, ApiError> {
         let mut notices = Vec::new();
-        if self.gate.also_as(admitted, Function::BatchVetting).is_none() {
+        if self.gate.with_function(admitted, Function::BatchVetting).is_none() {
             return Ok(notices);
         }
         for head in self.own_subscriptions(admitted).await? {

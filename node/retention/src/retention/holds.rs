@@ -84,7 +84,7 @@ impl RetentionService {
         if let Some(user) = self.named_account(admitted, &asked.record).await? {
             let command =
                 |event| Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: asked.release, event });
-            return self.writer.change_powers(CHANGE_HOLD, admitted, &asked.request_id, command).await;
+            return self.writer.change_privileges(CHANGE_HOLD, admitted, &asked.request_id, command).await;
         }
         if let Some((queue, key)) = Queue::parse(&asked.record)? {
             return Box::pin(self.change_item_hold(admitted, &queue, key.as_str(), matter, &asked)).await;

@@ -201,7 +201,7 @@ impl SessionService {
         let assertion = self.asserted(PROVE, admitted, &ceremony, request).await?;
         let event = self.writer.change_event(admitted, PROVE.kind, id)?;
         let prove = ProvePasskey { handle, certificate: Some(ceremony.portal), assertion, event };
-        self.writer.change_by(admitted, id, command(UsePasskey::Prove(prove)), Vec::new()).await
+        self.writer.change_privileges_with(admitted, id, command(UsePasskey::Prove(prove)), Vec::new()).await
     }
 
     /// The caller's passkeys, if their session may add one now. The log checks the same, but cannot ask for a step-up.
@@ -247,7 +247,7 @@ impl SessionService {
         let passkey = created.ok_or_else(|| ApiError::Internal("reading a new passkey failed".into()))??;
         let event = self.writer.change_event(admitted, REGISTER.kind, id)?;
         let add = command(UsePasskey::Add(AddPasskey { handle, challenge, passkey, event }));
-        self.writer.change_by(admitted, id, add, Vec::new()).await
+        self.writer.change_privileges_with(admitted, id, add, Vec::new()).await
     }
 
     async fn remove_passkey(
@@ -258,7 +258,7 @@ impl SessionService {
         let (handle, passkey) = (session_of(admitted)?.handle, request.id.parse::<RecordId>()?);
         self.gate.check_passkey(admitted).await?;
         let remove = |event| command(UsePasskey::Remove(RemovePasskey { handle, passkey, event }));
-        self.writer.change_powers(REMOVE, admitted, &request.request_id, remove).await
+        self.writer.change_privileges(REMOVE, admitted, &request.request_id, remove).await
     }
 
     async fn list_passkeys(&self, admitted: &Admitted) -> Reply<message::ListPasskeysResponse> {

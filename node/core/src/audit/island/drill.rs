@@ -10,12 +10,12 @@ use raft::group::Group;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::{ALONE, Ground, Island};
+use super::{ISLAND_AFTER, Ground, Island};
 
 /// The polling interval for the directory and for peers.
-const LOOK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The polling interval for the switch to island mode, whose duration is reported.
-const SWITCH_LOOK: Duration = Duration::from_millis(10);
+const SWITCH_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 impl Island {
     /// Takes part in the drills that name this node, until it stops.
@@ -25,7 +25,7 @@ impl Island {
         let work = async {
             let (started, mut done) = (clock.now(), None);
             loop {
-                groups.pause(LOOK).await;
+                groups.pause(CHECK_INTERVAL).await;
                 let is_mine = |drill: &Drill| {
                     let is_new = drill.from > started && done != Some(drill.id);
                     is_new && drill.nodes.contains(&groups.router().me()) && drill.until > clock.now().max(drill.from)
@@ -53,8 +53,8 @@ impl Island {
         );
         groups.router().cut_off(true);
         let opened = async {
-            while self.alone_for() < ALONE {
-                sleep(SWITCH_LOOK).await;
+            while self.isolated_for() < ISLAND_AFTER {
+                sleep(SWITCH_CHECK_INTERVAL).await;
             }
             if self.closed().is_none() {
                 // The spools report their own failures.
@@ -75,9 +75,9 @@ impl Island {
     async fn stopped(&self, directory: &Group, drill: &Drill) {
         let outside = directory.status().addresses.into_iter().filter(|(node, _)| !drill.nodes.contains(node));
         for (_, address) in outside.collect::<Vec<_>>().into_iter().cycle() {
-            sleep(LOOK).await;
-            let said = self.0.ground.groups.router().describe(&address, LOOK).await;
-            if said.is_ok_and(|said| said.drill > drill.version) {
+            sleep(CHECK_INTERVAL).await;
+            let reply = self.0.ground.groups.router().describe(&address, CHECK_INTERVAL).await;
+            if reply.is_ok_and(|reply| reply.drill > drill.version) {
                 return;
             }
         }

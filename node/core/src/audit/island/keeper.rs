@@ -19,12 +19,12 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::spools::Mark;
-use super::{ALONE, Ground, Island, Waiting};
+use super::{ISLAND_AFTER, Ground, Island, Waiting};
 use crate::audit::Receipt;
 use crate::runtime::error::ApiError;
 
 /// The interval between status checks, and between upload attempts.
-const LOOK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The interval between freshness marks, and between retries of a failed device. A node that starts offline
 /// overestimates its staleness by up to this much.
 const MARK_EVERY: Duration = Duration::from_secs(10);
@@ -100,7 +100,7 @@ impl Island {
                     Ok(false) => self.0.spooled.notified().await,
                     Err(error) => {
                         tracing::debug!(%error, "uploading spooled events will be retried");
-                        sleep(LOOK).await;
+                        sleep(CHECK_INTERVAL).await;
                     }
                 }
             }
@@ -141,11 +141,11 @@ impl Island {
     }
 
     /// Until the node stops, closes the island when it expires and keeps a connected node ready for island mode.
-    pub async fn keep_watch(self, stopping: CancellationToken) {
+    pub async fn keep_monitoring(self, stopping: CancellationToken) {
         let work = async {
             let mut marked: Option<Instant> = None;
             loop {
-                let connected = self.alone_for() < ALONE;
+                let connected = self.isolated_for() < ISLAND_AFTER;
                 if let Some(code) = if connected { Some(CONNECTED) } else { self.closed().map(Closed::code) } {
                     self.close(code).await;
                 }
@@ -155,8 +155,8 @@ impl Island {
                 self.publish();
                 // A removed node gets no messages, so it must ask to learn of its removal.
                 let directory = self.0.ground.groups.get(GroupId::Directory).ok().filter(|_| !connected);
-                let pause = self.0.ground.groups.pause(LOOK);
-                join(pause, OptionFuture::from(directory.map(|directory| directory.linearize(LOOK)))).await;
+                let pause = self.0.ground.groups.pause(CHECK_INTERVAL);
+                join(pause, OptionFuture::from(directory.map(|directory| directory.linearize(CHECK_INTERVAL)))).await;
             }
         };
         stopping.run_until_cancelled(work).await;

@@ -37,7 +37,7 @@ pub(crate) use decisions::DECISION_TOKENS;
 use spools::Spools;
 
 /// A quorum out of reach for this long makes an island.
-pub const ALONE: Duration = Duration::from_millis(ALONE_MS);
+pub const ISLAND_AFTER: Duration = Duration::from_millis(ALONE_MS);
 /// Extra staleness allowed for records before that: a connected node gives full answers from a replica five seconds
 /// old.
 const RECORDS_GRACE: Duration = Duration::from_secs(3);
@@ -143,7 +143,7 @@ impl Island {
     }
 
     /// The longest silence of the directory, a watch set, or all audit groups.
-    pub fn alone_for(&self) -> Duration {
+    pub fn isolated_for(&self) -> Duration {
         let of = |group: &Group| match group.id().is_records() {
             true if group.vouched_silence().is_some_and(|silent| silent <= RECORDS_GRACE) => Duration::ZERO,
             true => self.silent_for(group).saturating_sub(RECORDS_GRACE),
@@ -154,7 +154,7 @@ impl Island {
 
     /// Whether the directory is unreachable.
     pub fn lacks_the_directory(&self) -> bool {
-        self.0.ground.groups.get(GroupId::Directory).is_ok_and(|directory| self.silent_for(directory) >= ALONE)
+        self.0.ground.groups.get(GroupId::Directory).is_ok_and(|directory| self.silent_for(directory) >= ISLAND_AFTER)
     }
 
     fn silent_for(&self, group: &Group) -> Duration {
@@ -163,14 +163,14 @@ impl Island {
 
     /// The node's mode for a port's officers.
     pub fn mode(&self, port: &PortId) -> Mode {
-        match self.alone_for() {
-            alone if alone < ALONE => Mode::Connected,
-            _ => self.mode_alone(port),
+        match self.isolated_for() {
+            alone if alone < ISLAND_AFTER => Mode::Connected,
+            _ => self.mode_if_offline(port),
         }
     }
 
     /// The mode that it would have if it were offline.
-    pub fn mode_alone(&self, port: &PortId) -> Mode {
+    pub fn mode_if_offline(&self, port: &PortId) -> Mode {
         let directory = self.0.ground.groups.get(GroupId::Directory);
         // The group reports its own read failures.
         let given = directory.and_then(|directory| directory.read(|state| state.authorisation(port))).ok().flatten();
@@ -309,7 +309,7 @@ impl Island {
         groups.router().present(|presence| (presence.has_spools, presence.spooled) = (ready, spooled));
         metrics.spooled.set(spooled as i64);
         metrics.ready.set(i64::from(ready));
-        metrics.alone.set(i64::from(self.alone_for() >= ALONE));
+        metrics.alone.set(i64::from(self.isolated_for() >= ISLAND_AFTER));
         closed
     }
 }

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 use super::Island;
 
 /// The interval between searches while the directory is out of reach.
-const LOOK: Duration = Duration::from_secs(2);
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// The code of the event that tells the restored cluster where the chain ends.
 pub(super) const RESTORED: &str = "restored";
 
@@ -37,11 +37,11 @@ impl Island {
 
     /// Looks for a restored cluster whenever the directory is out of reach, until the node stops. `join` is the address
     /// from the command line.
-    pub async fn keep_seeking(self, join: Option<String>, stopping: CancellationToken) {
+    pub async fn keep_seeking_successor(self, join: Option<String>, stopping: CancellationToken) {
         let work = async {
             let (mut is_announced, mut last_refusal) = (false, None);
             loop {
-                self.0.ground.groups.pause(LOOK).await;
+                self.0.ground.groups.pause(CHECK_INTERVAL).await;
                 if !self.lacks_the_directory() {
                     self.set_successor(None);
                     self.set_restored_to(None);

@@ -98,11 +98,11 @@ impl Recoverer {
 
     /// Asks every member, ports included.
     pub(super) async fn survey(&self, group: &Group) -> Result<Survey> {
-        let (nodes, mut asked) = (Vec::from_iter(self.groups.members()?.into_keys()), Vec::new());
+        let (nodes, mut calls) = (Vec::from_iter(self.groups.members()?.into_keys()), Vec::new());
         for node in &nodes {
-            asked.push(self.ask::<CopyReport>(group, *node, Request::Report));
+            calls.push(self.ask::<CopyReport>(group, *node, Request::Report));
         }
-        let reports = join_all(asked).await;
+        let reports = join_all(calls).await;
         Ok(Survey(nodes.into_iter().zip(reports).filter_map(|(node, report)| Some((node, report.ok()?))).collect()))
     }
 }

@@ -199,11 +199,11 @@ impl Recoverer {
 
     async fn longest_ledger(&self, group: &Group, survey: &Survey, found: Option<Ledger>) -> Option<Ledger> {
         let cores = Vec::from_iter(survey.0.iter().filter(|(_, copy)| !copy.is_port).map(|(node, _)| *node));
-        let mut asked = Vec::new();
+        let mut calls = Vec::new();
         for node in &cores {
-            asked.push(self.ask::<Option<u64>>(group, *node, Request::LedgerLength));
+            calls.push(self.ask::<Option<u64>>(group, *node, Request::LedgerLength));
         }
-        let lengths = join_all(asked).await;
+        let lengths = join_all(calls).await;
         let own = cores.into_iter().zip(lengths);
         let own = own.filter_map(|(node, entries)| Some(Ledger { entries: entries.ok()??, node, place: None }));
         found.into_iter().chain(own).max_by_key(|ledger| ledger.entries)

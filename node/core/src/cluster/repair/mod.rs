@@ -160,11 +160,11 @@ impl Controller {
     }
 
     async fn unconfirmed_groups(&self) -> BTreeSet<GroupId> {
-        let mut asked = Vec::new();
+        let mut calls = Vec::new();
         for group in self.reconciler.groups.iter() {
-            asked.push(async move { group.linearize(CONFIRM).await.is_err().then_some(group.id()) });
+            calls.push(async move { group.linearize(CONFIRM).await.is_err().then_some(group.id()) });
         }
-        join_all(asked).await.into_iter().flatten().collect()
+        join_all(calls).await.into_iter().flatten().collect()
     }
 
     /// Marks a node as dead, or removes that mark.

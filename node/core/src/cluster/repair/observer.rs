@@ -62,17 +62,17 @@ impl Observer {
         (self.reports, self.inventories, self.keepers) = Default::default();
         for ((node, found), reply) in nodes.iter_mut().zip(replies) {
             answers.insert(*node, reply.is_some());
-            let Some((said, inventory)) = reply else {
+            let Some((description, inventory)) = reply else {
                 found.site = self.nodes.get(node).map_or(&found.site, |before| &before.site).clone();
                 continue;
             };
-            self.reports.insert(*node, report(&said));
+            self.reports.insert(*node, report(&description));
             self.inventories.extend(inventory.map(|inventory| (*node, inventory)));
-            self.keepers.extend((!said.backed_up.is_empty()).then_some(*node));
+            self.keepers.extend((!description.backed_up.is_empty()).then_some(*node));
             // A node in a drill is unavailable, but must not be declared dead.
-            found.alive = !said.cut_off;
-            let port = Some(said.port).filter(|port| !port.is_empty());
-            found.site = Site { region: said.region, zone: said.zone, port };
+            found.alive = !description.cut_off;
+            let port = Some(description.port).filter(|port| !port.is_empty());
+            found.site = Site { region: description.region, zone: description.zone, port };
         }
         self.nodes = nodes;
         let has_quorum = directory.linearize(CONFIRM).await.is_ok();
@@ -129,12 +129,12 @@ impl Observer {
 /// A node's description, and in a sharded cluster its inventory. None if it is silent or damaged.
 async fn ask(groups: &Groups, peer: (NodeId, String), is_sharded: bool) -> Option<(DescribeReply, Option<Inventory>)> {
     let router = groups.router();
-    let said = router.describe(&peer.1, PROBE).await.ok()?;
-    if said.node != peer.0.0 || !router.is_of_this_cluster(&said) || said.is_damaged {
+    let description = router.describe(&peer.1, PROBE).await.ok()?;
+    if description.node != peer.0.0 || !router.is_of_this_cluster(&description) || description.is_damaged {
         return None;
     }
     let inventory = if is_sharded { groups.inventory_of(peer, PROBE).await.ok() } else { None };
-    Some((said, inventory))
+    Some((description, inventory))
 }
 
 /// The core nodes, and any other node that votes or is to vote, as the directory knows them. Ports are often cut off.

@@ -14,8 +14,8 @@ use tokio::time::Instant;
 /// The deadline for a node to report what it has backed up.
 const DESCRIBE: Duration = Duration::from_secs(1);
 /// How long the mover caches a survey that lets it proceed, and one that makes it wait.
-const GO_FOR: Duration = Duration::from_secs(5);
-const WAIT_FOR: Duration = Duration::from_millis(500);
+const PROCEED_CACHE_TIME: Duration = Duration::from_secs(5);
+const BLOCKED_CACHE_TIME: Duration = Duration::from_millis(500);
 /// How long the nodes that keep backups must all be silent before the mover goes on without them.
 const SILENT_FOR: Duration = Duration::from_secs(15);
 
@@ -35,14 +35,14 @@ impl Coverage {
         if directory.keeps_backups() {
             coverage.note(router.me(), groups.get(group).map_or(0, |group| group.backup_end()));
         }
-        let mut asked = FuturesUnordered::new();
+        let mut calls = FuturesUnordered::new();
         for (node, address) in directory.status().addresses {
             if node != router.me() {
-                asked.push(async move { router.describe(&address, deadline).await });
+                calls.push(async move { router.describe(&address, deadline).await });
             }
         }
         while coverage.end < needed
-            && let Some(reply) = asked.next().await
+            && let Some(reply) = calls.next().await
         {
             // A node with a backup location always lists the directory.
             let Some(reply) = reply.ok().filter(|it| router.is_of_this_cluster(it) && !it.backed_up.is_empty()) else {
@@ -90,7 +90,7 @@ impl BackupGate {
         let last = self.0.as_ref().filter(|(surveyed, ..)| *surveyed == group);
         if let Some((_, coverage, at)) = last {
             let is_open = coverage.reaches(needed);
-            if at.elapsed() < if is_open { GO_FOR } else { WAIT_FOR } {
+            if at.elapsed() < if is_open { PROCEED_CACHE_TIME } else { BLOCKED_CACHE_TIME } {
                 return Ok(is_open);
             }
         }

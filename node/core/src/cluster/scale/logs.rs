@@ -26,7 +26,7 @@ use crate::runtime::error::ApiError;
 use crate::runtime::node_error::NodeError;
 
 /// The polling interval while idle.
-const LOOK: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause between steps.
 const PAUSE: Duration = Duration::from_millis(100);
 const DEADLINE: Duration = Duration::from_secs(3);
@@ -67,7 +67,7 @@ impl LogKeeper {
             let stepped = self.step(&group).await;
             let failed =
                 |error: &ApiError| tracing::info!(group = %group.id(), %error, "the group is not prepared yet");
-            group.pause(if stepped.inspect_err(failed).unwrap_or(false) { PAUSE } else { LOOK }).await;
+            group.pause(if stepped.inspect_err(failed).unwrap_or(false) { PAUSE } else { CHECK_INTERVAL }).await;
         }
     }
 

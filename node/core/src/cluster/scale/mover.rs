@@ -32,11 +32,11 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
 /// The polling interval while idle.
-const LOOK: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The deadline of a step.
 pub(super) const DEADLINE: Duration = Duration::from_secs(3);
 /// A group that does not respond for this long is unreachable, and slots frozen for it accept writes again.
-const WORD: Duration = Duration::from_secs(2);
+const REPLY_DEADLINE: Duration = Duration::from_secs(2);
 /// The source keeps moved rows this long after adoption. A destination replica that lacks them by then is too stale to
 /// answer anyway.
 const KEPT: Duration = Duration::from_secs(6);
@@ -45,7 +45,7 @@ const PURGE_FACTOR: u32 = 2;
 /// From this many rows on, slots are not frozen until the destination's index catches up or a time limit passes.
 const UNINDEXED_MAX: usize = 256;
 const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
-const INDEX_LOOK: Duration = Duration::from_millis(20);
+const INDEX_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// Rows per second for cleanup when there is no order.
 const RATE_WITHOUT_ORDER: u32 = 2_000;
 /// A split has little to copy, so it compares more rows at a time.
@@ -95,7 +95,7 @@ impl MoveContext<'_> {
             if Instant::now() >= end {
                 return Ok(true);
             }
-            tokio::time::sleep_until(end.min(Instant::now() + LOOK)).await;
+            tokio::time::sleep_until(end.min(Instant::now() + CHECK_INTERVAL)).await;
         }
         Ok(false)
     }
@@ -119,7 +119,7 @@ impl Mover {
             loop {
                 let stepped = self.step().await.inspect_err(|error| tracing::warn!(%error, "a slot move step failed"));
                 if !stepped.unwrap_or(false) {
-                    self.groups.pause(LOOK).await;
+                    self.groups.pause(CHECK_INTERVAL).await;
                 }
             }
         };
@@ -152,10 +152,10 @@ impl Mover {
         }
         directory.linearize(DEADLINE).await?;
         let (scale, splitting) = directory.read(|state| Ok((state.scale()?, state.open_split()?)))?;
-        let (asked, mut silent) = (Instant::now(), BTreeSet::new());
+        let (started, mut silent) = (Instant::now(), BTreeSet::new());
         let heard = groups.records().filter(|group| is_heard(group.id()));
         let words =
-            join_all(heard.map(async |group| (group.id(), group.linearize(WORD).await.ok().map(|_| asked.elapsed()))));
+            join_all(heard.map(async |group| (group.id(), group.linearize(REPLY_DEADLINE).await.ok().map(|_| started.elapsed()))));
         for (group, round_trip) in words.await {
             match round_trip {
                 Some(round_trip) => self.distances.entry(group).or_default().note(round_trip),
@@ -192,8 +192,8 @@ impl Mover {
             return split::make_ready(&groups, &self.replicas, &mut self.backups, &order).await;
         }
         // A group that never had a slot has none to report.
-        let all_have_told = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
-        let is_quiet = all_have_told && holdings.restless().is_empty();
+        let all_reported = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
+        let is_quiet = all_reported && holdings.restless().is_empty();
         let has_come =
             |order: &&Order| order.stopped || order.slots.iter().all(|slot| routing.taker(slot) == Some(order.to));
         if let Some(order) = order.filter(has_come).filter(|_| is_quiet) {
@@ -300,9 +300,9 @@ impl Mover {
             // Makes the group the destination of every slot, including those without a difference.
             take(scene.to, each(moves, |id| Step::Stage((id, Part::default())))).await?;
         }
-        while let (Some(owner), Some(taker)) = (pass.query(), pass.query()) {
-            let (owner, taker) = try_join(self.ask(scene.from, owner), self.ask(scene.to, taker)).await?;
-            let mut differing = pass.compare(owner, taker);
+        while let (Some(owner), Some(destination)) = (pass.query(), pass.query()) {
+            let (owner, destination) = try_join(self.ask(scene.from, owner), self.ask(scene.to, destination)).await?;
+            let mut differing = pass.compare(owner, destination);
             while !differing.is_empty() {
                 let (count, begun) =
                     (differing.len().min(if frozen { PART_ROWS } else { pace.rows() }), Instant::now());
@@ -320,18 +320,18 @@ impl Mover {
             }
         }
         if !frozen && copied >= UNINDEXED_MAX {
-            self.let_the_index_catch_up(scene.to).await?;
+            self.await_index(scene.to).await?;
         }
         Ok(Some(pass.digests))
     }
 
     /// Every query has to decrypt and score adopted rows until they are indexed. This node's index is taken as
     /// representative of all replicas.
-    async fn let_the_index_catch_up(&self, taker: &Group) -> Result<(), ApiError> {
+    async fn await_index(&self, destination: &Group) -> Result<(), ApiError> {
         let (copied, replica, begun) =
-            (taker.linearize(DEADLINE).await?, self.replicas.get(taker.id())?, Instant::now());
+            (destination.linearize(DEADLINE).await?, self.replicas.get(destination.id())?, Instant::now());
         while replica.covered() < copied && begun.elapsed() < INDEX_WAIT_MAX {
-            tokio::time::sleep(INDEX_LOOK).await;
+            tokio::time::sleep(INDEX_CHECK_INTERVAL).await;
         }
         Ok(())
     }

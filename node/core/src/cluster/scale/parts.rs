@@ -110,11 +110,11 @@ impl Pass {
     }
 
     /// Compares both pages, and returns the rows that differ within the range that both cover.
-    pub fn compare(&mut self, owner: Page<(Place, Hash)>, taker: Page<(Place, Hash)>) -> Vec<Place> {
+    pub fn compare(&mut self, owner: Page<(Place, Hash)>, destination: Page<(Place, Hash)>) -> Vec<Place> {
         let end = |page: &Page<(Place, Hash)>| page.rows.last().filter(|_| page.cut).map(|row| row.0.clone());
-        let upto = end(&owner).into_iter().chain(end(&taker)).min();
+        let upto = end(&owner).into_iter().chain(end(&destination)).min();
         let within = |row: &(Place, Hash)| upto.as_ref().is_none_or(|upto| row.0 <= *upto);
-        let mut differing = BTreeMap::from_iter(taker.rows.into_iter().filter(within));
+        let mut differing = BTreeMap::from_iter(destination.rows.into_iter().filter(within));
         for (place, digest) in owner.rows.into_iter().filter(within) {
             self.digests.entry(place.0).or_default().iter_mut().zip(digest).for_each(|(sum, byte)| *sum ^= byte);
             if differing.remove(&place) != Some(digest) {
@@ -178,7 +178,7 @@ mod tests {
         #[test]
         fn paging_copies_all_rows_to_the_destination_and_reads_each_once(
             owner in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
-            mut taker in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
+            mut destination in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
             sizes in (1..6usize, 1..6usize),
         ) {
             // Each row has its own byte of the digest.
@@ -193,15 +193,15 @@ mod tests {
             };
             let mut pass = Pass::over((0..4).map(SlotId).collect());
             while let Some(MoveDigests { after, .. }) = pass.query() {
-                for (_, key) in pass.compare(page(&owner, &after, sizes.0), page(&taker, &after, sizes.1)) {
+                for (_, key) in pass.compare(page(&owner, &after, sizes.0), page(&destination, &after, sizes.1)) {
                     let wanted = owner.get(&key[0]).copied();
-                    prop_assert_ne!(taker.remove(&key[0]), wanted);
-                    taker.extend(wanted.map(|value| (key[0], value)));
+                    prop_assert_ne!(destination.remove(&key[0]), wanted);
+                    destination.extend(wanted.map(|value| (key[0], value)));
                 }
             }
             let read = pass.digests.values().flat_map(|digest| (0..32u8).zip(*digest)).filter(|(_, value)| *value > 0);
             prop_assert_eq!(&BTreeMap::from_iter(read), &owner);
-            prop_assert_eq!(taker, owner);
+            prop_assert_eq!(destination, owner);
         }
     }
 }

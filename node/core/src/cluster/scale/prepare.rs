@@ -21,13 +21,13 @@ enum Missing {
     Replicas,
 }
 
-fn lack(directory: &Group, group: &Group) -> Result<Option<Missing>, GroupError> {
+fn missing_from(directory: &Group, group: &Group) -> Result<Option<Missing>, GroupError> {
     // The mirror of an audit group has no slot map to read.
-    let told = |group: &Group| {
+    let state_of = |group: &Group| {
         let is_audit = matches!(group.id(), GroupId::Audit(_));
         group.read(|state| Ok((state.level()?, if is_audit { None } else { state.slot_map()? })))
     };
-    let ((level, map), (own_level, own_map)) = (told(directory)?, told(group)?);
+    let ((level, map), (own_level, own_map)) = (state_of(directory)?, state_of(group)?);
     let command = match map {
         _ if own_level < level => Some(Command::RaiseLevel(level)),
         Some(map) if own_map.is_none() && group.id().is_records() => Some(Command::AssignSlots(map)),
@@ -51,7 +51,7 @@ pub fn obstacle(groups: &Groups, group: GroupId) -> Result<Option<&'static str>,
     let Some(group) = groups.get(group).ok().filter(|group| group.status().leader.is_some()) else {
         return Ok(Some("it has no leader"));
     };
-    Ok(lack(groups.get(GroupId::Directory)?, group)?.map(|lack| match lack {
+    Ok(missing_from(groups.get(GroupId::Directory)?, group)?.map(|missing| match missing {
         Missing::Command(_) => "it is being set up",
         Missing::Member(_) => "its members are not those of the directory",
         Missing::Replicas => "it has too few replicas",
@@ -60,7 +60,7 @@ pub fn obstacle(groups: &Groups, group: GroupId) -> Result<Option<&'static str>,
 
 /// Takes one preparation step, if any is needed.
 pub async fn prepare(directory: &Group, group: &Group) -> Result<(), GroupError> {
-    match lack(directory, group)? {
+    match missing_from(directory, group)? {
         Some(Missing::Command(command)) => group.propose(&of_the_cluster(*command), DEADLINE).await.map(drop),
         Some(Missing::Member(step)) if !is_left_to_placement(directory, &step)? => group.change(&step, DEADLINE).await,
         _ => Ok(()),

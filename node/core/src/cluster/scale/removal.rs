@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::mover::{DEADLINE, propose};
-use super::removed_changes::{self, HEIR};
+use super::removed_changes::{self, SUCCESSOR_GROUP};
 use crate::cluster::placement::Survey;
 use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
@@ -84,7 +84,7 @@ pub async fn remove_group(
     if removed.contains(&id) {
         return Ok(());
     }
-    if id == HEIR {
+    if id == SUCCESSOR_GROUP {
         return refuse(id, "it keeps the list of imports");
     }
     let Ok(group) = groups.get(id) else { return refuse(id, "there is no such group") };
@@ -104,16 +104,16 @@ pub async fn remove_group(
     if unread_notices > 0 && !discards_notices {
         return refuse(id, &format!("it has {unread_notices} unread notices; wait, or pass --discard-notices"));
     }
-    let heir = groups.get(HEIR)?;
-    if routing.share(id).is_some() && !heir.machine().level().has(Feature::RemovalWithIslands) {
+    let successor = groups.get(SUCCESSOR_GROUP)?;
+    if routing.share(id).is_some() && !successor.machine().level().has(Feature::RemovalWithIslands) {
         refuse_islands(groups, id).await?;
     } else if routing.share(id).is_some() {
         refuse_silent_cores(groups, id).await?;
-        if !removed_changes::carry(group, heir, &routing, end).await? {
+        if !removed_changes::carry(group, successor, &routing, end).await? {
             return refuse(id, "a part of its lookout changes is saved so far; run this again");
         }
     }
-    carry_ledger(group, heir, end).await?;
+    carry_ledger(group, successor, end).await?;
     let follows = scale.order.map(|order| order.id);
     propose(directory, Command::RemoveGroup(RemoveGroup { group: id, follows, tallies })).await
 }
@@ -145,17 +145,17 @@ async fn refuse_islands(groups: &Groups, id: GroupId) -> Result<(), ApiError> {
     Ok(())
 }
 
-async fn carry_ledger(group: &Group, heir: &Group, end: Instant) -> Result<(), ApiError> {
+async fn carry_ledger(group: &Group, successor: &Group, end: Instant) -> Result<(), ApiError> {
     let from = group.id();
-    let mut after = heir.query(&RemovalCarried { from }).await?;
+    let mut after = successor.query(&RemovalCarried { from }).await?;
     loop {
         let entries = group.query(&RemovalLedger { after }).await?;
         if entries.is_empty() {
             return Ok(());
         }
-        propose(heir, Command::CarryLedger(CarryLedger { from, after, entries })).await?;
-        heir.linearize(DEADLINE).await?;
-        after = heir.query(&RemovalCarried { from }).await?;
+        propose(successor, Command::CarryLedger(CarryLedger { from, after, entries })).await?;
+        successor.linearize(DEADLINE).await?;
+        after = successor.query(&RemovalCarried { from }).await?;
         if Instant::now() >= end {
             return refuse(from, &format!("{after} entries of its retention ledger are saved so far; run this again"));
         }

@@ -18,7 +18,7 @@ use crate::runtime::error::ApiError;
 use crate::runtime::queries::queries;
 
 /// The group that lists the imports, and takes over what must outlive a removed group.
-pub const HEIR: GroupId = GroupId::Records(0);
+pub const SUCCESSOR_GROUP: GroupId = GroupId::Records(0);
 /// Entries with many changes that one query reads.
 const LISTS_MAX: usize = 16;
 const LAST_ID: RecordId = RecordId([u8::MAX; 16]);
@@ -43,8 +43,8 @@ queries! {
 fn changes_after(state: State<'_>, after: u64) -> storage::Result<Vec<LookoutChange>> {
     let singles = LOOKOUT_CHANGES.scan(state.0).after(Some((after, LAST_ID))).keys(CARRIED_CHANGES_MAX, |key| key.0)?;
     let lists = LOOKOUT_CHANGE_LISTS.scan(state.0).after(Some(after)).keys(LISTS_MAX, |index| index)?;
-    let cuts = [singles.get(CARRIED_CHANGES_MAX - 1), lists.get(LISTS_MAX - 1)];
-    let Some(upto) = cuts.into_iter().flatten().min().or(singles.last().max(lists.last())) else {
+    let limits = [singles.get(CARRIED_CHANGES_MAX - 1), lists.get(LISTS_MAX - 1)];
+    let Some(upto) = limits.into_iter().flatten().min().or(singles.last().max(lists.last())) else {
         return Ok(Vec::new());
     };
     let mut changes = Vec::new();

@@ -87,8 +87,8 @@ pub(super) async fn make_ready(
         return Ok(false);
     }
     // A node without an indexed copy would give partial answers. One that is unreachable catches up when it returns.
-    let asked = Vec::from_iter(members.values().map(|address| groups.router().describe(address, PROBE)));
-    let (replies, number) = (join_all(asked).await, order.to.number());
+    let calls = Vec::from_iter(members.values().map(|address| groups.router().describe(address, PROBE)));
+    let (replies, number) = (join_all(calls).await, order.to.number());
     let mut reachable = Vec::new();
     for ((node, address), reply) in members.iter().zip(replies) {
         let Some(reply) = reply.ok().filter(|reply| reply.node == node.0 && !reply.cut_off) else { continue };

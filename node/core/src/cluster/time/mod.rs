@@ -26,7 +26,7 @@ use crate::audit::Pipeline;
 use crate::runtime::env::Work;
 use crate::runtime::error::{ApiError, AuditError};
 
-const LOOK: Duration = Duration::from_millis(250);
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The interval of the leaders' work, and between two polls that found no majority.
 const STEP: Duration = Duration::from_secs(1);
 /// The interval between polls that found one. Each may slew the time.
@@ -76,7 +76,7 @@ impl TimeKeeper {
             if let Err(error) = Box::pin(self.correct(&mut next_poll)).await {
                 tracing::debug!(%error, "the clocks will be compared again");
             }
-            self.groups.pause(LOOK).await;
+            self.groups.pause(CHECK_INTERVAL).await;
         }
     }
 

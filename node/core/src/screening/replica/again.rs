@@ -21,35 +21,35 @@ use super::Replica;
 use super::hits::Kept;
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// An override recorded or ended this close to a query may or may not have applied, because of clock skew. The event
 /// says whether one marked the hit.
-const JUST_THEN_MS: u64 = 2_000;
+const CLOCK_SKEW_MS: u64 = 2_000;
 
 /// A group's records as they were when an answer was given.
-pub(super) struct Then {
+pub(super) struct PastRecords {
     records: BTreeMap<RecordId, StoredRecord>,
     overrides: BTreeMap<RecordId, Vec<StoredOverride>>,
 }
 
-impl Then {
+impl PastRecords {
     /// These versions, without overrides.
     pub(super) fn of(records: BTreeMap<RecordId, StoredRecord>) -> Self {
         Self { records, overrides: BTreeMap::new() }
     }
 
     /// Reads only records that the caller may see. If the newest version is hidden, so are the earlier ones.
-    fn read(state: &State<'_>, question: &ScreeningQuery, results: &[ResultRef]) -> storage::Result<Self> {
+    fn read(state: &State<'_>, screening: &ScreeningQuery, results: &[ResultRef]) -> storage::Result<Self> {
         let (mut records, mut overrides) = (BTreeMap::new(), BTreeMap::new());
         for result in results {
             let id = RecordId(result.id);
             let newest = state.record(DATASET, id)?.map(Hidden::new);
-            let seen = newest.is_some_and(|newest| question.visibility.admit(newest).is_ok());
+            let seen = newest.is_some_and(|newest| screening.visibility.admit(newest).is_ok());
             let Some(record) = state.version(DATASET, id, result.version)?.filter(|_| seen) else { continue };
             records.insert(id, record);
             if result.overridden {
-                overrides.insert(id, in_force(state.overrides(DATASET, id)?, question.at));
+                overrides.insert(id, in_force(state.overrides(DATASET, id)?, screening.at));
             }
         }
         Ok(Self { records, overrides })
@@ -60,13 +60,13 @@ impl Then {
 fn in_force(mut overrides: Vec<StoredOverride>, at: UnixMillis) -> Vec<StoredOverride> {
     overrides.retain_mut(|stored| {
         let OverrideHeader { recorded, ended, .. } = &mut stored.header;
-        let not_yet = ended.take().is_none_or(|ended| at <= ended.at.after(JUST_THEN_MS));
-        not_yet && recorded.at <= at.after(JUST_THEN_MS)
+        let not_yet = ended.take().is_none_or(|ended| at <= ended.at.after(CLOCK_SKEW_MS));
+        not_yet && recorded.at <= at.after(CLOCK_SKEW_MS)
     });
     overrides
 }
 
-impl Kept for Then {
+impl Kept for PastRecords {
     fn in_force(&self, id: RecordId) -> storage::Result<Option<Hidden<StoredRecord>>> {
         Ok(self.records.get(&id).cloned().map(Hidden::new))
     }
@@ -83,7 +83,7 @@ impl Kept for Then {
 
 /// Rebuilt hits.
 #[derive(Default)]
-pub struct Again {
+pub struct RebuiltHits {
     pub hits: Vec<Hit>,
     /// The labels of each record that the current caller may see, whether or not this version scores it as a hit.
     pub labels: BTreeMap<RecordId, Labels>,
@@ -94,19 +94,19 @@ impl Replica {
     pub fn again(
         &self,
         share: &Share,
-        question: &ScreeningQuery,
+        screening: &ScreeningQuery,
         results: &[ResultRef],
         until: Instant,
-    ) -> Result<Again, ApiError> {
+    ) -> Result<RebuiltHits, ApiError> {
         share.read_watch(|state| {
-            let then = Then::read(&state, question, results)?;
+            let then = PastRecords::read(&state, screening, results)?;
             let named = results.iter().map(|result| Candidate { id: RecordId(result.id), most: Score::MAX });
-            let found = vec![named.collect(); question.searches.len()];
-            let hits = self.0.judge.hits(&then, question, until, found, &[])?;
+            let found = vec![named.collect(); screening.searches.len()];
+            let hits = self.0.judge.hits(&then, screening, until, found, &[])?;
             let labels = then.records.iter().map(|(id, record)| (*id, Labels::of(&record.header))).collect();
             // A caller who sees only a record's minimal form may not see what was shown of it.
             let whole = |hits: Vec<Hit>| hits.into_iter().filter(|hit| !hit.minimal).collect();
-            Ok(hits.map(|hits| Again { hits: whole(hits), labels }))
+            Ok(hits.map(|hits| RebuiltHits { hits: whole(hits), labels }))
         })?
     }
 }

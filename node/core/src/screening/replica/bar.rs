@@ -10,7 +10,7 @@ use model::screening::screen::Hit;
 use search::Lead;
 use search::grade::as_possible;
 
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// The rank that a new match must beat to enter the answer.
 pub(super) struct Bar {

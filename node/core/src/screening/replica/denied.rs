@@ -15,7 +15,7 @@ use search::{Best, Candidate, IndexError, Lead, Leads, Views};
 use tokio::time::Instant;
 
 use super::hits::{Judged, Judging, Source};
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// The longest that this delays an answer. Records not scored by then are not audited.
 pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
@@ -23,7 +23,7 @@ pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
 /// The records that would be hits if the caller saw them: the best, and perhaps others. `views` is by source, or empty;
 /// `leads` is by search.
 pub(super) fn denied(
-    question: &ScreeningQuery,
+    screening: &ScreeningQuery,
     sources: &[Source<'_>],
     views: &[Views],
     leads: &[Leads<'_>],
@@ -31,7 +31,7 @@ pub(super) fn denied(
 ) -> storage::Result<Vec<DeniedRecord>> {
     let (mut denied, mut best, mut met) = (Vec::new(), Best::new(DENIED_MAX), BTreeSet::new());
     let waits = || Instant::now() < until;
-    for (mut judging, leads) in Judging::all(question, &sources[0].judge.tables).into_iter().zip(leads) {
+    for (mut judging, leads) in Judging::all(screening, &sources[0].judge.tables).into_iter().zip(leads) {
         for (group, source) in sources.iter().enumerate() {
             let hidden = leads
                 .hidden
@@ -41,7 +41,7 @@ pub(super) fn denied(
             let mut found: Vec<Candidate> = hidden.values().copied().map(Candidate::from).collect();
             match views
                 .get(group)
-                .map(|it| it.hidden_of_level_4(&judging.search.prepared, question.visibility.sought(), &waits))
+                .map(|it| it.hidden_of_level_4(&judging.search.prepared, screening.visibility.sought(), &waits))
             {
                 Some(Ok(of_level_4)) => found.extend(of_level_4),
                 None | Some(Err(IndexError::GivenUp)) => {}
@@ -53,13 +53,13 @@ pub(super) fn denied(
                 }
                 if let Some(lead) = hidden.get(&candidate.id)
                     && leads
-                        .score(*lead, &mut judging.scorer, question.calibration())
+                        .score(*lead, &mut judging.scorer, screening.calibration())
                         .is_none_or(|it| !best.may_take(it.into()))
                 {
                     continue;
                 }
                 let withheld =
-                    source.kept.in_force(candidate.id)?.and_then(|record| question.visibility.withhold(record));
+                    source.kept.in_force(candidate.id)?.and_then(|record| screening.visibility.withhold(record));
                 let Some(withheld) = withheld else { continue };
                 // A record that cannot be decrypted would fail the answer of a caller who sees it.
                 let judged =
@@ -78,11 +78,11 @@ pub(super) fn denied(
 
 /// The audit entry for a record outside the index, if it is hidden from the caller and has a score.
 pub fn denied_record(
-    question: &ScreeningQuery,
+    screening: &ScreeningQuery,
     record: Hidden<StoredRecord>,
     score: impl FnOnce(&StoredRecord) -> Option<Score>,
 ) -> Option<DeniedRecord> {
-    let withheld = question.visibility.withhold(record)?;
+    let withheld = screening.visibility.withhold(record)?;
     let (id, version, score) =
         withheld.for_the_audit(|record| Some((record.header.id, record.header.version, score(record)?)))?;
     Some(DeniedRecord::new(id, version, score, withheld.denial()))

@@ -24,7 +24,7 @@ use tokio::time::Instant;
 use super::selection::{Failure, Selection};
 use crate::records::{DATASET, Records};
 use crate::runtime::error::ApiError;
-use crate::screening::question::{ScreeningQuery, Search};
+use crate::screening::query::{ScreeningQuery, Search};
 
 /// Decrypted records kept in memory.
 const OPENED_MAX: usize = 8_192;
@@ -126,7 +126,7 @@ impl Grounds {
 
 /// A running search of a query.
 pub(super) struct Judging<'a> {
-    question: &'a ScreeningQuery,
+    screening: &'a ScreeningQuery,
     pub search: &'a Search,
     place: usize,
     pub scorer: Scorer<'a>,
@@ -134,14 +134,14 @@ pub(super) struct Judging<'a> {
 
 impl<'a> Judging<'a> {
     /// One for each search.
-    pub fn all(question: &'a ScreeningQuery, tables: &'a Tables) -> Vec<Self> {
+    pub fn all(screening: &'a ScreeningQuery, tables: &'a Tables) -> Vec<Self> {
         let new = |(place, search): (usize, &'a Search)| Self {
-            question,
+            screening,
             search,
             place,
             scorer: Scorer::new(&search.query, &search.prepared, tables),
         };
-        question.searches.iter().enumerate().map(new).collect()
+        screening.searches.iter().enumerate().map(new).collect()
     }
 }
 
@@ -183,13 +183,13 @@ impl Judge {
     pub fn hits(
         &self,
         kept: &impl Kept,
-        question: &ScreeningQuery,
+        screening: &ScreeningQuery,
         until: Instant,
         found: Vec<Vec<Candidate>>,
         queued: &[RecordId],
     ) -> storage::Result<Result<Vec<Hit>, ApiError>> {
         let sources = [Source { judge: self, kept, queued, is_indexed: false }];
-        let mut selection = Selection::new(question, &sources, until);
+        let mut selection = Selection::new(screening, &sources, until);
         Failure::split(selection.add_stored(&found).and_then(|()| Ok(selection.finish()?.0)))
     }
 
@@ -201,22 +201,22 @@ impl Judge {
         row: Option<RowMatch<'_>>,
         queued: &[RecordId],
     ) -> Result<Option<Judged>, ApiError> {
-        let Judging { question, search, place, scorer } = judging;
+        let Judging { screening, search, place, scorer } = judging;
         let header = &record.header;
         let source = header.source.as_ref();
         let list = source.map(|source| &source.list);
-        if !question.is_judged_by(search, list) {
+        if !screening.is_judged_by(search, list) {
             return Ok(None);
         }
         let is_queued = queued.binary_search(&header.id).is_ok();
         let (listed, mut scored) = self.score(record, row.filter(|_| !is_queued), scorer)?;
         let lookout = listed.lookout();
-        let grade = question.grade_with(search, list, lookout, &scored, &self.tables, |it| listed.grade(&it, &scored));
+        let grade = screening.grade_with(search, list, lookout, &scored, &self.tables, |it| listed.grade(&it, &scored));
         match grade {
             Grade::Hit => {}
             // Ignore a weak match on a number that is only a guessed reading.
             Grade::Possible(doubt)
-                if question.with_possible && (search.query.name.is_some() || search.probe.query == question.query) =>
+                if screening.with_possible && (search.query.name.is_some() || search.probe.query == screening.query) =>
             {
                 doubt.apply(&mut scored)
             }
@@ -231,7 +231,7 @@ impl Judge {
         {
             return Ok(None);
         }
-        let Presence { on_primary, overdue } = header.life.presence(question.at);
+        let Presence { on_primary, overdue } = header.life.presence(screening.at);
         let on_primary = on_primary && !(overdue && planted(KnownBug::DeadlineByOwnClock));
         let hit = Hit {
             id: header.id,

@@ -213,7 +213,7 @@ fn ask() -> impl Strategy<Value = Ask> {
 }
 
 impl Ask {
-    fn question(&self, visibility: Visibility) -> ScreeningQuery {
+    fn screening_query(&self, visibility: Visibility) -> ScreeningQuery {
         let country = self.country.then(|| code_of("RUS").expect("a country").to_string());
         let query = Query {
             name: self.name.clone(),
@@ -232,7 +232,7 @@ impl Ask {
             weighing: Weighing { birth_date: false, ..Weighing::ALL },
         };
         let policies = Policies { version: 1, policies: if self.policies { vec![own] } else { Vec::new() } };
-        let rules = crate::screening::question::Rules {
+        let rules = crate::screening::query::Rules {
             policies,
             purpose: Purpose::new("primary").expect("a code"),
             list_size: Some(Default::default()),
@@ -248,7 +248,7 @@ impl Ask {
         index: Option<&Compartments>,
         queued: &[RecordId],
     ) -> Vec<Hit> {
-        let question = self.question(visibility.clone());
+        let question = self.screening_query(visibility.clone());
         let (views, sources) = self.sources(judge, world, index, queued);
         let (mut hits, _) = select_from(&question, &sources, &views);
         model::screening::primary::shorten(&mut hits, self.limit);
@@ -265,7 +265,7 @@ impl Ask {
         queued: &[RecordId],
     ) -> Denied {
         let (question, (views, sources)) =
-            (self.question(visibility.clone()), self.sources(judge, world, Some(index), queued));
+            (self.screening_query(visibility.clone()), self.sources(judge, world, Some(index), queued));
         let leads = find_leads(&question, &views, far_off()).expect("answers");
         Denied::of(denied(&question, &sources, &views, &leads, far_off()).expect("reads"))
     }

@@ -18,7 +18,7 @@ use super::denied::{SEARCH_MAX, denied};
 use super::hits::Source;
 use super::selection::{Failure, Selection};
 use crate::runtime::error::ApiError;
-use crate::screening::question::{ScreeningQuery, Search};
+use crate::screening::query::{ScreeningQuery, Search};
 
 /// Attempts to find index and feed without a gap.
 const VIEW_ATTEMPTS: usize = 5;
@@ -131,8 +131,8 @@ impl Pass<'_> {
         let skip = |group: usize| if may_skip && group > 0 { self.indexed_position(group) } else { None };
         let (mut skipped, mut ahead) = (Vec::from_iter((0..self.groups.len()).map(skip)), Vec::new());
         if skipped.iter().any(Option::is_some) {
-            for question in self.questions {
-                ahead.push(find_leads(question, &self.views, self.until).ok()?);
+            for screening in self.questions {
+                ahead.push(find_leads(screening, &self.views, self.until).ok()?);
             }
         }
         for lead in ahead.iter().flatten().flat_map(|leads| &leads.shown) {
@@ -217,9 +217,9 @@ impl Pass<'_> {
             is_indexed,
         });
         let (sources, mut left_out): (Vec<_>, _) = (sources.collect(), Vec::new());
-        for question in self.questions {
+        for screening in self.questions {
             let find = |views| {
-                find_leads(question, views, self.until).map_err(|error| match error {
+                find_leads(screening, views, self.until).map_err(|error| match error {
                     IndexError::GivenUp => first.0.judge.too_slow(),
                     error => ApiError::Internal(error.to_string()),
                 })
@@ -229,20 +229,20 @@ impl Pass<'_> {
                 None => find(&views)?,
             };
             let hinted = find(&hints)?.into_iter().map(|leads| leads.shown.into_iter().map(Into::into).collect());
-            let mut selection = Selection::new(question, &sources, self.until);
+            let mut selection = Selection::new(screening, &sources, self.until);
             selection.add_stored(&Vec::from_iter(hinted))?;
             selection.add_leads(&mut leads)?;
             let (hits, effort) = selection.finish()?;
-            if question.is_measured {
+            if screening.is_measured {
                 first.0.metrics.searched(effort);
             }
             found.hits.push(hits);
-            left_out.extend(question.audits_denied.then_some((question, leads)));
+            left_out.extend(screening.audits_denied.then_some((screening, leads)));
         }
         found.answered = (!left_out.is_empty()).then(Instant::now);
-        for (question, leads) in left_out {
+        for (screening, leads) in left_out {
             let until = self.until.min(Instant::now() + SEARCH_MAX);
-            found.denied.extend(denied(question, &sources, &views, &leads, until)?);
+            found.denied.extend(denied(screening, &sources, &views, &leads, until)?);
         }
         Ok(found)
     }
@@ -263,12 +263,12 @@ fn among<'a>(mut all: Vec<Leads<'a>>, groups: &[usize]) -> Vec<Leads<'a>> {
 
 /// The leads of each search of a query.
 pub(super) fn find_leads<'a>(
-    question: &ScreeningQuery,
+    screening: &ScreeningQuery,
     views: &'a [Views],
     until: Instant,
 ) -> Result<Vec<Leads<'a>>, IndexError> {
     let find = |search: &Search| {
-        Leads::find(views, &search.prepared, question.visibility.sought(), &|| Instant::now() < until)
+        Leads::find(views, &search.prepared, screening.visibility.sought(), &|| Instant::now() < until)
     };
-    question.searches.iter().map(find).collect()
+    screening.searches.iter().map(find).collect()
 }

@@ -11,18 +11,18 @@ use model::screening::screen::Hit;
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
-use super::again::Then;
+use super::again::PastRecords;
 use super::{GroupHits, Replica};
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// Versions that are read and compared at a time.
 const AT_A_TIME: usize = 512;
 
 /// A hit, and the range of log entries in which its version was in force. It starts at 0 if that precedes every
 /// replica's position.
-pub struct Lasted {
+pub struct HistoricalHit {
     pub hit: Hit,
     pub from: u64,
     pub until: Option<u64>,
@@ -31,14 +31,14 @@ pub struct Lasted {
 impl Replica {
     /// Each query's hits among the versions in force at any time after entry `copied`, and the entry up to which that
     /// is complete.
-    pub fn met_since(
+    pub fn hits_since(
         &self,
         routing: &Routing,
         share: &Share,
         questions: &[ScreeningQuery],
         copied: u64,
         until: Instant,
-    ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
+    ) -> Result<(Vec<Vec<HistoricalHit>>, u64), ApiError> {
         self.require_trusted()?;
         let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
         self.require_trusted()?;
@@ -46,9 +46,9 @@ impl Replica {
         let mut changes = share.read_watch(|state| state.lookout_changes(copied, applied))?;
         let in_force = |hit: Hit| {
             let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);
-            Lasted { hit, from, until: None }
+            HistoricalHit { hit, from, until: None }
         };
-        let mut met: Vec<Vec<Lasted>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
+        let mut met: Vec<Vec<HistoricalHit>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
         // If a lookout has moved, the last version that this group wrote is either not among its hits or has been
         // replaced elsewhere.
         for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
@@ -70,12 +70,12 @@ impl Replica {
                     records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
                 }
                 let ids: Vec<RecordId> = records.keys().copied().collect();
-                let then = Then::of(records);
-                for (question, met) in questions.iter().zip(&mut met) {
-                    let hits = self.0.judge.hits(&then, question, until, Vec::new(), &ids)??;
+                let then = PastRecords::of(records);
+                for (screening, met) in questions.iter().zip(&mut met) {
+                    let hits = self.0.judge.hits(&then, screening, until, Vec::new(), &ids)??;
                     met.extend(hits.into_iter().filter_map(|hit| {
                         let ((from, _), until) = lasted.get(&hit.id)?;
-                        Some(Lasted { hit, from: *from, until: Some(*until) })
+                        Some(HistoricalHit { hit, from: *from, until: Some(*until) })
                     }));
                 }
             }
@@ -84,14 +84,14 @@ impl Replica {
     }
 
     /// Each query's hits among the versions that these entries of a removed group made, wherever they are now.
-    pub fn met_among(
+    pub fn hits_among(
         &self,
         routing: &Routing,
         questions: &[ScreeningQuery],
         changes: &[LookoutChange],
         until: Instant,
-    ) -> Result<Vec<Vec<Lasted>>, ApiError> {
-        let mut met: Vec<Vec<Lasted>> = Vec::from_iter(questions.iter().map(|_| Vec::new()));
+    ) -> Result<Vec<Vec<HistoricalHit>>, ApiError> {
+        let mut met: Vec<Vec<HistoricalHit>> = Vec::from_iter(questions.iter().map(|_| Vec::new()));
         let mut changes = changes.iter().peekable();
         while changes.peek().is_some() {
             // A judge takes one version of a record at a time.
@@ -104,10 +104,10 @@ impl Replica {
                 made_at.insert(id, index);
             }
             let ids: Vec<RecordId> = records.keys().copied().collect();
-            let then = Then::of(records);
-            for (question, met) in questions.iter().zip(&mut met) {
-                let hits = self.0.judge.hits(&then, question, until, Vec::new(), &ids)??;
-                let lasted = |hit: Hit| Some(Lasted { from: *made_at.get(&hit.id)?, hit, until: None });
+            let then = PastRecords::of(records);
+            for (screening, met) in questions.iter().zip(&mut met) {
+                let hits = self.0.judge.hits(&then, screening, until, Vec::new(), &ids)??;
+                let lasted = |hit: Hit| Some(HistoricalHit { from: *made_at.get(&hit.id)?, hit, until: None });
                 met.extend(hits.into_iter().filter_map(lasted));
             }
         }

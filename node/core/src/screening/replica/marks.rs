@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::hits::{Judge, Kept};
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 impl Judge {
     /// Marks the hits that an override applies to, reading lookout and overrides from one snapshot. For a lookout shown
@@ -19,12 +19,12 @@ impl Judge {
     pub(super) fn mark(
         &self,
         kept: &dyn Kept,
-        question: &ScreeningQuery,
+        screening: &ScreeningQuery,
         query: &Query,
         until: Instant,
         hits: &mut [Hit],
     ) -> storage::Result<Result<(), ApiError>> {
-        let at = question.at;
+        let at = screening.at;
         if !may_be_told_apart(query) {
             return Ok(Ok(()));
         }
@@ -39,13 +39,13 @@ impl Judge {
             }
             let Some(record) = kept.in_force(hit.id)? else { continue };
             let on_primary = record.presence(at).on_primary;
-            let marked = match question.visibility.show(record, on_primary) {
+            let marked = match screening.visibility.show(record, on_primary) {
                 Seen::Full(record) => self.open(record.get()),
                 Seen::Primary(record) => record.minimal(|record| self.open(record)),
                 Seen::Nothing => continue,
             };
             let told = !hit.minimal;
-            match marked.and_then(|opened| self.mark_of(&opened.lookout, there, question, query, told)) {
+            match marked.and_then(|opened| self.mark_of(&opened.lookout, there, screening, query, told)) {
                 Ok(mark) => hit.overridden = mark,
                 Err(error) => return Ok(Err(error)),
             }
@@ -58,13 +58,13 @@ impl Judge {
         &self,
         lookout: &Lookout,
         there: Vec<StoredOverride>,
-        question: &ScreeningQuery,
+        screening: &ScreeningQuery,
         query: &Query,
         told: bool,
     ) -> Result<Option<Mark>, ApiError> {
         for stored in there {
             let opened = self.records.open_override(&stored)?;
-            let applies = question.variants(query).all(|query| opened.applies(lookout, &query, question.at));
+            let applies = screening.variants(query).all(|query| opened.applies(lookout, &query, screening.at));
             if applies || planted(KnownBug::OverrideOfAnybody) {
                 let OverrideHeader { id, recorded, agency, .. } = stored.header;
                 let Override { reason, expires, .. } = opened.content;

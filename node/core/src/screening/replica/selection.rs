@@ -21,7 +21,7 @@ use super::hits::{Grounds, Judged, Judging, Source};
 use crate::gate::cut::Visibility;
 use crate::runtime::error::ApiError;
 use crate::screening::index_metrics::Effort;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// Hits beyond the limit that are held before the worst of them are dropped.
 const HITS_HELD_MAX: usize = 1_024;
@@ -51,7 +51,7 @@ type Names = BTreeMap<(usize, usize), Option<NameFound>>;
 
 /// The selection state of one query.
 pub(super) struct Selection<'a> {
-    question: &'a ScreeningQuery,
+    screening: &'a ScreeningQuery,
     /// At least one.
     sources: &'a [Source<'a>],
     until: Instant,
@@ -66,18 +66,18 @@ pub(super) struct Selection<'a> {
 }
 
 impl<'a> Selection<'a> {
-    pub fn new(question: &'a ScreeningQuery, sources: &'a [Source<'a>], until: Instant) -> Self {
-        let searches = Judging::all(question, &sources[0].judge.tables);
-        let bar = Bar::new(question);
+    pub fn new(screening: &'a ScreeningQuery, sources: &'a [Source<'a>], until: Instant) -> Self {
+        let searches = Judging::all(screening, &sources[0].judge.tables);
+        let bar = Bar::new(screening);
         let (hits, grounds, judged, hidden, effort) = Default::default();
-        Self { question, sources, until, searches, bar, hits, grounds, judged, hidden, effort }
+        Self { screening, sources, until, searches, bar, hits, grounds, judged, hidden, effort }
     }
 
     /// Judges every record that is queued, has the token of a number, or is among `found`, which is by search.
     pub fn add_stored(&mut self, found: &[Vec<Candidate>]) -> Result<(), Failure> {
         for (group, source) in self.sources.iter().enumerate() {
             let mut searches = BTreeMap::<RecordId, Vec<usize>>::new();
-            for (place, search) in self.question.searches.iter().enumerate() {
+            for (place, search) in self.screening.searches.iter().enumerate() {
                 for candidate in source.candidates(search, found.get(place).cloned().unwrap_or_default())? {
                     searches.entry(candidate.id).or_default().push(place);
                 }
@@ -132,7 +132,7 @@ impl<'a> Selection<'a> {
         at: usize,
         names: &mut Names,
     ) -> Vec<(usize, Option<RowMatch<'l>>)> {
-        let (Lead { group, id, .. }, calibration) = (leads[place].shown[at], self.question.calibration());
+        let (Lead { group, id, .. }, calibration) = (leads[place].shown[at], self.screening.calibration());
         let (tables, mut rows) = (&self.sources[0].judge.tables, Vec::new());
         for (other, (leads, judging)) in leads.iter().zip(&mut self.searches).enumerate() {
             let find = || leads.shown.binary_search_by_key(&(group, id), |it| (it.group, it.id)).ok();
@@ -159,11 +159,11 @@ impl<'a> Selection<'a> {
             return Ok(None);
         }
         self.check_time()?;
-        self.effort.scored += match &self.question.visibility {
+        self.effort.scored += match &self.screening.visibility {
             Visibility::Gated { grants, .. } => usize::from(visible(grants, leads.labels(&lead))),
             Visibility::Ungated => 1,
         };
-        Ok(leads.score_and_name(lead, &mut self.searches[place].scorer, self.question.calibration()))
+        Ok(leads.score_and_name(lead, &mut self.searches[place].scorer, self.screening.calibration()))
     }
 
     /// Reads a record and judges it by these searches. If several match, the most severe is kept.
@@ -177,13 +177,13 @@ impl<'a> Selection<'a> {
             return Ok(());
         }
         self.check_time()?;
-        let (question, Source { judge, kept, queued, .. }) = (self.question, &self.sources[group]);
+        let (screening, Source { judge, kept, queued, .. }) = (self.screening, &self.sources[group]);
         let Some(record) = kept.in_force(id)? else { return Ok(()) };
-        let on_primary = record.presence(question.at).on_primary;
-        if !on_primary && question.primary_only {
+        let on_primary = record.presence(screening.at).on_primary;
+        if !on_primary && screening.primary_only {
             return Ok(());
         }
-        let (seen, mut best) = (question.visibility.show(record, on_primary), None::<Judged>);
+        let (seen, mut best) = (screening.visibility.show(record, on_primary), None::<Judged>);
         self.effort.fetched += usize::from(matches!(seen, Seen::Full(_)));
         self.hidden += usize::from(matches!(seen, Seen::Nothing) && planted(KnownBug::HiddenTakesAPlace));
         for (place, mut row) in searches {
@@ -194,9 +194,9 @@ impl<'a> Selection<'a> {
                 Seen::Primary(record) => record.minimal(|record| {
                     let list = record.header.source.as_ref().map(|source| &source.list);
                     let is_hit_by_policy = |Judged { hit, grounds }: &Judged| {
-                        let (search, lookout) = (&question.searches[place], grounds.lookout());
-                        !question.is_below_policy(list, hit.score)
-                            || hit.score >= question.policy_threshold(search, list, lookout, &hit.evidence)
+                        let (search, lookout) = (&screening.searches[place], grounds.lookout());
+                        !screening.is_below_policy(list, hit.score)
+                            || hit.score >= screening.policy_threshold(search, list, lookout, &hit.evidence)
                     };
                     let judged = by_search(record)?.filter(is_hit_by_policy);
                     Ok(judged.map(|judged| Judged { hit: judged.hit.on_primary(), ..judged }))
@@ -204,8 +204,8 @@ impl<'a> Selection<'a> {
                 Seen::Nothing => Ok(None),
             };
             let Some(mut judged) = judged? else { continue };
-            let query = &question.searches[place].probe.query;
-            judge.mark(*kept, question, query, self.until, std::slice::from_mut(&mut judged.hit))??;
+            let query = &screening.searches[place].probe.query;
+            judge.mark(*kept, screening, query, self.until, std::slice::from_mut(&mut judged.hit))??;
             // By score, not by rank: a caller may compare the score with a threshold of its own.
             let strength = |hit: &Hit| (priority(hit).0, Reverse(hit.score));
             best = best.filter(|best| strength(&best.hit) <= strength(&judged.hit)).or(Some(judged));
@@ -220,8 +220,8 @@ impl<'a> Selection<'a> {
         self.bar.raise(&hit);
         self.grounds.insert(hit.id, grounds);
         self.hits.push(hit);
-        if self.hits.len() >= self.question.limit.saturating_add(HITS_HELD_MAX) {
-            narrow(&mut self.hits, self.question.limit);
+        if self.hits.len() >= self.screening.limit.saturating_add(HITS_HELD_MAX) {
+            narrow(&mut self.hits, self.screening.limit);
             self.grounds.retain(|id, _| self.hits.iter().any(|hit| hit.id == *id));
         }
     }
@@ -229,19 +229,19 @@ impl<'a> Selection<'a> {
     /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit. Those
     /// that may be shown are explained.
     pub fn finish(mut self) -> Result<(Vec<Hit>, Effort), ApiError> {
-        let (question, mut hits) = (self.question, std::mem::take(&mut self.hits));
-        narrow(&mut hits, question.limit);
+        let (screening, mut hits) = (self.screening, std::mem::take(&mut self.hits));
+        narrow(&mut hits, screening.limit);
         if self.hidden > 0 {
-            hits.truncate(question.limit.saturating_sub(self.hidden));
+            hits.truncate(screening.limit.saturating_sub(self.hidden));
         }
-        if hits.is_empty() || !question.explains {
+        if hits.is_empty() || !screening.explains {
             return Ok((hits, self.effort));
         }
         let tables = &self.sources[0].judge.tables;
-        let tellers = question.searches.iter().map(|search| WordTeller::new(&search.query, &search.prepared, tables));
+        let tellers = screening.searches.iter().map(|search| WordTeller::new(&search.query, &search.prepared, tables));
         let mut tellers: Vec<WordTeller<'_>> = tellers.collect();
         // The hit after the limit only shows that there are more.
-        let surplus = hits.get(question.limit).filter(|hit| !hit.is_possible() && !self.bar.reserves_place(hit));
+        let surplus = hits.get(screening.limit).filter(|hit| !hit.is_possible() && !self.bar.reserves_place(hit));
         let surplus = surplus.map(|hit| hit.id);
         for hit in hits.iter_mut().filter(|hit| Some(hit.id) != surplus) {
             self.check_time()?;
@@ -249,7 +249,7 @@ impl<'a> Selection<'a> {
                 grounds.tell(&mut tellers[grounds.search], &mut hit.evidence);
             }
             hit.sentence = sentence(&hit.evidence);
-            if planted(KnownBug::BearersCountedBeforeTheCut) && self.judged.len() > 1 && question.query.name.is_none() {
+            if planted(KnownBug::BearersCountedBeforeTheCut) && self.judged.len() > 1 && screening.query.name.is_none() {
                 hit.sentence += &format!(" {} records bear this number.", self.judged.len());
             }
         }

@@ -7,7 +7,7 @@ use search::presented::Probe;
 use search::{PreparedQuery, RowChange, Vocabularies};
 
 use super::*;
-use crate::screening::question::Rules;
+use crate::screening::query::Rules;
 
 /// A lookout with its action, and whether it is unindexed, off primary and reports its document.
 type Listed = (Content, Action, [bool; 3]);
@@ -100,7 +100,7 @@ proptest! {
     ) {
         let groups = Groups::new(listed);
         for (ask, name, second) in asked {
-            let question = Ask { name: ask.name.as_ref().map(|_| name), ..ask }.question(Visibility::Ungated);
+            let question = Ask { name: ask.name.as_ref().map(|_| name), ..ask }.screening_query(Visibility::Ungated);
             let question = second.into_iter().fold(question, with_second_reading).with_possible().on_primary();
             let (limit, (mut found, _)) = (question.limit, groups.search(&question));
             let mut expected = groups.scan(question);
@@ -115,7 +115,7 @@ fn of_many_namesakes_only_those_in_the_answer_are_read() {
     let namesake = (person("Aurelio Zawahiri"), Action::Refer, [false; 3]);
     let mut listed = vec![namesake; 200];
     listed.push((person("Aurelio Zawahri"), Action::ArmedAndDangerous, [false; 3]));
-    let question = zawahiri(false).question(Visibility::Ungated).with_possible();
+    let question = zawahiri(false).screening_query(Visibility::Ungated).with_possible();
     let groups = Groups::new(listed);
     let (hits, read) = groups.search(&question);
     assert_eq!((hits[0].id, read), (id(200), question.limit + 1));
@@ -130,7 +130,7 @@ fn of_many_namesakes_only_those_in_the_answer_are_read() {
 #[test]
 fn a_boarding_query_has_the_same_hits_without_explanations() {
     let groups = Groups::new(vec![(person("Aurelio Zawahiri"), Action::Refer, [false; 3]); 3]);
-    let question = || zawahiri(false).question(Visibility::Ungated);
+    let question = || zawahiri(false).screening_query(Visibility::Ungated);
     let [shown, decided] =
         [question().with_possible().on_primary(), question().for_boarding()].map(|it| groups.search(&it).0);
     let facts = |hits: &[Hit]| Vec::from_iter(hits.iter().map(|hit| (hit.id, hit.score, hit.is_possible())));

@@ -19,10 +19,10 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::Replica;
-use super::again::Then;
+use super::again::PastRecords;
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 
 /// The pause between attempts to compare an index that is not trusted.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
@@ -212,7 +212,7 @@ impl Replica {
         until: Instant,
     ) -> Result<Option<Hit>, ApiError> {
         let id: RecordId = record.header.id;
-        let only = Then::of(BTreeMap::from([(id, record.clone())]));
+        let only = PastRecords::of(BTreeMap::from([(id, record.clone())]));
         Ok(self.0.judge.hits(&only, query, until, Vec::new(), &[id])??.pop())
     }
 }

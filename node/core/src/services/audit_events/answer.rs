@@ -11,10 +11,10 @@ use proto::wording::Reword;
 use search::sentence;
 
 use crate::audit::digest_of;
-use crate::screening::question::Rules;
+use crate::screening::query::Rules;
 
 /// Purged and hidden records get the same message (R30).
-pub(crate) const NOT_THERE: &str = "a record that it showed is not there for you";
+pub(crate) const RECORD_UNAVAILABLE: &str = "a record that it showed is not there for you";
 
 /// Set in the `hits` of an inspection's evidence row if the visa's record was hidden from the officer.
 pub(crate) const HIDDEN_VISA: usize = 1 << 21;

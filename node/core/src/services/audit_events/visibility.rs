@@ -127,7 +127,7 @@ impl<'a> Redaction<'a> {
 
     /// Removes what a payload reveals of hidden records: the names and reasons that a change wrote, why access was
     /// refused, and which records were found or shown.
-    pub async fn cut(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
+    pub async fn redact(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
         mentions::merge(payload);
         if self.visibility.is_ungated() {
             return Ok(());
@@ -157,10 +157,10 @@ impl<'a> Redaction<'a> {
                 let about = named.or(header.changes.first().map(|changed| RecordId(changed.id)));
                 // A refused change never became a visible record.
                 let shown = if let Some(id) = about { self.sees(id).await? } else { false };
-                let says_something = payload.terms.iter().any(|term| !HARMLESS.contains(&term.field.as_str()));
+                let has_revealing_terms = payload.terms.iter().any(|term| !HARMLESS.contains(&term.field.as_str()));
                 if !shown {
                     payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str()));
-                } else if says_something {
+                } else if has_revealing_terms {
                     self.shown.extend(about);
                     // Such as the other crossings of a party, or a note.
                     for changed in &header.changes {
@@ -379,7 +379,7 @@ impl<'a> Redaction<'a> {
         let (mut terms, mut whose) = (Vec::new(), BTreeSet::new());
         for of_one in payload.terms.chunk_by(|_, next| next.field != TRAVELLER) {
             terms.extend_from_slice(of_one);
-            if self.tells_of_enhanced(of_one, at).await? {
+            if self.names_enhanced_document(of_one, at).await? {
                 // Regardless of the kind that the officer entered.
                 let value = TravelDocumentKind::EnhancedLicence.to_string();
                 terms.push(Term { field: DOCUMENT_KIND.to_string(), value });
@@ -396,7 +396,7 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether terms name an enhanced document, by the entered kind, by a barcode or by the issuer's record of the number.
-    async fn tells_of_enhanced(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
+    async fn names_enhanced_document(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
         if terms.iter().any(declares_enhanced) {
             return Ok(true);
         }
@@ -411,15 +411,15 @@ impl<'a> Redaction<'a> {
     }
 
     /// Whether an event still contains these names and numbers after hidden documents are removed.
-    pub async fn tells_of(&self, index: u64, stored: &StoredLeaf, asked: &[Subject]) -> Result<bool, ApiError> {
+    pub async fn still_names(&self, index: u64, stored: &StoredLeaf, wanted: &[Subject]) -> Result<bool, ApiError> {
         if self.sees_enhanced {
             return Ok(true);
         }
         let (leaf, Some(mut payload)) = self.service.reader.decrypt_event(index, stored)? else { return Ok(false) };
         let at = UnixMillis(leaf.header.at_ms);
         self.redact_documents(&mut payload, at).await?;
-        let told = subjects(&payload, at);
-        Ok(asked.iter().all(|subject| told.contains(subject)))
+        let named = subjects(&payload, at);
+        Ok(wanted.iter().all(|subject| named.contains(subject)))
     }
 
     /// The payload of the reader's own event. Reading content in an event counts as viewing it, so that a search by its

@@ -36,7 +36,7 @@ use crate::services::shards::log_reads::{LogPeriod, Order};
 use crate::services::shards::logs::{Logs, MergedLeaf};
 
 /// Limits on the events and time of one call; the next call continues.
-const LOOKED_AT_MAX: usize = 20_000;
+const SCANNED_MAX: usize = 20_000;
 const TIME_MAX: Duration = Duration::from_millis(500);
 /// Accounts per read.
 const ACCOUNTS: usize = 256;
@@ -90,12 +90,12 @@ impl AuditService {
             token => ScanCursor::read(token)
                 .ok_or_else(|| Invalid::new("page_token", "is not a token from this search".into()))?,
         };
-        let (mut ends, behind) = (place.end.clone().into_iter(), logs.told_behind());
+        let (mut ends, behind) = (place.end.clone().into_iter(), logs.lagging_names());
         let searches = self.searches.enter(admitted.left()?).await?;
-        let (service, asker) = (self.clone(), admitted.clone());
+        let (service, reader) = (self.clone(), admitted.clone());
         let look = async move {
             let _searches = searches;
-            service.look(&asker, &logs, &wanted, place).await
+            service.look(&reader, &logs, &wanted, place).await
         };
         let looked = self.work.drive(Box::pin(look)).await;
         let (findings, next) =
@@ -116,7 +116,7 @@ impl AuditService {
     /// Scans users from a cursor until the page is full.
     async fn look(
         &self,
-        asker: &Admitted,
+        reader: &Admitted,
         logs: &Logs,
         wanted: &Wanted,
         place: ScanCursor,
@@ -128,8 +128,8 @@ impl AuditService {
             service: self,
             wanted,
             gatherer: Gatherer::new(self),
-            circles: Circles::new(with, &self.colleagues, &wanted.rules, asker.at)?,
-            redaction: self.redactor.redaction(asker),
+            circles: Circles::new(with, &self.colleagues, &wanted.rules, reader.at)?,
+            redaction: self.redactor.redaction(reader),
             found: Vec::new(),
             looked_at: 0,
             begun: Instant::now(),
@@ -147,7 +147,7 @@ impl AuditService {
             let Some(profile) = accounts.pop_front() else { return Ok((look.found, None)) };
             after = Some(profile.user.clone());
             // A page must not end on a hidden user, because the next page's token would name them.
-            if !is_shown(asker, &profile) {
+            if !is_shown(reader, &profile) {
                 continue;
             }
             let goes_on = at.as_ref().filter(|(user, _)| *user == profile.user);
@@ -161,12 +161,12 @@ impl AuditService {
 }
 
 /// Whether the caller may see an account's findings: only for visible accounts, and never their own.
-pub(super) fn is_shown(asker: &Admitted, profile: &Profile) -> bool {
-    let sees = asker
+pub(super) fn is_shown(reader: &Admitted, profile: &Profile) -> bool {
+    let sees = reader
         .authorised
         .as_ref()
         .is_none_or(|on| Viewer { principal: &on.known.principal, agency: &on.known.agency }.sees_account(profile));
-    sees && profile.user != asker.caller.user
+    sees && profile.user != reader.caller.user
 }
 
 /// The requested rules.
@@ -259,7 +259,7 @@ struct MisuseScan<'a> {
 
 impl MisuseScan<'_> {
     fn is_enough(&self) -> bool {
-        self.found.len() >= PAGE_MAX || self.looked_at >= LOOKED_AT_MAX || self.begun.elapsed() >= TIME_MAX
+        self.found.len() >= PAGE_MAX || self.looked_at >= SCANNED_MAX || self.begun.elapsed() >= TIME_MAX
     }
 
     /// Scans a range of a user's events in each log. Returns where to resume if some are left.
@@ -316,7 +316,7 @@ impl MisuseScan<'_> {
             let (header, payload) = (&evidence.leaf.header, &mut evidence.payload);
             is_reason_hidden =
                 self.redaction.hides_unsaved(payload).await? || self.redaction.hides_subject(header, payload).await?;
-            self.redaction.cut(header, payload).await?;
+            self.redaction.redact(header, payload).await?;
         }
         self.gatherer.add_others(&mut evidence, &wanted.rules).await?;
         if !is_due {
@@ -336,7 +336,7 @@ impl MisuseScan<'_> {
             }
             // A search for one rule must not reveal which rule was withheld.
             let is_wanted = !wanted.is_filtered || finding.rule != UNDISCLOSED;
-            if is_wanted && self.redaction.knows_of(&finding).await? {
+            if is_wanted && self.redaction.may_know_of(&finding).await? {
                 self.found.push(finding);
             }
         }

@@ -247,13 +247,13 @@ impl AuditService {
         let payload_destroyed = payload.is_none();
         let mut payload = payload.unwrap_or_default();
         let Leaf { recorded_ms, header, session_sequence, port_sequence, spooled, .. } = leaf;
-        redaction.cut(&header, &mut payload).await?;
+        redaction.redact(&header, &mut payload).await?;
         // Saying which answer missed a hidden record would reveal the record.
-        let is_told = |late: &Late| {
+        let is_visible = |late: &Late| {
             let is_open = |(_, finding): &(u16, String)| redaction.opens(Basis::of(finding));
             !payload.results.is_empty() || late.documents.iter().any(is_open) || header.code.is_some()
         };
-        if let Some(late) = payload.late.take().filter(is_told) {
+        if let Some(late) = payload.late.take().filter(is_visible) {
             payload.terms.push(Term { field: "event".into(), value: late.answer.to_string() });
         }
         let released_by = if spooled.is_some() { ReleasedBy::Spool.number() } else { header.released_by };

@@ -96,7 +96,7 @@ impl AuditService {
             for queued in &mut findings {
                 self.redact_queued(admitted, queued, &logs, &mut redaction).await?;
             }
-            (body.findings, body.behind) = (findings, logs.told_behind());
+            (body.findings, body.behind) = (findings, logs.lagging_names());
         }
         self.requests
             .release(admitted, Unreleased::new(body, None, admitted.event(LIST.kind), admitted.payload()))
@@ -145,7 +145,7 @@ impl AuditService {
         };
         // Findings about a purged account must remain reviewable.
         let is_operator = admitted.authorised.as_ref().is_none_or(|on| on.known.agency.operator);
-        let is_known = profile.map_or(is_operator, |it| is_shown(admitted, &it)) && redaction.knows_of(finding).await?;
+        let is_known = profile.map_or(is_operator, |it| is_shown(admitted, &it)) && redaction.may_know_of(finding).await?;
         Ok(is_known.then_some(queued))
     }
 

@@ -26,7 +26,7 @@ use crate::services::requests::page_size;
 use crate::services::shards::log_reads::{LogFilter, LogPage, LogPeriod, Order};
 
 /// Maximum leaves scanned per call. If they do not fill the page, the next call continues.
-pub(super) const LOOKED_AT_MAX: usize = 5_000;
+pub(super) const SCANNED_MAX: usize = 5_000;
 /// Rows per read.
 const ROWS: usize = 512;
 
@@ -164,7 +164,7 @@ impl Wanted {
             }
             for (index, leaf) in page.rows {
                 let full = leaves.len() == limit || (bytes >= PAGE_BYTES_MAX && !leaves.is_empty());
-                if full || looked_at == LOOKED_AT_MAX {
+                if full || looked_at == SCANNED_MAX {
                     return Ok(Found { leaves, next: Some(index), size });
                 }
                 looked_at += 1;
@@ -189,19 +189,19 @@ impl Wanted {
         let opened = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
         let (in_time, header) = (opened.is_within(self.since, self.until), opened.header);
         let session = header.circumstances.as_ref().and_then(|it| it.session);
-        let says = in_time
+        let is_match = in_time
             && self.user.as_ref().is_none_or(|user| header.user == *user)
             && self.port.as_ref().is_none_or(|port| header.port == *port)
             && self.session.is_none_or(|wanted| session == Some(wanted))
             && (self.kinds.is_empty() || self.kinds.contains(&header.kind))
             && (self.verdicts.is_empty() || self.verdicts.contains(&header.verdict));
-        if !says {
+        if !is_match {
             return Ok(false);
         }
         // A change's content is shown only to readers who may see the record, so a hidden name or number must not find
         // the change either.
-        let tells = header.kind().is_some_and(EventKind::writes);
-        if !self.words.is_empty() && tells {
+        let is_write = header.kind().is_some_and(EventKind::writes);
+        if !self.words.is_empty() && is_write {
             if header.changes.is_empty() {
                 return Ok(false);
             }
@@ -215,7 +215,7 @@ impl Wanted {
         let of_documents = [EventKind::Inspect, EventKind::Dispose, EventKind::DocumentView];
         if !self.words.is_empty()
             && header.kind().is_some_and(|kind| of_documents.contains(&kind))
-            && !redaction.tells_of(index, leaf, &self.words).await?
+            && !redaction.still_names(index, leaf, &self.words).await?
         {
             return Ok(false);
         }

@@ -24,11 +24,11 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
-use crate::screening::replica::Again;
-use crate::services::audit_events::answer::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
+use crate::screening::replica::RebuiltHits;
+use crate::services::audit_events::answer::{AuditedAnswer, Comparison, RECORD_UNAVAILABLE, RebuiltAnswer, on_primary};
 use crate::services::audit_log::{AuditService, SHOWN};
 use crate::services::reading::{audit_reference, require_visible};
-use crate::services::requests::terms::entities::asks_for_records;
+use crate::services::requests::terms::entities::requests_records;
 use crate::services::search::bands::{More, more};
 use crate::services::search::input::QueryInput;
 use crate::services::search::screen_answer::{Screened, grounds_of, lacked_document_status};
@@ -116,7 +116,7 @@ impl AuditService {
             .and_then(|_| require_visible(&admitted.visibility, version))
         {
             Ok(record) => self.records.message(&record)?,
-            Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(RebuiltAnswer::nothing(NOT_THERE)),
+            Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE)),
             Err(error) => return Err(error),
         };
         let compared = match given.is(&mut record) {
@@ -132,7 +132,7 @@ impl AuditService {
         admitted: &Admitted,
         payload: &EventPayload,
     ) -> Result<Option<Vec<message::LookoutRecord>>, ApiError> {
-        if !asks_for_records(&payload.terms) {
+        if !requests_records(&payload.terms) {
             return Ok(None);
         }
         let beside = payload.beside.iter().flat_map(|beside| &beside.records);
@@ -156,15 +156,15 @@ impl AuditService {
         };
         let purpose = Purpose::new(&header.purpose)?;
         let rules = given.rules(policies.clone(), purpose.clone());
-        let question = input.question(at, &rules, &admitted.visibility, &self.tables).with_possible();
+        let question = input.screening_query(at, &rules, &admitted.visibility, &self.tables).with_possible();
         let reported = match payload.inspected.iter().flatten().next() {
             Some(kept) => match self.inspections.rebuild_document_status(admitted, kept).await? {
-                None => return Ok(RebuiltAnswer::nothing(NOT_THERE)),
+                None => return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE)),
                 standing => standing,
             },
             None => None,
         };
-        let Again { hits, labels } =
+        let RebuiltHits { hits, labels } =
             self.searcher.recompute_hits(admitted, Arc::new(question), &payload.results).await?;
         let more = if labels.len() == payload.results.len() { more(payload, 0) } else { More::default() };
         let at_the_lane = header.kind() == Some(EventKind::Query)
@@ -172,7 +172,7 @@ impl AuditService {
         let (grounds, mut redaction) = (grounds_of(&payload.terms), self.redactor.redaction(admitted));
         for record in grounds.iter().filter_map(|ground| ground.record) {
             if payload.results.iter().all(|result| result.id != record.0) && !redaction.sees(record).await? {
-                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+                return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
             }
         }
         let is_shown = |ground: &Ground| {
@@ -182,7 +182,7 @@ impl AuditService {
             by_policy: input.threshold.map(|_| grounds.into_iter().filter(is_shown).collect()),
             presented: &input.presented,
             standing: reported.clone(),
-            is_standing_unknown: lacked_document_status(&payload.terms),
+            is_status_unknown: lacked_document_status(&payload.terms),
             flags: Flags::from_terms(&payload.terms),
             instructions: self.searcher.instructions(hits.iter().filter(|_| at_the_lane)),
             partial: self.shards.was_partial(payload)?,
@@ -210,7 +210,7 @@ impl AuditService {
         let ways = ways(&hits, &payload.results, &labels, at_the_lane);
         let whole = hits.clone();
         let (screen, compared) = match ways.map(&answer).find(|(_, is_same)| *is_same) {
-            _ if labels.len() < payload.results.len() => (answer(whole).0, Comparison::Not(NOT_THERE.into())),
+            _ if labels.len() < payload.results.len() => (answer(whole).0, Comparison::Not(RECORD_UNAVAILABLE.into())),
             Some((answer, _)) => (answer, Comparison::Same),
             None => (answer(whole).0, Comparison::Different(differs(&hits, &payload.results))),
         };

@@ -15,7 +15,7 @@ use crate::rpcs;
 use crate::runtime::error::ApiError;
 use crate::services::audit_events::visibility::Redaction;
 use crate::services::audit_log::AuditService;
-use crate::services::audit_log::search::{LOOKED_AT_MAX, Wanted};
+use crate::services::audit_log::search::{SCANNED_MAX, Wanted};
 use crate::services::requests::terms::number;
 use crate::services::requests::{Call, page_size};
 use crate::services::shards::log_reads::{LogFilter, Order};
@@ -96,7 +96,7 @@ impl AuditService {
             let places = reading.places();
             // A lost log alone gives no further page, or paging would not end while it is down. `behind` names it.
             let Some(leaf) = reading.next().await? else { break Vec::new() };
-            if looked_at == LOOKED_AT_MAX || (looked_at > 0 && Instant::now() >= stop) {
+            if looked_at == SCANNED_MAX || (looked_at > 0 && Instant::now() >= stop) {
                 break places;
             }
             looked_at += 1;
@@ -119,7 +119,7 @@ impl AuditService {
         };
         let lost = Vec::from_iter(logs.groups.iter().map(|group| logs.lost.contains(&group.id())));
         let next = next_places(places, &before, &lost);
-        let body = message::AuditTrailResponse { events, next, behind: logs.told_behind(), audit: None, partial };
+        let body = message::AuditTrailResponse { events, next, behind: logs.lagging_names(), audit: None, partial };
         let payload = redaction.payload();
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(TRAIL.kind), payload)).await
     }

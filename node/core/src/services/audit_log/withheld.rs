@@ -15,7 +15,7 @@ const WITHOUT_DETAILS: &str = "matched this rule; the details are hidden from yo
 
 impl Redaction<'_> {
     /// Whether the reader may know of a finding at all. Returns to a hidden record would reveal that a query found it.
-    pub(super) async fn knows_of(&mut self, finding: &message::Finding) -> Result<bool, ApiError> {
+    pub(super) async fn may_know_of(&mut self, finding: &message::Finding) -> Result<bool, ApiError> {
         match returned_record(&finding.why).filter(|_| finding.rule == Rule::Returning.code()) {
             Some(record) => self.sees(record).await,
             None => Ok(true),
@@ -40,7 +40,7 @@ impl Redaction<'_> {
             && !self.hides_subject(header, payload).await?
         {
             let (mut seen, at) = (payload.clone(), UnixMillis(header.at_ms));
-            self.cut(header, &mut seen).await?;
+            self.redact(header, &mut seen).await?;
             if Asked::each(&seen, at) == Asked::each(payload, at) {
                 return Ok(false);
             }

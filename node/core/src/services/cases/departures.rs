@@ -20,7 +20,7 @@ use crate::services::cases::write::CaseWriter;
 const BACKGROUND_TASKS_MAX: usize = 256;
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 /// The newest cases of a traveller, among which open I-94s are closed.
-const CASES_LOOKED_AT_MAX: usize = 32;
+const CASES_SCANNED_MAX: usize = 32;
 
 impl CaseWriter {
     /// Closes the I-94s that a recorded disposition ends, in the background. If that fails, reads still show them
@@ -29,7 +29,7 @@ impl CaseWriter {
         if crossings.is_empty() || self.keepers.len() >= BACKGROUND_TASKS_MAX {
             return;
         }
-        let (service, mut admitted) = (self.clone(), admitted.clone().prolonged(CLOSING_DEADLINE));
+        let (service, mut admitted) = (self.clone(), admitted.clone().with_deadline(CLOSING_DEADLINE));
         admitted.terms.clear();
         drop(self.keepers.spawn(async move {
             let closed = service.stopping.run_until_cancelled(service.close_stays_of(&admitted, &crossings)).await;
@@ -43,7 +43,7 @@ impl CaseWriter {
         let mut has_closed = false;
         for (id, crossing) in crossings {
             let mut walk = self.case_reader.walk_person(admitted, &Person::of(crossing));
-            while let Some(seen) = walk.next().await?.filter(|_| walk.taken <= CASES_LOOKED_AT_MAX) {
+            while let Some(seen) = walk.next().await?.filter(|_| walk.taken <= CASES_SCANNED_MAX) {
                 let header = &seen.header;
                 let is_open = (header.kind, header.level, seen.case.state)
                     == (RecordKind::I94, AccessLevel::One, CaseState::Admitted);

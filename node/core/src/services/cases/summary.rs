@@ -60,7 +60,7 @@ impl CaseReader {
                 *it = message::SecondaryDetails { outcome, ..Default::default() };
             }
             // These can stem from a lookout that only the lane may know of.
-            Of::Secondary(it) if !is_at_hand(admitted, case) => (it.reason, it.safety) = Default::default(),
+            Of::Secondary(it) if !is_open_at_callers_port(admitted, case) => (it.reason, it.safety) = Default::default(),
             Of::Secondary(it) => it.redress_status = self.redress_status(admitted, seen, &it.redress_number).await?,
             _ => {}
         }
@@ -147,10 +147,10 @@ impl CaseReader {
 
 /// Whether primary showed a match at the caller's port, as it does even for a restricted lookout.
 pub fn was_shown_here(admitted: &Admitted, case: &Case, found: &Match) -> bool {
-    found.hit.is_some() && is_at_hand(admitted, case)
+    found.hit.is_some() && is_open_at_callers_port(admitted, case)
 }
 
 /// Whether an inspection is in progress at the caller's port.
-pub fn is_at_hand(admitted: &Admitted, case: &Case) -> bool {
+pub fn is_open_at_callers_port(admitted: &Admitted, case: &Case) -> bool {
     case.port == admitted.caller.port && case.is_current(admitted.at)
 }

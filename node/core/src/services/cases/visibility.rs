@@ -93,7 +93,7 @@ impl CaseReader {
 
     /// The caller as a reader of the records that a case names: a memorandum opens them to `record-view`.
     pub fn as_viewer(&self, admitted: &Admitted) -> Admitted {
-        self.gate.also_as(admitted, Function::RecordView).unwrap_or_else(|| admitted.clone())
+        self.gate.with_function(admitted, Function::RecordView).unwrap_or_else(|| admitted.clone())
     }
 
     /// A record of any kind, if it exists and the viewer may see it.

@@ -41,7 +41,7 @@ pub(super) struct Held {
 }
 
 /// Whether the caller may be told of an enhanced document.
-type Opens<'a> = dyn Fn(&RecordHeader) -> bool + Sync + 'a;
+type MaySee<'a> = dyn Fn(&RecordHeader) -> bool + Sync + 'a;
 
 /// The documents that other nodes returned.
 #[derive(Default)]
@@ -332,7 +332,7 @@ impl DocumentLookup {
         shown: &ShownDocument,
         at: UnixMillis,
         visibility: &Visibility,
-        opens: &Opens<'_>,
+        opens: &MaySee<'_>,
         known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
         let (mut held, mut silent) = (Vec::new(), known.silent.clone());
@@ -345,19 +345,19 @@ impl DocumentLookup {
         }
         let documents: Vec<&TravelDocument> = held.iter().map(|held| &held.document).collect();
         let found = meant(&documents, shown).map(|at| &held[at]);
-        let stands = standing(found.map(|held| &held.document), shown, at);
-        if let Some(error) = silent.filter(|_| !stands.state.is_reported()) {
+        let status = standing(found.map(|held| &held.document), shown, at);
+        if let Some(error) = silent.filter(|_| !status.state.is_reported()) {
             return Err(error);
         }
         let document = found.map(|held| &held.document);
-        let is_early = stands.state == StandingState::Valid
+        let is_early = status.state == StandingState::Valid
             && document.is_some_and(|it| it.is_not_yet_valid(at.after(EARLIEST_ZONE_MS)));
         Ok(message::DocumentStanding {
-            state: if is_early { VisaState::NotYetValid.to_string() } else { stands.state.to_string() },
+            state: if is_early { VisaState::NotYetValid.to_string() } else { status.state.to_string() },
             id: found.and_then(|held| held.id).map(|id| id.to_string()).unwrap_or_default(),
             kind: document.map(|document| document.kind.to_string()).unwrap_or_default(),
             expires: document.and_then(|document| document.expires).map(|date| date.to_string()).unwrap_or_default(),
-            holder_differs: stands.holder_differs,
+            holder_differs: status.holder_differs,
         })
     }
 
@@ -388,7 +388,7 @@ impl DocumentLookup {
     fn document_held(
         &self,
         visibility: &Visibility,
-        opens: &Opens<'_>,
+        opens: &MaySee<'_>,
         record: StoredRecord,
     ) -> Result<Option<Held>, ApiError> {
         let RecordHeader { id, kind, .. } = record.header;

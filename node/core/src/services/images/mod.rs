@@ -43,7 +43,7 @@ pub(super) fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
 }
 
 /// A record that can have images, and the request as authorised for that record.
-type Pictured<T> = Result<(Admitted, T), ApiError>;
+type WithImages<T> = Result<(Admitted, T), ApiError>;
 
 /// Serves the images attached to records.
 #[derive(Clone)]
@@ -76,7 +76,7 @@ rpcs! { images_server::Images for ImageService, |service, admitted, call, it| {
 
 impl ImageService {
     /// A visible record that can have images, from a linearizable read.
-    async fn pictured(&self, call: Call, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
+    async fn pictured(&self, call: Call, admitted: &Admitted, record: &str) -> WithImages<Visible<StoredRecord>> {
         let id = id_of("record", record)?;
         let record = self.shards.fresh(admitted, id).await?.any(id, 0).await?;
         // Any other kind reads as missing, and a document restricted to primary is hidden (R19).
@@ -86,7 +86,7 @@ impl ImageService {
         // Like the case itself, a requester's documents stay within its agency.
         let is_foreign = kind == RecordKind::Redress
             && record.as_ref().is_some_and(|record| record.header.owner != admitted.caller.agency);
-        let entitled = self.gate.also_as(admitted, function).filter(|_| !is_foreign);
+        let entitled = self.gate.with_function(admitted, function).filter(|_| !is_foreign);
         let entitled = entitled.ok_or(ApiError::Hidden(Denial::Function));
         let seen = entitled.and_then(|entitled| require_visible_as(&entitled.visibility, kind, record));
         // Missing and hidden records of every kind are refused alike.
@@ -96,14 +96,14 @@ impl ImageService {
     }
 
     /// The same, if the caller may read it.
-    async fn pictured_to_read(&self, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
+    async fn pictured_to_read(&self, admitted: &Admitted, record: &str) -> WithImages<Visible<StoredRecord>> {
         let (admitted, record) = self.pictured(GET, admitted, record).await?;
         self.reader.readable(&admitted, &record)?;
         Ok((admitted, record))
     }
 
     /// The same, if the caller may change it.
-    async fn pictured_to_change(&self, admitted: &Admitted, record: &str) -> Pictured<StoredRecord> {
+    async fn pictured_to_change(&self, admitted: &Admitted, record: &str) -> WithImages<StoredRecord> {
         let (admitted, record) = self.pictured(ATTACH, admitted, record).await?;
         let record = record.into_inner();
         self.gate.may(&admitted, Act::Update, Object::of(&record.header))?;
@@ -166,7 +166,7 @@ impl ImageService {
         if there.len() >= IMAGES_MAX && there.iter().all(|other| other.id != id.to_string()) {
             return Err(Invalid::new("record", format!("has {IMAGES_MAX} images: detach one first")).into());
         }
-        let heading = Heading::beside(&record, id, RecordKind::Image);
+        let heading = Heading::attached_to(&record, id, RecordKind::Image);
         keys.ready_for(record.dataset, admitted.left()?).await?;
         let draft = self.records.encrypt(heading, &image)?;
         let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &content);

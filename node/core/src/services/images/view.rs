@@ -46,7 +46,7 @@ impl ImageService {
         kind: RecordKind,
         record: &str,
     ) -> Result<Option<View>, ApiError> {
-        let viewed = if self.gate.also_as(admitted, function_for(GET, kind)).is_some() {
+        let viewed = if self.gate.with_function(admitted, function_for(GET, kind)).is_some() {
             self.view(admitted, record).await
         } else {
             Err(ApiError::Hidden(Denial::Function))

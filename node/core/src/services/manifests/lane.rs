@@ -236,7 +236,7 @@ impl ManifestReader {
         at: UnixMillis,
     ) -> Result<Option<v1::PassengerRecord>> {
         let conveyance = crossing.conveyance.as_deref().unwrap_or_default();
-        let Some(reader) = self.gate.also_as(admitted, Function::ManifestView) else { return Ok(None) };
+        let Some(reader) = self.gate.with_function(admitted, Function::ManifestView) else { return Ok(None) };
         let person = Person::of(crossing);
         let (List { tokens, mut after, .. }, mut entries) = (self.list_of(&person, at), Vec::new());
         for _ in 0..=FURTHER_ROUNDS_MAX {

@@ -102,7 +102,7 @@ impl ManifestReader {
 
     /// The caller as an officer at a lane, if the caller may see hits.
     pub fn as_lane_officer(&self, admitted: &Admitted) -> Option<Admitted> {
-        self.gate.also_as(admitted, Function::PrimaryQuery).filter(is_operator)
+        self.gate.with_function(admitted, Function::PrimaryQuery).filter(is_operator)
     }
 
     /// A flight or an entry, under no access rule.

@@ -25,7 +25,7 @@ use raft::remote::Query;
 use tokio::task::coop::consume_budget;
 
 use crate::audit::Pipeline;
-use crate::audit::island::{ALONE, DECISION_TOKENS, Island};
+use crate::audit::island::{ISLAND_AFTER, DECISION_TOKENS, Island};
 use crate::gate::Admitted;
 use crate::records::lane_queries::{PendingDecisions, bytes_max};
 use crate::records::store::RecordStore;
@@ -230,7 +230,7 @@ impl OfflineDecisions {
 
 /// Reads an audit log, without waiting for a remote one that is known to be out of reach.
 pub async fn query_log<Q: Query>(log: &Group, is_alone: bool, query: Q) -> Result<Q::Output, ApiError> {
-    let is_heard = if is_alone { log.silence().is_some_and(|silence| silence < ALONE) } else { is_up(log) };
+    let is_heard = if is_alone { log.silence().is_some_and(|silence| silence < ISLAND_AFTER) } else { is_up(log) };
     if log.is_mirror() && !is_heard {
         return Err(out_of_reach(log.id()));
     }

@@ -127,57 +127,57 @@ impl Consultations {
     }
 
     /// What is stored for a query, unless it was never sent or has expired.
-    pub(super) async fn answers_if_asked(&self, id: RecordId) -> Result<Option<Answers>, ApiError> {
+    pub(super) async fn find_answers(&self, id: RecordId) -> Result<Option<Answers>, ApiError> {
         let entries = self.entries.all(folder(id), "").await?;
         let query = entries.iter().find(|entry| entry.key == QUERY).map(|entry| entry.message()).transpose()?;
         Ok(query.map(|query| Answers { id, query, entries }))
     }
 
     /// Sends a query to the partners that do not have it yet. Returns whether it is new.
-    pub async fn consult(&self, asker: &Admitted, wanted: &Consultation) -> Result<bool, ApiError> {
-        match Box::pin(self.send_consultation(asker, wanted)).await {
+    pub async fn consult(&self, requester: &Admitted, wanted: &Consultation) -> Result<bool, ApiError> {
+        match Box::pin(self.send_consultation(requester, wanted)).await {
             // Another call has just sent it.
             Err(error) if is_conflict(&error) => {
-                self.entries.catch_up(folder(wanted.id), asker.left()?).await.map(|()| false)
+                self.entries.catch_up(folder(wanted.id), requester.left()?).await.map(|()| false)
             }
             sent => sent,
         }
     }
 
-    async fn send_consultation(&self, asker: &Admitted, wanted: &Consultation) -> Result<bool, ApiError> {
-        let earlier = self.answers_if_asked(wanted.id).await?;
-        if self.partners_due(asker, wanted, earlier.as_ref()).await?.is_empty() {
+    async fn send_consultation(&self, requester: &Admitted, wanted: &Consultation) -> Result<bool, ApiError> {
+        let earlier = self.find_answers(wanted.id).await?;
+        if self.partners_due(requester, wanted, earlier.as_ref()).await?.is_empty() {
             return Ok(false);
         }
         // Nothing is sent to a partner that has just been disabled.
-        self.groups.get(model::base::ids::GroupId::Directory)?.linearize(asker.left()?).await?;
-        let partners = self.partners_due(asker, wanted, earlier.as_ref()).await?;
+        self.groups.get(model::base::ids::GroupId::Directory)?.linearize(requester.left()?).await?;
+        let partners = self.partners_due(requester, wanted, earlier.as_ref()).await?;
         let mut query = match &earlier {
             Some(earlier) => earlier.query.clone(),
-            None => Box::pin(self.partner_subjects(asker, &wanted.request)).await?,
+            None => Box::pin(self.partner_subjects(requester, &wanted.request)).await?,
         };
         if earlier.is_none() {
-            Box::pin(self.add_chip_subjects(asker, &mut query, &wanted.chip_zones)).await?;
-            (query.user, query.expires_ms) = (asker.caller.user.to_string(), asker.at.after(KEPT_MS).0);
+            Box::pin(self.add_chip_subjects(requester, &mut query, &wanted.chip_zones)).await?;
+            (query.user, query.expires_ms) = (requester.caller.user.to_string(), requester.at.after(KEPT_MS).0);
         }
-        let mut asker = asker.renewed(asker.left()?);
+        let mut requester = requester.renewed(requester.left()?);
         // The event of the row or the manifest already names the traveller.
         let (kind, terms) = match &wanted.bulk {
             Some(subject) => (EventKind::FederatedRelay, vec![term("for", subject)]),
             None => (EventKind::FederatedQuery, wanted.request.terms()),
         };
-        asker.terms = terms;
-        add_chip_zones(&mut asker.terms, &wanted.chip_zones);
-        let (batch, audited) = self.queued(&asker, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
+        requester.terms = terms;
+        add_chip_zones(&mut requester.terms, &wanted.chip_zones);
+        let (batch, audited) = self.queued(&requester, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
         self.writer.write_entries_audited(&audited, kind, self.gate.request_id(), &wanted.id.0, batch).await?;
-        self.entries.catch_up(folder(wanted.id), asker.left()?).await?;
+        self.entries.catch_up(folder(wanted.id), requester.left()?).await?;
         Ok(earlier.is_none())
     }
 
     /// The partners that have not been given a query, or whose attempt failed long enough ago.
     async fn partners_due(
         &self,
-        asker: &Admitted,
+        requester: &Admitted,
         wanted: &Consultation,
         earlier: Option<&Answers>,
     ) -> Result<Vec<Partner>, ApiError> {
@@ -194,7 +194,7 @@ impl Consultations {
                 let has_failed = ![status::CHECKED, status::PENDING, status::WITHHELD].contains(&&*answer.status)
                     && answer.hits.is_empty();
                 let is_due = wanted.retry_ms.is_some_and(|pause| now.0 >= recipient.asked_ms.saturating_add(pause));
-                if !has_failed || !is_due || self.partner_status(asker, &partner).await? != status::PENDING {
+                if !has_failed || !is_due || self.partner_status(requester, &partner).await? != status::PENDING {
                     continue;
                 }
             }
@@ -236,7 +236,7 @@ impl Consultations {
 
     /// The stored answers to a query, regardless of who sent it.
     pub async fn stored_answers(&self, id: RecordId) -> Result<Answers, ApiError> {
-        self.answers_if_asked(id).await?.ok_or_else(no_query)
+        self.find_answers(id).await?.ok_or_else(no_query)
     }
 
     /// The writes that give a query to partners, replacing their `earlier` attempts, and the request with the terms for

@@ -65,7 +65,7 @@ impl Consultations {
         if coverage.names.is_empty() && coverage.on_request.is_empty() {
             return None;
         }
-        coverage.certified = self.gate.also_as(admitted, Function::NcicQuery).is_some();
+        coverage.certified = self.gate.with_function(admitted, Function::NcicQuery).is_some();
         Some(coverage)
     }
 
@@ -79,8 +79,8 @@ impl Consultations {
         if admitted.on_island {
             return Err(status::OFFLINE);
         }
-        let asker = self.gate.also_as(admitted, Function::NcicQuery).filter(|_| !is_system(admitted));
-        asker.ok_or(status::NOT_CERTIFIED)
+        let requester = self.gate.with_function(admitted, Function::NcicQuery).filter(|_| !is_system(admitted));
+        requester.ok_or(status::NOT_CERTIFIED)
     }
 
     fn declared_coverage(&self) -> Result<message::PartnerCoverage, ApiError> {

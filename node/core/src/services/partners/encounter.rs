@@ -108,12 +108,12 @@ impl Consultations {
         self.entries.catch_up(folder(at_the_lane.id), callers.admitted.left()?).await?;
         let (own, mut rest) = (self.subject_digests(callers.admitted, &request), request);
         let mut open = Vec::from_iter(own.iter().map(|it| it.traveller));
-        if let Some(answers) = self.answers_if_asked(at_the_lane.id).await? {
-            let asked = answers.query.digests;
-            let is_new = |it: &&SubjectDigest| asked.iter().all(|other| other.digest != it.digest);
+        if let Some(answers) = self.find_answers(at_the_lane.id).await? {
+            let sent = answers.query.digests;
+            let is_new = |it: &&SubjectDigest| sent.iter().all(|other| other.digest != it.digest);
             open = own.iter().filter(is_new).map(|it| it.traveller).collect();
             let places = |place: u32| {
-                asked.iter().find(|it| it.traveller == place).map(|it| it.places(&asked, &own)).unwrap_or_default()
+                sent.iter().find(|it| it.traveller == place).map(|it| it.places(&sent, &own)).unwrap_or_default()
             };
             self.add_answers(callers, at_the_lane, until, found, places).await?;
         }
@@ -148,7 +148,7 @@ impl Consultations {
         {
             self.await_partners(admitted, wanted.id, until, |_| false).await?;
         }
-        let result = self.answers_if_asked(wanted.id).await?.map(|it| it.result(self.gate.now())).transpose()?;
+        let result = self.find_answers(wanted.id).await?.map(|it| it.result(self.gate.now())).transpose()?;
         let result = result.unwrap_or_default();
         for name in self.partner_names().iter().filter(|name| result.partners.iter().all(|it| it.partner != **name)) {
             found.add_gap(name, NOT_ASKED);

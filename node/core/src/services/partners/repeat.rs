@@ -29,29 +29,29 @@ impl Unfinished {
 }
 
 impl Consultations {
-    fn check_digest(&self, asker: &Admitted, wanted: &Consultation) -> Token {
-        let mut bytes = [asker.caller.user.as_str().as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
+    fn check_digest(&self, requester: &Admitted, wanted: &Consultation) -> Token {
+        let mut bytes = [requester.caller.user.as_str().as_bytes(), b"\n", &wanted.request.encode_to_vec()].concat();
         bytes.extend_from_slice(wanted.chip_zones.join("\0").as_bytes());
         self.records.keys().ring().content(&bytes)
     }
 
-    pub(super) fn note_unfinished(&self, asker: &Admitted, wanted: &Consultation) {
+    pub(super) fn note_unfinished(&self, requester: &Admitted, wanted: &Consultation) {
         let mut all = self.federation.unfinished.lock();
-        all.push_back((self.check_digest(asker, wanted), asker.at, wanted.id));
+        all.push_back((self.check_digest(requester, wanted), requester.at, wanted.id));
         if all.len() > CHECKS_MAX {
             all.pop_front();
         }
     }
 
     /// Copies the answers of the same user's identical check to this query, if they have all arrived since.
-    pub(super) async fn take_over_answers(&self, asker: &Admitted, wanted: &Consultation) -> Result<(), ApiError> {
-        let digest = self.check_digest(asker, wanted);
+    pub(super) async fn take_over_answers(&self, requester: &Admitted, wanted: &Consultation) -> Result<(), ApiError> {
+        let digest = self.check_digest(requester, wanted);
         let is_same =
-            |it: &&(Token, UnixMillis, RecordId)| it.0 == digest && asker.at.since(it.1) <= REPEATED_WITHIN_MS;
+            |it: &&(Token, UnixMillis, RecordId)| it.0 == digest && requester.at.since(it.1) <= REPEATED_WITHIN_MS;
         let earlier = self.federation.unfinished.lock().iter().find(is_same).map(|it| it.2);
         let Some(earlier) = earlier else { return Ok(()) };
-        let Some(answers) = self.answers_if_asked(earlier).await? else { return Ok(()) };
-        if answers.result(asker.at)?.pending {
+        let Some(answers) = self.find_answers(earlier).await? else { return Ok(()) };
+        if answers.result(requester.at)?.pending {
             return Ok(());
         }
         self.federation.unfinished.lock().retain(|it| it.0 != digest);
@@ -59,7 +59,7 @@ impl Consultations {
         for entry in answers.entries {
             batch.put(folder(wanted.id), &entry.key, Expect::Absent, entry.value, entry.expires);
         }
-        self.entries.write(batch, None, asker.left()?).await?;
-        self.entries.catch_up(folder(wanted.id), asker.left()?).await
+        self.entries.write(batch, None, requester.left()?).await?;
+        self.entries.catch_up(folder(wanted.id), requester.left()?).await
     }
 }

@@ -76,20 +76,20 @@ impl Answers {
     ) -> Result<message::PartnerMatch, ApiError> {
         let first = all.iter().position(|it| it.reference == hit.reference);
         let entry = first.and_then(|first| self.entry(&confirmation_key(partner, first)));
-        let asked: Option<Confirmation> = entry.map(Entry::message).transpose()?;
-        let confirmation = match &asked {
+        let request: Option<Confirmation> = entry.map(Entry::message).transpose()?;
+        let confirmation = match &request {
             None => "unconfirmed",
             Some(Confirmation { answer: Some(answer), .. }) if answer.confirmed => "confirmed",
             Some(Confirmation { answer: Some(_), .. }) => "denied",
-            Some(asked) if now.0 < asked.due_ms => "requested",
+            Some(request) if now.0 < request.due_ms => "requested",
             Some(_) => "overdue",
         };
         Ok(message::PartnerMatch {
             traveller: self.query.travellers.get(hit.subject as usize).copied().unwrap_or_default(),
             record: Some(hit.clone()),
             confirmation: confirmation.into(),
-            confirmation_due: asked.as_ref().map(|it| UnixMillis(it.due_ms).rfc3339_seconds()).unwrap_or_default(),
-            answer: asked.and_then(|it| it.answer),
+            confirmation_due: request.as_ref().map(|it| UnixMillis(it.due_ms).rfc3339_seconds()).unwrap_or_default(),
+            answer: request.and_then(|it| it.answer),
         })
     }
 }

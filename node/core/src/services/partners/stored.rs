@@ -65,12 +65,12 @@ pub struct SubjectDigest {
 impl SubjectDigest {
     /// The positions in `own` of a subject that was queried. Without an exact match, these are the unqueried subjects
     /// that share its name or document, or else the one at its position in a party of the same size.
-    pub fn places(&self, asked: &[Self], own: &[Self]) -> Vec<u32> {
-        let is_new = |it: &Self| asked.iter().all(|other| other.digest != it.digest);
+    pub fn places(&self, sent: &[Self], own: &[Self]) -> Vec<u32> {
+        let is_new = |it: &Self| sent.iter().all(|other| other.digest != it.digest);
         let tests: [&dyn Fn(&Self) -> bool; 3] = [
             &|it| it.digest == self.digest,
             &|it| is_new(it) && it.parts.iter().any(|part| self.parts.contains(part)),
-            &|it| is_new(it) && it.traveller == self.traveller && asked.len() == own.len(),
+            &|it| is_new(it) && it.traveller == self.traveller && sent.len() == own.len(),
         ];
         let places = tests.map(|is_meant| Vec::from_iter(own.iter().filter(|it| is_meant(it)).map(|it| it.traveller)));
         places.into_iter().find(|places| !places.is_empty()).unwrap_or_default()
@@ -147,8 +147,8 @@ mod tests {
 
     #[test]
     fn a_hit_follows_its_traveller_through_a_correction_and_never_moves_to_a_companion() {
-        let asked = party(&[("Ivo", "1970"), ("Ann", "1980")]);
-        let ivo_among = |own: &[(&str, &str)]| asked[0].places(&asked, &party(own));
+        let sent = party(&[("Ivo", "1970"), ("Ann", "1980")]);
+        let ivo_among = |own: &[(&str, &str)]| sent[0].places(&sent, &party(own));
         assert_eq!(ivo_among(&[("Ann", "1980"), ("Ivo", "1970")]), [2]);
         assert_eq!(ivo_among(&[("Ivo", "1971")]), [1]);
         assert_eq!(ivo_among(&[("Iwo", "1970"), ("Ann", "1980")]), [1]);

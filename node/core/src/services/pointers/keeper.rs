@@ -51,7 +51,7 @@ pub struct PointerKeeper {
 }
 
 /// The state for a group that this node leads. Losing it only repeats work.
-struct Led {
+struct LeaderState {
     /// The slots and the generation that the other fields refer to.
     of: (SlotSet, u32),
     progress: Progress,
@@ -107,13 +107,13 @@ impl PointerKeeper {
                     tracing::debug!(%error, "pointers are stored later; lanes ask this node's groups meanwhile");
                 }
             }
-            let period = if led.is_empty() && !self.learns() { IDLE } else { ROUND };
+            let period = if led.is_empty() && !self.polls_leaders() { IDLE } else { ROUND };
             self.rest(begun, led.values().any(|it| !it.is_complete), period).await;
         }
     }
 
     /// Whether this is a core node of a cluster with pointers. A port receives the claims with its heartbeats.
-    fn learns(&self) -> bool {
+    fn polls_leaders(&self) -> bool {
         let groups = &self.pointers.groups;
         let is_port = groups.layout().ok().flatten().is_some_and(|it| it.ports.contains_key(&groups.router().me()));
         let is_wanted = || groups.routing().is_ok_and(|routing| routing.shares().count() > self.above_groups);
@@ -122,7 +122,7 @@ impl PointerKeeper {
 
     async fn keep_learning(&self) {
         loop {
-            let generation = self.learns().then(|| self.pointers.generation().ok().flatten()).flatten();
+            let generation = self.polls_leaders().then(|| self.pointers.generation().ok().flatten()).flatten();
             let pause = self.pointers.groups.pause(if generation.is_some() { LEARN_EVERY } else { IDLE });
             if let Some(generation) = generation
                 && let Err(error) = Box::pin(self.pointers.groups.learn_pointer_claims(generation)).await
@@ -143,12 +143,12 @@ impl PointerKeeper {
         self.missing_groups.set(missing as i64);
     }
 
-    async fn round(&self, mut before: BTreeMap<GroupId, Led>) -> Result<BTreeMap<GroupId, Led>> {
+    async fn round(&self, mut before: BTreeMap<GroupId, LeaderState>) -> Result<BTreeMap<GroupId, LeaderState>> {
         let (routing, until) = (self.pointers.groups.routing()?, self.pointers.valid_until());
         let shares = leading(&routing);
         let generation = if shares.is_empty() { None } else { self.pointers.generation()? };
         let Some(generation) = generation else { return Ok(BTreeMap::new()) };
-        let (mut led, mut first) = (Vec::<(Share, Led)>::new(), Vec::new());
+        let (mut led, mut first) = (Vec::<(Share, LeaderState)>::new(), Vec::new());
         let is_wanted = routing.shares().count() > self.above_groups;
         let mut has_resumed = false;
         for share in shares {
@@ -158,7 +158,7 @@ impl PointerKeeper {
                 has_resumed |= known.is_none();
                 let (one, begun) = match known {
                     Some(known) => (known, Progress::new()),
-                    None => Led::resume(share, generation)?,
+                    None => LeaderState::resume(share, generation)?,
                 };
                 first.extend(begun);
                 led.push((share.clone(), one));
@@ -254,7 +254,7 @@ impl PointerKeeper {
     }
 }
 
-impl Led {
+impl LeaderState {
     /// Resumes from the stored progress. Also returns the progress of the slots that start now.
     fn resume(share: &Share, generation: u32) -> Result<(Self, Progress)> {
         let (mut progress, first) = share.read(|state| state.pointer_progress(share.slots(), generation))?;
@@ -270,10 +270,10 @@ impl Led {
 }
 
 /// The groups after a reading, and the pointers that it found.
-type Read = (Vec<(Share, Led)>, Vec<(Pointer, Traits)>);
+type Read = (Vec<(Share, LeaderState)>, Vec<(Pointer, Traits)>);
 
 /// Groups that keep up come first, so that another's backfill does not cost them their coverage.
-fn read(records: &Records, generation: u32, mut led: Vec<(Share, Led)>) -> Result<Read> {
+fn read(records: &Records, generation: u32, mut led: Vec<(Share, LeaderState)>) -> Result<Read> {
     led.sort_by_key(|(_, one)| !one.is_complete);
     let (mut budget, mut pointers) = (BUDGET, Vec::new());
     for (share, one) in led.iter_mut().filter(|(share, one)| !one.is_current(share)) {

@@ -25,7 +25,7 @@ pub struct Reading<'a> {
     /// Set for a caller from whom some crossings or documents are hidden. Which groups are asked must not show them.
     pub sight: Option<&'a Sight>,
     /// Whether ordinary documents may be hidden too. Pointers cannot tell which, so every group is asked.
-    pub asks_all: bool,
+    pub reads_all_groups: bool,
     /// The groups whose documents are wanted.
     pub documents_of: &'a BTreeSet<GroupId>,
     pub at: UnixMillis,
@@ -68,22 +68,22 @@ impl Pointers {
             return all;
         }
         // A group that is down may have records without pointers.
-        let may_follow = !reading.asks_all && reach.missing.is_empty();
+        let may_follow = !reading.reads_all_groups && reach.missing.is_empty();
         if let Some(covered) = may_follow.then(|| self.covered(&routing)).flatten() {
             match reach.within_half(Box::pin(follow(&routing, &covered, reading))).await {
                 Ok(found) => return found,
                 Err(error) => tracing::debug!(code = error.code(), "an inspection asks every group"),
             }
         }
-        let (has_level, mut asked, mut calls) = (self.has_level(), Vec::new(), Vec::new());
+        let (has_level, mut called, mut calls) = (self.has_level(), Vec::new(), Vec::new());
         for share in routing.shares() {
             if !reach.missing.contains(&share.id()) && reading.needs_any(share) {
-                asked.push(share.id());
+                called.push(share.id());
                 calls.push(reach.within(ask(&routing, share, reading, has_level)));
             }
         }
         let answers = join_all(calls).await;
-        for (group, answer) in asked.into_iter().zip(answers) {
+        for (group, answer) in called.into_iter().zip(answers) {
             match answer {
                 Ok(parts) => merge(&mut all, parts),
                 Err(error) => {

@@ -31,7 +31,7 @@ use crate::services::stays::Occasion;
 
 const PARTIES_MAX: usize = 8_192;
 /// Older advice may lack a lookout that was entered since.
-const ADVICE_LASTS_MS: u64 = 15 * 60 * 1_000;
+const ADVICE_VALID_MS: u64 = 15 * 60 * 1_000;
 
 /// The travellers of this node's newest encounters, so that their advice is applied to nobody else. Each traveller is a
 /// keyed digest of their details and their vehicle.
@@ -95,7 +95,7 @@ impl Dispositions {
 
     /// Whether the caller may learn the advice. Otherwise a decision would be a query that is not recorded as one.
     pub(super) fn may_learn_advice(&self, admitted: &Admitted) -> bool {
-        self.gate.also_as(admitted, Function::PrimaryQuery).is_some()
+        self.gate.with_function(admitted, Function::PrimaryQuery).is_some()
     }
 
     /// Returns the terms that flag the decision's event, and adds a warning for each missing reason.
@@ -114,7 +114,7 @@ impl Dispositions {
         let travellers = Vec::from_iter(request.travellers.iter().map(|it| it.traveller.clone().unwrap_or_default()));
         let vehicle = Vehicle { plate: &request.plate, conveyance: &request.conveyance };
         let remembered = self.remembered_advice(*encounter, &self.inspector.parties.digests(&travellers, vehicle));
-        let advice = match remembered.filter(|_| admitted.at.since(encounter.time()) <= ADVICE_LASTS_MS) {
+        let advice = match remembered.filter(|_| admitted.at.since(encounter.time()) <= ADVICE_VALID_MS) {
             Some(advice) => advice,
             None => {
                 let occasion = Occasion { encounter: *encounter, direction: *direction };

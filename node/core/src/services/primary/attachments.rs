@@ -68,7 +68,7 @@ impl PrimaryService {
             )
             .into());
         }
-        let heading = Heading::beside(&record.header, id, RecordKind::Biometric);
+        let heading = Heading::attached_to(&record.header, id, RecordKind::Biometric);
         self.record_handlers.handlers(BIOMETRIC_ADD, admitted).write(own, heading, None, &biometric).await
     }
 

@@ -94,9 +94,9 @@ impl Dispositions {
         if newest == header.version {
             (cases, warnings) = Box::pin(self.corrected_cases(admitted, &correction)).await?;
             advice = self.advice_against(admitted, &correction).await?;
-            let told = advice.filter(|_| self.may_learn_advice(admitted));
+            let disclosed_advice = advice.filter(|_| self.may_learn_advice(admitted));
             warnings.extend(
-                told.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
+                disclosed_advice.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
             );
             Box::pin(self.case_writer.reopen_stays(admitted, crossed, before, right)).await?;
         }

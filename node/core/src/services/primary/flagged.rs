@@ -36,7 +36,7 @@ impl Dispositions {
         // The advice can stem from a restricted lookout, so it is shown only to callers who would get it at this port's
         // lanes.
         for function in [Function::CaseApprove, Function::PrimaryQuery] {
-            self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
+            self.gate.with_function(admitted, function).ok_or_else(|| admitted.also_needs(function))?;
         }
         if !self.supervises(admitted) {
             return Err(ApiError::only_for("accounts of the category supervisor"));
@@ -78,7 +78,7 @@ impl Dispositions {
         let next_page_token =
             next.map(|next| self.records.place_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
         let body =
-            message::FlaggedCrossingsResponse { crossings, next_page_token, behind: logs.told_behind(), audit: None };
+            message::FlaggedCrossingsResponse { crossings, next_page_token, behind: logs.lagging_names(), audit: None };
         let payload = EventPayload { results, ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(FLAGGED.kind), payload)).await
     }

@@ -15,7 +15,7 @@ use raft::groups::Groups;
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Gate, PRIMARY};
 use crate::runtime::error::ApiError;
-use crate::screening::question::Rules;
+use crate::screening::query::Rules;
 use crate::services::primary::advice::RecentAdvice;
 use crate::services::primary::against::RecentParties;
 use crate::services::primary::answer::{

@@ -86,7 +86,7 @@ impl QueryHistory {
                 continue;
             }
             let (_, Some(mut payload)) = self.reader.decrypt_event(index, &stored)? else { continue };
-            redaction.cut(&header, &mut payload).await?;
+            redaction.redact(&header, &mut payload).await?;
             // A value that is hidden from the caller finds nothing, and does not count towards the limit (R19).
             if subjects(&payload, UnixMillis(header.at_ms)).is_disjoint(about) || !encounters.insert(header.id) {
                 continue;

@@ -126,10 +126,10 @@ impl Party {
         let has_vehicle = [plate, rfid, conveyance].into_iter().any(|text| given(text).is_some());
         let vehicle = has_vehicle.then(|| Presented::read(input, at, tables)).transpose()?.map(QueryInput::from);
         let party = Self { travellers, vehicle, also_shown: Vec::new(), visas: Vec::new() };
-        if party.all().any(|asks| !asks.presented.is_empty()) {
+        if party.all().any(|member| !member.presented.is_empty()) {
             return Ok(party);
         }
-        Err(match party.all().find_map(|asks| asks.presented.errors.first().cloned()) {
+        Err(match party.all().find_map(|member| member.presented.errors.first().cloned()) {
             Some(error) if party.travellers.is_empty() => error,
             Some(error) => error.within(&field_of(0)),
             None => Invalid::new("travellers", "is empty: give at least one traveller or a plate".into()),
@@ -154,7 +154,7 @@ impl Party {
 
     /// What was presented for each traveller, then for the vehicle.
     pub fn presented(&self) -> Vec<&Presented> {
-        self.all().map(|asks| &asks.presented).collect()
+        self.all().map(|member| &member.presented).collect()
     }
 
     /// Each traveller, then the vehicle.

@@ -40,7 +40,7 @@ pub fn unchecked_partners(annex: &Annex) -> Vec<String> {
 }
 
 /// The newest pending referrals that are looked at, and as many stored ones.
-const LOOKED_AT_MAX: usize = 5_000;
+const SCANNED_MAX: usize = 5_000;
 
 struct Referred {
     id: RecordId,
@@ -109,11 +109,11 @@ impl PrimaryService {
         let token = self.records.case_token(&CaseKey::list(RecordKind::Secondary, Some(port), true));
         let (reach, mut calls, mut stored) = (self.shards.reach(admitted, LANE_WAIT)?, Vec::new(), Vec::new());
         for share in reach.routing.shares() {
-            let query = OpenReferrals { token, limit: LOOKED_AT_MAX, bytes: bytes_max(share.group()) };
+            let query = OpenReferrals { token, limit: SCANNED_MAX, bytes: bytes_max(share.group()) };
             calls.push(reach.query(share, query));
         }
         let pending =
-            self.pending.pending_decisions(admitted, &reach, PendingKey::Port { port, refers: true }, LOOKED_AT_MAX);
+            self.pending.pending_decisions(admitted, &reach, PendingKey::Port { port, refers: true }, SCANNED_MAX);
         let (pending, answers) = join(pending, join_all(calls)).await;
         let (pending, mut more) = pending?;
         for answer in answers {
@@ -121,7 +121,7 @@ impl PrimaryService {
             stored.extend(records);
             more |= is_cut;
         }
-        more |= pending.len().max(stored.len()) >= LOOKED_AT_MAX || reach.routing.whole().is_err();
+        more |= pending.len().max(stored.len()) >= SCANNED_MAX || reach.routing.whole().is_err();
         stored.sort_by_key(|record: &StoredRecord| Reverse(record.header.created.at));
         for pending in pending.into_iter().filter(|it| it.header.agency == agency.as_str()) {
             for (id, case) in &pending.decision.cases {
@@ -129,7 +129,7 @@ impl PrimaryService {
                 known.insert(id, Referred { id, created: pending.decided.clone(), case, annex, stored: None });
             }
         }
-        for record in stored.into_iter().take(LOOKED_AT_MAX) {
+        for record in stored.into_iter().take(SCANNED_MAX) {
             if (&record.header.owner, record.header.level) == (agency, AccessLevel::One) {
                 let (id, created) = (record.header.id, record.header.created.clone());
                 let CaseFile { case, annex, .. } = self.records.open_as(&record)?;

@@ -60,7 +60,7 @@ impl Inspector {
             (Party::read(&request, admitted.at, &self.tables)?, self.searcher.rules(Purpose::new(PRIMARY)?)?);
         let recalled = Box::pin(self.checks.chips.recall(admitted, occasion.encounter, &mut party)).await;
         let scans = Vec::from_iter(recalled.into_iter().map(Checked::recalled));
-        let lane = self.gate.also_as(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
+        let lane = self.gate.with_function(admitted, Function::PrimaryQuery).unwrap_or_else(|| admitted.clone());
         let search = self.checks.lookouts.search_as_any_lane(&lane, &party, &rules).await?;
         let (reach, has_conveyance) = (self.shards.reach(&lane, LANE_WAIT)?, !vehicle.conveyance.trim().is_empty());
         let round = Box::pin(self.rounds.read(&lane, reach, &party, has_conveyance)).await;

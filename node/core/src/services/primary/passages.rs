@@ -79,18 +79,18 @@ impl QueryHistory {
     pub async fn crossings_like(
         &self,
         admitted: &Admitted,
-        whom: &Lookout,
+        lookout: &Lookout,
         from: UnixMillis,
     ) -> Result<Passages, ApiError> {
-        let documents = whom.documents.iter().flat_map(|document| Way::document(&document.number));
-        let plates = plate_writings(whom).map(Way::Plate);
-        let born = whom.birth_dates.iter().map(|date| Way::Born(date.to_string()));
+        let documents = lookout.documents.iter().flat_map(|document| Way::document(&document.number));
+        let plates = plate_writings(lookout).map(Way::Plate);
+        let born = lookout.birth_dates.iter().map(|date| Way::Born(date.to_string()));
         // Search by name too, so that a common date of birth cannot crowd out the person's own crossings.
-        let named = whom
+        let named = lookout
             .names
             .first()
             .into_iter()
-            .flat_map(|name| whom.birth_dates.iter().filter_map(|date| Way::person(&name.full, *date)));
+            .flat_map(|name| lookout.birth_dates.iter().filter_map(|date| Way::person(&name.full, *date)));
         let (mut passages, mut ids) = (Passages::default(), BTreeSet::new());
         let ways: Vec<Way> = documents.chain(plates).chain(born).chain(named).collect();
         for way in ways {
@@ -125,14 +125,14 @@ impl QueryHistory {
     pub async fn queries_like(
         &self,
         admitted: &Admitted,
-        whom: &Lookout,
+        lookout: &Lookout,
         period: &Period,
     ) -> Result<Passages, ApiError> {
         let (mut passages, mut leaves) = (Passages::default(), BTreeSet::new());
         let mut redaction = self.redactor.redaction(admitted);
         let mut encounters = BTreeSet::new();
         passages.is_cut |= !period.logs.lost.is_empty();
-        for key in keys(whom) {
+        for key in keys(lookout) {
             let way = [FoundBy::Token(self.records.keys().ring().asked(&key))];
             let (mut reading, mut queries) = (period.logs.read(&way, period.leaves.clone(), Order::NewestFirst), 0);
             // Events of other kinds are found by the same tokens and do not count: they may be about hidden records.
@@ -148,7 +148,7 @@ impl QueryHistory {
                     continue;
                 };
                 let passage = self.passage_of(encounter, &query)?;
-                if passage.who.iter().any(|who| shares_a_key(who, whom)) && encounters.insert(encounter) {
+                if passage.who.iter().any(|who| shares_a_key(who, lookout)) && encounters.insert(encounter) {
                     passages.all.push(passage);
                     queries += 1;
                 }
@@ -174,20 +174,20 @@ impl QueryHistory {
 }
 
 /// The keys that index events about a person.
-fn keys(whom: &Lookout) -> BTreeSet<Subject> {
-    let names = whom.names.iter().filter_map(|name| Subject::name(&name.full));
-    let documents = whom.documents.iter().filter_map(|document| Subject::number(&document.number));
-    let plates = plate_writings(whom).map(Subject::Number);
-    let born = whom.birth_dates.iter().map(|date| Subject::Born(date.to_string()));
+fn keys(lookout: &Lookout) -> BTreeSet<Subject> {
+    let names = lookout.names.iter().filter_map(|name| Subject::name(&name.full));
+    let documents = lookout.documents.iter().filter_map(|document| Subject::number(&document.number));
+    let plates = plate_writings(lookout).map(Subject::Number);
+    let born = lookout.birth_dates.iter().map(|date| Subject::Born(date.to_string()));
     names.chain(documents).chain(plates).chain(born).collect()
 }
 
 /// Whether a traveller's visible data shares a key with the person. A redacted number matches nothing (R19).
-fn shares_a_key(who: &Query, whom: &Lookout) -> bool {
-    !keys(&who.likeness()).is_disjoint(&keys(whom))
+fn shares_a_key(who: &Query, lookout: &Lookout) -> bool {
+    !keys(&who.likeness()).is_disjoint(&keys(lookout))
 }
 
-fn plate_writings(whom: &Lookout) -> impl Iterator<Item = String> {
-    let plates = whom.plates.iter().flat_map(|plate| std::iter::once(plate.clone()).chain(plate.reversed()));
+fn plate_writings(lookout: &Lookout) -> impl Iterator<Item = String> {
+    let plates = lookout.plates.iter().flat_map(|plate| std::iter::once(plate.clone()).chain(plate.reversed()));
     plates.flat_map(|plate| plate.comparable().writings())
 }

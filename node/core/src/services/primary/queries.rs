@@ -104,11 +104,11 @@ impl Wanted {
 
     /// Checks the query as the caller sees it, so that hidden values match nothing.
     fn is(&self, payload: &EventPayload, at: UnixMillis, query: &message::QueryRecord) -> bool {
-        let told = subjects(payload, at);
-        let tells = |wanted: &Option<Subject>| wanted.as_ref().is_none_or(|wanted| told.contains(wanted));
-        tells(&self.document)
-            && tells(&self.name)
-            && tells(&self.lookout)
+        let named = subjects(payload, at);
+        let is_named = |wanted: &Option<Subject>| wanted.as_ref().is_none_or(|wanted| named.contains(wanted));
+        is_named(&self.document)
+            && is_named(&self.name)
+            && is_named(&self.lookout)
             && self.plate.as_deref().is_none_or(|plate| is_same_plate(plate, &query.plate))
             && self.lane.as_ref().is_none_or(|lane| *lane == query.lane)
     }
@@ -172,7 +172,7 @@ impl QueryHistory {
         let next_page_token =
             next.map(|next| self.records.place_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
         let body =
-            message::QueriesResponse { queries: shown, next_page_token, behind: logs.told_behind(), audit: None };
+            message::QueriesResponse { queries: shown, next_page_token, behind: logs.lagging_names(), audit: None };
         let payload = EventPayload { beside: Beside::of(Vec::new(), encounters), ..admitted.payload() };
         self.requests.release(admitted, Unreleased::new(body, None, admitted.event(QUERY_HISTORY.kind), payload)).await
     }
@@ -233,7 +233,7 @@ impl QueryHistory {
         }
         // An event past its retention period is no longer part of the history.
         let (_, Some(mut payload)) = self.reader.decrypt_event(index, stored)? else { return Ok(None) };
-        redaction.cut(&header, &mut payload).await?;
+        redaction.redact(&header, &mut payload).await?;
         let query = record_of(&header, &payload);
         if !wanted.is(&payload, UnixMillis(header.at_ms), &query) || self.has_ended(terms, &header, &payload).await? {
             return Ok(None);

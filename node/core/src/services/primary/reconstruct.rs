@@ -14,7 +14,7 @@ use proto::v1 as message;
 use crate::gate::{Admitted, PRIMARY};
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
-use crate::services::audit_events::answer::{AuditedAnswer, Comparison, NOT_THERE, RebuiltAnswer, on_primary};
+use crate::services::audit_events::answer::{AuditedAnswer, Comparison, RECORD_UNAVAILABLE, RebuiltAnswer, on_primary};
 use crate::services::audit_events::visibility::AuditRedactor;
 use crate::services::crossings::CrossingReader;
 use crate::services::manifests::ManifestReader;
@@ -104,9 +104,9 @@ impl InspectionRebuilder {
         let AuditedAnswer { header, payload } = given;
         self.shards.current(reader).await?;
         let mut shown = EventPayload::clone(payload);
-        self.redactor.redaction(reader).cut(header, &mut shown).await?;
+        self.redactor.redaction(reader).redact(header, &mut shown).await?;
         if shown.terms != payload.terms || shown.results != payload.results {
-            return Ok(RebuiltAnswer::nothing(NOT_THERE));
+            return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
         }
         let version = payload.policies.unwrap_or_default();
         let (Some(party), Some(kept), Some(policies)) = (
@@ -121,14 +121,14 @@ impl InspectionRebuilder {
         let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
         for (query, (input, kept)) in party.all().zip(kept).enumerate() {
             let question = Arc::new(
-                input.question(UnixMillis(header.at_ms), &rules, &reader.visibility, &self.tables).with_possible(),
+                input.screening_query(UnixMillis(header.at_ms), &rules, &reader.visibility, &self.tables).with_possible(),
             );
             let own: Vec<ResultRef> = results.by_ref().take(kept.hits).collect();
             let hits = self.searcher.recompute_hits(reader, question, &own).await?.hits;
             let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
             let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
             let Some(mut of_one) = self.rebuild_lookups(reader, kept, UnixMillis(header.at_ms), hits).await? else {
-                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+                return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
             };
             of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
             looked_up.push(of_one);
@@ -147,7 +147,7 @@ impl InspectionRebuilder {
             };
             let Some(meeting) = Box::pin(self.manifests.meeting_in(entry, u64::from_be_bytes(stored))).await? else {
                 let was_purged = self.store.was_purged(entry).await?;
-                return Ok(RebuiltAnswer::nothing(if was_purged { MEETING_PURGED } else { NOT_THERE }));
+                return Ok(RebuiltAnswer::nothing(if was_purged { MEETING_PURGED } else { RECORD_UNAVAILABLE }));
             };
             found.meetings.push(meeting);
             entries.push(entry);
@@ -157,7 +157,7 @@ impl InspectionRebuilder {
                 return Ok(RebuiltAnswer::nothing(INCOMPLETE));
             };
             if evidence.is_visa_hidden && !reader.visibility.is_ungated() {
-                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+                return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
             }
             entries.extend(evidence.shown_ids());
             looked_up[member].evidence = evidence;
@@ -165,7 +165,7 @@ impl InspectionRebuilder {
         for id in entries {
             // The answer outlasts the entry by many years.
             if !self.redactor.redaction(reader).sees(id).await? && !self.store.was_purged(id).await? {
-                return Ok(RebuiltAnswer::nothing(NOT_THERE));
+                return Ok(RebuiltAnswer::nothing(RECORD_UNAVAILABLE));
             }
         }
         let related = looked_up.iter().flat_map(LookedUp::shown_ids).map(|id| audit_reference(id, 0));

@@ -73,9 +73,9 @@ fn with_scans(reason: &str, codes: &[String]) -> String {
 /// be unable to read them.
 fn keeping_scans(earlier: &str, reason: &str) -> String {
     let own = |text: &str| Vec::from_iter(text.split("; ").take_while(|it| !is_about_companion(it)).map(String::from));
-    let (mut lines, said) = (own(earlier), own(reason));
+    let (mut lines, current) = (own(earlier), own(reason));
     lines.retain(|line| {
-        !said.contains(line)
+        !current.contains(line)
             && Flag::ALL.iter().any(|it| it.is_from_scan() && it.state() == State::Refer && it.line() == line.as_str())
     });
     lines.push(reason.into());
@@ -143,8 +143,8 @@ impl PartyFindings {
             inspection.add_concerns((own, &self.travellers), &self.vehicle, has_new_hit);
             // Partners' answers alone do not replace what the lookouts said.
             if !self.is_screened && !["", DISCRETION].contains(&earlier.as_str()) && inspection.reason != earlier {
-                let is_said = earlier.contains(&inspection.reason);
-                inspection.reason = if is_said { earlier.clone() } else { format!("{earlier}; {}", inspection.reason) };
+                let is_included = earlier.contains(&inspection.reason);
+                inspection.reason = if is_included { earlier.clone() } else { format!("{earlier}; {}", inspection.reason) };
             }
             inspection.reason = keeping_scans(&earlier, &inspection.reason);
             inspection.screening_incomplete = self.incomplete.unwrap_or(inspection.screening_incomplete);

@@ -124,7 +124,7 @@ fn numbers_of(all: Vec<&Presented>) -> Vec<&str> {
 struct Scope<'a> {
     at: UnixMillis,
     sight: Option<&'a Sight>,
-    asks_all: bool,
+    reads_all_groups: bool,
 }
 
 /// The caller who reads a party's crossings.
@@ -158,9 +158,9 @@ impl RoundReader {
     /// The issuer records of documents outside an inspection.
     pub(super) async fn read_documents(&self, admitted: &Admitted, reach: Reach, all: Vec<&Presented>) -> Round {
         let sight = (reach.is_sharded() && !self.crossings.sees_enhanced_documents(admitted)).then(Sight::default);
-        let asks_all = sight.is_some() && !admitted.visibility.at_the_lane();
+        let reads_all_groups = sight.is_some() && !admitted.visibility.at_the_lane();
         self.read_lists(
-            Scope { at: admitted.at, sight: sight.as_ref(), asks_all },
+            Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups },
             reach,
             &mut Vec::new(),
             numbers_of(all),
@@ -172,7 +172,7 @@ impl RoundReader {
     /// Reads lists, and the issuer records with some numbers that this node may lack.
     async fn read_lists(
         &self,
-        Scope { at, sight, asks_all }: Scope<'_>,
+        Scope { at, sight, reads_all_groups }: Scope<'_>,
         mut reach: Reach,
         lists: &mut Vec<List>,
         mut numbers: Vec<&str>,
@@ -185,7 +185,7 @@ impl RoundReader {
         }
         let numbers = Vec::from_iter(numbers.iter().filter_map(|number| self.documents.document_number_token(number)));
         lists.extend(numbers.iter().copied().map(List::documents));
-        let reading = Reading { lists, sight, asks_all, documents_of: &documents_of, at };
+        let reading = Reading { lists, sight, reads_all_groups, documents_of: &documents_of, at };
         let mut listed = self.pointers.read(&mut reach, &reading).await;
         let answered =
             routing.shares().filter(|it| documents_of.contains(&it.id()) && !reach.missing.contains(&it.id()));
@@ -251,9 +251,9 @@ impl RoundReader {
         let mut numbers = numbers_of(party.presented());
         numbers.extend(party.visas.iter().flatten().map(|visa| visa.number.as_str()));
         // A recheck follows the delivery of decisions, whose pointers may not be stored yet.
-        let asks_all = admitted.recheck.is_some();
+        let reads_all_groups = admitted.recheck.is_some();
         let (mut round, mut listed) = self
-            .read_lists(Scope { at: admitted.at, sight: sight.as_ref(), asks_all }, reach, &mut lists, numbers)
+            .read_lists(Scope { at: admitted.at, sight: sight.as_ref(), reads_all_groups }, reach, &mut lists, numbers)
             .await;
         let mut i94s = listed.split_off(manifests).into_iter();
         for (rows, has_list) in stays.iter_mut().zip(has_stay_list) {
@@ -391,11 +391,11 @@ impl RoundReader {
 
     /// The next part of a list. It needs every group that may have some of it.
     async fn read_on(&self, reader: Reader<'_>, reach: &Reach, list: List) -> Result<Listed, ApiError> {
-        let (Reader { admitted, sight, .. }, asks_all) = (reader, reader.admitted.recheck.is_some());
+        let (Reader { admitted, sight, .. }, reads_all_groups) = (reader, reader.admitted.recheck.is_some());
         admitted.left()?;
         let (mut reach, mut listed) = (reach.clone(), Vec::new());
         if reach.missing.is_empty() {
-            let reading = Reading { lists: &[list], sight, asks_all, documents_of: &BTreeSet::new(), at: admitted.at };
+            let reading = Reading { lists: &[list], sight, reads_all_groups, documents_of: &BTreeSet::new(), at: admitted.at };
             listed = self.pointers.read(&mut reach, &reading).await;
         }
         reach.routing.whole()?;
@@ -418,7 +418,7 @@ impl RoundReader {
         }
         let (now, sight, mut lists) = (self.records.keys().now(), Sight::default(), Vec::new());
         let (round, _) = Box::pin(self.read_lists(
-            Scope { at: now, sight: Some(&sight), asks_all: false },
+            Scope { at: now, sight: Some(&sight), reads_all_groups: false },
             reach.clone(),
             &mut lists,
             vec![number],

@@ -152,8 +152,8 @@ impl ReferenceService {
         let missing = || Invalid::new("version", format!("there is no version {version} of {name}"));
         let table = read.await?.ok_or_else(missing)?;
         let prefix = prefix.trim().to_ascii_uppercase();
-        let asked = table.entries.iter().filter(|entry| entry.code.to_ascii_uppercase().starts_with(&prefix));
-        let entries = asked.map(entry_to).collect();
+        let matching = table.entries.iter().filter(|entry| entry.code.to_ascii_uppercase().starts_with(&prefix));
+        let entries = matching.map(entry_to).collect();
         self.operations.note(GET, admitted, Verdict::Answered, None).await?;
         Ok(Released::without_record_data(message::ReferenceTable { entries, ..table_to(&table) }))
     }
@@ -173,7 +173,7 @@ impl ReferenceService {
         table.check_fields(&entries)?;
         self.names_countries(&entries)?;
         self.writer
-            .change_powers(PUT, admitted, &request_id, |event| {
+            .change_privileges(PUT, admitted, &request_id, |event| {
                 Command::PutTable(PutTable { table, entries, expected_version, event })
             })
             .await

@@ -52,7 +52,7 @@ use tracing::field::Empty;
 use tracing::level_filters::LevelFilter;
 use tracing::{Instrument, Span, debug_span};
 
-use crate::audit::island::{ALONE, Island};
+use crate::audit::island::{ISLAND_AFTER, Island};
 use crate::audit::{Answer, AuditDestination, Pipeline, Released, Unreleased};
 use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending, counts_as};
 use crate::records::Records;
@@ -118,7 +118,7 @@ impl Call {
     fn is_for(self, island: &Island, caller: &Caller) -> bool {
         let of_sessions = ["session_log_on", "session_log_off"].contains(&self.name);
         let decides = matches!(self.kind, EventKind::Dispose | EventKind::ReferralList)
-            && island.alone_for() >= ALONE
+            && island.isolated_for() >= ISLAND_AFTER
             && island.records_decisions();
         let shows_the_chip = self.is_about_faces() && self.kind == EventKind::ImageView;
         self.is_primary(caller) || decides || shows_the_chip || (of_sessions && island.lacks_the_directory())
@@ -230,7 +230,7 @@ impl Requests {
     async fn authorise_for(&self, call: Call, need: Option<Need>, admitted: &mut Admitted) -> Result<(), ApiError> {
         self.clock_steps.settle(&self.groups, admitted).await;
         let island =
-            self.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
+            self.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.accepts_island());
         let mode = island.map_or(Mode::Connected, |island| island.mode(&admitted.caller.port));
         admitted.on_island = mode == Mode::Island;
         // A joining node would block the call for a whole attempt, and a few such nodes would exhaust the deadline.
@@ -289,8 +289,8 @@ impl Requests {
             // Commands poll these calls, and make them at every node.
             let is_status = call.need == Need::Status || WITHOUT_EVENT.contains(&call.name);
             match kind.filter(|_| proven && !admitted.is_system()) {
-                Some(kind) if is_status => self.denials.tell_once(admitted, kind, &self.records.keys().ring()),
-                Some(kind) => self.denials.tell(&admitted.caller, kind),
+                Some(kind) if is_status => self.denials.report_once(admitted, kind, &self.records.keys().ring()),
+                Some(kind) => self.denials.report(&admitted.caller, kind),
                 None => {}
             }
         }
@@ -313,7 +313,7 @@ impl Requests {
                 }
             }
             Some(verdict) => {
-                self.record_aside(call, admitted, unanswered(call, admitted, verdict, &error));
+                self.record_in_background(call, admitted, unanswered(call, admitted, verdict, &error));
                 error
             }
         }
@@ -321,11 +321,11 @@ impl Requests {
 
     /// Audits that a record was left out of an answer because it is hidden or missing.
     pub(super) fn audit_omission(&self, call: Call, admitted: &Admitted, error: &ApiError) {
-        self.record_aside(call, admitted, unanswered(call, admitted, Verdict::Refused, error));
+        self.record_in_background(call, admitted, unanswered(call, admitted, Verdict::Refused, error));
     }
 
     /// Audits a failure in the background. The caller's error does not depend on it, so the caller need not wait.
-    fn record_aside(&self, call: Call, admitted: &Admitted, (header, payload): (EventHeader, EventPayload)) {
+    fn record_in_background(&self, call: Call, admitted: &Admitted, (header, payload): (EventHeader, EventPayload)) {
         // A runtime that is shut down drops calls as well.
         let Ok(runtime) = Handle::try_current() else { return };
         if WITHOUT_EVENT.contains(&call.name) {
@@ -372,9 +372,9 @@ impl Requests {
         let left = admitted.left()?;
         let at_the_lane = admitted.visibility.at_the_lane()
             && matches!(answer.told().0.kind(), Some(EventKind::Query | EventKind::Inspect))
-            && admitted.takes_an_island();
+            && admitted.accepts_island();
         let keeping = match self.island.as_ref().filter(|_| at_the_lane && !admitted.on_island) {
-            Some(island) => AuditDestination::Either(island, &admitted.caller.port, ALONE.min(left / 2)),
+            Some(island) => AuditDestination::Either(island, &admitted.caller.port, ISLAND_AFTER.min(left / 2)),
             None => self.keeping(admitted),
         };
         let _parked = admitted.park();
@@ -430,11 +430,11 @@ fn unanswered(call: Call, admitted: &Admitted, verdict: Verdict, error: &ApiErro
     let mut header = admitted.event(call.kind);
     header.verdict = verdict.number();
     header.code = Some(error.code().to_string());
-    (header, EventPayload { text: Some(error.audit_text()), ..known_of(call, admitted) })
+    (header, EventPayload { text: Some(error.audit_text()), ..initial_payload(call, admitted) })
 }
 
 /// The payload known before the answer. It names cluster calls, which share one event kind.
-pub(super) fn known_of(call: Call, admitted: &Admitted) -> EventPayload {
+pub(super) fn initial_payload(call: Call, admitted: &Admitted) -> EventPayload {
     let mut payload = admitted.payload();
     if call.kind == EventKind::Administration {
         payload.terms.insert(0, Term { field: "operation".into(), value: call.name.into() });

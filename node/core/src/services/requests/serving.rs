@@ -100,7 +100,7 @@ impl Requests {
             && call.need.function(&admitted.caller.purpose) == Some(Function::SubjectQuery);
         if leaves_at_ticks {
             // A short deadline must not reveal when the work was done.
-            *admitted = admitted.prolonged(admitted.left().unwrap_or_default().max(TICKED_MIN));
+            *admitted = admitted.with_deadline(admitted.left().unwrap_or_default().max(TICKED_MIN));
         }
         self.begin_attempt(
             counted,
@@ -179,7 +179,7 @@ impl<'a> Serving<'a> {
         self.attempt.ended = true;
         Box::pin(async move {
             if let Some(HeldPermit { place, ticks_from }) = self.permit {
-                if self.counted.call.need.is_question() && !self.counted.call.is_about_faces() {
+                if self.counted.call.need.is_query() && !self.counted.call.is_about_faces() {
                     place.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
                 }
                 drop(place);
@@ -219,7 +219,7 @@ struct Attempt<'a> {
 impl Drop for Attempt<'_> {
     fn drop(&mut self) {
         if !self.ended && !self.admitted.is_audited() {
-            self.service.record_aside(
+            self.service.record_in_background(
                 self.call,
                 &self.admitted,
                 unanswered(self.call, &self.admitted, Verdict::Failed, &ApiError::Gone),

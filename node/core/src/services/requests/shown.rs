@@ -78,7 +78,7 @@ impl Requests {
         let ring = self.records.keys().ring();
         let whole = Vec::from_iter(whole.into_iter().map(|hit| ring.shown(hit.id)));
         let event = || self.spent_event(admitted, charged.way);
-        let beyond = self.spending.beyond_at_the_lane(&charged, &whole, event, admitted.at)?;
+        let beyond = self.spending.over_quota_at_lane(&charged, &whole, event, admitted.at)?;
         if beyond.is_empty() {
             return Ok(hits);
         }

@@ -17,7 +17,7 @@ use crate::audit::Pipeline;
 use crate::cluster::scale::Replicas;
 use crate::gate::Gate;
 use crate::runtime::error::ApiError;
-use crate::screening::question::Rules;
+use crate::screening::query::Rules;
 use crate::services::search::Searcher;
 use crate::services::shards::Shards;
 use crate::services::shards::health::Health;

@@ -21,14 +21,14 @@ use crate::services::reading::require_visible;
 use crate::services::requests::Call;
 use crate::services::requests::shown::Fetched;
 use crate::services::requests::terms::AuditTerms;
-use crate::services::screening::{ScreeningService, as_it_is};
+use crate::services::screening::{ScreeningService, plain_response};
 use crate::services::search::input::QueryInput;
 use crate::services::writing::handlers::Reply;
 
 rpcs! { entities_server::Entities for ScreeningService, |service, admitted, call, it| {
     screen as SCREEN: Call { name: "screen_entity", kind: EventKind::Query, need: Need::Question },
         audit (it.terms())
-        => service.screen_entity(admitted, it, Default::default(), as_it_is).await;
+        => service.screen_entity(admitted, it, Default::default(), plain_response).await;
     screen_with_records: Call { name: "screen_with_records", ..SCREEN },
         audit (it.terms())
         => service.screen_with_records(admitted, it, Default::default()).await;

@@ -15,7 +15,7 @@ use search::{Supposed, WordFound};
 use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
+use crate::screening::query::ScreeningQuery;
 use crate::screening::replica::RecordExplained;
 use crate::services::screening::{EXPLAIN, ScreeningService};
 use crate::services::search::GroupResults;
@@ -38,7 +38,7 @@ impl ScreeningService {
         let id: RecordId = request.record.parse().map_err(|error: Invalid| Invalid::new("record", error.reason))?;
         let asked = request.question.ok_or_else(|| Invalid::new("question", "is missing".into()))?;
         let input = QueryInput::read(&asked, admitted.at, &self.tables)?.strict()?;
-        let question = input.question(
+        let question = input.screening_query(
             admitted.at,
             &self.searcher.rules(admitted.caller.purpose.clone())?,
             &admitted.visibility,
@@ -57,10 +57,10 @@ impl ScreeningService {
             reason = format!("the record is not in force any more; if it were: {reason}");
         } else if outcome == Outcome::Found {
             let all = self.searcher.search(admitted, &asked, freshness).await?;
-            let stands = self.stands(id, &all, limit)?;
-            rank = stands.rank;
+            let ranking = self.ranking(id, &all, limit)?;
+            rank = ranking.rank;
             mark = all.hits.iter().flatten().find(|hit| hit.id == id).and_then(|hit| hit.overridden.clone());
-            if stands.outranked {
+            if ranking.outranked {
                 outcome = Outcome::Outranked;
                 reason = format!("{reason}, but it is not among the best {limit}");
             } else if rank == 0 {
@@ -119,7 +119,7 @@ impl ScreeningService {
     }
 
     /// The rank of a record that reaches the threshold.
-    fn stands(&self, id: RecordId, all: &GroupResults, limit: usize) -> Result<Rank, ApiError> {
+    fn ranking(&self, id: RecordId, all: &GroupResults, limit: usize) -> Result<Rank, ApiError> {
         let hits = all.hits.first().map_or(&[][..], Vec::as_slice);
         let rank = hits.iter().position(|hit| hit.id == id).map_or(0, |at| at + 1);
         let outranked = rank == 0 && !all.partial && hits.len() >= limit;

@@ -39,7 +39,7 @@ impl ScreeningService {
         particulars: message::Particulars,
     ) -> Reply<message::ScreenWithRecordsResponse> {
         let message::ScreenWithRecordsRequest { entity, records: count, subjects, sources } = request;
-        let viewer = self.gate.also_as(admitted, Function::RecordView);
+        let viewer = self.gate.with_function(admitted, Function::RecordView);
         let viewer = viewer.ok_or_else(|| admitted.also_needs(Function::RecordView))?;
         bounded("subjects", subjects.len(), SUBJECTS_MAX)?;
         bounded("sources", sources.len(), PAGE_MAX)?;

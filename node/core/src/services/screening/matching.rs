@@ -16,7 +16,7 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::rpcs;
 use crate::runtime::error::ApiError;
-use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::query::{Rules, ScreeningQuery};
 use crate::services::requests::Call;
 use crate::services::requests::terms::{AuditTerms, number, policies_text};
 use crate::services::screening::ScreeningService;
@@ -99,7 +99,7 @@ impl ScreeningService {
         let question = |field: &'static str, policies: Option<message::Policies>| -> Result<ScreeningQuery, ApiError> {
             let policies = policies_from(given(field, policies)?).map_err(|error| error.within(field))?;
             Ok(input
-                .question(admitted.at, &Rules { policies, ..rules.clone() }, &admitted.visibility, &self.tables)
+                .screening_query(admitted.at, &Rules { policies, ..rules.clone() }, &admitted.visibility, &self.tables)
                 .auditing_denied())
         };
         let questions = Arc::new(vec![question("first", first)?, question("second", second)?]);

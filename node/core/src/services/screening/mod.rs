@@ -32,7 +32,7 @@ use crate::rpcs;
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::runtime::searches::Searches;
-use crate::screening::question::Rules;
+use crate::screening::query::Rules;
 use crate::services::documents::DocumentLookup;
 use crate::services::monitoring::Metrics;
 use crate::services::partners::consult::Consultations;
@@ -119,7 +119,7 @@ impl ScreeningService {
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
         let questions = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
         let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
-        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), as_it_is).await
+        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), plain_response).await
     }
 
     /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for
@@ -160,10 +160,10 @@ impl ScreeningService {
         let at_the_lane =
             kind == SCREEN.kind && SCREEN.need.function(&admitted.caller.purpose) == Some(Function::PrimaryQuery);
         let requested = notices::requested(admitted, &hits, at_the_lane);
-        let (mut standing, mut fetched, mut is_standing_unknown) = (reported, Fetched::new(), false);
+        let (mut standing, mut fetched, mut is_status_unknown) = (reported, Fetched::new(), false);
         if standing.is_none() && !input.presented.documents.is_empty() {
             (standing, fetched) = Box::pin(self.document_check.status_for_query(admitted, input, &read)).await?;
-            is_standing_unknown = standing.is_none();
+            is_status_unknown = standing.is_none();
             standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         }
         let flags = match &for_partners {
@@ -174,7 +174,7 @@ impl ScreeningService {
             presented: &input.presented,
             by_policy,
             standing,
-            is_standing_unknown,
+            is_status_unknown,
             flags,
             instructions: self.searcher.instructions(hits.iter().filter(|_| at_the_lane)),
             partial: partial && !planted(KnownBug::PartialLooksWhole),
@@ -214,7 +214,7 @@ impl ScreeningService {
 }
 
 /// For a call whose response is the screening alone.
-fn as_it_is(
+fn plain_response(
     screen: message::ScreenResponse,
     _: &mut EventPayload,
     _: &mut Fetched,

@@ -11,7 +11,7 @@ use search::presented::{Input, Presented};
 use search::{Particulars, Tables};
 
 use crate::gate::cut::Visibility;
-use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::query::{Rules, ScreeningQuery};
 use crate::services::requests::terms::entities::entity_of;
 use crate::services::requests::terms::particulars::particulars_of;
 use crate::services::requests::terms::query_from_terms;
@@ -61,8 +61,8 @@ impl QueryInput {
             redress_number: _,
         } = request;
         let input = Input { name, birth_date, nationality, document, plate, registration, mrz, ..Input::default() };
-        let asks = Self::from(Presented::read(input, at, tables)?).with_options(freshness, *limit, *threshold)?;
-        if asks.presented.is_empty() { asks.strict() } else { Ok(asks) }
+        let parsed = Self::from(Presented::read(input, at, tables)?).with_options(freshness, *limit, *threshold)?;
+        if parsed.presented.is_empty() { parsed.strict() } else { Ok(parsed) }
     }
 
     /// Like `read`, for a whole entity.
@@ -165,14 +165,14 @@ impl QueryInput {
         tables: &Tables,
     ) -> Vec<ScreeningQuery> {
         let by_policy = self.by_policy(at, rules, visibility, tables);
-        [self.question(at, rules, visibility, tables).with_possible().auditing_denied()]
+        [self.screening_query(at, rules, visibility, tables).with_possible().auditing_denied()]
             .into_iter()
             .chain(by_policy)
             .collect()
     }
 
     /// Prepares the searches for all its readings.
-    pub fn question(&self, at: UnixMillis, rules: &Rules, visibility: &Visibility, tables: &Tables) -> ScreeningQuery {
+    pub fn screening_query(&self, at: UnixMillis, rules: &Rules, visibility: &Visibility, tables: &Tables) -> ScreeningQuery {
         self.query_with_threshold(self.threshold, at, rules, visibility, tables)
     }
 

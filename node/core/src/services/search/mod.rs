@@ -37,7 +37,7 @@ use crate::runtime::cached::Cached;
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::runtime::searches::Searches;
-use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::query::{Rules, ScreeningQuery};
 use crate::screening::replica::{Doubt, GroupHits, Replica, ask_together, is_short};
 use crate::services::partners::consult::Consultations;
 use crate::services::requests::{DENIED_TICK, tick_after};
@@ -89,23 +89,23 @@ impl Searcher {
     pub async fn search(
         &self,
         admitted: &Admitted,
-        asked: &Arc<Vec<ScreeningQuery>>,
+        queries: &Arc<Vec<ScreeningQuery>>,
         freshness: Freshness,
     ) -> Result<GroupResults, ApiError> {
-        self.search_knowing(admitted, asked, freshness, None).await
+        self.search_knowing(admitted, queries, freshness, None).await
     }
 
     /// Like `search`, for a request that may have just checked the replicas' staleness.
     pub(crate) async fn search_knowing(
         &self,
         admitted: &Admitted,
-        asked: &Arc<Vec<ScreeningQuery>>,
+        queries: &Arc<Vec<ScreeningQuery>>,
         freshness: Freshness,
         mut fresh: Option<&Fresh>,
     ) -> Result<GroupResults, ApiError> {
         // Reserve time for the audit event, so that a slow group cannot use it up.
         let left = admitted.left()?;
-        let names = asked.iter().map(ScreeningQuery::names_of_entity).max().unwrap_or_default();
+        let names = queries.iter().map(ScreeningQuery::names_of_entity).max().unwrap_or_default();
         let longest = LOCAL_ANSWER_MAX * names.div_ceil(SHORT_ENTITY_NAMES).max(1) as u32;
         let time = if freshness == Freshness::Local { (left / 2).min(longest) } else { left * 3 / 4 };
         let until = Instant::now() + time;
@@ -120,7 +120,7 @@ impl Searcher {
             };
             let trusted = self.await_trusted(&routing, until - time / 2).await;
             let answers = self
-                .search_groups(admitted, &routing, asked, freshness, fresh.take(), until)
+                .search_groups(admitted, &routing, queries, freshness, fresh.take(), until)
                 .instrument(debug_span!("search"))
                 .await?;
             // An answer must be determined by its log positions alone, so each slot is read from the group that owns it
@@ -142,7 +142,7 @@ impl Searcher {
         if let Some(answered) = answered {
             tokio::time::sleep_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
         }
-        let mut hits = vec![Vec::new(); asked.len()];
+        let mut hits = vec![Vec::new(); queries.len()];
         let (mut positions, mut partial, mut age) = (Vec::new(), routing.whole().is_err(), Duration::ZERO);
         let mut left_out = Vec::new();
         for answer in answers {
@@ -163,13 +163,13 @@ impl Searcher {
         let positions =
             positions.into_iter().map(|(group, applied)| Position { group: group.to_string(), applied }).collect();
         let (mut shortened, mut more_possible) = (None::<Vec<u16>>, None::<Vec<u16>>);
-        for (at, (hits, query)) in (0..).zip(hits.iter_mut().zip(asked.iter())) {
+        for (at, (hits, query)) in (0..).zip(hits.iter_mut().zip(queries.iter())) {
             let more = shorten_both(hits, query.limit);
-            for (_, queries) in [(more.0, &mut shortened), (more.1, &mut more_possible)].into_iter().filter(|it| it.0) {
-                queries.get_or_insert_default().push(at);
+            for (_, indexes) in [(more.0, &mut shortened), (more.1, &mut more_possible)].into_iter().filter(|it| it.0) {
+                indexes.get_or_insert_default().push(at);
             }
         }
-        let denied = asked.iter().any(|question| question.audits_denied).then(|| Denied::of(left_out));
+        let denied = queries.iter().any(|query| query.audits_denied).then(|| Denied::of(left_out));
         Ok(GroupResults { hits, shortened, more_possible, positions, partial, age, denied })
     }
 
@@ -210,7 +210,7 @@ impl Searcher {
         &self,
         admitted: &Admitted,
         routing: &Arc<Routing>,
-        asked: &Arc<Vec<ScreeningQuery>>,
+        queries: &Arc<Vec<ScreeningQuery>>,
         freshness: Freshness,
         fresh: Option<&Fresh>,
         until: Instant,
@@ -231,16 +231,16 @@ impl Searcher {
                 Err(error) => answers.push(Err(error.into())),
             }
         }
-        let together = match self.search_in_place(&groups, asked, until) {
+        let together = match self.search_in_place(&groups, queries, until) {
             Some(found) => found,
             None => {
-                let (all, questions) = (groups.clone(), asked.clone());
-                Box::pin(self.run_search(admitted, until, move || Ok(ask_together(&all, &questions, until)))).await?
+                let (all, shared_queries) = (groups.clone(), queries.clone());
+                Box::pin(self.run_search(admitted, until, move || Ok(ask_together(&all, &shared_queries, until)))).await?
             }
         };
         groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
         let search_alone =
-            |(replica, share)| Box::pin(self.search_group(admitted, replica, share, asked.clone(), until));
+            |(replica, share)| Box::pin(self.search_group(admitted, replica, share, queries.clone(), until));
         let alone = join_all(Vec::from_iter(groups.into_iter().map(search_alone))).await;
         answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
         Ok(answers)
@@ -251,14 +251,14 @@ impl Searcher {
     fn search_in_place(
         &self,
         groups: &[(Replica, Share)],
-        asked: &[ScreeningQuery],
+        queries: &[ScreeningQuery],
         until: Instant,
     ) -> Option<GroupHits> {
-        if self.work != Work::Threads || !is_short(groups, asked) {
+        if self.work != Work::Threads || !is_short(groups, queries) {
             return None;
         }
         let (_permit, until) = (self.searches.enter_in_place()?, until.min(Instant::now() + IN_PLACE_MAX));
-        let found = catch_unwind(AssertUnwindSafe(|| ask_together(groups, asked, until)));
+        let found = catch_unwind(AssertUnwindSafe(|| ask_together(groups, queries, until)));
         found.ok().filter(|found| !found.positions.is_empty())
     }
 
@@ -267,7 +267,7 @@ impl Searcher {
         admitted: &Admitted,
         replica: Replica,
         share: Share,
-        asked: Arc<Vec<ScreeningQuery>>,
+        queries: Arc<Vec<ScreeningQuery>>,
         until: Instant,
     ) -> Result<GroupHits, ApiError> {
         let left = || until.saturating_duration_since(Instant::now());
@@ -276,10 +276,10 @@ impl Searcher {
         }
         // A replica that has just started may still replay what its index covers already.
         share.group().applied(replica.reaches(), left()).await?;
-        if asked.iter().any(ScreeningQuery::has_name) {
+        if queries.iter().any(ScreeningQuery::has_name) {
             replica.catch_up(0, left() / 2).await;
         }
-        self.run_search(admitted, until, move || replica.ask(&share, &asked, until)).await
+        self.run_search(admitted, until, move || replica.ask(&share, &queries, until)).await
     }
 
     async fn run_search(

@@ -23,7 +23,7 @@ use crate::gate::cut::Visibility;
 use crate::keys::Keys;
 use crate::records::Records;
 use crate::runtime::error::ApiError;
-use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::query::{Rules, ScreeningQuery};
 use crate::screening::replica::{Judge, Kept};
 use crate::services::search::bands::More;
 use crate::services::search::input::QueryInput;
@@ -99,7 +99,7 @@ impl OtherWorld {
             purpose,
             list_size: Some(model::screening::calibration::ListSize::of(given.records.len() as u64)),
         };
-        let question = input.question(at, &rules, &Visibility::Ungated, tables).with_possible();
+        let question = input.screening_query(at, &rules, &Visibility::Ungated, tables).with_possible();
         // There is no index, so a name query scans every record, like records changed since an index was built.
         let looked_at: Vec<RecordId> = match question.query.name {
             Some(_) => given.records.keys().copied().collect(),
@@ -118,7 +118,7 @@ impl OtherWorld {
             presented: &input.presented,
             by_policy: by_policy.map(|(hits, _)| model::screening::primary::of_hits(1, &hits)),
             standing: None,
-            is_standing_unknown: false,
+            is_status_unknown: false,
             flags: Flags::default(),
             instructions: Instructions::read(hits.iter().filter(|_| rules.purpose.as_str() == PRIMARY), open),
             partial,

@@ -9,8 +9,8 @@ use tokio::time::Instant;
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::screening::question::ScreeningQuery;
-use crate::screening::replica::Again;
+use crate::screening::query::ScreeningQuery;
+use crate::screening::replica::RebuiltHits;
 use crate::services::search::Searcher;
 
 impl Searcher {
@@ -32,10 +32,10 @@ impl Searcher {
     pub(crate) async fn recompute_hits(
         &self,
         admitted: &Admitted,
-        question: Arc<ScreeningQuery>,
+        screening: Arc<ScreeningQuery>,
         results: &[ResultRef],
-    ) -> Result<Again, ApiError> {
-        let mut all = Again::default();
+    ) -> Result<RebuiltHits, ApiError> {
+        let mut all = RebuiltHits::default();
         if results.is_empty() {
             return Ok(all);
         }
@@ -46,10 +46,10 @@ impl Searcher {
                 continue;
             }
             let place = self.searches.enter(admitted.left()?).await?;
-            let (question, until) = (question.clone(), Instant::now() + admitted.left()? / 2);
+            let (screening, until) = (screening.clone(), Instant::now() + admitted.left()? / 2);
             let built = self.work.run(move || {
                 let _place = place;
-                replica.again(&share, &question, &results, until)
+                replica.again(&share, &screening, &results, until)
             });
             let built = built.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
             all.hits.extend(built.hits);

@@ -25,7 +25,7 @@ pub struct Screened<'a> {
     pub by_policy: Option<Vec<Ground>>,
     /// Only if it is a reason to refer.
     pub standing: Option<message::DocumentStanding>,
-    pub is_standing_unknown: bool,
+    pub is_status_unknown: bool,
     pub flags: Flags,
     pub instructions: Instructions,
     pub partial: bool,
@@ -54,7 +54,7 @@ pub(crate) fn for_partners(request: message::ScreenRequest) -> message::AskPartn
 impl Screened<'_> {
     /// What its audit event needs besides the query, the hits and the document.
     pub fn terms(&self) -> Vec<Term> {
-        let unknown = self.is_standing_unknown.then(|| Term { field: UNCHECKED.into(), value: UNKNOWN_STATUS.into() });
+        let unknown = self.is_status_unknown.then(|| Term { field: UNCHECKED.into(), value: UNKNOWN_STATUS.into() });
         let grounds = self.by_policy.iter().flatten().map(|it| Term { field: GROUND.into(), value: it.to_string() });
         grounds.chain(unknown).chain(self.flags.to_terms()).collect()
     }
@@ -65,7 +65,7 @@ impl Screened<'_> {
         let causes = of_lookouts.into_iter().chain(of_standing).map(|ground| ground.cause);
         let mut gaps = Vec::from_iter(self.partial.then(|| PARTIAL.to_string()));
         gaps.extend(self.presented.checklist.unchecked().map(|part| part.to_string()));
-        gaps.extend(self.is_standing_unknown.then(|| format!("document: {UNKNOWN_STATUS}")));
+        gaps.extend(self.is_status_unknown.then(|| format!("document: {UNKNOWN_STATUS}")));
         let mut findings =
             Findings::new(causes.chain(self.presented.expired.then_some(Cause::DocumentExpired)), gaps, true);
         findings.instructions = self.instructions.of(hits);

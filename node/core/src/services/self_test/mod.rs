@@ -38,7 +38,7 @@ use crate::gate::cut::Visibility;
 use crate::records::Records;
 use crate::runtime::env::{BoxFuture, Work};
 use crate::runtime::error::ApiError;
-use crate::screening::question::Rules;
+use crate::screening::query::Rules;
 use crate::services::documents::DocumentLookup;
 use crate::services::monitoring::SelfTestMetrics;
 use crate::services::search::Searcher;

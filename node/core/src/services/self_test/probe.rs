@@ -23,7 +23,7 @@ use super::finding::Finding;
 use crate::records::lane_queries::is_active_document;
 use crate::records::local_copy;
 use crate::runtime::error::ApiError;
-use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::query::{Rules, ScreeningQuery};
 use crate::screening::replica::{Replica, ask_together};
 use crate::services::documents::is_reported;
 use crate::services::primary::answer::{LookedUp, answer_of};
@@ -176,7 +176,7 @@ impl<'a> Lane<'a> {
         let Ok(party) = Party::read(&case.request, self.at, tables) else { return Ok(Some(Finding::Unmatchable)) };
         let Some(input) = party.all().next() else { return Ok(Some(Finding::Unmatchable)) };
         let query =
-            |rules| input.question(self.at, rules, visibility, tables).with_possible().on_primary().unmeasured();
+            |rules| input.screening_query(self.at, rules, visibility, tables).with_possible().on_primary().unmeasured();
         let (id, cause) = (record.header.id, Cause::of(lookout.action, false));
         let own = self.groups.iter().find(|(_, share)| share.slots().contains(id.slot())).ok_or(Interrupted::Busy)?;
 

@@ -24,12 +24,12 @@ pub struct Health {
 impl Health {
     /// Whether this node can serve requests.
     pub fn ready(&self) -> bool {
-        self.is_in_touch() && self.is_equipped()
+        self.is_caught_up() && self.has_indexes_and_keys()
     }
 
     /// Whether the node is not stopping, and has caught up with a reachable leader of every group in use. Under partial
     /// replication a records group needs only a fresh watch set, because lanes continue while it is down.
-    pub fn is_in_touch(&self) -> bool {
+    pub fn is_caught_up(&self) -> bool {
         let is_partial = self.is_partially_replicated();
         let hears = |group: &Group| {
             let age = match is_partial && group.id().is_records() {
@@ -46,7 +46,7 @@ impl Health {
     }
 
     /// Whether the node knows its slots and has its search indexes and all root keys in use. Reads every group's state.
-    pub fn is_equipped(&self) -> bool {
+    pub fn has_indexes_and_keys(&self) -> bool {
         let Ok(routing) = self.shards.routing() else { return false };
         let answers = |share: &Share| {
             share.read(|state| state.slot_map()).is_ok_and(|map| map.is_some())

@@ -195,14 +195,14 @@ fn filter(state: State<'_>, sets: &[Vec<FoundBy>], indexes: &[u64]) -> Result<Ve
     Ok(kept)
 }
 
-fn tree(state: State<'_>, year: Option<u16>, old: u64, asked: u64) -> Result<Checked<Tree>> {
+fn tree(state: State<'_>, year: Option<u16>, old: u64, requested: u64) -> Result<Checked<Tree>> {
     let shards = state.shards()?;
     let year = year.unwrap_or(shards.newest().year);
     let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
     let now = shards.end(shard) - shard.first;
-    let size = if asked == 0 { now } else { asked };
+    let size = if requested == 0 { now } else { requested };
     if size > now || old > size {
-        return rejected("size", format!("the log has {now} leaves, fewer than {}", old.max(asked)));
+        return rejected("size", format!("the log has {now} leaves, fewer than {}", old.max(requested)));
     }
     let consistency = if old == 0 { Vec::new() } else { state.consistency(shard, old, size)? };
     let root = if size == 0 { None } else { state.root_at(shard.first + size)? };

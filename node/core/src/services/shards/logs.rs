@@ -92,7 +92,7 @@ impl Logs {
     }
 
     /// The names of the logs that are behind.
-    pub fn told_behind(&self) -> Vec<String> {
+    pub fn lagging_names(&self) -> Vec<String> {
         self.behind.iter().map(GroupId::to_string).collect()
     }
 

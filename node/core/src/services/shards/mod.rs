@@ -27,7 +27,7 @@ use crate::runtime::error::ApiError;
 pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// The polling interval for a slot that is moving between groups.
-pub(super) const LOOK: Duration = Duration::from_millis(10);
+pub(super) const CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Finds the groups and logs that hold data, and reads them at the required freshness.
 #[derive(Clone)]
@@ -68,7 +68,7 @@ impl Shards {
             if slots.iter().all(|slot| routing.taker(*slot).is_some()) {
                 return Ok(routing);
             }
-            tokio::time::sleep(LOOK.min(admitted.left()?)).await;
+            tokio::time::sleep(CHECK_INTERVAL.min(admitted.left()?)).await;
         }
     }
 

@@ -118,10 +118,10 @@ impl StayReader {
 /// Shortens a usual term. The officer's own is kept.
 fn limit_term(allowance: &Allowance, i94: Option<&mut I94>, has_own_term: bool) -> Vec<Note> {
     let (Allowance { limit, used, left, .. }, mut notes) = (*allowance, Vec::new());
-    let asked = i94.as_ref().and_then(|it| it.until);
-    let mut until = asked;
+    let requested = i94.as_ref().and_then(|it| it.until);
+    let mut until = requested;
     if let Some(i94) = i94.filter(|_| !has_own_term) {
-        until = Some(allowance.shortened(asked));
+        until = Some(allowance.shortened(requested));
         i94.until = until;
     }
     let count = format!("the limit is {limit}, of which {used} are used");
@@ -130,7 +130,7 @@ fn limit_term(allowance: &Allowance, i94: Option<&mut I94>, has_own_term: bool) 
         Some(last) if !allowance.allows(until) => {
             notes.push(note("admit_until", format!("the days left end on {last}: {count}"), true));
         }
-        Some(last) if until != asked || (asked.is_none() && left < limit.days) => {
+        Some(last) if until != requested || (requested.is_none() && left < limit.days) => {
             notes.push(note("admit_until", format!("the stay ends on {last}: {count}"), false));
         }
         Some(_) => {}

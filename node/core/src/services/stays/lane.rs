@@ -76,7 +76,7 @@ pub fn shown_ids(visa: Option<&message::VisaStanding>, stay: Option<&message::St
 
 /// One traveller of an inspection.
 #[derive(Clone, Copy)]
-pub(crate) struct AtTheLane<'a> {
+pub(crate) struct LaneTraveller<'a> {
     pub presented: &'a Presented,
     pub standing: Option<&'a message::DocumentStanding>,
     pub crossings: &'a [VisibleCrossing],
@@ -86,7 +86,7 @@ pub(crate) struct AtTheLane<'a> {
     pub occasion: Occasion,
 }
 
-impl<'a> AtTheLane<'a> {
+impl<'a> LaneTraveller<'a> {
     /// The visa beside the document, or else the document if the reader or its issuer says that it is a visa.
     fn visa(self) -> Option<&'a ShownDocument> {
         let (visa, own) = (TravelDocumentKind::Visa.code(), self.presented.documents.first());
@@ -107,7 +107,7 @@ impl<'a> AtTheLane<'a> {
 
 /// The rules that a traveller's stays are counted by.
 #[derive(Clone, Copy)]
-struct Counting<'a> {
+struct CountingRules<'a> {
     terms: &'a Terms,
     /// The classes that the visa allows.
     of_visa: &'a [&'a str],
@@ -139,7 +139,7 @@ impl StayReader {
     }
 
     /// The result for a traveller who shows no visa, and has no I-94 and no stay under a limit. None for any other.
-    pub(crate) fn without_reading(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> Option<TravellerStay> {
+    pub(crate) fn without_reading(&self, admitted: &Admitted, traveller: LaneTraveller<'_>) -> Option<TravellerStay> {
         if traveller.visa().is_some() {
             return None;
         }
@@ -162,7 +162,7 @@ impl StayReader {
     }
 
     /// Checks a traveller's visa and stays. A failure is reported as a gap.
-    pub(crate) async fn check(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> TravellerStay {
+    pub(crate) async fn check(&self, admitted: &Admitted, traveller: LaneTraveller<'_>) -> TravellerStay {
         self.try_check(admitted, traveller).await.unwrap_or_else(|error| {
             tracing::debug!(code = error.code(), "cannot check a visa or a stay");
             let flags = [Flag::StayUnchecked].into();
@@ -174,7 +174,7 @@ impl StayReader {
     fn issued(
         &self,
         admitted: &Admitted,
-        traveller: AtTheLane<'_>,
+        traveller: LaneTraveller<'_>,
         shown: &ShownDocument,
     ) -> Result<Option<(Held, Option<StoredRecord>)>, ApiError> {
         let earlier = Earlier { fresh: traveller.reach.fresh.as_ref(), read: &[] };
@@ -185,8 +185,8 @@ impl StayReader {
         Ok(Some((held, record)))
     }
 
-    async fn try_check(&self, admitted: &Admitted, traveller: AtTheLane<'_>) -> Result<TravellerStay, ApiError> {
-        let AtTheLane { presented, occasion, .. } = traveller;
+    async fn try_check(&self, admitted: &Admitted, traveller: LaneTraveller<'_>) -> Result<TravellerStay, ApiError> {
+        let LaneTraveller { presented, occasion, .. } = traveller;
         let (terms, shown) = (self.terms()?, traveller.visa());
         let clock = self.case_reader.port_zones()?.wall_clock(&admitted.caller.port, admitted.at);
         let issued = shown.map(|shown| self.issued(admitted, traveller, shown));
@@ -199,7 +199,7 @@ impl StayReader {
         let class = issuer.visible().and_then(|visa| visa.visa_class.as_deref());
         let of_visa = class.map(|class| terms.classes_of_visa(class)).unwrap_or_default();
 
-        let counting = Counting { terms: &terms, of_visa: &of_visa, today: Day::of(clock) };
+        let counting = CountingRules { terms: &terms, of_visa: &of_visa, today: Day::of(clock) };
         let gathered = self.gather(admitted, traveller, counting, issuer).await?;
         let is_complete = gathered.is_complete();
         let has_failed = gathered.has_failed() || matches!(issuer, Issuer::OutOfReach);
@@ -241,8 +241,8 @@ impl StayReader {
     async fn gather<'a>(
         &'a self,
         admitted: &'a Admitted,
-        traveller: AtTheLane<'a>,
-        Counting { terms, of_visa, today }: Counting<'_>,
+        traveller: LaneTraveller<'a>,
+        CountingRules { terms, of_visa, today }: CountingRules<'_>,
         issuer: Issuer<'_>,
     ) -> Result<Gathered<'a>, ApiError> {
         let mut gathered = Gathered::new(self, admitted, traveller.reach, person_of(traveller.presented));
@@ -275,7 +275,7 @@ impl StayReader {
 /// A visitor's stays and their flags.
 fn stays_of(
     travels: &Travels,
-    Counting { terms, of_visa, today }: Counting<'_>,
+    CountingRules { terms, of_visa, today }: CountingRules<'_>,
     direction: Direction,
     is_complete: bool,
 ) -> TravellerStay {

@@ -19,7 +19,7 @@ use raft::groups::Groups;
 use search::presented::Presented;
 
 pub use self::entry::{Entry, Note};
-pub(crate) use self::lane::AtTheLane;
+pub(crate) use self::lane::LaneTraveller;
 pub use self::lane::{Occasion, StayRows, TravellerStay, shown_ids};
 use self::visas::RecentVisas;
 pub use self::visas::read_visa;

@@ -26,7 +26,7 @@ pub(super) struct Pages<'a> {
     admitted: &'a Admitted,
     reach: Reach,
     sight: Option<Sight>,
-    asks_all: bool,
+    reads_all_groups: bool,
     /// None at the end of the list.
     rest: Option<List>,
     looked_at: usize,
@@ -46,7 +46,7 @@ impl<'a> Pages<'a> {
             admitted,
             reach: reach.clone(),
             sight: sight_of(admitted, reader.crossings.sees_enhanced_documents(admitted)),
-            asks_all: !has_dataset(admitted, dataset) || admitted.recheck.is_some(),
+            reads_all_groups: !has_dataset(admitted, dataset) || admitted.recheck.is_some(),
             rest: Some(List { dataset, tokens, after: None, limit: FIRST_PAGE, is_by_document: false }),
             looked_at: 0,
         }
@@ -55,7 +55,7 @@ impl<'a> Pages<'a> {
     /// Includes hidden records. If any may exist, it queries every group, so that the choice of groups does not reveal
     /// them.
     pub fn with_hidden(self) -> Self {
-        Self { asks_all: self.asks_all || self.sight.is_some(), sight: None, ..self }
+        Self { reads_all_groups: self.reads_all_groups || self.sight.is_some(), sight: None, ..self }
     }
 
     /// Whether the list has been read to its end.
@@ -71,7 +71,7 @@ impl<'a> Pages<'a> {
         let reading = Reading {
             lists: &lists,
             sight: self.sight.as_ref(),
-            asks_all: self.asks_all,
+            reads_all_groups: self.reads_all_groups,
             documents_of: &documents_of,
             at: self.admitted.at,
         };

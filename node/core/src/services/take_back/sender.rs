@@ -24,7 +24,7 @@ use crate::services::shards::reach::is_up;
 pub const TAKE_BACK_PENDING: &str = "take-back-pending";
 pub const TAKEN_BACK: &str = "take-back-done";
 /// The interval between searches for a restored cluster, and between attempts.
-const LOOK: Duration = Duration::from_secs(2);
+const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// The records that are read at a time.
 const PAGE: usize = 256;
 
@@ -56,7 +56,7 @@ impl Sender {
     pub async fn keep(self) {
         let mut progress = Progress::default();
         loop {
-            self.groups.pause(LOOK).await;
+            self.groups.pause(CHECK_INTERVAL).await;
             if self.groups.get(GroupId::Directory).is_ok_and(is_up) {
                 progress = Progress::default();
                 for code in [TAKE_BACK_PENDING, TAKEN_BACK] {

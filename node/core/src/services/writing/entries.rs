@@ -18,18 +18,18 @@ impl RecordWriter {
         Ok(written(Box::pin(self.propose_about(home, admitted, self.entries.new_id(), command)).await?)?.version)
     }
 
-    /// Writes a batch with the call's audit event, once for a request id. `asked` is the encoded request: a retry with
+    /// Writes a batch with the call's audit event, once for a request id. `request_bytes` is the encoded request: a retry with
     /// the same bytes gets the first result, whatever its batch. After a conflict the id can be used again.
     pub async fn write_entries_audited(
         &self,
         admitted: &Admitted,
         kind: EventKind,
         request: RequestId,
-        asked: &[u8],
+        request_bytes: &[u8],
         batch: Batch,
     ) -> Result<Changed, ApiError> {
         let (home, changes) = self.entries.seal(batch, admitted.left()?).await?;
-        let content = Some(self.records.keys().ring().content(asked));
+        let content = Some(self.records.keys().ring().content(request_bytes));
         let event = Some(self.change_event(admitted, kind, request)?);
         let command = Command::WriteEntries(WriteEntries { changes, content, event });
         written(Box::pin(self.propose_about(home, admitted, request, command)).await?)

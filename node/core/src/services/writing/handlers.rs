@@ -95,9 +95,9 @@ impl Handlers<'_> {
         }
         records.keys().ready_for(heading.dataset, admitted.left()?).await?;
         let unattributed = TravelDocument { status_since: None, reported_by: None, ..after.clone() };
-        let asked = records.encrypt(heading.clone(), &unattributed)?.content;
+        let requested_content = records.encrypt(heading.clone(), &unattributed)?.content;
         let (draft, event) = (records.encrypt(heading, after)?, writer.change_event(admitted, call.kind, request)?);
-        let lift = Loosening::Lift((UpdateRecord { draft, expected_version, event }, asked));
+        let lift = Loosening::Lift((UpdateRecord { draft, expected_version, event }, requested_content));
         let command = writer.loosening(admitted, lift)?;
         let outcome = writer.propose_about(id, admitted, request, command).await?;
         let text =

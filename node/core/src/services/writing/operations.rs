@@ -9,7 +9,7 @@ use raft::outbox::of_the_cluster;
 use crate::audit::Pipeline;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
-use crate::services::requests::{Call, REFUSAL_DEADLINE, known_of, recorded_as};
+use crate::services::requests::{Call, REFUSAL_DEADLINE, initial_payload, recorded_as};
 
 /// Audits what operators do, and sends their orders to the directory.
 #[derive(Clone)]
@@ -31,7 +31,7 @@ impl Operations {
         header.verdict = verdict.number();
         header.code = code.map(str::to_string);
         admitted.mark_audited();
-        self.pipeline.record(header, &known_of(call, admitted)).await?;
+        self.pipeline.record(header, &initial_payload(call, admitted)).await?;
         Ok(())
     }
 

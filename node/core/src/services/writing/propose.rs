@@ -18,7 +18,7 @@ use crate::audit::Released;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::requests::{Call, request_id};
-use crate::services::shards::LOOK;
+use crate::services::shards::CHECK_INTERVAL;
 use crate::services::writing::{RecordWriter, change_answer};
 
 /// Maximum authorisation attempts for one command.
@@ -125,7 +125,7 @@ impl RecordWriter {
                     refused_by = Some(owner);
                     // Each attempt adds a log entry, so catch up with that group before the next one.
                     drop(Box::pin(self.groups.get(owner)?.linearize(admitted.left()?)).await);
-                    tokio::time::sleep(LOOK).await;
+                    tokio::time::sleep(CHECK_INTERVAL).await;
                 }
                 (Ok((_, outcome)), _) => return Ok(outcome),
                 (Err(error), None) => return Err(error),
@@ -139,7 +139,7 @@ impl RecordWriter {
     }
 
     /// Proposes a directory change, with a fresh access decision.
-    pub async fn change_powers(
+    pub async fn change_privileges(
         &self,
         call: Call,
         admitted: &Admitted,
@@ -148,11 +148,11 @@ impl RecordWriter {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let id = request_id(request)?;
         let event = self.change_event(admitted, call.kind, id)?;
-        self.change_by(admitted, id, command(event), Vec::new()).await
+        self.change_privileges_with(admitted, id, command(event), Vec::new()).await
     }
 
-    /// Like `change_powers`, for a command that already has its event.
-    pub async fn change_by(
+    /// Like `change_privileges`, for a command that already has its event.
+    pub async fn change_privileges_with(
         &self,
         admitted: &Admitted,
         id: RequestId,

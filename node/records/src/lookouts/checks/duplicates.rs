@@ -10,7 +10,7 @@ use model::base::limits::HITS_MAX;
 use model::records::lookout::{CountryRole, Lookout, Plate};
 use node_core::audit::Unreleased;
 use node_core::gate::Admitted;
-use node_core::screening::question::Rules;
+use node_core::screening::query::Rules;
 use node_core::services::reading::require_visible;
 use node_core::services::search::GroupResults;
 use node_core::services::search::input::{Freshness, QueryInput};
@@ -75,9 +75,9 @@ impl LookoutService {
         let input = QueryInput::read_entity(&entity, admitted.at, &inquiries.tables)?;
         // As in a subject query, resemblance counts: nobody is referred by it.
         let rules = Rules { list_size: None, ..inquiries.searcher.rules(admitted.caller.purpose.clone())? };
-        let question = input.question(admitted.at, &rules, &admitted.visibility, &inquiries.tables);
+        let question = input.screening_query(admitted.at, &rules, &admitted.visibility, &inquiries.tables);
         let asked = Arc::new(vec![question.auditing_denied()]);
-        let briefly = admitted.prolonged(CATCH_UP.min(admitted.left()? / 2));
+        let briefly = admitted.with_deadline(CATCH_UP.min(admitted.left()? / 2));
         let is_behind = self.shards.current(&briefly).await.is_err();
         let GroupResults { hits, shortened, partial, denied, .. } =
             Box::pin(inquiries.searcher.search(admitted, &asked, Freshness::Local)).await?;

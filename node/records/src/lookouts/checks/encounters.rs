@@ -183,7 +183,7 @@ impl LookoutService {
         let page = Page::read(&self.records, request.page_size, &request.page_token)?;
         let record = self.reader.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
         let (id, created, lookout) = (record.header.id, record.header.created.at, self.records.open(&record)?);
-        let historian = self.gate.also_as(admitted, Function::QueryHistory);
+        let historian = self.gate.with_function(admitted, Function::QueryHistory);
         self.shards.current(admitted).await?;
         let run = move |inquiries: InquiryService, viewer: Admitted| {
             Search { inquiries, viewer, historian, id, lookout, created }.run(page)

@@ -11,7 +11,7 @@ use model::screening::overrides::approval::Opened;
 use model::screening::overrides::may_be_told_apart;
 use model::screening::primary::{Cause, VEHICLE, of_document};
 use model::screening::screen::Score;
-use node_core::screening::question::{ScreeningQuery, Search};
+use node_core::screening::query::{ScreeningQuery, Search};
 use proto::v1 as message;
 use search::grade::Grade;
 use search::{PreparedRecord, Tables, WordTeller, is_candidate, score, sentence};

@@ -73,7 +73,7 @@ pub(super) async fn passengers(
         return Ok(Vec::new());
     }
     let sees_hits = manifests.as_lane_officer(viewer).is_some() && !lacks_dataset(viewer, APIS);
-    let Some(reader) = inquiries.gate.also_as(viewer, Function::ManifestView).filter(|_| sees_hits) else {
+    let Some(reader) = inquiries.gate.with_function(viewer, Function::ManifestView).filter(|_| sees_hits) else {
         gaps.add_if(true, NO_MANIFESTS);
         return Ok(Vec::new());
     };

@@ -115,7 +115,7 @@ fn lacks_dataset(admitted: &Admitted, dataset: Dataset) -> bool {
 impl LookoutService {
     /// The caller with a further function that the request needs.
     fn also_with(&self, admitted: &Admitted, function: Function) -> Result<Admitted, ApiError> {
-        self.gate.also_as(admitted, function).ok_or_else(|| admitted.also_needs(function))
+        self.gate.with_function(admitted, function).ok_or_else(|| admitted.also_needs(function))
     }
 }
 

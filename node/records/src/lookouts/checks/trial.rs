@@ -104,7 +104,7 @@ impl Change {
         let mut matched = Vec::new();
         for visit in visits {
             reader.left()?;
-            let question = visit.input.question(reader.at, &rules, &reader.visibility, tables).with_possible();
+            let question = visit.input.screening_query(reader.at, &rules, &reader.visibility, tables).with_possible();
             let [before, after] = [&before, &after].map(|version| version.as_ref()?.screen(&question));
             if before.is_some() || after.is_some() {
                 matched.push((visit, Compared { before, after }));

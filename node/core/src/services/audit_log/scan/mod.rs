@@ -33,7 +33,7 @@ use crate::services::shards::logs::Logs;
 /// The pause once every event is scanned.
 pub const EVERY: Duration = Duration::from_secs(60);
 /// While it is behind, the scan rests this many times as long as it has worked.
-const RESTS: u32 = 3;
+const REST_FACTOR: u32 = 3;
 const DEADLINE: Duration = Duration::from_secs(5);
 const STEP_MAX: Duration = Duration::from_secs(60);
 /// How far back a cluster's first scan begins.
@@ -100,7 +100,7 @@ impl AuditService {
             let outcome = timeout(STEP_MAX, self.scan_once(&mut scan)).await.unwrap_or(Err(ApiError::Deadline));
             match &outcome {
                 Ok(true) => {}
-                Ok(false) => rest = every.min(begun.elapsed() * RESTS),
+                Ok(false) => rest = every.min(begun.elapsed() * REST_FACTOR),
                 Err(error) => tracing::info!(code = error.code(), "the scan for misuse will be tried again"),
             }
             let is_late = scan.as_ref().is_none_or(|it| self.gate.now().since(it.cursor.complete_until) >= STALLED_MS);

@@ -69,7 +69,7 @@ impl HistoryCheck {
     async fn undelivered(&self, admitted: &Admitted, reach: &Reach) -> Vec<Pending> {
         let mut pending: Vec<Pending> = Vec::new();
         if (admitted.on_island || !reach.missing.is_empty())
-            && self.gate.also_as(admitted, Function::CrossingRecord).is_some()
+            && self.gate.with_function(admitted, Function::CrossingRecord).is_some()
         {
             let newest = |refers| {
                 let key = PendingKey::Port { port: &admitted.caller.port, refers };

@@ -12,7 +12,7 @@ use crate::gate::Admitted;
 use crate::gate::cut::Visibility;
 use crate::records::notices::{self, Notices};
 use crate::runtime::error::ApiError;
-use crate::screening::question::{Rules, ScreeningQuery};
+use crate::screening::query::{Rules, ScreeningQuery};
 use crate::services::monitoring::Metrics;
 use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::checks::{Check, Inspection};
@@ -47,7 +47,7 @@ impl Check for LookoutCheck {
 impl LookoutCheck {
     /// A lane's query for each member.
     pub(crate) fn queries(&self, admitted: &Admitted, party: &Party, rules: &Rules) -> Arc<Vec<ScreeningQuery>> {
-        let queries = party.all().map(|member| member.question(admitted.at, rules, &admitted.visibility, &self.tables));
+        let queries = party.all().map(|member| member.screening_query(admitted.at, rules, &admitted.visibility, &self.tables));
         Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect())
     }
 
@@ -62,7 +62,7 @@ impl LookoutCheck {
         let visibility = Visibility::Gated { grants, function: Function::PrimaryQuery, second: None };
         let queries = party
             .all()
-            .map(|input| input.question(lane.at, rules, &visibility, &self.tables).with_possible().on_primary());
+            .map(|input| input.screening_query(lane.at, rules, &visibility, &self.tables).with_possible().on_primary());
         let queries = Arc::new(queries.collect());
         Box::pin(self.searcher.search(lane, &queries, Freshness::Local)).await
     }

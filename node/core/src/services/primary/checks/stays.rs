@@ -7,7 +7,7 @@ use model::screening::verdict::Flag;
 
 use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::checks::{Check, Inspection, Stage};
-use crate::services::stays::{AtTheLane, StayReader, TravellerStay};
+use crate::services::stays::{LaneTraveller, StayReader, TravellerStay};
 
 /// It follows the document check, which tells whether the document itself is a visa.
 pub struct StayCheck {
@@ -39,7 +39,7 @@ impl StayCheck {
         let &Inspection { admitted, occasion, party, round, .. } = inspection;
         let (mut all, mut places, mut checks) = (Vec::new(), Vec::new(), Vec::new());
         for (at, (input, rows)) in party.travellers.iter().zip(&round.stays).enumerate() {
-            let traveller = AtTheLane {
+            let traveller = LaneTraveller {
                 presented: &input.presented,
                 standing: earlier.members[at].standing.as_ref(),
                 crossings: round.crossings[at].as_deref().unwrap_or_default(),

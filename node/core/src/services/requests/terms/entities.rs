@@ -5,7 +5,7 @@ use model::identity::ssn;
 use proto::v1;
 use search::entity::{BYTES_MAX, VALUES_MAX, numbers_in};
 
-use crate::services::requests::terms::{AuditTerms, check_whole, cut, number, query_from_terms, stated};
+use crate::services::requests::terms::{AuditTerms, check_whole, shorten, number, query_from_terms, stated};
 
 /// The first term of an entity. Its value is the number of values that were sent.
 const ENTITY: &str = "entity";
@@ -45,7 +45,7 @@ impl AuditTerms for v1::ScreenEntityRequest {
             // The rules of misuse look at one name or number for each traveller.
             terms.extend(stated([(TRAVELLER, number(if is_number || field == "name" { count } else { 0 }))]));
             let kept = if field == "document" { ssn::guarded_text(&ssn::guarded(value)) } else { value.to_string() };
-            terms.push(Term { field: field.into(), value: cut(&kept) });
+            terms.push(Term { field: field.into(), value: shorten(&kept) });
             for (place, word) in numbers_in(value).filter(|word| is_number && *word != value).enumerate() {
                 count += u64::from(place > 0);
                 terms.extend(stated([(TRAVELLER, number(count)), (NUMBER, ssn::guarded(word))]));
@@ -70,7 +70,7 @@ impl AuditTerms for v1::ScreenWithRecordsRequest {
 }
 
 /// Whether an event is of a query whose answer also had records.
-pub(crate) fn asks_for_records(terms: &[Term]) -> bool {
+pub(crate) fn requests_records(terms: &[Term]) -> bool {
     terms.iter().any(|term| term.field == RECORDS)
 }
 
@@ -133,7 +133,7 @@ mod tests {
         let sources = vec!["list".to_string(); 1_000];
         let with_records = v1::ScreenWithRecordsRequest { entity: Some(entity.clone()), sources, ..Default::default() };
         assert_eq!(entity_of(&with_records.terms()), Ok(Some(entity)));
-        assert!(asks_for_records(&with_records.terms()) && !asks_for_records(&terms));
+        assert!(requests_records(&with_records.terms()) && !requests_records(&terms));
         assert!(query_from_terms(&terms).is_err());
         let each = misuse::Asked::each(&EventPayload { terms, ..EventPayload::default() }, UnixMillis(0));
         assert_eq!(Vec::from_iter(each.into_iter().filter_map(|it| it.name)), ["Ilse Marquardt", "", "Ilse Brandt"]);

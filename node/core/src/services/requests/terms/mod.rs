@@ -49,12 +49,12 @@ pub trait AuditTerms {
 /// The non-empty fields, each truncated to the limit of an event.
 pub fn stated<'a>(fields: impl IntoIterator<Item = (&'a str, String)>) -> Vec<Term> {
     let stated = fields.into_iter().filter(|(_, value)| !value.is_empty());
-    let fitted = |value: String| if value.len() <= TERM_CHARS_MAX { value } else { cut(&value) };
+    let fitted = |value: String| if value.len() <= TERM_CHARS_MAX { value } else { shorten(&value) };
     stated.map(|(field, value)| Term { field: field.to_string(), value: fitted(value) }).collect()
 }
 
 /// Truncates a value to fit an event, and marks it as truncated.
-fn cut(value: &str) -> String {
+fn shorten(value: &str) -> String {
     match value.char_indices().nth(TERM_CHARS_MAX) {
         None => value.to_string(),
         Some((at, _)) => format!("{}... ({} bytes)", &value[..at], value.len()),

@@ -127,9 +127,9 @@ mod tests {
             ..Default::default()
         };
         let terms = request.terms();
-        let told: Vec<_> = terms.iter().map(|term| (term.field.as_str(), term.value.as_str())).collect();
+        let pairs: Vec<_> = terms.iter().map(|term| (term.field.as_str(), term.value.as_str())).collect();
         let expected = [("user", "officer"), ("expected_version", "3"), ("change", "grant"), ("how", "role lane")];
-        assert_eq!(told, expected);
+        assert_eq!(pairs, expected);
         let personal = v1::Personal {
             name: "Ann Lee".into(),
             contact: "ann@example".into(),

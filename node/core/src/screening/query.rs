@@ -59,7 +59,7 @@ pub struct ScreeningQuery {
     pub(crate) is_measured: bool,
     rules: Rules,
     /// The caller's own threshold.
-    asked: Option<Score>,
+    caller_threshold: Option<Score>,
     /// Empty unless it is about an entity.
     alternatives: Alternatives,
     particulars: Option<Arc<Particulars>>,
@@ -79,16 +79,16 @@ impl ScreeningQuery {
     pub fn new(
         (main, others): (&Probe, &[Probe]),
         at: UnixMillis,
-        asked: Option<Score>,
+        caller_threshold: Option<Score>,
         rules: Rules,
         visibility: Visibility,
         tables: &Tables,
     ) -> Self {
-        let (mut passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
-        if asked.is_none() {
+        let (mut passes, mut searches) = (rules.policies.passes(&rules.purpose, caller_threshold), Vec::new());
+        if caller_threshold.is_none() {
             passes.iter_mut().for_each(|pass| pass.threshold = pass.threshold.min(threshold_of_exact(pass.weighing)));
         }
-        let is_graded = asked.is_none() && rules.grade_all();
+        let is_graded = caller_threshold.is_none() && rules.grade_all();
         for probe in std::iter::once(main).chain(others) {
             searches.extend(passes.iter().map(|pass| {
                 let query = pass.of(&probe.query);
@@ -115,7 +115,7 @@ impl ScreeningQuery {
             explains: true,
             is_measured: true,
             rules,
-            asked,
+            caller_threshold,
             alternatives: Default::default(),
             particulars: None,
         }
@@ -204,7 +204,7 @@ impl ScreeningQuery {
 
     /// The calibration of the default policy, if that may apply.
     pub fn calibration(&self) -> Option<ListSize> {
-        self.rules.list_size.filter(|_| self.asked.is_none())
+        self.rules.list_size.filter(|_| self.caller_threshold.is_none())
     }
 
     /// The version of its policies.
@@ -215,7 +215,7 @@ impl ScreeningQuery {
     /// The query as it applies to the records of one list, and the fields that are scored.
     pub fn for_list(&self, list: Option<&SourceList>) -> (Query, Weighing) {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
-        (Pass { weighing, threshold: self.asked.unwrap_or(capped(threshold, weighing)) }.of(&self.query), weighing)
+        (Pass { weighing, threshold: self.caller_threshold.unwrap_or(capped(threshold, weighing)) }.of(&self.query), weighing)
     }
 
     /// Whether this is the search that judges the records of a list.
@@ -248,7 +248,7 @@ impl ScreeningQuery {
     ) -> Grade {
         let Rules { policies, purpose, list_size } = &self.rules;
         let grader = |list_size| Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables };
-        match list_size.filter(|_| self.asked.is_none() && policies.is_default(list, purpose)) {
+        match list_size.filter(|_| self.caller_threshold.is_none() && policies.is_default(list, purpose)) {
             _ if !search.probe.covers(lookout.subject) => Grade::Nothing,
             Some(list_size) => by_default(grader(list_size)),
             None if scored.score == Score::default() => Grade::Nothing,
@@ -262,7 +262,7 @@ impl ScreeningQuery {
 
     /// The score that a record needs.
     fn threshold(&self, search: &Search, list: Option<&SourceList>, lookout: &Lookout, scored: &Scored) -> Score {
-        self.asked.unwrap_or_else(|| self.policy_threshold(search, list, lookout, &scored.evidence))
+        self.caller_threshold.unwrap_or_else(|| self.policy_threshold(search, list, lookout, &scored.evidence))
     }
 
     /// A policy cannot reject the same number, or the same name and birth date. Nor can it reject the same name alone:
@@ -323,7 +323,7 @@ impl ScreeningQuery {
 
     /// Whether only the caller's own low threshold makes this score a hit. That must not reveal a hidden lookout.
     pub fn is_below_policy(&self, list: Option<&SourceList>, score: Score) -> bool {
-        self.asked.is_some() && score < self.rules.policies.hold(list, &self.rules.purpose).1
+        self.caller_threshold.is_some() && score < self.rules.policies.hold(list, &self.rules.purpose).1
     }
 }
 

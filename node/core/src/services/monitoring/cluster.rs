@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use model::base::ids::GroupId;
-use prometheus::{IntGaugeVec, Opts};
+use prometheus::IntGaugeVec;
 use raft::metrics::Registry;
 
 /// A group's failures tolerated, missing replicas and backup time. None: no series.
@@ -19,10 +19,7 @@ pub struct ClusterMetrics {
 
 impl ClusterMetrics {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = |name: &str, help: &str| {
-            let gauge = IntGaugeVec::new(Opts::new(name, help), &["group"])?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
+        let gauge = |name: &str, help: &str| registry.gauge_vec(name, help, &["group"]);
         let gauges = [
             gauge(
                 "portcullis_cluster_failures_tolerated",

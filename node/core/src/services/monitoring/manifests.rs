@@ -22,11 +22,9 @@ impl ManifestWork {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let quarantined =
-            IntCounter::new("portcullis_manifests_quarantined_total", "Carriers' messages that could not be read.")?;
+            registry.counter("portcullis_manifests_quarantined_total", "Carriers' messages that could not be read.")?;
         let help = "The time since the expected travellers of the groups that this node leads were known to be screened up to date.";
-        let lag = IntGauge::new("portcullis_manifests_lag_seconds", help)?;
-        registry.register(Box::new(quarantined.clone()))?;
-        registry.register(Box::new(lag.clone()))?;
+        let lag = registry.gauge("portcullis_manifests_lag_seconds", help)?;
         Ok(Self { turns: Arc::new(std::array::from_fn(|_| Mutex::new(()))), quarantined, lag })
     }
 }

@@ -10,7 +10,7 @@ mod trust;
 
 use std::time::Duration;
 
-use prometheus::{HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, TextEncoder};
+use prometheus::{HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, TextEncoder};
 use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, Registry, SECONDS};
 
 use crate::audit::island::IslandMetrics;
@@ -125,18 +125,16 @@ impl Metrics {
             vitals: Vitals::new(&registry)?,
             cluster: ClusterMetrics::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
-            sources: IntGaugeVec::new(
-                Opts::new(
-                    "portcullis_sources",
-                    "Sources that are `stale`, have a `held` import or a `failed` refresh, or had a `large-change` in the last day.",
-                ),
+            sources: registry.gauge_vec(
+                "portcullis_sources",
+                "Sources that are `stale`, have a `held` import or a `failed` refresh, or had a `large-change` in the last day.",
                 &["state"],
             )?,
-            calibration: IntGauge::new(
+            calibration: registry.gauge(
                 "portcullis_calibration_lookouts",
                 "List size that the default matching policy is calibrated for.",
             )?,
-            without_pointers: IntGauge::new(
+            without_pointers: registry.gauge(
                 "portcullis_pointers_missing_groups",
                 "Records groups that each inspection asks, because their pointers are not complete. 0 in a cluster too small to need pointers.",
             )?,
@@ -144,35 +142,26 @@ impl Metrics {
             scans: scans::ScanMetrics::new(&registry)?,
             trust: TrustMetrics::new(&registry)?,
             self_test: SelfTestMetrics::new(&registry)?,
-            looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
-            calls: IntCounterVec::new(
-                Opts::new(
-                    "portcullis_calls_total",
-                    "Calls by name and outcome: `ok`, a stable error code, or `gone` if the client left.",
-                ),
+            looks_back: registry
+                .gauge("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
+            calls: registry.counter_vec(
+                "portcullis_calls_total",
+                "Calls by name and outcome: `ok`, a stable error code, or `gone` if the client left.",
                 &["call", "outcome"],
             )?,
-            seconds: HistogramVec::new(seconds.buckets(SECONDS.to_vec()), &["call"])?,
-            overridden: IntCounter::new(
+            seconds: registry.add(HistogramVec::new(seconds.buckets(SECONDS.to_vec()), &["call"])?)?,
+            overridden: registry.counter(
                 "portcullis_hits_overridden_total",
                 "Hits returned as overridden, so that the traveller was not stopped again.",
             )?,
-            ready: IntGauge::new("portcullis_ready", "1 while every group has a leader and this node serves.")?,
-            info: IntGaugeVec::new(
-                Opts::new("portcullis_node_info", "Always 1; the labels identify the node and its location."),
+            ready: registry.gauge("portcullis_ready", "1 while every group has a leader and this node serves.")?,
+            info: registry.gauge_vec(
+                "portcullis_node_info",
+                "Always 1; the labels identify the node and its location.",
                 &["node", "version", "region", "zone", "port"],
             )?,
             registry,
         };
-        metrics.registry.register(Box::new(metrics.info.clone()))?;
-        metrics.registry.register(Box::new(metrics.looks_back.clone()))?;
-        metrics.registry.register(Box::new(metrics.sources.clone()))?;
-        metrics.registry.register(Box::new(metrics.calibration.clone()))?;
-        metrics.registry.register(Box::new(metrics.without_pointers.clone()))?;
-        metrics.registry.register(Box::new(metrics.calls.clone()))?;
-        metrics.registry.register(Box::new(metrics.seconds.clone()))?;
-        metrics.registry.register(Box::new(metrics.overridden.clone()))?;
-        metrics.registry.register(Box::new(metrics.ready.clone()))?;
         // A rate cannot see the first increase of a series that starts above zero.
         for outcome in ALERTED_OUTCOMES {
             metrics.calls.with_label_values(&["inspect", outcome]);

@@ -1,6 +1,6 @@
 //! The metrics of the record indexes.
 
-use prometheus::{IntGaugeVec, Opts};
+use prometheus::IntGaugeVec;
 use raft::metrics::Registry;
 
 /// The record index metrics, labelled by group.
@@ -13,10 +13,7 @@ pub struct RecordIndexMetrics {
 
 impl RecordIndexMetrics {
     pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
-        let gauge = |name: &str, help: &str| {
-            let gauge = IntGaugeVec::new(Opts::new(name, help), &["group"])?;
-            registry.register(Box::new(gauge.clone())).map(|()| gauge)
-        };
+        let gauge = |name: &str, help: &str| registry.gauge_vec(name, help, &["group"]);
         Ok(Self {
             entries: gauge("portcullis_record_index_entries", "Records in the index of names and narratives.")?,
             behind: gauge(

@@ -1,6 +1,6 @@
 //! The metrics of chips and seals.
 
-use prometheus::{Histogram, HistogramOpts, IntCounterVec, Opts};
+use prometheus::{Histogram, IntCounterVec};
 use raft::metrics::{Registry, SECONDS};
 
 #[derive(Clone)]
@@ -11,18 +11,12 @@ pub(crate) struct ScanMetrics {
 
 impl ScanMetrics {
     pub(super) fn new(registry: &Registry) -> prometheus::Result<Self> {
-        let results = Opts::new(
-            "portcullis_scan_checks_total",
-            "Checks of a `chip` or a `seal`, by result and by the comparison with the traveller's details.",
-        );
-        let seconds = HistogramOpts::new("portcullis_scan_seconds", "Time to check the chips and seals of one party.");
-        let metrics = Self {
-            results: IntCounterVec::new(results, &["kind", "result", "details"])?,
-            seconds: Histogram::with_opts(seconds.buckets(SECONDS.to_vec()))?,
-        };
-        registry.register(Box::new(metrics.results.clone()))?;
-        registry.register(Box::new(metrics.seconds.clone()))?;
-        Ok(metrics)
+        let results = "Checks of a `chip` or a `seal`, by result and by the comparison with the traveller's details.";
+        let seconds = "Time to check the chips and seals of one party.";
+        Ok(Self {
+            results: registry.counter_vec("portcullis_scan_checks_total", results, &["kind", "result", "details"])?,
+            seconds: registry.histogram("portcullis_scan_seconds", seconds, SECONDS)?,
+        })
     }
 
     pub fn count(&self, kind: &str, result: &str, details: &str) {

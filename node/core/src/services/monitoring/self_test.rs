@@ -2,7 +2,7 @@
 
 use model::base::time::UnixMillis;
 use model::cluster::overview::NodeReport;
-use prometheus::{Counter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
+use prometheus::{Counter, IntCounterVec, IntGauge, IntGaugeVec};
 use raft::metrics::Registry;
 
 #[derive(Clone)]
@@ -24,23 +24,15 @@ impl SelfTestMetrics {
         let verified = "Lookouts and reported documents that gave their advice in the last pass of the self-test.";
         let records = "Lookouts and reported documents that were tested in a `pass`, or after a `change` or a failure.";
         let conditions = "1 for each condition that this node reports to `portcullis status`.";
-        let metrics = Self {
-            failures: IntCounterVec::new(Opts::new("portcullis_self_test_failures_total", failures), &["cause"])?,
-            busy: Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?,
-            records: IntCounterVec::new(Opts::new("portcullis_self_test_records_total", records), &["cause"])?,
-            failed: IntGauge::new("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
-            verified_at: IntGauge::new("portcullis_self_test_verified_timestamp_seconds", verified_at)?,
-            verified: IntGaugeVec::new(Opts::new("portcullis_self_test_verified_records", verified), &["kind"])?,
-            conditions: IntGaugeVec::new(Opts::new("portcullis_node_condition", conditions), &["code", "severity"])?,
-        };
-        registry.register(Box::new(metrics.failures.clone()))?;
-        registry.register(Box::new(metrics.busy.clone()))?;
-        registry.register(Box::new(metrics.records.clone()))?;
-        registry.register(Box::new(metrics.failed.clone()))?;
-        registry.register(Box::new(metrics.verified_at.clone()))?;
-        registry.register(Box::new(metrics.verified.clone()))?;
-        registry.register(Box::new(metrics.conditions.clone()))?;
-        Ok(metrics)
+        Ok(Self {
+            failures: registry.counter_vec("portcullis_self_test_failures_total", failures, &["cause"])?,
+            busy: registry.add(Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?)?,
+            records: registry.counter_vec("portcullis_self_test_records_total", records, &["cause"])?,
+            failed: registry.gauge("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
+            verified_at: registry.gauge("portcullis_self_test_verified_timestamp_seconds", verified_at)?,
+            verified: registry.gauge_vec("portcullis_self_test_verified_records", verified, &["kind"])?,
+            conditions: registry.gauge_vec("portcullis_node_condition", conditions, &["code", "severity"])?,
+        })
     }
 
     /// Sets the gauges.

@@ -1,6 +1,6 @@
 //! The gauges of the trust store.
 
-use prometheus::{IntGauge, IntGaugeVec, Opts};
+use prometheus::{IntGauge, IntGaugeVec};
 use raft::metrics::Registry;
 
 /// What this node's copy of the trust store can check.
@@ -12,17 +12,13 @@ pub struct TrustMetrics {
 
 impl TrustMetrics {
     pub(super) fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let states = IntGaugeVec::new(
-            Opts::new(
-                "portcullis_trust_states",
-                "Issuing states with a valid root, by whether their revocation list is `current`, `stale` or `missing`.",
-            ),
+        let states = registry.gauge_vec(
+            "portcullis_trust_states",
+            "Issuing states with a valid root, by whether their revocation list is `current`, `stale` or `missing`.",
             &["revocation"],
         )?;
         let unreadable =
-            IntGauge::new("portcullis_trust_unreadable", "1 while this node cannot read the trust store.")?;
-        registry.register(Box::new(states.clone()))?;
-        registry.register(Box::new(unreadable.clone()))?;
+            registry.gauge("portcullis_trust_unreadable", "1 while this node cannot read the trust store.")?;
         Ok(Self { states, unreadable })
     }
 }

@@ -48,6 +48,7 @@ use node_core::runtime::env::{BoxFuture, Env};
 use node_core::runtime::node_error::NodeError;
 use node_core::runtime::topology::{NO_PORT, of_the_node, site};
 use node_core::runtime::vault::Vault;
+use node_core::screening::replica::IndexerSettings;
 use node_core::services::monitoring::Metrics;
 use node_core::services::pointers::Pointers;
 use node_core::services::pointers::keeper::PointerKeeper;
@@ -359,7 +360,7 @@ impl Node {
             tables: tables.clone(),
             metrics: metrics.search.clone(),
             vocabularies: Default::default(),
-            indexing: (env.work, config.index_linger),
+            indexing: IndexerSettings { work: env.work, linger: config.index_linger },
             indexing_gate: options.indexing_gate.clone(),
             logs,
             started: Default::default(),

@@ -174,7 +174,9 @@ pub struct Circles<'a> {
 impl<'a> Circles<'a> {
     /// For these rules, from the directory's current state.
     pub fn new(
-        (directory, records, tables): (&'a Group, &'a Records, &'a Tables),
+        directory: &'a Group,
+        records: &'a Records,
+        tables: &'a Tables,
         colleagues: &Colleagues,
         rules: &'a Rules,
         now: UnixMillis,

@@ -74,10 +74,16 @@ pub struct Search {
     pub prepared: PreparedQuery,
 }
 
+/// The ways to read what a traveller presented.
+pub struct Readings<'a> {
+    pub main: &'a Probe,
+    pub others: &'a [Probe],
+}
+
 impl ScreeningQuery {
-    /// A query and its further readings. A threshold of the caller's applies to all records; the probes have none.
+    /// A threshold of the caller's applies to all records; the probes have none.
     pub fn new(
-        (main, others): (&Probe, &[Probe]),
+        Readings { main, others }: Readings<'_>,
         at: UnixMillis,
         caller_threshold: Option<Score>,
         rules: Rules,

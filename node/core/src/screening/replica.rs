@@ -59,6 +59,14 @@ pub struct RecordExplained {
     pub explained: Explained,
 }
 
+/// How a replica's indexer runs.
+#[derive(Clone, Copy)]
+pub struct IndexerSettings {
+    pub work: Work,
+    /// How long it batches changes, because indexing one record costs nearly as much as many.
+    pub linger: Duration,
+}
+
 /// One replica's indexes; clones share them.
 #[derive(Clone)]
 pub struct Replica(Arc<Inner>);
@@ -86,14 +94,13 @@ struct Inner {
 }
 
 impl Replica {
-    /// The indexer batches changes for the given delay, because indexing one record costs nearly as much as many.
     pub fn new(
         group: Group,
         index: Arc<Compartments>,
         tables: Arc<Tables>,
         records: Records,
         metrics: SearchMetrics,
-        (work, linger): (Work, Duration),
+        IndexerSettings { work, linger }: IndexerSettings,
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
         let (hurry, stepped, changed, purged, pinned, last_search, sharing) = Default::default();

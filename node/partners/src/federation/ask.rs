@@ -10,9 +10,8 @@ use model::records::lookout::text;
 use node_core::audit::Released;
 use node_core::gate::{Admitted, PRIMARY};
 use node_core::runtime::error::ApiError;
-use node_core::services::partners::consult::{KEPT_MS, wrong_state};
+use node_core::services::partners::consult::{KEPT_MS, OutgoingQuery, wrong_state};
 use node_core::services::partners::directory::{Partner, is_system};
-use node_core::services::partners::stored::Query;
 use node_core::services::requests::request_id;
 use node_core::services::writing::handlers::Reply;
 use prost::Message;
@@ -62,8 +61,10 @@ impl FederationService {
         }
         let mut query = Box::pin(self.consultations.partner_subjects(admitted, &request)).await?;
         query.expires_ms = admitted.at.after(KEPT_MS).0;
-        let (asked, purpose) = (request.encode_to_vec(), (&*request.purpose_code, &*request.reason));
-        Box::pin(self.queue_query(admitted, ASK.kind, (own, &asked), query, &partners, purpose)).await
+        let asked = request.encode_to_vec();
+        let outgoing =
+            OutgoingQuery { query, partners: &partners, purpose_code: &request.purpose_code, reason: &request.reason };
+        Box::pin(self.queue_query(admitted, ASK.kind, own, &asked, outgoing)).await
     }
 
     /// The partners as of every acknowledged change, for a user who is about to send them something.
@@ -79,16 +80,15 @@ impl FederationService {
         &self,
         admitted: &Admitted,
         event: EventKind,
-        request: (RequestId, &[u8]),
-        mut query: Query,
-        partners: &[Partner],
-        purpose: (&str, &str),
+        request: RequestId,
+        content: &[u8],
+        mut outgoing: OutgoingQuery<'_>,
     ) -> Reply<message::ChangeResponse> {
         // A request id sorts by time, so partners get the oldest query first.
-        let id = RecordId(request.0.0);
-        query.user = admitted.caller.user.to_string();
-        let (batch, audited) = self.consultations.queued(admitted, (id, None), query, partners, purpose).await?;
-        let changed = self.writer.write_entries_audited(&audited, event, request.0, request.1, batch).await?;
+        let id = RecordId(request.0);
+        outgoing.query.user = admitted.caller.user.to_string();
+        let (batch, audited) = self.consultations.queued(admitted, id, None, outgoing).await?;
+        let changed = self.writer.write_entries_audited(&audited, event, request, content, batch).await?;
         Ok(Released::by_outbox(&Changed { id, version: 1, ..changed }, Vec::new()))
     }
 }

@@ -11,7 +11,7 @@ use model::command::Command;
 use model::command::governance::{Change, Govern};
 use node_core::gate::Admitted;
 use node_core::runtime::error::ApiError;
-use node_core::services::partners::consult::{no_query, term, wrong_state};
+use node_core::services::partners::consult::{OutgoingQuery, no_query, term, wrong_state};
 use node_core::services::partners::stored::Query;
 use node_core::services::requests::request_id;
 use node_core::services::writing::change_answer;
@@ -82,7 +82,7 @@ impl FederationService {
         // The gateway's lease may be in any group.
         self.store.catch_up(None, admitted.left()?).await?;
         let asked = request.encode_to_vec();
-        Box::pin(self.queue_query(admitted, ASK_PERSONNEL.kind, (own, &asked), query, &partners, ("", ""))).await
+        Box::pin(self.queue_query(admitted, ASK_PERSONNEL.kind, own, &asked, OutgoingQuery::new(query, &partners))).await
     }
 
     pub(super) async fn file_verification(

@@ -21,7 +21,7 @@ use node_core::audit::Released;
 use node_core::gate::{Admitted, PRIMARY};
 use node_core::records::DATASET;
 use node_core::runtime::error::ApiError;
-use node_core::screening::query::ScreeningQuery;
+use node_core::screening::query::{Readings, ScreeningQuery};
 use node_core::services::audit_events::visibility::AUTOMATIC;
 use node_core::services::primary::passages::Period;
 use node_core::services::reading::require_visible;
@@ -134,7 +134,7 @@ impl InquiryService {
             let asked = [Query { plate: None, ..who.clone() }, Query { plate: who.plate.clone(), ..Query::default() }];
             let answers = asked.into_iter().filter_map(|asked| {
                 let question = ScreeningQuery::new(
-                    (&asked.into(), &[]),
+                    Readings { main: &asked.into(), others: &[] },
                     reader.at,
                     None,
                     rules.clone(),

@@ -19,10 +19,10 @@ use tokio_util::task::TaskTracker;
 use super::LogKeeper;
 use crate::records::Records;
 use crate::records::deadlines::Sweeper;
-use crate::runtime::env::{Indexes, Work};
+use crate::runtime::env::Indexes;
 use crate::runtime::node_error::NodeError;
 use crate::screening::index_metrics::SearchMetrics;
-use crate::screening::replica::{Doubt, Replica};
+use crate::screening::replica::{Doubt, IndexerSettings, Replica};
 
 /// The pause between attempts to start a replica, and the stagger between a group's founders.
 const PAUSE: Duration = Duration::from_millis(300);
@@ -77,8 +77,7 @@ pub struct Starter {
     pub tables: Arc<Tables>,
     pub vocabularies: Vocabularies,
     pub metrics: SearchMetrics,
-    /// Where indexing runs, and its batching delay.
-    pub indexing: (Work, Duration),
+    pub indexing: IndexerSettings,
     /// For tests: indexing waits while this is false.
     pub indexing_gate: Option<watch::Receiver<bool>>,
     pub logs: LogKeeper,
@@ -125,7 +124,7 @@ impl Starter {
         tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
         tasks.spawn(crate::audit::spread::keep(groups.clone(), group.clone(), stopping.clone()).boxed());
         tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()).boxed());
-        let seeding = super::split::seed(groups.clone(), group.clone(), indexing.0);
+        let seeding = super::split::seed(groups.clone(), group.clone(), indexing.work);
         tasks.spawn(stopping.clone().run_until_cancelled_owned(seeding).map(drop).boxed());
         replicas.0.write().unwrap_or_else(PoisonError::into_inner).insert(group.id(), replica);
         Ok(())

@@ -28,6 +28,7 @@ use proptest::test_runner::{TestCaseError, TestRunner};
 use search::{Compartments, IndexChange, Place, Sought, sentence};
 
 use super::*;
+use crate::screening::query::Readings;
 use crate::gate::cut::Visibility;
 use crate::keys::Keys;
 use crate::screening::replica::denied::denied;
@@ -237,7 +238,8 @@ impl Ask {
             purpose: Purpose::new("primary").expect("a code"),
             list_size: Some(Default::default()),
         };
-        ScreeningQuery::new((&query.into(), &[]), NOW, threshold, rules, visibility, &tables())
+        let readings = Readings { main: &query.into(), others: &[] };
+        ScreeningQuery::new(readings, NOW, threshold, rules, visibility, &tables())
     }
 
     fn hits(

@@ -7,7 +7,7 @@ use search::presented::Probe;
 use search::{PreparedQuery, RowChange, Vocabularies};
 
 use super::*;
-use crate::screening::query::Rules;
+use crate::screening::query::{Readings, Rules};
 
 /// A lookout with its action, and whether it is unindexed, off primary and reports its document.
 type Listed = (Content, Action, [bool; 3]);
@@ -87,7 +87,8 @@ fn with_second_reading(question: ScreeningQuery, name: String) -> ScreeningQuery
     let second = Probe::from(Query { name: Some(name), ..question.query.clone() });
     let (purpose, list_size) = (Purpose::new("primary").expect("a code"), Some(ListSize(1 << 20)));
     let rules = Rules { policies: Policies::default(), purpose, list_size };
-    ScreeningQuery::new((&question.query.into(), &[second]), NOW, None, rules, Visibility::Ungated, &tables())
+    let readings = Readings { main: &question.query.into(), others: &[second] };
+    ScreeningQuery::new(readings, NOW, None, rules, Visibility::Ungated, &tables())
 }
 
 proptest! {

@@ -123,12 +123,11 @@ impl AuditService {
     ) -> Result<(Found, Option<ScanCursor>), ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
         let tables: &search::Tables = &self.tables;
-        let with = (directory, &self.records, tables);
         let mut look = MisuseScan {
             service: self,
             wanted,
             gatherer: Gatherer::new(self),
-            circles: Circles::new(with, &self.colleagues, &wanted.rules, reader.at)?,
+            circles: Circles::new(directory, &self.records, tables, &self.colleagues, &wanted.rules, reader.at)?,
             redaction: self.redactor.redaction(reader),
             found: Vec::new(),
             looked_at: 0,

@@ -96,14 +96,15 @@ impl CrossingReader {
         range: (Option<UnixMillis>, Option<Timed>),
         size: usize,
     ) -> Result<(Vec<VisibleCrossing>, Option<Timed>), ApiError> {
-        self.crossings_by(admitted, (&wanted.ways(), &|crossing: &Crossing| wanted.is(crossing)), range, size).await
+        self.crossings_by(admitted, &wanted.ways(), &|crossing: &Crossing| wanted.is(crossing), range, size).await
     }
 
     /// Like `crossings_after`, for crossings that match one of these keys and pass the filter in their visible form.
     pub(super) async fn crossings_by(
         &self,
         admitted: &Admitted,
-        (ways, is_wanted): (&[Way], &(impl Fn(&Crossing) -> bool + Sync)),
+        ways: &[Way],
+        is_wanted: &(impl Fn(&Crossing) -> bool + Sync),
         (from, mut after): (Option<UnixMillis>, Option<Timed>),
         size: usize,
     ) -> Result<(Vec<VisibleCrossing>, Option<Timed>), ApiError> {

@@ -103,6 +103,21 @@ pub const KEPT_MS: u64 = 4 * 60 * 60 * 1_000;
 /// Added to a partner's deadline for the round trip to the gateway.
 const RELAY_MS: u64 = 3_000;
 
+/// A query and the partners that get it.
+pub struct OutgoingQuery<'a> {
+    pub query: Query,
+    pub partners: &'a [Partner],
+    /// Only III takes a purpose code and a reason.
+    pub purpose_code: &'a str,
+    pub reason: &'a str,
+}
+
+impl<'a> OutgoingQuery<'a> {
+    pub fn new(query: Query, partners: &'a [Partner]) -> Self {
+        Self { query, partners, purpose_code: "", reason: "" }
+    }
+}
+
 /// Sends queries to partners and collects their answers.
 #[derive(Clone)]
 pub struct Consultations {
@@ -168,7 +183,8 @@ impl Consultations {
         };
         requester.terms = terms;
         add_chip_zones(&mut requester.terms, &wanted.chip_zones);
-        let (batch, audited) = self.queued(&requester, (wanted.id, earlier.as_ref()), query, &partners, ("", "")).await?;
+        let outgoing = OutgoingQuery::new(query, &partners);
+        let (batch, audited) = self.queued(&requester, wanted.id, earlier.as_ref(), outgoing).await?;
         self.writer.write_entries_audited(&audited, kind, self.gate.request_id(), &wanted.id.0, batch).await?;
         self.entries.catch_up(folder(wanted.id), requester.left()?).await?;
         Ok(earlier.is_none())
@@ -244,10 +260,9 @@ impl Consultations {
     pub async fn queued(
         &self,
         admitted: &Admitted,
-        (id, earlier): (RecordId, Option<&Answers>),
-        mut query: Query,
-        partners: &[Partner],
-        (purpose_code, reason): (&str, &str),
+        id: RecordId,
+        earlier: Option<&Answers>,
+        OutgoingQuery { mut query, partners, purpose_code, reason }: OutgoingQuery<'_>,
     ) -> Result<(Batch, Admitted), ApiError> {
         let (mut batch, mut terms) = (Batch::default(), vec![term("query", id)]);
         let unchanged = |key: &str| Expect::unchanged(earlier.and_then(|answers| answers.entry(key)));

@@ -98,7 +98,7 @@ impl QueryHistory {
             let is_shown = |crossing: &Crossing| crossing.ways().contains(&way);
             let (seen, next) = self
                 .crossings
-                .crossings_by(admitted, (std::slice::from_ref(&way), &is_shown), (Some(from), None), PASSAGES_MAX)
+                .crossings_by(admitted, std::slice::from_ref(&way), &is_shown, (Some(from), None), PASSAGES_MAX)
                 .await?;
             passages.is_cut |= next.is_some() && !seen.is_empty();
             passages.all.extend(seen.into_iter().filter(|seen| ids.insert(seen.header.id)).map(Passage::from));

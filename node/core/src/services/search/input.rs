@@ -11,7 +11,7 @@ use search::presented::{Input, Presented};
 use search::{Particulars, Tables};
 
 use crate::gate::cut::Visibility;
-use crate::screening::query::{Rules, ScreeningQuery};
+use crate::screening::query::{Readings, Rules, ScreeningQuery};
 use crate::services::requests::terms::entities::entity_of;
 use crate::services::requests::terms::particulars::particulars_of;
 use crate::services::requests::terms::query_from_terms;
@@ -184,8 +184,8 @@ impl QueryInput {
         visibility: &Visibility,
         tables: &Tables,
     ) -> ScreeningQuery {
-        let probes = (&self.presented.main, self.presented.others.as_slice());
-        ScreeningQuery::new(probes, at, threshold, rules.clone(), visibility.clone(), tables)
+        let readings = Readings { main: &self.presented.main, others: &self.presented.others };
+        ScreeningQuery::new(readings, at, threshold, rules.clone(), visibility.clone(), tables)
             .with_alternatives(&self.alternatives)
             .with_particulars(&self.particulars)
     }

@@ -76,13 +76,12 @@ impl Scan {
     ) -> Result<bool, ApiError> {
         let (rules, directory) = (Rules::default(), service.groups.get(GroupId::Directory)?);
         let tables: &search::Tables = &service.tables;
-        let with = (directory, &service.records, tables);
         let mut step = Step {
             service,
             logs,
             rules: &rules,
             gatherer: Gatherer::new(service),
-            circles: Circles::new(with, &service.colleagues, &rules, service.gate.now())?,
+            circles: Circles::new(directory, &service.records, tables, &service.colleagues, &rules, service.gate.now())?,
             last: None,
             circle: Circle::default(),
             events: 0,

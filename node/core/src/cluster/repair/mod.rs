@@ -10,7 +10,7 @@ use futures_util::future::{join, join_all};
 use model::audit::event::Verdict;
 use model::base::ids::{GroupId, NodeId};
 use model::cluster::feature::Feature;
-use model::cluster::placement::repair::{Decision, Situation, decide, split_order};
+use model::cluster::placement::repair::{Decision, Reason, Situation, decide, split_order};
 use model::command::Outcome;
 use model::command::growth::SplitGroup;
 use model::command::repair::Change;
@@ -33,8 +33,29 @@ const BUSY: Duration = Duration::from_millis(500);
 /// The pause after a failure. Each attempt is audited.
 const RETRY: Duration = Duration::from_secs(2);
 const DEADLINE: Duration = Duration::from_secs(3);
-const ACTIONS: [&str; 8] =
-    ["declare-dead", "declare-alive", "rebuild", "resize", "spread", "balance", "split", "abandon-split"];
+
+/// What the controller does.
+#[derive(Clone, Copy)]
+enum Action {
+    DeclareDead,
+    DeclareAlive,
+    Move(Reason),
+    Split,
+    AbandonSplit,
+}
+
+impl Action {
+    /// Its name in metrics and audit events.
+    fn code(self) -> &'static str {
+        match self {
+            Self::DeclareDead => "declare-dead",
+            Self::DeclareAlive => "declare-alive",
+            Self::Move(reason) => reason.code(),
+            Self::Split => "split",
+            Self::AbandonSplit => "abandon-split",
+        }
+    }
+}
 
 /// The settings of the node that leads the directory apply.
 #[derive(Debug, Clone, Copy)]
@@ -67,8 +88,10 @@ impl RepairMetrics {
             paused: registry.gauge("portcullis_repair_paused", "1 while an operator has paused automatic repair.")?,
         };
         // A rate cannot see the first increase of a series that starts above zero.
-        for action in ACTIONS {
-            metrics.actions.with_label_values(&[action]);
+        let moves = [Reason::Rebuild, Reason::Resize, Reason::Spread, Reason::Balance].map(Action::Move);
+        let others = [Action::DeclareDead, Action::DeclareAlive, Action::Split, Action::AbandonSplit];
+        for action in moves.into_iter().chain(others) {
+            metrics.actions.with_label_values(&[action.code()]);
         }
         Ok(metrics)
     }
@@ -170,11 +193,11 @@ impl Controller {
     /// Marks a node as dead, or removes that mark.
     async fn declare(&self, observer: &Observer, node: NodeId, mut dead: BTreeSet<NodeId>) -> Result<(), ApiError> {
         let (action, what) = match dead.remove(&node) {
-            true if observer.watches(node) => ("declare-alive", format!("node {node} answers again")),
-            true => ("declare-alive", format!("dead node {node} has left the cluster")),
+            true if observer.watches(node) => (Action::DeclareAlive, format!("node {node} answers again")),
+            true => (Action::DeclareAlive, format!("dead node {node} has left the cluster")),
             false => {
                 dead.insert(node);
-                ("declare-dead", format!("node {node} is dead after {} s of silence", self.settings.grace.as_secs()))
+                (Action::DeclareDead, format!("node {node} is dead after {} s of silence", self.settings.grace.as_secs()))
             }
         };
         self.act(action, what, Change::Dead(dead)).await
@@ -186,7 +209,7 @@ impl Controller {
             Decision::Idle | Decision::Wait(_) => return Ok(false),
             Decision::Move(moved, placement) => {
                 let (id, seen) = (self.reconciler.new_id(), situation.applied);
-                (moved.reason.code(), moved.to_string(), Change::Move { id, seen, placement, moved })
+                (Action::Move(moved.reason), moved.to_string(), Change::Move { id, seen, placement, moved })
             }
             Decision::Split { parent, founder, holders } => {
                 let owned = self.reconciler.groups.routing()?.holdings().slots_of(parent);
@@ -194,17 +217,18 @@ impl Controller {
                 let order = split_order(self.reconciler.new_id(), owned, child);
                 let moving = OrderMove { order, follows: situation.order.map(|last| last.id) };
                 let split = SplitGroup { parent, founder, holders, moving };
-                ("split", format!("half of {parent} is split off as {child}"), Change::Split(split))
+                (Action::Split, format!("half of {parent} is split off as {child}"), Change::Split(split))
             }
             Decision::Abandon(id) => {
-                ("abandon-split", "a split that waits for a dead node is stopped".to_string(), Change::Abandon(id))
+                (Action::AbandonSplit, "a split that waits for a dead node is stopped".to_string(), Change::Abandon(id))
             }
         };
         self.act(action, what, change).await.map(|()| true)
     }
 
     /// Audits an action, takes it, and audits its outcome.
-    async fn act(&self, action: &'static str, what: String, change: Change) -> Result<(), ApiError> {
+    async fn act(&self, action: Action, what: String, change: Change) -> Result<(), ApiError> {
+        let action = action.code();
         let (reconciler, envelope) = (&self.reconciler, of_the_cluster(change.into()));
         let (id, terms) = (reconciler.new_id(), [("operation", "repair"), ("action", action), ("step", what.as_str())]);
         reconciler.audit(id, Verdict::Begun, &terms).await?;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use model::audit::event::EventKind;
 use model::base::time::UnixMillis;
 use model::records::crossing::Direction;
+use model::records::travel_document::StandingState;
 use model::screening::verdict::Flag;
 
 use crate::gate::Recheck;
@@ -119,12 +120,12 @@ impl Inspector {
                     break;
                 } else if was_unchecked && now.holder_differs {
                     finding = Some("holder-mismatch".to_string());
-                } else if was_unchecked && now.state == "expired" && !traveller.presented.expired {
+                } else if was_unchecked && now.state == StandingState::Expired.code() && !traveller.presented.expired {
                     finding = Some(now.state);
                 }
             }
             if model::base::known_bugs::injected("late-check-skips-lost-and-revoked") {
-                finding.take_if(|state| ["lost", "revoked"].contains(&state.as_str()));
+                finding.take_if(|state| [StandingState::Lost.code(), StandingState::Revoked.code()].contains(&state.as_str()));
             }
             reported.extend(finding.map(|state| (place, state)));
         }

@@ -38,7 +38,7 @@ use crate::runtime::vault::as_url;
 const MEMORY_MIB: u32 = 256;
 
 /// Plans expire, so that approval of one loss cannot be reused for a later one.
-const PLAN_GOOD_MS: u64 = 3 * 24 * 3_600_000;
+const PLAN_VALID_MS: u64 = 3 * 24 * 3_600_000;
 
 /// Marks a data directory while it is being restored, and holds the new epoch.
 const RESTORING_FILE: &str = "RESTORING";
@@ -74,7 +74,7 @@ enum Backup {
     #[command(after_help = EXIT_CODES)]
     List {
         #[command(flatten)]
-        from: From,
+        from: Sources,
     },
     /// Verify every byte of every backup against the cluster's signatures.
     ///
@@ -84,7 +84,7 @@ enum Backup {
     #[command(after_help = EXIT_CODES)]
     Verify {
         #[command(flatten)]
-        from: From,
+        from: Sources,
         #[command(flatten)]
         audit: ArchiveFlags,
         /// With --archive: an empty directory with enough space for the audit logs; emptied afterwards
@@ -115,7 +115,7 @@ enum Restore {
     #[command(after_help = RESTORE)]
     Plan {
         #[command(flatten)]
-        from: From,
+        from: Sources,
         /// Empty directory with enough space for all data; emptied afterwards
         #[arg(long, value_name = "DIR")]
         scratch: PathBuf,
@@ -153,7 +153,7 @@ enum Restore {
         /// Plan file, signed by two people
         plan: PathBuf,
         #[command(flatten)]
-        from: From,
+        from: Sources,
         /// This node's ID in the plan
         #[arg(long)]
         node_id: u64,
@@ -174,7 +174,7 @@ struct Key {
 }
 
 #[derive(Debug, clap::Args)]
-struct From {
+struct Sources {
     /// A node's --backup-dir, a copy, or the parent of several, as a directory or s3://BUCKET/PREFIX (repeatable);
     /// each group is restored from its most complete backup
     #[arg(long, value_name = "DIR", required = true)]
@@ -195,15 +195,15 @@ fn site_of(text: &str) -> std::result::Result<(NodeId, Site), String> {
 }
 
 /// Prints a message for the operator, ignoring a closed stream.
-fn say(text: impl std::fmt::Display) {
+fn tell_operator(text: impl std::fmt::Display) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }
 
 fn print(text: impl std::fmt::Display) -> Result<()> {
-    at(Path::new("standard output"), writeln!(std::io::stdout(), "{text}"))
+    io_at(Path::new("standard output"), writeln!(std::io::stdout(), "{text}"))
 }
 
-fn at<T>(path: &Path, result: std::io::Result<T>) -> Result<T> {
+fn io_at<T>(path: &Path, result: std::io::Result<T>) -> Result<T> {
     result.map_err(|source| BackupError::Io { place: path.display().to_string(), source })
 }
 
@@ -234,7 +234,7 @@ pub fn before_start(
     let key = Key { key_file: key_file.into(), key_service: key_service.map(Path::to_path_buf) };
     exit_code_of(async {
         if !data_dir.join(identity::FILE).exists() {
-            return apply(plan, From { from: from.to_vec(), key }, node_id, data_dir.into()).await;
+            return apply(plan, Sources { from: from.to_vec(), key }, node_id, data_dir.into()).await;
         }
         if Identity::of_directory(data_dir).map_err(refused)?.epoch == epoch_of(&read_note(plan)?.0) {
             return Ok(());
@@ -244,9 +244,9 @@ pub fn before_start(
 }
 
 fn exit_code_of(work: impl Future<Output = Result<()>>) -> u8 {
-    let runtime = at(Path::new("runtime"), tokio::runtime::Builder::new_current_thread().enable_all().build());
+    let runtime = io_at(Path::new("runtime"), tokio::runtime::Builder::new_current_thread().enable_all().build());
     let Err(error) = runtime.and_then(|runtime| runtime.block_on(work)) else { return 0 };
-    say(format!("error: {error}"));
+    tell_operator(format!("error: {error}"));
     match error {
         BackupError::Io { .. } | BackupError::Group(_) => 1,
         BackupError::Refused(_) | BackupError::Restore(RestoreError::Slots(_)) => 2,
@@ -264,7 +264,7 @@ async fn run(command: Command) -> Result<()> {
         Command::Backup(Backup::Verify { from, audit, scratch }) => {
             let archives = from.archives().await?;
             let Some(objects) = audit.open(&archives)? else { return verify(&archives) };
-            let place = Empty::at(scratch.ok_or_else(|| refused("--archive needs --scratch"))?)?;
+            let place = EmptyDir::create(scratch.ok_or_else(|| refused("--archive needs --scratch"))?)?;
             let (verified, found) = (verify(&archives), gather(&archives, None)?);
             let report = audit_archive::check_backups(&objects, place.engine()?, &found).await;
             place.clear()?;
@@ -291,14 +291,14 @@ async fn run(command: Command) -> Result<()> {
             }
             let archives = from.archives().await?;
             let (objects, found) = (audit.open(&archives)?, gather(&archives, ignore_after)?);
-            say("note: purged records stay purged only if a --from has the cluster's newest `ledger` folder");
+            tell_operator("note: purged records stay purged only if a --from has the cluster's newest `ledger` folder");
             let mut wish = Wish { reason, planned: SystemClock.now(), members, turned_back: BTreeMap::new() };
             if let Some(until) = until {
                 let all: BTreeSet<GroupId> = pick(&found, &wish)?.into_keys().filter(|it| it.is_records()).collect();
                 wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
             }
-            let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
-            let rehearsed = rehearse_with(place.engine()?, &picks, &Vec::from_iter(&archives), wish, &begins).await;
+            let (picks, place) = (pick(&found, &wish)?, EmptyDir::create(scratch)?);
+            let rehearsed = rehearse_with(place.engine()?, &picks, &Vec::from_iter(&archives), wish, &print_progress).await;
             let checked = objects.as_ref().zip(rehearsed.as_ref().ok());
             let report = checked.map(|(objects, (restoring, _))| audit_archive::check(objects, restoring));
             let sites = (!full_replication).then_some(&sites);
@@ -328,20 +328,20 @@ fn plan_file(
         if plan.wish.members.len() >= before.placement.voters as usize {
             return sharded::plan_file(restoring, plan, &before, sites, &archive.ring);
         }
-        say(format!("note: the layout needs {} members, so every member gets every group", before.placement.voters));
+        tell_operator(format!("note: the layout needs {} members, so every member gets every group", before.placement.voters));
     }
     serde_json::to_string_pretty(&plan).map_err(refused)
 }
 
-async fn apply(path: &Path, from: From, node_id: u64, data_dir: PathBuf) -> Result<()> {
+async fn apply(path: &Path, from: Sources, node_id: u64, data_dir: PathBuf) -> Result<()> {
     let (note, repairs) = read_note(path)?;
     let ((plan, layout), ring) = (plan_in(&note, path)?, from.key.ring().await?);
     let archives = from.archives().await?;
     let ledgers = Vec::from_iter(&archives);
-    let (found, (place, _lock)) = (gather(&archives, None)?, Empty::for_restore(data_dir, epoch_of(&note))?);
+    let (found, (place, _lock)) = (gather(&archives, None)?, EmptyDir::for_restore(data_dir, epoch_of(&note))?);
     let (engine, node) = (place.engine()?, NodeId(node_id));
     let restore =
-        NodeRestore { engine, node, found: &found, ledgers: &ledgers, ring: &ring, note: &note, begins: &begins };
+        NodeRestore { engine, node, found: &found, ledgers: &ledgers, ring: &ring, note: &note, begins: &print_progress };
     let done = match &layout {
         Some(layout) => sharded::restore_node(restore, &plan, layout, &repairs).await,
         None => restore_node(restore).await.map(|(_, epoch)| epoch),
@@ -357,10 +357,10 @@ async fn apply(path: &Path, from: From, node_id: u64, data_dir: PathBuf) -> Resu
     )
 }
 
-fn begins(group: GroupId, found: &Found) {
+fn print_progress(group: GroupId, found: &Found) {
     let bytes: u64 = found.chain.state(group).iter().flat_map(|state| &state.files).map(|file| file.length).sum();
     let (place, logs) = (found.archive.vault.place(), found.chain.parts(group).flat_map(|part| &part.log).count());
-    say(format!(
+    tell_operator(format!(
         "{group}: {} MiB of state and {logs} pieces of log from {place}/{}",
         bytes.div_ceil(1 << 20),
         found.name
@@ -374,28 +374,28 @@ impl Key {
     }
 }
 
-impl From {
+impl Sources {
     async fn archives(&self) -> Result<Vec<Archive>> {
         let ring = Arc::new(self.key.ring().await?);
-        let mut vaults = Vec::new();
+        let mut stores = Vec::new();
         for place in &self.from {
             let vault = places::open(place)?;
-            let folders = at(place, places::node_folders(&*vault))?;
-            vaults.extend(folders.is_empty().then_some(vault));
+            let folders = io_at(place, places::node_folders(&*vault))?;
+            stores.extend(folders.is_empty().then_some(vault));
             for folder in folders {
-                vaults.push(places::open(&place.join(folder))?);
+                stores.push(places::open(&place.join(folder))?);
             }
         }
-        Ok(vaults.into_iter().map(|vault| Archive { vault, ring: ring.clone() }).collect())
+        Ok(stores.into_iter().map(|vault| Archive { vault, ring: ring.clone() }).collect())
     }
 }
 
 /// A directory that was empty, so everything in it is safe to delete.
-struct Empty(PathBuf);
+struct EmptyDir(PathBuf);
 
-impl Empty {
-    fn at(path: PathBuf) -> Result<Self> {
-        at(&path, std::fs::create_dir_all(&path))?;
+impl EmptyDir {
+    fn create(path: PathBuf) -> Result<Self> {
+        io_at(&path, std::fs::create_dir_all(&path))?;
         let place = Self(path);
         match place.entries()?.is_empty() {
             true => Ok(place),
@@ -408,20 +408,20 @@ impl Empty {
     fn for_restore(path: PathBuf, epoch: Epoch) -> Result<(Self, File)> {
         let (marker, epoch) = (path.join(RESTORING_FILE), epoch.to_string());
         let is_marked = std::fs::read_to_string(&marker).is_ok_and(|marked| marked == epoch);
-        let place = if is_marked && !path.join(identity::FILE).exists() { Self(path) } else { Self::at(path)? };
-        let mut file = at(&marker, File::options().create(true).write(true).truncate(false).open(&marker))?;
+        let place = if is_marked && !path.join(identity::FILE).exists() { Self(path) } else { Self::create(path)? };
+        let mut file = io_at(&marker, File::options().create(true).write(true).truncate(false).open(&marker))?;
         file.try_lock().map_err(|error| refused(format!("{} is being restored: {error}", place.0.display())))?;
-        at(&marker, file.write_all(epoch.as_bytes()).and_then(|()| file.sync_all()))?;
+        io_at(&marker, file.write_all(epoch.as_bytes()).and_then(|()| file.sync_all()))?;
         place.entries()?.iter().filter(|name| *name != RESTORING_FILE).try_for_each(|name| place.remove(name))?;
         Ok((place, file))
     }
 
     fn remove(&self, name: &str) -> Result<()> {
-        at(&self.0, super::Vault::remove(&Directory(self.0.clone()), name))
+        io_at(&self.0, super::Vault::remove(&Directory(self.0.clone()), name))
     }
 
     fn entries(&self) -> Result<Vec<String>> {
-        let names = at(&self.0, super::Vault::list(&Directory(self.0.clone()), ""))?;
+        let names = io_at(&self.0, super::Vault::list(&Directory(self.0.clone()), ""))?;
         // The root directory of a file system contains `lost+found`.
         Ok(names.into_iter().filter(|name| name != "lost+found").collect())
     }
@@ -437,7 +437,7 @@ impl Empty {
 
 /// The note in a plan file, and its line of repairs.
 fn read_note(path: &Path) -> Result<(Note, String)> {
-    let text = at(path, std::fs::read_to_string(path))?;
+    let text = io_at(path, std::fs::read_to_string(path))?;
     let (note, repairs) = split_file(&text);
     Ok((Note::signed_or_not(note.to_string()).map_err(refused)?, repairs.to_string()))
 }
@@ -454,7 +454,7 @@ fn plan_in(note: &Note, path: &Path) -> Result<(Plan, Option<Assignment>)> {
             plan.wish.planned
         )));
     }
-    if SystemClock.now().since(plan.wish.planned) > PLAN_GOOD_MS {
+    if SystemClock.now().since(plan.wish.planned) > PLAN_VALID_MS {
         return Err(refused(format!(
             "the plan is dated {} and expired after three days: create a new one",
             plan.wish.planned
@@ -476,7 +476,7 @@ fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<
                 }
                 fault => fault,
             };
-            fault.iter().for_each(|fault| say(format!("warning: {fault}; ignoring it and everything after it")));
+            fault.iter().for_each(|fault| tell_operator(format!("warning: {fault}; ignoring it and everything after it")));
             all.extend(found);
         }
     }
@@ -529,7 +529,7 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     // This fails if a running node holds the lock.
     let log = engine.log()?;
     if let Some(reason) = engine.read_file(OUTDATED_FILE)? {
-        say(format!(
+        tell_operator(format!(
             "warning: this directory is marked as outdated ({}). If all of it is an older copy, it lacks lookouts: \
              restore from it only if no backup and no other node is newer",
             String::from_utf8_lossy(&reason).escape_debug()
@@ -537,7 +537,7 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     }
     let archive = Archive { vault: places::open(&to)?, ring: Arc::new(ring) };
     if as_url(&to).is_none() {
-        Empty::at(to)?;
+        EmptyDir::create(to)?;
     } else if !archive.list("")?.is_empty() {
         return Err(refused(format!("{} is not empty; nothing was changed", to.display())));
     }
@@ -556,11 +556,11 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
         }
         // Mirrors are not opened here, and a replica that has moved away is empty.
         let Some(part) = writer.all_of(&replica).await? else {
-            say(format!("{group}: this node has no replica"));
+            tell_operator(format!("{group}: this node has no replica"));
             behind.push(group);
             continue;
         };
-        say(format!("{group}: up to entry {} of term {}", part.end.index, part.end.term));
+        tell_operator(format!("{group}: up to entry {} of term {}", part.end.index, part.end.term));
         writer.archive.extend_ledger(identity.cluster, &replica)?;
         groups.insert(group, part);
     }
@@ -592,7 +592,7 @@ mod tests {
     #[test]
     fn only_what_an_interrupted_restore_of_the_same_plan_has_left_is_cleared() {
         let dir = tempfile::tempdir().expect("a directory");
-        let begin = |epoch: u8| Empty::for_restore(dir.path().into(), Epoch([epoch; 16]));
+        let begin = |epoch: u8| EmptyDir::for_restore(dir.path().into(), Epoch([epoch; 16]));
         let (running, partial) = (begin(1).expect("is empty"), dir.path().join("groups"));
         std::fs::create_dir(&partial).expect("creates");
         assert!(begin(1).is_err() && partial.exists(), "the first restore still runs");

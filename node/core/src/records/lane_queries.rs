@@ -16,7 +16,7 @@ use raft::machine::State;
 use crate::records::DATASET;
 use crate::runtime::queries::queries;
 
-/// The number of episodes per node that the status shows.
+/// The number of offline periods per node that the status shows.
 const EPISODES_SHOWN: usize = 8;
 /// Undelivered decisions that the status counts in a log.
 const UNDELIVERED_COUNTED_MAX: usize = 100_000;
@@ -56,7 +56,7 @@ queries! {
         Ok((recent, documents))
     };
 
-    /// The newest cases with a token, and whether the list is cut.
+    /// The newest cases with a token, and whether the list is truncated.
     heavy OpenReferrals { token: Token, limit: usize, bytes: usize } -> (Vec<StoredRecord>, bool) = |state, _| {
         let (mut found, mut size) = (Vec::new(), 0);
         for row in state.timed(*token, None, *limit)? {
@@ -70,7 +70,7 @@ queries! {
         Ok((found, false))
     };
 
-    /// The undelivered decisions among the newest with a token, and whether the list is cut.
+    /// The undelivered decisions among the newest with a token, and whether the list is truncated.
     light PendingDecisions { token: Token, limit: usize, bytes: usize } -> (Vec<(u64, StoredLeaf)>, bool) = |state, _| {
         let (mut found, mut size) = (Vec::new(), 0);
         // Nearly always nothing is undelivered, and the log is not searched.
@@ -88,7 +88,7 @@ queries! {
         Ok((found, false))
     };
 
-    /// The newest episodes, and the number of undelivered decisions.
+    /// The newest offline periods, and the number of undelivered decisions.
     heavy IslandBacklog {} -> (Vec<Episode>, u64) = |state, _| {
         let undelivered = UNDELIVERED.scan(state.0).count(UNDELIVERED_COUNTED_MAX)?;
         Ok((state.episodes(PAGE_MAX, EPISODES_SHOWN)?, undelivered as u64))

@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 use super::coverage::BackupGate;
 use super::pace::{Distance, Pace};
 use super::parts::{
-    self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of,
+    self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, BATCH_ROWS, BATCH_SLOTS, rows_of,
 };
 use super::prepare::{obstacle, prepare};
 use super::{Replicas, split};
@@ -49,7 +49,7 @@ const INDEX_CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// Rows per second for cleanup when there is no order.
 const RATE_WITHOUT_ORDER: u32 = 2_000;
 /// A split has little to copy, so it compares more rows at a time.
-const SPLIT_TOGETHER_ROWS: usize = 4 * TOGETHER_ROWS;
+const SPLIT_BATCH_ROWS: usize = 4 * BATCH_ROWS;
 
 /// Slots, each with its move.
 type Moves = Vec<(SlotId, MoveId)>;
@@ -230,13 +230,13 @@ impl Mover {
         match task {
             Task::Begin if obstacle(&self.groups, to.id())?.is_some() => return Ok(false),
             Task::Begin => {
-                moves.truncate(self.ask(from, MoveBatch { slots, rows: TOGETHER_ROWS }).await?);
+                moves.truncate(self.ask(from, MoveBatch { slots, rows: BATCH_ROWS }).await?);
                 take(from, each(&moves, |id| Step::Begin(id.to))).await?;
             }
             Task::Copy => {
                 // A split begins all its slots at once.
                 if scene.is_split {
-                    moves.truncate(self.ask(from, MoveBatch { slots, rows: SPLIT_TOGETHER_ROWS }).await?);
+                    moves.truncate(self.ask(from, MoveBatch { slots, rows: SPLIT_BATCH_ROWS }).await?);
                 }
                 if self.copy(scene, &moves, false).await?.is_some() {
                     take(from, each(&moves, Step::Freeze)).await?;
@@ -270,7 +270,7 @@ impl Mover {
             }
             Task::Purge if scene.is_split => {
                 let begun = Instant::now();
-                moves.truncate(TOGETHER_SLOTS);
+                moves.truncate(BATCH_SLOTS);
                 propose(from, Command::DropLitter(slots_of(&moves))).await?;
                 scene.rest(begun.elapsed()).await?;
             }

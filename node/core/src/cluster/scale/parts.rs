@@ -22,10 +22,11 @@ const PART_BYTES: usize = 192 * 1024;
 const _: () =
     assert!(IMAGE_BYTES_MAX < COMMAND_BYTES_MAX && PART_BYTES * 4 < COMMAND_BYTES_MAX, "a part fits a command");
 /// A page of digests ends once it covers this many rows or bytes.
-const DIGESTED: (usize, usize) = (2_048, 8 << 20);
+const DIGEST_PAGE_ROWS: usize = 2_048;
+const DIGEST_PAGE_BYTES: usize = 8 << 20;
 /// Slots move together up to this many rows. Writes to all of them wait during the final comparison.
-pub const TOGETHER_ROWS: usize = 2_048;
-pub const TOGETHER_SLOTS: usize = 64;
+pub const BATCH_ROWS: usize = 2_048;
+pub const BATCH_SLOTS: usize = 64;
 
 /// The steps of one entry.
 pub type Steps = Vec<(SlotId, Step)>;
@@ -39,9 +40,9 @@ queries! {
     /// As many of these rows as fit an entry, and at least one. None: there is no such row.
     heavy MoveRows { places: Vec<Place> } -> Vec<Option<Row>> = |state, _| rows_at(state, places);
     /// How many of these slots move together.
-    heavy MoveBatch { slots: SlotSet, rows: usize } -> usize = |state, _| together(state, slots, *rows);
+    heavy MoveBatch { slots: SlotSet, rows: usize } -> usize = |state, _| slots_in_batch(state, slots, *rows);
     /// The next rows to delete of slots that have left.
-    heavy MoveLitter { slots: SlotSet, rows: usize } -> Steps = |state, _| litter(state, slots, *rows);
+    heavy MoveLitter { slots: SlotSet, rows: usize } -> Steps = |state, _| purge_steps(state, slots, *rows);
     /// Those of these slots that have no message in the outbox.
     heavy MoveDrained { slots: SlotSet } -> SlotSet = |state, _| drained(state, slots);
 }
@@ -61,7 +62,7 @@ fn digests(state: State<'_>, slots: &SlotSet, after: Option<&Place>) -> Result<P
     for slot in slots.iter().filter(|slot| after.is_none_or(|after| after.0 <= *slot)) {
         let mut next = Some(after.filter(|after| after.0 == slot).map(|after| after.1.clone()).unwrap_or_default());
         while let Some(key) = next {
-            if rows.len() >= DIGESTED.0 || bytes >= DIGESTED.1 {
+            if rows.len() >= DIGEST_PAGE_ROWS || bytes >= DIGEST_PAGE_BYTES {
                 return Ok(Page { rows, cut: true });
             }
             let page = state.slot_rows(slot, &key, (PART_ROWS, PART_BYTES))?;
@@ -139,21 +140,21 @@ pub fn staging(moves: &[(SlotId, MoveId)], rows: impl Iterator<Item = (Place, Op
     moves.iter().filter_map(|(slot, id)| Some((*slot, Step::Stage((*id, parts.remove(slot)?))))).collect()
 }
 
-fn together(state: State<'_>, slots: &SlotSet, most: usize) -> Result<usize> {
+fn slots_in_batch(state: State<'_>, slots: &SlotSet, rows_max: usize) -> Result<usize> {
     let mut rows = 0;
     for (count, slot) in slots.iter().enumerate() {
-        let page = state.slot_rows(slot, &[], (most - rows, most.saturating_mul(2_048)))?;
+        let page = state.slot_rows(slot, &[], (rows_max - rows, rows_max.saturating_mul(2_048)))?;
         rows += page.rows.len();
-        if page.cut || rows > most || count == TOGETHER_SLOTS {
+        if page.cut || rows > rows_max || count == BATCH_SLOTS {
             return Ok(count.max(1));
         }
     }
     Ok(slots.len() as usize)
 }
 
-fn litter(state: State<'_>, slots: &SlotSet, part: usize) -> Result<Steps> {
+fn purge_steps(state: State<'_>, slots: &SlotSet, part: usize) -> Result<Steps> {
     let (mut steps, mut rows) = (Vec::new(), 0);
-    for slot in slots.iter().take(TOGETHER_SLOTS) {
+    for slot in slots.iter().take(BATCH_SLOTS) {
         if rows < part {
             let page = state.slot_rows(slot, &[], (part - rows, PART_BYTES))?;
             let keys: Vec<_> = page.rows.into_iter().map(|row| row.key).collect();

@@ -18,8 +18,8 @@ impl RecordType for TravelDocument {
 
     fn tokens(&self, records: &Records) -> Vec<Token> {
         // An enhanced document is found only by its number (R19).
-        let clues = if self.kind.is_enhanced() { Vec::new() } else { records.clues(&self.likeness()) };
-        [records.numbers(&self.number_keys()), clues].concat()
+        let blocking_keys = if self.kind.is_enhanced() { Vec::new() } else { records.clues(&self.likeness()) };
+        [records.numbers(&self.number_keys()), blocking_keys].concat()
     }
 
     fn kind(&self) -> RecordKind {

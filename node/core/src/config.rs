@@ -63,13 +63,13 @@ pub struct Arguments {
     /// Join an existing cluster through this member, HOST:PORT
     #[arg(long)]
     pub join: Option<String>,
-    /// Root key file from `portcullis root-key`, in plaintext or encrypted by a key service
+    /// Root key file from `portcullis key root-key`, in plaintext or encrypted by a key service
     #[arg(long)]
     pub key_file: PathBuf,
     /// Socket of the local KMS plugin (Kubernetes KMS v2 API), if a key service protects the root key
     #[arg(long, value_name = "SOCKET")]
     pub key_service: Option<PathBuf>,
-    /// New cluster only: file with the digest that `portcullis founding secret --digest` writes, not the secret
+    /// New cluster only: file with the digest that `portcullis access founding secret --digest` writes, not the secret
     #[arg(long, value_name = "FILE")]
     pub founding_file: Option<PathBuf>,
     /// Region where the node is located
@@ -82,7 +82,7 @@ pub struct Arguments {
     #[arg(long, default_value = NO_PORT)]
     pub port_code: String,
     /// Directory that buffers audit events of primary queries answered without a quorum. Give two, on separate devices,
-    /// to let the node serve authorised ports offline, as an island (`portcullis island authorise`)
+    /// to let the node serve authorised ports offline, as an island (`portcullis cluster island authorise`)
     #[arg(long, value_name = "DIR", conflicts_with = "plain_text")]
     pub spool_dir: Vec<PathBuf>,
     /// Stop serving offline when the replica is this many hours stale
@@ -131,7 +131,7 @@ pub struct Arguments {
     /// Log entries to retain after taking a snapshot
     #[arg(long, default_value_t = Timings::default().keep_entries)]
     pub keep_entries: u64,
-    /// This node's certificate, PEM; it must name the node: `portcullis pki issue DIR node` makes one
+    /// This node's certificate, PEM; it must name the node: `portcullis key pki issue DIR node` makes one
     #[arg(long, requires_all = ["tls_key", "tls_ca"], value_name = "FILE")]
     pub tls_certificate: Option<PathBuf>,
     /// Private key of the certificate, PEM
@@ -163,7 +163,8 @@ pub struct Arguments {
     /// clusters where one account simulates many. Neither limit applies with --plain-text
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub rate_factor: u32,
-    /// File of audit log witnesses, as C2SP tlog-policy lines `witness NAME KEY URL`; see `portcullis witness`
+    /// File of audit log witnesses, as C2SP tlog-policy lines `witness NAME KEY URL`; see
+    /// `portcullis service witness`
     #[arg(long, value_name = "FILE")]
     pub witnesses: Option<PathBuf>,
     /// The CAs that issue the certificates of https:// witnesses, PEM
@@ -290,8 +291,8 @@ impl Arguments {
         };
         match (&self.tls_certificate, self.plain_text) {
             (None, false) => {
-                let text = "is missing: give it with --tls-key and --tls-ca (see `portcullis pki`), or use --plain-text \
-                     on loopback";
+                let text = "is missing: give it with --tls-key and --tls-ca (see `portcullis key pki`), or use \
+                     --plain-text on loopback";
                 return Err(flag("tls-certificate", text.into()));
             }
             (None, true) if !is_loopback(&self.listen) => {

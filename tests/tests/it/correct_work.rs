@@ -96,9 +96,9 @@ fn a_new_officer_and_the_doctor_are_told_each_missing_step() {
     let decision =
         format!("primary dispose {} --lane 1 --name Visitor --disposition admitted", encounter.as_str().unwrap());
     let dispose = || lee.run(&Vec::from_iter(decision.split(' ')));
-    dispose().fails(7, &["R11 FUNC", "`portcullis grant lee --function crossing-record`"]);
+    dispose().fails(7, &["R11 FUNC", "`portcullis user grant lee --function crossing-record`"]);
     ok("control-officer", "grant lee --function crossing-record");
-    dispose().fails(7, &["R30 CLOSED", "`portcullis personnel extend lee --dataset bci`"]);
+    dispose().fails(7, &["R30 CLOSED", "`portcullis access personnel extend lee --dataset bci`"]);
     assert!(faults().contains("personnel extend lee --dataset bci"));
 
     ok("control-officer", "personnel extend lee --dataset bci");

@@ -32,7 +32,7 @@ use crate::runtime::identity::Identity;
 
 /// The message for when [`can_be_approved`] is false.
 pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with \
-     registered signing keys (`portcullis signing-key`), \
+     registered signing keys (`portcullis account signing-key`), \
      one with cluster-administration and another with that or audit-read";
 
 /// Part of the plan of a sharded backup under full replication. Released versions wrote it, so it must not change.

@@ -23,17 +23,17 @@ pub fn word(name: &str) -> Cow<'_, str> {
 }
 
 pub fn grant(user: &UserId, function: Function) -> String {
-    format!("`portcullis grant {} --function {function}`", word(user.as_str()))
+    format!("`portcullis user grant {} --function {function}`", word(user.as_str()))
 }
 
 pub fn add_dataset(user: &UserId, dataset: Dataset) -> String {
     let user = word(user.as_str());
-    format!("`portcullis personnel extend {user} --dataset {dataset}`, which an approver repeats with --confirm")
+    format!("`portcullis access personnel extend {user} --dataset {dataset}`, which an approver repeats with --confirm")
 }
 
 /// `term` is the flag that names the function or dataset.
 pub fn agree(agency: &AgencyId, term: &str) -> String {
-    format!("`portcullis agreement draft {} NAME {term} ...`, then its review and approval", word(agency.as_str()))
+    format!("`portcullis access agreement draft {} NAME {term} ...`, then its review and approval", word(agency.as_str()))
 }
 
 /// The message for the holder of an account that awaits approval.
@@ -115,10 +115,10 @@ mod tests {
     fn a_refusal_names_the_function_or_dataset_and_the_command() {
         let text = explained(&lee(), Denial::Function, Function::CrossingRecord, None);
         assert!(
-            text.ends_with("(needed: crossing-record). To grant it: `portcullis grant lee --function crossing-record`")
+            text.ends_with("(needed: crossing-record). To grant it: `portcullis user grant lee --function crossing-record`")
         );
         let text = explained(&lee(), Denial::Closed, Function::CrossingRecord, Some(Dataset::Bci));
-        assert!(text.contains("(needed: bci). To add it: `portcullis personnel extend lee --dataset bci`"), "{text}");
+        assert!(text.contains("(needed: bci). To add it: `portcullis access personnel extend lee --dataset bci`"), "{text}");
         let text = explained(&lee(), Denial::Function, Function::FunctionGrant, None);
         assert!(text.ends_with("the category general cannot use it"), "{text}");
     }

@@ -31,7 +31,7 @@ struct Staff {
     at_station: BTreeMap<(AgencyId, PortId), Vec<UserId>>,
     supervised: BTreeMap<UserId, Vec<UserId>>,
     controlled: BTreeMap<UserId, Vec<UserId>>,
-    /// The closed control officers of each supervisor. `team replace` makes a successor one.
+    /// The closed control officers of each supervisor. `access team replace` makes a successor one.
     inherited: BTreeMap<UserId, Vec<UserId>>,
 }
 

@@ -1,4 +1,4 @@
-//! Recent operational events for `portcullis events`: log lines with an `event` field, and errors as alarms. It is not
+//! Recent events for `portcullis cluster events`: log lines with an `event` field, and errors as alarms. It is not
 //! evidence: it is bounded, and kept only in memory.
 
 use std::collections::VecDeque;

@@ -91,11 +91,11 @@ pub async fn remove_group(
     group.linearize(DEADLINE).await?;
     let routing = groups.linearize(DEADLINE).await?;
     if scale.open().is_some() || !routing.holdings().restless().is_empty() {
-        return refuse(id, "slots are moving; wait for `portcullis slots status` to show the end of the move");
+        return refuse(id, "slots are moving; wait for `portcullis cluster slots status` to show the end of the move");
     }
     let slots = routing.holdings().slots_of(id);
     if !slots.is_empty() && !injected("group-with-slots-is-removed") {
-        return refuse(id, &format!("it has {} slots; move them with `portcullis slots move`", slots.len()));
+        return refuse(id, &format!("it has {} slots; move them with `portcullis cluster slots move`", slots.len()));
     }
     let Remains { has_messages, unread_notices, tallies } = group.query(&RemovalRemains {}).await?;
     if has_messages {

@@ -9,7 +9,7 @@ use raft::network::Condition;
 
 use super::log_time;
 
-const CONFIRM: &str = "`portcullis time confirm TIME`";
+const CONFIRM: &str = "`portcullis cluster time confirm TIME`";
 
 /// Each node reports its own clock, and the leaders report the logs.
 pub(super) fn report(groups: &Groups) -> Result<(), GroupError> {

@@ -45,7 +45,7 @@ impl Finding {
     }
 
     fn condition(self) -> NodeCondition {
-        const LIST: &str = "List them with `portcullis self-test --findings`";
+        const LIST: &str = "List them with `portcullis cluster self-test --findings`";
         let (text, remedy) = match self {
             Self::Unmatchable => ("Some records have no identifier that a lane can match", "correct them"),
             Self::Overridden => ("Overrides clear the subjects of their own lookouts", "review their overrides"),

@@ -21,7 +21,7 @@ impl RecordWriter {
                 || state.0.personnel(&session.user)?.acknowledged.contains_key(&UserNotice::LevelOne))
         })?;
         let reason = "1 is visible to all users: agree to that first, under Training in the portal or with \
-                      `portcullis training acknowledge level-one`";
+                      `portcullis account training acknowledge level-one`";
         if allowed { Ok(()) } else { Err(Invalid::new("level", reason.into()).into()) }
     }
 

@@ -207,7 +207,7 @@ impl RecordWriter {
             return self.require_consent(admitted);
         }
         let reason = "1 is visible to all users, which your agency has not accepted for its records: record its acceptance \
-             (`portcullis agency put`), or choose 3 or 4";
+             (`portcullis access agency put`), or choose 3 or 4";
         Err(Invalid::new("level", reason.into()).into())
     }
 }

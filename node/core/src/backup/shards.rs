@@ -28,9 +28,9 @@ queries! {
     heavy BackupLedgerPage { after: u64 } -> Vec<LedgerEntry> = |state, _| {
         let (mut entries, mut bytes) = (LEDGER.scan(state.0).after(Some(*after)).values(PAGE_ENTRIES)?, 0);
         entries.retain(|entry| {
-            let has_room = bytes < PAGE_BYTES;
+            let fits = bytes < PAGE_BYTES;
             bytes += codec::encode(entry).map_or(PAGE_BYTES, |encoded| encoded.len());
-            has_room
+            fits
         });
         Ok(entries)
     };

@@ -1,4 +1,4 @@
-//! Finds a request's session. A port mirrors those of its own station. Any other session that is used there is a *guest*:
+//! Finds a request's session. A port mirrors those of its own station. Any other session that is used there is *remote*:
 //! the port asks a replica for it, and keeps its copy current while it is in use, so that it goes on if the link fails.
 
 use std::collections::BTreeMap;
@@ -17,10 +17,10 @@ use tokio::time::{Instant, timeout};
 use super::admission::lock;
 use super::sign_ins::{DirectorySessions, is_partial};
 
-/// The refresh interval for guests. An island may miss the end of a guest session by this much longer than that of its
+/// The refresh interval for remote sessions. An island may miss the end of one by this much longer than that of its
 /// own sessions.
 const REFRESH: Duration = Duration::from_millis(250);
-/// A guest that is not used here for this long is forgotten.
+/// A remote session that is not used here for this long is forgotten.
 const UNUSED: Duration = Duration::from_millis(IDLE_MAX_MS);
 /// The fetch timeout. If the link has just failed, it is better for the caller to retry, since the port is then an
 /// island.
@@ -64,18 +64,18 @@ impl Sessions {
         Ok(found)
     }
 
-    /// A guest's copy and its index. This counts as a use.
+    /// A remote session's copy and its index. This counts as a use.
     fn remote_session(&self, handle: &Hash) -> Option<(Session, u64)> {
         let mut remote = lock(&self.remote);
-        let remote_session = remote.get_mut(handle).filter(|remote_session| remote_session.used.elapsed() < UNUSED)?;
-        remote_session.used = Instant::now();
-        Some((remote_session.session.clone(), remote_session.index))
+        let copy = remote.get_mut(handle).filter(|copy| copy.used.elapsed() < UNUSED)?;
+        copy.used = Instant::now();
+        Some((copy.session.clone(), copy.index))
     }
 
     /// What this node last knew of a session.
     pub fn find_offline(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
-        let remote_session = || self.remote_session(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
-        Ok(self.stored(handle)?.or_else(remote_session))
+        let copy = || self.remote_session(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
+        Ok(self.stored(handle)?.or_else(copy))
     }
 
     /// A session, no older than this node's copy of the directory.
@@ -108,13 +108,13 @@ impl Sessions {
         Ok(fetched.map_err(late)??.pop().flatten())
     }
 
-    /// Asks a replica, and keeps or forgets the guests accordingly.
+    /// Asks a replica, and keeps or forgets the remote sessions accordingly.
     async fn fetch(&self, handles: Vec<Hash>) -> Result<Vec<Option<Session>>, GroupError> {
         let (index, query) = (self.applied(), DirectorySessions { handles });
         let found = self.directory.query(&query).await?;
         let mut remote = lock(&self.remote);
         for (handle, session) in query.handles.iter().zip(found.iter().cloned()) {
-            let known = remote.get(handle).map(|remote_session| (remote_session.index, remote_session.used));
+            let known = remote.get(handle).map(|copy| (copy.index, copy.used));
             match (session, known) {
                 (None, _) => drop(remote.remove(handle)),
                 (Some(_), Some((newer, _))) if newer > index => {}
@@ -129,7 +129,7 @@ impl Sessions {
         Ok(found)
     }
 
-    /// Keeps the guests as current as the mirror, until it is dropped. It sends nothing while there are none.
+    /// Keeps the remote sessions as current as the mirror, until it is dropped. It sends nothing while there are none.
     pub async fn keep_remote_sessions(&self) {
         loop {
             self.directory.pause(REFRESH).await;
@@ -149,7 +149,7 @@ impl Sessions {
             return Vec::new();
         }
         let (is_partial, applied) = (is_partial(&self.directory), self.applied());
-        remote.retain(|_, remote_session| is_partial && remote_session.used.elapsed() < UNUSED);
-        remote.iter().filter(|(_, remote_session)| remote_session.index < applied).map(|(handle, _)| *handle).collect()
+        remote.retain(|_, copy| is_partial && copy.used.elapsed() < UNUSED);
+        remote.iter().filter(|(_, copy)| copy.index < applied).map(|(handle, _)| *handle).collect()
     }
 }

@@ -28,9 +28,9 @@ use proptest::test_runner::{TestCaseError, TestRunner};
 use search::{Compartments, IndexChange, Place, Sought, sentence};
 
 use super::*;
-use crate::screening::query::Readings;
 use crate::gate::cut::Visibility;
 use crate::keys::Keys;
+use crate::screening::query::Readings;
 use crate::screening::replica::denied::denied;
 use crate::screening::replica::joint::find_leads;
 
@@ -250,9 +250,9 @@ impl Ask {
         index: Option<&Compartments>,
         queued: &[RecordId],
     ) -> Vec<Hit> {
-        let question = self.screening_query(visibility.clone());
+        let screening = self.screening_query(visibility.clone());
         let (views, sources) = self.sources(judge, world, index, queued);
-        let (mut hits, _) = select_from(&question, &sources, &views);
+        let (mut hits, _) = select_from(&screening, &sources, &views);
         model::screening::primary::shorten(&mut hits, self.limit);
         hits
     }
@@ -266,10 +266,10 @@ impl Ask {
         index: &Compartments,
         queued: &[RecordId],
     ) -> Denied {
-        let (question, (views, sources)) =
+        let (screening, (views, sources)) =
             (self.screening_query(visibility.clone()), self.sources(judge, world, Some(index), queued));
-        let leads = find_leads(&question, &views, far_off()).expect("answers");
-        Denied::of(denied(&question, &sources, &views, &leads, far_off()).expect("reads"))
+        let leads = find_leads(&screening, &views, far_off()).expect("answers");
+        Denied::of(denied(&screening, &sources, &views, &leads, far_off()).expect("reads"))
     }
 
     /// As in `Replica::ask`, a query without a name uses neither index nor feed.
@@ -291,10 +291,10 @@ fn far_off() -> Instant {
 }
 
 /// The matches, and how many records were read for them.
-fn select_from(question: &ScreeningQuery, sources: &[Source<'_>], views: &[search::Views]) -> (Vec<Hit>, usize) {
-    let mut selection = Selection::new(question, sources, far_off());
+fn select_from(screening: &ScreeningQuery, sources: &[Source<'_>], views: &[search::Views]) -> (Vec<Hit>, usize) {
+    let mut selection = Selection::new(screening, sources, far_off());
     selection.add_stored(&[]).expect("reads");
-    selection.add_leads(&mut find_leads(question, views, far_off()).expect("answers")).expect("reads");
+    selection.add_leads(&mut find_leads(screening, views, far_off()).expect("answers")).expect("reads");
     let (hits, effort) = selection.finish().expect("answers");
     (hits, effort.fetched)
 }

@@ -53,20 +53,20 @@ impl Groups {
         Self { judge, groups, whole }
     }
 
-    fn search(&self, question: &ScreeningQuery) -> (Vec<Hit>, usize) {
+    fn search(&self, screening: &ScreeningQuery) -> (Vec<Hit>, usize) {
         let (judge, groups) = (&self.judge, self.groups.each_ref());
         let sources = groups.map(|(kept, _, queued)| Source { judge, kept, queued, is_indexed: true });
-        select_from(question, &sources, &groups.map(|(_, index, _)| index.views()))
+        select_from(screening, &sources, &groups.map(|(_, index, _)| index.views()))
     }
 
     /// Decrypts and scores every record, without a limit and without the bound by birth date.
-    fn scan(&self, question: ScreeningQuery) -> Vec<Hit> {
-        let mut question = question.unlimited();
-        for search in &mut question.searches {
+    fn scan(&self, screening: ScreeningQuery) -> Vec<Hit> {
+        let mut screening = screening.unlimited();
+        for search in &mut screening.searches {
             search.prepared = PreparedQuery::new(&search.query, &self.judge.tables).with_namesakes();
         }
         self.judge
-            .hits(&self.whole, &question, far_off(), Vec::new(), &all(&self.whole))
+            .hits(&self.whole, &screening, far_off(), Vec::new(), &all(&self.whole))
             .expect("reads")
             .expect("answers")
     }
@@ -83,11 +83,11 @@ fn listed() -> impl Strategy<Value = Listed> {
         .prop_map(|(content, name, action, flags)| (Content { name, ..content }, action, flags))
 }
 
-fn with_second_reading(question: ScreeningQuery, name: String) -> ScreeningQuery {
-    let second = Probe::from(Query { name: Some(name), ..question.query.clone() });
+fn with_second_reading(screening: ScreeningQuery, name: String) -> ScreeningQuery {
+    let second = Probe::from(Query { name: Some(name), ..screening.query.clone() });
     let (purpose, list_size) = (Purpose::new("primary").expect("a code"), Some(ListSize(1 << 20)));
     let rules = Rules { policies: Policies::default(), purpose, list_size };
-    let readings = Readings { main: &question.query.into(), others: &[second] };
+    let readings = Readings { main: &screening.query.into(), others: &[second] };
     ScreeningQuery::new(readings, NOW, None, rules, Visibility::Ungated, &tables())
 }
 
@@ -101,10 +101,10 @@ proptest! {
     ) {
         let groups = Groups::new(listed);
         for (ask, name, second) in asked {
-            let question = Ask { name: ask.name.as_ref().map(|_| name), ..ask }.screening_query(Visibility::Ungated);
-            let question = second.into_iter().fold(question, with_second_reading).with_possible().on_primary();
-            let (limit, (mut found, _)) = (question.limit, groups.search(&question));
-            let mut expected = groups.scan(question);
+            let screening = Ask { name: ask.name.as_ref().map(|_| name), ..ask }.screening_query(Visibility::Ungated);
+            let screening = second.into_iter().fold(screening, with_second_reading).with_possible().on_primary();
+            let (limit, (mut found, _)) = (screening.limit, groups.search(&screening));
+            let mut expected = groups.scan(screening);
             prop_assert_eq!(shorten_both(&mut found, limit), shorten_both(&mut expected, limit));
             prop_assert_eq!(found, expected);
         }
@@ -116,13 +116,13 @@ fn of_many_namesakes_only_those_in_the_answer_are_read() {
     let namesake = (person("Aurelio Zawahiri"), Action::Refer, [false; 3]);
     let mut listed = vec![namesake; 200];
     listed.push((person("Aurelio Zawahri"), Action::ArmedAndDangerous, [false; 3]));
-    let question = zawahiri(false).screening_query(Visibility::Ungated).with_possible();
+    let screening = zawahiri(false).screening_query(Visibility::Ungated).with_possible();
     let groups = Groups::new(listed);
-    let (hits, read) = groups.search(&question);
-    assert_eq!((hits[0].id, read), (id(200), question.limit + 1));
+    let (hits, read) = groups.search(&screening);
+    assert_eq!((hits[0].id, read), (id(200), screening.limit + 1));
     assert_eq!(
         hits.iter().position(|hit| hit.sentence.is_empty()),
-        Some(question.limit),
+        Some(screening.limit),
         "only those shown are explained"
     );
     assert!(groups.judge.opened.lock().expect("locks").is_empty(), "none was prepared again");
@@ -131,9 +131,9 @@ fn of_many_namesakes_only_those_in_the_answer_are_read() {
 #[test]
 fn a_boarding_query_has_the_same_hits_without_explanations() {
     let groups = Groups::new(vec![(person("Aurelio Zawahiri"), Action::Refer, [false; 3]); 3]);
-    let question = || zawahiri(false).screening_query(Visibility::Ungated);
+    let screening = || zawahiri(false).screening_query(Visibility::Ungated);
     let [shown, decided] =
-        [question().with_possible().on_primary(), question().for_boarding()].map(|it| groups.search(&it).0);
+        [screening().with_possible().on_primary(), screening().for_boarding()].map(|it| groups.search(&it).0);
     let facts = |hits: &[Hit]| Vec::from_iter(hits.iter().map(|hit| (hit.id, hit.score, hit.is_possible())));
     assert_eq!((shown.len(), facts(&shown)), (3, facts(&decided)));
     assert!(shown.iter().all(|hit| !hit.sentence.is_empty()) && decided.iter().all(|hit| hit.sentence.is_empty()));

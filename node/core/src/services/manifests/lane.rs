@@ -41,7 +41,7 @@ pub struct ShownMeeting {
     pub line: String,
 }
 
-/// How a traveller stands on the manifests.
+/// A traveller's status on the manifests.
 #[derive(Clone, Copy)]
 pub(crate) enum MatchState {
     Listed,

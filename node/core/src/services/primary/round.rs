@@ -402,7 +402,7 @@ impl RoundReader {
         reach.missing.first().map_or(Ok(listed.pop().unwrap_or_default()), |group| Err(out_of_reach(*group)))
     }
 
-    /// [`DocumentLookup::is_primary_only`], asking other nodes only if the documents at hand cannot tell.
+    /// [`DocumentLookup::is_primary_only`], asking other nodes only if the local documents do not decide it.
     pub(super) async fn is_enhanced_within(
         &self,
         reach: &Reach,

@@ -124,7 +124,7 @@ impl Findings {
         self.has_unlisted || !self.faults.is_empty()
     }
 
-    pub fn has_room(&self) -> bool {
+    pub fn accepts_more(&self) -> bool {
         self.faults.len() < FAULTS_MAX
     }
 

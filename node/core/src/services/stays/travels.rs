@@ -145,7 +145,7 @@ impl<'a> Gathered<'a> {
     }
 
     /// Gives each open I-94 whose term has ended the departure that its own page shows. That can follow from a crossing
-    /// which is hidden, or older than those at hand.
+    /// which is hidden, or older than those that were read.
     pub async fn confirm_overdue(&mut self) -> Result<(), ApiError> {
         let Self { reader, admitted, reach, .. } = *self;
         if self.i94s.is_empty() {
@@ -196,7 +196,7 @@ impl<'a> Gathered<'a> {
             let mut matched = case.clone();
             matched.match_local_departure(header.created.at, &crossings, |port, at| zones.day(port, at));
             let today = zones.day(&case.port, admitted.at);
-            // An earlier departure may not be at hand, so a late one counts only if it was confirmed.
+            // An earlier departure may not have been read, so a late one counts only if it was confirmed.
             if matches!(&matched.details, Details::I94(it) if it.days_over(today) == 0) {
                 case = matched;
             }

@@ -47,7 +47,7 @@ pub struct Inspection<'a> {
     pub scans: &'a [Checked],
 }
 
-/// One question about a party.
+/// One check of a party.
 #[tonic::async_trait]
 trait Check: Sync {
     /// Returns each finding with the position of its traveller, from 1, or with `VEHICLE`. A check never fails, because

@@ -28,9 +28,9 @@ queries! {
     heavy BackupLedgerPage { after: u64 } -> Vec<LedgerEntry> = |state, _| {
         let (mut entries, mut bytes) = (LEDGER.scan(state.0).after(Some(*after)).values(PAGE_ENTRIES)?, 0);
         entries.retain(|entry| {
-            let has_room = bytes < PAGE_BYTES;
+            let fits = bytes < PAGE_BYTES;
             bytes += codec::encode(entry).map_or(PAGE_BYTES, |encoded| encoded.len());
-            has_room
+            fits
         });
         Ok(entries)
     };
@@ -87,9 +87,9 @@ pub(super) async fn backed_up_elsewhere(groups: &Groups) -> Result<BTreeMap<Grou
             continue;
         }
         for group in &remote {
-            if let Some(told) = reply.backed_up.iter().find(|told| told.group == group.id().number()) {
+            if let Some(backed_up) = reply.backed_up.iter().find(|backed_up| backed_up.group == group.id().number()) {
                 let end = ends.entry(group.id()).or_insert(0);
-                *end = told.index.max(*end);
+                *end = backed_up.index.max(*end);
             }
         }
     }

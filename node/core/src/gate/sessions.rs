@@ -1,4 +1,4 @@
-//! Finds a request's session. A port mirrors those of its own station. Any other session that is used there is a *guest*:
+//! Finds a request's session. A port mirrors those of its own station. Any other session that is used there is *remote*:
 //! the port asks a replica for it, and keeps its copy current while it is in use, so that it goes on if the link fails.
 
 use std::collections::BTreeMap;
@@ -17,16 +17,16 @@ use tokio::time::{Instant, timeout};
 use super::admission::lock;
 use super::sign_ins::{DirectorySessions, is_partial};
 
-/// The refresh interval for guests. An island may miss the end of a guest session by this much longer than that of its
+/// The refresh interval for remote sessions. An island may miss the end of one by this much longer than that of its
 /// own sessions.
 const REFRESH: Duration = Duration::from_millis(250);
-/// A guest that is not used here for this long is forgotten.
+/// A remote session that is not used here for this long is forgotten.
 const UNUSED: Duration = Duration::from_millis(IDLE_MAX_MS);
 /// The fetch timeout. If the link has just failed, it is better for the caller to retry, since the port is then an
 /// island.
 const FETCH_MAX: Duration = Duration::from_secs(2);
 
-struct Guest {
+struct RemoteSession {
     session: Session,
     /// The copy is at least as new as this entry of the directory.
     index: u64,
@@ -36,12 +36,12 @@ struct Guest {
 pub(super) struct Sessions {
     directory: Group,
     station: Station,
-    guests: Mutex<BTreeMap<Hash, Guest>>,
+    remote: Mutex<BTreeMap<Hash, RemoteSession>>,
 }
 
 impl Sessions {
     pub fn new(directory: Group) -> Self {
-        Self { station: directory.station(), directory, guests: Mutex::default() }
+        Self { station: directory.station(), directory, remote: Mutex::default() }
     }
 
     fn applied(&self) -> u64 {
@@ -59,23 +59,23 @@ impl Sessions {
         }
         let found = self.directory.read(|state| self.station.session(state.0, handle))?;
         if found.is_some() {
-            lock(&self.guests).remove(handle);
+            lock(&self.remote).remove(handle);
         }
         Ok(found)
     }
 
-    /// A guest's copy and its index. This counts as a use.
-    fn guest(&self, handle: &Hash) -> Option<(Session, u64)> {
-        let mut guests = lock(&self.guests);
-        let guest = guests.get_mut(handle).filter(|guest| guest.used.elapsed() < UNUSED)?;
-        guest.used = Instant::now();
-        Some((guest.session.clone(), guest.index))
+    /// A remote session's copy and its index. This counts as a use.
+    fn remote_session(&self, handle: &Hash) -> Option<(Session, u64)> {
+        let mut remote = lock(&self.remote);
+        let copy = remote.get_mut(handle).filter(|copy| copy.used.elapsed() < UNUSED)?;
+        copy.used = Instant::now();
+        Some((copy.session.clone(), copy.index))
     }
 
     /// What this node last knew of a session.
     pub fn find_offline(&self, handle: &Hash) -> Result<Option<Session>, GroupError> {
-        let guest = || self.guest(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
-        Ok(self.stored(handle)?.or_else(guest))
+        let copy = || self.remote_session(handle).filter(|_| is_partial(&self.directory)).map(|(session, _)| session);
+        Ok(self.stored(handle)?.or_else(copy))
     }
 
     /// A session, no older than this node's copy of the directory.
@@ -88,7 +88,7 @@ impl Sessions {
 
     async fn find_elsewhere(&self, handle: &Hash, left: Duration) -> Result<Option<Session>, GroupError> {
         let end = Instant::now() + left;
-        match self.guest(handle).filter(|_| is_partial(&self.directory)) {
+        match self.remote_session(handle).filter(|_| is_partial(&self.directory)) {
             Some((session, index)) if index >= self.applied() || injected("guest-session-never-ends") => {
                 return Ok(Some(session));
             }
@@ -108,19 +108,19 @@ impl Sessions {
         Ok(fetched.map_err(late)??.pop().flatten())
     }
 
-    /// Asks a replica, and keeps or forgets the guests accordingly.
+    /// Asks a replica, and keeps or forgets the remote sessions accordingly.
     async fn fetch(&self, handles: Vec<Hash>) -> Result<Vec<Option<Session>>, GroupError> {
         let (index, query) = (self.applied(), DirectorySessions { handles });
         let found = self.directory.query(&query).await?;
-        let mut guests = lock(&self.guests);
+        let mut remote = lock(&self.remote);
         for (handle, session) in query.handles.iter().zip(found.iter().cloned()) {
-            let known = guests.get(handle).map(|guest| (guest.index, guest.used));
+            let known = remote.get(handle).map(|copy| (copy.index, copy.used));
             match (session, known) {
-                (None, _) => drop(guests.remove(handle)),
+                (None, _) => drop(remote.remove(handle)),
                 (Some(_), Some((newer, _))) if newer > index => {}
-                (Some(session), Some((_, used))) => drop(guests.insert(*handle, Guest { session, index, used })),
-                (Some(session), None) if guests.len() < ISLAND_SESSIONS_MAX => {
-                    guests.insert(*handle, Guest { session, index, used: Instant::now() });
+                (Some(session), Some((_, used))) => drop(remote.insert(*handle, RemoteSession { session, index, used })),
+                (Some(session), None) if remote.len() < ISLAND_SESSIONS_MAX => {
+                    remote.insert(*handle, RemoteSession { session, index, used: Instant::now() });
                 }
                 // Not cached: it is fetched for each request, and becomes unusable here if the link fails.
                 (Some(_), None) => {}
@@ -129,11 +129,11 @@ impl Sessions {
         Ok(found)
     }
 
-    /// Keeps the guests as current as the mirror, until it is dropped. It sends nothing while there are none.
-    pub async fn keep_guests(&self) {
+    /// Keeps the remote sessions as current as the mirror, until it is dropped. It sends nothing while there are none.
+    pub async fn keep_remote_sessions(&self) {
         loop {
             self.directory.pause(REFRESH).await;
-            let outdated = self.outdated_guests();
+            let outdated = self.outdated_remote_sessions();
             for handles in outdated.chunks(SEEN_MAX) {
                 if let Err(error) = self.fetch(handles.to_vec()).await {
                     tracing::debug!(%error, "the sessions of other stations were not refreshed");
@@ -143,13 +143,13 @@ impl Sessions {
         }
     }
 
-    fn outdated_guests(&self) -> Vec<Hash> {
-        let mut guests = lock(&self.guests);
-        if guests.is_empty() || injected("guest-session-never-ends") {
+    fn outdated_remote_sessions(&self) -> Vec<Hash> {
+        let mut remote = lock(&self.remote);
+        if remote.is_empty() || injected("guest-session-never-ends") {
             return Vec::new();
         }
         let (is_partial, applied) = (is_partial(&self.directory), self.applied());
-        guests.retain(|_, guest| is_partial && guest.used.elapsed() < UNUSED);
-        guests.iter().filter(|(_, guest)| guest.index < applied).map(|(handle, _)| *handle).collect()
+        remote.retain(|_, copy| is_partial && copy.used.elapsed() < UNUSED);
+        remote.iter().filter(|(_, copy)| copy.index < applied).map(|(handle, _)| *handle).collect()
     }
 }

@@ -35,12 +35,12 @@ use crate::records::{DATASET, Records};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::screening::index_metrics::SearchMetrics;
-use crate::screening::question::ScreeningQuery;
-pub use again::Again;
+use crate::screening::query::ScreeningQuery;
+pub use again::RebuiltHits;
 pub use denied::denied_record;
 pub use hits::{Judge, Kept};
 pub use joint::{GroupHits, ask_together, is_short};
-pub use late::Lasted;
+pub use late::HistoricalHit;
 use tokio::sync::{Notify, watch};
 pub use trust::Doubt;
 
@@ -57,6 +57,14 @@ pub struct RecordExplained {
     /// The score from which it is a hit.
     pub threshold: Score,
     pub explained: Explained,
+}
+
+/// How a replica's indexer runs.
+#[derive(Clone, Copy)]
+pub struct IndexerSettings {
+    pub work: Work,
+    /// How long it batches changes, because indexing one record costs nearly as much as many.
+    pub linger: Duration,
 }
 
 /// One replica's indexes; clones share them.
@@ -86,14 +94,13 @@ struct Inner {
 }
 
 impl Replica {
-    /// The indexer batches changes for the given delay, because indexing one record costs nearly as much as many.
     pub fn new(
         group: Group,
         index: Arc<Compartments>,
         tables: Arc<Tables>,
         records: Records,
         metrics: SearchMetrics,
-        (work, linger): (Work, Duration),
+        IndexerSettings { work, linger }: IndexerSettings,
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
         let (hurry, stepped, changed, purged, pinned, last_search, sharing) = Default::default();
@@ -152,13 +159,13 @@ impl Replica {
     }
 
     /// Why a record does or does not match a query. None if it is absent or hidden from the caller.
-    pub fn explain(&self, share: &Share, id: RecordId, question: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
+    pub fn explain(&self, share: &Share, id: RecordId, screening: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
         // Read the index before the state, as a query does.
         let covered = self.views().covered();
         share.read_watch(|state| {
             let record = state.record(DATASET, id)?.filter(|record| record.header.kind == RecordKind::Lookout);
             let Some(record) = record else { return Ok(Err(ApiError::NoRecord)) };
-            let record = match question.visibility.admit(Hidden::new(record)) {
+            let record = match screening.visibility.admit(Hidden::new(record)) {
                 Ok(record) => record.into_inner(),
                 Err(denial) => return Ok(Err(ApiError::Hidden(denial))),
             };
@@ -171,7 +178,7 @@ impl Replica {
             };
             let list = record.header.source.as_ref().map(|source| &source.list);
             let (threshold, explained) =
-                question.explain(list, &opened.lookout, &opened.prepared, &self.0.judge.tables);
+                screening.explain(list, &opened.lookout, &opened.prepared, &self.0.judge.tables);
             Ok(Ok(RecordExplained {
                 group: share.id(),
                 version: record.header.version,

@@ -30,6 +30,7 @@ use search::{Compartments, IndexChange, Place, Sought, sentence};
 use super::*;
 use crate::gate::cut::Visibility;
 use crate::keys::Keys;
+use crate::screening::query::Readings;
 use crate::screening::replica::denied::denied;
 use crate::screening::replica::joint::find_leads;
 
@@ -213,7 +214,7 @@ fn ask() -> impl Strategy<Value = Ask> {
 }
 
 impl Ask {
-    fn question(&self, visibility: Visibility) -> ScreeningQuery {
+    fn screening_query(&self, visibility: Visibility) -> ScreeningQuery {
         let country = self.country.then(|| code_of("RUS").expect("a country").to_string());
         let query = Query {
             name: self.name.clone(),
@@ -232,12 +233,13 @@ impl Ask {
             weighing: Weighing { birth_date: false, ..Weighing::ALL },
         };
         let policies = Policies { version: 1, policies: if self.policies { vec![own] } else { Vec::new() } };
-        let rules = crate::screening::question::Rules {
+        let rules = crate::screening::query::Rules {
             policies,
             purpose: Purpose::new("primary").expect("a code"),
             list_size: Some(Default::default()),
         };
-        ScreeningQuery::new((&query.into(), &[]), NOW, threshold, rules, visibility, &tables())
+        let readings = Readings { main: &query.into(), others: &[] };
+        ScreeningQuery::new(readings, NOW, threshold, rules, visibility, &tables())
     }
 
     fn hits(
@@ -248,9 +250,9 @@ impl Ask {
         index: Option<&Compartments>,
         queued: &[RecordId],
     ) -> Vec<Hit> {
-        let question = self.question(visibility.clone());
+        let screening = self.screening_query(visibility.clone());
         let (views, sources) = self.sources(judge, world, index, queued);
-        let (mut hits, _) = select_from(&question, &sources, &views);
+        let (mut hits, _) = select_from(&screening, &sources, &views);
         model::screening::primary::shorten(&mut hits, self.limit);
         hits
     }
@@ -264,10 +266,10 @@ impl Ask {
         index: &Compartments,
         queued: &[RecordId],
     ) -> Denied {
-        let (question, (views, sources)) =
-            (self.question(visibility.clone()), self.sources(judge, world, Some(index), queued));
-        let leads = find_leads(&question, &views, far_off()).expect("answers");
-        Denied::of(denied(&question, &sources, &views, &leads, far_off()).expect("reads"))
+        let (screening, (views, sources)) =
+            (self.screening_query(visibility.clone()), self.sources(judge, world, Some(index), queued));
+        let leads = find_leads(&screening, &views, far_off()).expect("answers");
+        Denied::of(denied(&screening, &sources, &views, &leads, far_off()).expect("reads"))
     }
 
     /// As in `Replica::ask`, a query without a name uses neither index nor feed.
@@ -289,10 +291,10 @@ fn far_off() -> Instant {
 }
 
 /// The matches, and how many records were read for them.
-fn select_from(question: &ScreeningQuery, sources: &[Source<'_>], views: &[search::Views]) -> (Vec<Hit>, usize) {
-    let mut selection = Selection::new(question, sources, far_off());
+fn select_from(screening: &ScreeningQuery, sources: &[Source<'_>], views: &[search::Views]) -> (Vec<Hit>, usize) {
+    let mut selection = Selection::new(screening, sources, far_off());
     selection.add_stored(&[]).expect("reads");
-    selection.add_leads(&mut find_leads(question, views, far_off()).expect("answers")).expect("reads");
+    selection.add_leads(&mut find_leads(screening, views, far_off()).expect("answers")).expect("reads");
     let (hits, effort) = selection.finish().expect("answers");
     (hits, effort.fetched)
 }

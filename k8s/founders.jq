@@ -1,4 +1,4 @@
-# The first accounts of docs/operate/install.md#bootstrap, for `portcullis access founding hold`. Put in your agency, people, station and their real dates.
+# The first accounts of docs/operate/install.md#bootstrap, for `portcullis founding hold`. Put in your agency, people, station and their real dates.
 # Arguments: $cluster, $day on which investigations and courses were passed, and $keys, the public signing keys by user.
 # A restore must be signed by two, such as the operator and the auditor.
 def founder($user; $category; $role): {

@@ -25,7 +25,7 @@ spec:
       containers:
         - name: gateway
           image: portcullis
-          command: [portcullis, service, gateway]
+          command: [portcullis, gateway]
           args:
             - --endpoints=$(ENDPOINTS)
             - --http=0.0.0.0:8081

@@ -25,7 +25,7 @@ spec:
       containers:
         - name: portal
           image: portcullis
-          command: [portcullis, service, portal]
+          command: [portcullis, portal]
           args:
             - --endpoints=$(ENDPOINTS)
             - --public-url=$(PUBLIC_URL)

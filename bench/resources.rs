@@ -5,9 +5,7 @@
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{
-    Playground, PlaygroundOptions, memory, processor_time, query_named, wait_for, workspace_root,
-};
+use portcullis_tests::{Playground, PlaygroundOptions, memory, processor_time, query_named, wait_for, workspace_root};
 
 /// The limit on a node's memory with the OFAC list.
 const MEMORY_MAX: u64 = 300 << 20;

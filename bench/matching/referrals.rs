@@ -8,7 +8,7 @@ use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 use search::grade::{Grade, Grader, Issued};
 use search::{PreparedQuery, Scorer, Sought, is_candidate};
 
-use super::{TestCase, Failure, Matcher};
+use super::{Failure, Matcher, TestCase};
 
 impl Matcher<'_> {
     /// Prints a Markdown row for each kind of query, by script and for all scripts.

@@ -61,7 +61,8 @@ pub struct Rate {
 
 /// One in `every` of the day's calls, in a fixed shuffled order.
 pub fn shuffled_calls(border: Border, every: usize) -> Vec<v1::InspectRequest> {
-    let mut calls: Vec<_> = border.calls().step_by(every).map(|call| inspect_request(call.crossing)).enumerate().collect();
+    let mut calls: Vec<_> =
+        border.calls().step_by(every).map(|call| inspect_request(call.crossing)).enumerate().collect();
     calls.sort_by_key(|(number, _)| (*number as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     calls.into_iter().map(|(_, call)| call).collect()
 }
@@ -136,7 +137,9 @@ pub fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Va
 }
 
 /// The inspection request of a call.
-pub fn inspect_request(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
+pub fn inspect_request(
+    Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing,
+) -> v1::InspectRequest {
     let message =
         |Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }| v1::Traveller {
             mrz,

@@ -148,10 +148,7 @@ impl Cluster {
         let log_path = log_file(&dir);
         let log = File::create(&log_path).map_err(|error| BenchError::path(&log_path, error))?;
         let mut command = Command::new(program);
-        command
-            .args(["playground", "--ready-within", &READY_MAX.as_secs().to_string()])
-            .args(size)
-            .args(mode.flags());
+        command.args(["playground", "--ready-within", &READY_MAX.as_secs().to_string()]).args(size).args(mode.flags());
         command.arg("--data-dir").arg(&dir).arg("--ready-file").arg(ready_file(&dir));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         bind_to_us(&mut command);

@@ -11,13 +11,13 @@ use crate::bounds::leads;
 use crate::clients::client;
 use crate::cluster::{Cluster, Mode, NODES};
 use crate::error::BenchError;
+use crate::headroom::guarded;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
     chips, day, import, manifest, memory, names, national, purge, scale, self_test, targets, timing, users,
 };
 use crate::report::Report;
-use crate::headroom::guarded;
 use crate::sample::Sample;
 use crate::settle::{rest_after_writes, settle, until_indexed};
 use crate::work::{Kind, Supply};
@@ -185,8 +185,7 @@ impl Run<'_> {
 
     async fn day(&mut self) -> Result<(), BenchError> {
         note("starting a cluster that keeps backups, and a port");
-        let mut cluster =
-            Cluster::start(&self.program, &self.dir.join("day"), RECORDS_GROUPS, Mode::BackedUp).await?;
+        let mut cluster = Cluster::start(&self.program, &self.dir.join("day"), RECORDS_GROUPS, Mode::BackedUp).await?;
         let measured = day::measure(&mut cluster, &self.dir.join("border"), &self.supply, self.args).await?;
         self.output.text(&day::to_text(&measured))?;
         self.report.day = Some(measured);

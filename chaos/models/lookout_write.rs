@@ -25,7 +25,8 @@ use model::command::{Command, Outcome};
 use stateright::{Model, Property};
 
 use crate::support::{
-    AUDIT, BEGIN, Group, Recorded, acknowledge, envelope_for, code, create, deliver, fails, holds, request, token, update,
+    AUDIT, BEGIN, Group, Recorded, acknowledge, code, create, deliver, envelope_for, fails, holds, request, token,
+    update,
 };
 
 /// The successive timestamps that the leader assigns.

@@ -19,7 +19,9 @@ use model::command::Outcome;
 use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
-use crate::support::{AUDIT, BEGIN, Group, Held, Recorded, acknowledge, envelope_for, create, deliver, fails, holds, request};
+use crate::support::{
+    AUDIT, BEGIN, Group, Held, Recorded, acknowledge, create, deliver, envelope_for, fails, holds, request,
+};
 
 /// Messages that one round delivers.
 const ROUND_MAX: usize = 2;

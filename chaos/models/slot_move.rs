@@ -31,7 +31,7 @@ use stateright::{Model, Property};
 
 use crate::slot_side::{Part, Side, Which, digest};
 use crate::support::{
-    AUDIT, BEGIN, Group, acknowledge, envelope_for, code, create, deliver, event, fails, holds, request, update,
+    AUDIT, BEGIN, Group, acknowledge, code, create, deliver, envelope_for, event, fails, holds, request, update,
 };
 
 /// The slot that moves, and one that sends messages to it.

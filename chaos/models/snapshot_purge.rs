@@ -22,7 +22,9 @@ use model::cluster::slots::SlotMap;
 use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
-use crate::support::{AUDIT, BEGIN, Group, acknowledge, envelope_for, create, deliver, event, fails, holds, request, update};
+use crate::support::{
+    AUDIT, BEGIN, Group, acknowledge, create, deliver, envelope_for, event, fails, holds, request, update,
+};
 
 const CRASHES_MAX: u8 = 2;
 

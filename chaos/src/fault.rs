@@ -7,9 +7,9 @@ use model::cluster::level::Level;
 use raft::storage::memory::Which;
 use serde::{Deserialize, Serialize};
 
-use crate::kill_switch::Step;
 use crate::disk::Left;
 use crate::drive::STEADY_AFTER_MS;
+use crate::kill_switch::Step;
 use crate::process::Standstill;
 use crate::rng::Rng;
 use crate::topics::archive::Trouble;

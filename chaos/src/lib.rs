@@ -4,7 +4,7 @@
 #[cfg(not(tokio_unstable))]
 compile_error!("build with --cfg tokio_unstable (.cargo/config.toml): a RUSTFLAGS variable replaces it");
 
-pub mod kill_switch;
+pub mod backup_store;
 pub mod bugs;
 pub mod clock;
 pub mod code_marks;
@@ -16,6 +16,7 @@ pub mod family;
 pub mod fault;
 pub mod history;
 pub mod host;
+pub mod kill_switch;
 pub mod ledger;
 pub mod machine_clock;
 pub mod marks;
@@ -31,7 +32,6 @@ pub mod sharding;
 pub mod topics;
 pub mod totals;
 pub mod trace;
-pub mod backup_store;
 pub mod wire;
 pub mod workload;
 pub mod world;

@@ -208,7 +208,8 @@ impl Groups {
         let routing = self.routing().ok();
         let is_queried = move |group| routing.as_ref().is_none_or(|routing| routing.share(group).is_some());
         let log = self.audit().min_by_key(|group| group.staleness().unwrap_or(Duration::MAX));
-        let others = self.get(GroupId::Directory).into_iter().chain(self.records().filter(move |it| is_queried(it.id())));
+        let others =
+            self.get(GroupId::Directory).into_iter().chain(self.records().filter(move |it| is_queried(it.id())));
         others.chain(log)
     }
 

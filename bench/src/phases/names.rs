@@ -16,10 +16,10 @@ use crate::border::{crossing, load};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::headroom::file_bytes;
 use crate::load::{Latency, latencies};
 use crate::metrics::Scrape;
 use crate::output::{figure, measuring, note, table};
-use crate::headroom::file_bytes;
 use crate::settle::rest;
 
 const SOURCE: &str = "NAMES";

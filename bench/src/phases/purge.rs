@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, interval, sleep};
 
 use crate::args::Args;
-use crate::border::{crossing, load, inspect_request};
+use crate::border::{crossing, inspect_request, load};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;

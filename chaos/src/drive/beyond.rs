@@ -5,9 +5,9 @@ use model::records::record::Dataset;
 use raft::storage::Engine;
 
 use super::{Driver, IntendedState};
+use crate::backup_store::BackupStore;
 use crate::family::beyond::{GO_EXCUSED, GROWN, STOPPED};
 use crate::host::Ended;
-use crate::backup_store::BackupStore;
 
 /// A node that stopped with an error is started again after this time, as a service manager would.
 const RESTART_MS: u64 = 2_000;

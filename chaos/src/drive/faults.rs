@@ -9,12 +9,12 @@ use model::cluster::level::Level;
 use model::cluster::outbox::Destination;
 
 use super::{Driver, IntendedState, Sim, name};
-use crate::kill_switch::Kill;
 use crate::clock::EPOCH_MS;
 use crate::disk::Left;
 use crate::event;
 use crate::family::Family;
 use crate::fault::Kind;
+use crate::kill_switch::Kill;
 use crate::people;
 use crate::process::Standstill;
 use crate::wire::Fate;

@@ -31,6 +31,7 @@ use model::base::ids::GroupId;
 use model::cluster::level::Level;
 use raft::storage::memory::MemoryEngine;
 
+use crate::backup_store::BackupStore;
 use crate::clock::{DAY_MS, EPOCH_MS, SeededEntropy, WallClock};
 use crate::disk::{Disk, Holds, Left};
 use crate::event;
@@ -45,7 +46,6 @@ use crate::oracles::dated::BLIND_MS;
 use crate::process::Process;
 use crate::rng::{Rng, mix};
 use crate::trace::Trace;
-use crate::backup_store::BackupStore;
 use crate::wire::{Connections, HostSide, wire};
 use crate::workload::operator::{Order, Orders};
 use crate::workload::status::Contradiction;
@@ -211,7 +211,8 @@ pub fn run(world: World, trace: Trace) -> Run {
     let contradictions = driver.shared.contradictions().clone();
     driver.play_second_act(&mut sim, &machine_clock);
     driver.end();
-    let Driver { trace, history, monitor, steady, bridged, watch, shared, backup_stores, changes, two_voters, .. } = driver;
+    let Driver { trace, history, monitor, steady, bridged, watch, shared, backup_stores, changes, two_voters, .. } =
+        driver;
     drop(sim);
     let (subjects, travellers) = (shared.subjects, shared.travellers);
     Run {
@@ -626,8 +627,10 @@ impl Driver {
                 event!(self.trace, "ended {id} {} {}", ended.exit_code, ended.reason);
                 self.ended(sim, id, ended, now);
             }
-            let again =
-                self.nodes.get(&id).is_some_and(|node| matches!(node.intended, IntendedState::DownUntil(at) if at <= now));
+            let again = self
+                .nodes
+                .get(&id)
+                .is_some_and(|node| matches!(node.intended, IntendedState::DownUntil(at) if at <= now));
             if again {
                 self.start(sim, id);
             }

@@ -15,6 +15,7 @@ use raft::storage::memory::MemoryEngine;
 use tokio::sync::{mpsc, oneshot};
 
 use super::{Driver, Sim};
+use crate::backup_store::BackupStore;
 use crate::clock::{SeededEntropy, WallClock};
 use crate::event;
 use crate::fault::{Fault, Kind};
@@ -22,7 +23,6 @@ use crate::machine_clock::MachineClock;
 use crate::monitor::{Monitor, Violation};
 use crate::process::Process;
 use crate::rng::mix;
-use crate::backup_store::BackupStore;
 use crate::wire::wire;
 use crate::workload::{ClientEnv, Shared, client_at};
 

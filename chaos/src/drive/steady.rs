@@ -58,7 +58,8 @@ impl Driver {
         for node in self.nodes.values_mut() {
             let runs = node.process.is_alive() && !node.process.is_paused() && !apart.contains(&node.id);
             serving += usize::from(runs);
-            let well = runs && node.intended == IntendedState::Up && !node.stopping && node.slot.inside().groups.is_some();
+            let well =
+                runs && node.intended == IntendedState::Up && !node.stopping && node.slot.inside().groups.is_some();
             if !well {
                 node.disturbed_ms = node.disturbed_ms.max(now);
             }

@@ -58,8 +58,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                     let before_ms = known_before_ms(case, operation, node);
                     let travellers = message.travellers.iter().zip(&answer.travellers);
                     let whole = travellers.filter(|(_, reported)| reported.crossings.len() < CROSSINGS_AT_THE_LANE_MAX);
-                    wrong
-                        .extend(whole.filter_map(|(presented, reported)| omitted(&presented.document, before_ms, &reported.crossings)));
+                    wrong.extend(whole.filter_map(|(presented, reported)| {
+                        omitted(&presented.document, before_ms, &reported.crossings)
+                    }));
                 }
             }
             _ => {}

@@ -77,8 +77,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let (recorded, presented) = (crossings.len(), message.travellers.len());
         let places = crossings.iter().map(|(_, crossing)| crossing);
         let mut pairs = (1..).zip(places).zip(&message.travellers);
-        if recorded != presented || !pairs.all(|((place, crossing), decided)| records_decision(crossing, place, decided)) {
-            let what = format!("{encounter} was decided on for {presented} travellers, {recorded} crossings say otherwise");
+        if recorded != presented
+            || !pairs.all(|((place, crossing), decided)| records_decision(crossing, place, decided))
+        {
+            let what =
+                format!("{encounter} was decided on for {presented} travellers, {recorded} crossings say otherwise");
             found.push((now, what));
         }
     }
@@ -90,7 +93,8 @@ fn deliveries(case: &Case<'_>) -> Findings {
     let (mut found, mut logs) = (Vec::new(), BTreeMap::new());
     let spooled: Vec<_> =
         case.evidence.events().map(|event| &event.leaf.header).filter(|it| carries_decision(it)).collect();
-    for ((id, _), seen) in case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Secondary)
+    for ((id, _), seen) in
+        case.seen.other_records.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Secondary)
     {
         logs.extend(case.opened::<Body>(&seen.record).map(|body| (*id, (seen.record.header.created.at, body))));
     }

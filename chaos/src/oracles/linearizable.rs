@@ -156,7 +156,8 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
         Call::Remove { message, .. } => {
             let expected = message.expected_version;
             let by = operation.user.clone();
-            let kind = if stale { Kind::Stale { expected } } else { Kind::Remove { expected, by, alone: false, acked } };
+            let kind =
+                if stale { Kind::Stale { expected } } else { Kind::Remove { expected, by, alone: false, acked } };
             (message.id.parse().ok()?, kind)
         }
         // A request to take an approved lookout off primary is stale if another change overtakes it.
@@ -189,8 +190,10 @@ fn step(number: usize, operation: &Operation) -> Option<(RecordId, Step)> {
 }
 
 fn ended(number: usize, operation: &Operation, kind: Kind) -> Step {
-    let definite =
-        operation.ended.as_ref().filter(|(_, _, result)| result.as_ref().err().is_none_or(|error| !error.outcome_unknown));
+    let definite = operation
+        .ended
+        .as_ref()
+        .filter(|(_, _, result)| result.as_ref().err().is_none_or(|error| !error.outcome_unknown));
     let ended = definite.map_or(u64::MAX, |(order, _, _)| *order);
     Step { number, begun: operation.begun, ended, kind }
 }
@@ -222,7 +225,9 @@ fn after(record: &Option<Record>, step: &Kind) -> Option<Option<Record>> {
             let record = record.as_ref().filter(|record| *expected == 0 || record.version == *expected)?;
             let next = match &record.removal_by {
                 Some(removal_by) if removal_by == by && !alone => record.clone(),
-                None if !alone => Record { version: record.version + 1, removal_by: Some(by.clone()), ..record.clone() },
+                None if !alone => {
+                    Record { version: record.version + 1, removal_by: Some(by.clone()), ..record.clone() }
+                }
                 _ => Record { version: record.version + 1, active: false, ..record.clone() },
             };
             let fits = record.active && acked.is_none_or(|acked| acked == next.version);

@@ -64,8 +64,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         && let Kind::Place { voters, .. } = fault.kind
         && let Some(replica) = case.run.replicas.iter().find(|replica| replica.status.voters.len() != voters as usize)
     {
-        found
-            .push((fault.at_ms, format!("{voters} were to vote in {}, and {:?} do", replica.group, replica.status.voters)));
+        found.push((
+            fault.at_ms,
+            format!("{voters} were to vote in {}, and {:?} do", replica.group, replica.status.voters),
+        ));
     }
     // The run must have reached a steady state.
     if !case.run.closed {

@@ -57,7 +57,7 @@ use model::keys::seal::{Keyring, Scope};
 use model::records::lookout::Lookout;
 use model::records::record::StoredRecord;
 
-use crate::drive::{Run, FinalReplica};
+use crate::drive::{FinalReplica, Run};
 use crate::history::Operation;
 use crate::host::keyring;
 use crate::monitor::{Seen, Violation};

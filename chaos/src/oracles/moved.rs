@@ -16,7 +16,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             case.run.trace.mark(if seen.group == home { "a record that came back" } else { "a record that moved" });
         }
         let whole = case.run.replicas.iter().filter(|replica| replica.group.is_records() && case.is_whole(replica));
-        for replica in whole.filter(|replica| replica.holds.versions.contains(&(*id, *number)) != (replica.group == home)) {
+        for replica in
+            whole.filter(|replica| replica.holds.versions.contains(&(*id, *number)) != (replica.group == home))
+        {
             let (has, group, node) = (if replica.group == home { "lacks" } else { "has" }, replica.group, replica.node);
             found
                 .push((now, format!("{group} on node {node} {has} version {number} of {id}, which belongs to {home}")));

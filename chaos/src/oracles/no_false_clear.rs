@@ -25,7 +25,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let Some(event) = case.evidence.of_primary(operation) else { continue };
         let before_ms = known_before_ms(case, operation, event.leaf.header.node);
         for (place, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
-            let is_known = issued.iter().any(|(document, at_ms)| **document == presented.document && *at_ms < before_ms);
+            let is_known =
+                issued.iter().any(|(document, at_ms)| **document == presented.document && *at_ms < before_ms);
             let bad = Passport::of(&presented.document).filter(|it| is_known && *it != Passport::Valid);
             let is_unchecked = reported.document.as_ref().is_some_and(|it| it.state == "unchecked");
             let mut wrong = Vec::from_iter(is_unchecked.then(|| misuse(case, answer, event, place)).flatten());

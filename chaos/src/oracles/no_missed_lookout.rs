@@ -168,7 +168,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let request = request.encode_to_vec();
         let mut all: BTreeMap<RecordId, Expected<'_>> = BTreeMap::new();
         for (weighing, versions) in there {
-            let known = scores.entry((request.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
+            let known =
+                scores.entry((request.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
             score(&query, weighing, versions.iter().map(|(_, version, _)| *version), known, &tables);
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };

@@ -37,7 +37,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         for notice in &mailbox.notices {
             let Notice { number, kind, cause, record, .. } = notice;
             case.run.trace.mark(&format!("notice: {}", Review::of(notice).map_or(kind.code(), Review::code)));
-            if !notified.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind))) {
+            if !notified.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind)))
+            {
                 found.push((now, format!("{group}: notice {number} tells {owner} of {record} and {cause} once more")));
             }
             if !events.get(&cause.0).into_iter().flatten().any(|event| corresponds_to(notice, event, owner)) {

@@ -37,8 +37,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
     }
     for replica in case.run.replicas.iter().filter(|replica| replica.outbox > 0) {
-        let what =
-            format!("{} messages still wait in the outbox of {} on node {}", replica.outbox, replica.group, replica.node);
+        let what = format!(
+            "{} messages still wait in the outbox of {} on node {}",
+            replica.outbox, replica.group, replica.node
+        );
         found.push((end, what));
     }
     found

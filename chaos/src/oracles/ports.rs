@@ -104,7 +104,8 @@ fn histories(case: &Case<'_>) -> Findings {
         let before_ms = known_before_ms(case, operation, event.leaf.header.node);
         for (presented, reported) in message.travellers.iter().zip(&answer.travellers) {
             let due = crossings.values().filter(|(of, at_ms)| *of == presented.document && *at_ms < before_ms).count();
-            let is_own = |it: &&v1::CrossingRecord| crossings.get(&it.id).is_some_and(|(of, _)| *of == presented.document);
+            let is_own =
+                |it: &&v1::CrossingRecord| crossings.get(&it.id).is_some_and(|(of, _)| *of == presented.document);
             let shown = Vec::from_iter(reported.crossings.iter().filter(is_own));
             if shown.len() < due.min(CROSSINGS_AT_THE_LANE_MAX) {
                 let what =

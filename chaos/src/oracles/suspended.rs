@@ -44,8 +44,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             if !case.run.steady.iter().any(|span| span.from_ms <= from && to <= span.to_ms) {
                 continue;
             }
-            let active =
-                |moment: &super::privileges::Moment| moment.account(user).is_none_or(|account| account.profile.is_active());
+            let active = |moment: &super::privileges::Moment| {
+                moment.account(user).is_none_or(|account| account.profile.is_active())
+            };
             if case.privileges.between(from, to).iter().all(active) {
                 let what = format!("{user} was refused {needed} times between {first} and {last} ms, and goes on");
                 found.push((*last, what));

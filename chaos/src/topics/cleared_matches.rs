@@ -173,7 +173,8 @@ async fn keep_reviewing(actor: Actor, listed: Listed) {
         let matches = Vec::from_iter((0..BIRTH_DATES.len()).map(|row| listed.row(row, version)));
         let call = Call::ClearedMatch(Request::Review { lookout: listed.id, version });
         let asking = actor.client.review_matches(v1::ReviewMatchesRequest { matches });
-        if actor.call(&actor.client, call, asking, Answer::Reviewed).await.is_some() && actor.user == people::CUSTODIAN {
+        if actor.call(&actor.client, call, asking, Answer::Reviewed).await.is_some() && actor.user == people::CUSTODIAN
+        {
             actor.shared.trace.mark(OTHER_AGENCY);
         }
         tokio::time::sleep(REVIEW_PAUSE).await;

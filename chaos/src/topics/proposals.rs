@@ -62,7 +62,13 @@ pub(crate) async fn work(mut actor: Actor, registrars: [Client; 2]) {
     }
 }
 
-async fn race(actor: &Actor, registrars: &[Client; 2], round: u64, delays: [Duration; 3], withdraws: bool) -> Option<()> {
+async fn race(
+    actor: &Actor,
+    registrars: &[Client; 2],
+    round: u64,
+    delays: [Duration; 3],
+    withdraws: bool,
+) -> Option<()> {
     let account = |user: String| v1::ProposedAccount {
         personal: Some(v1::Personal { name: format!("Simulated {user}"), ..Default::default() }),
         user,

@@ -4,7 +4,7 @@
 use client::{ClientError, ErrorKind, v1};
 use model::base::ids::{RecordId, RequestId};
 
-use super::{CALL_DEADLINE, Actor, Known, links};
+use super::{Actor, CALL_DEADLINE, Known, links};
 use crate::history::{Answer, Call};
 use crate::people;
 
@@ -71,7 +71,11 @@ pub(super) fn deadline() -> u64 {
 /// A lookout on a subject. Few editions request notices, since each notice changes its group's state.
 fn lookout(actor: &Actor, subject: usize, edition: u64) -> v1::Lookout {
     let wishes = |rest: u64| (edition % 24 == rest).then_some(true);
-    v1::Lookout { notify_on_query: wishes(5), notify_on_encounter: wishes(17), ..actor.shared.lookout(subject, edition) }
+    v1::Lookout {
+        notify_on_query: wishes(5),
+        notify_on_encounter: wishes(17),
+        ..actor.shared.lookout(subject, edition)
+    }
 }
 
 /// Afterwards no lane shows the lookout, but subject queries still find it. Refused if it is already off primary.

@@ -2,7 +2,7 @@
 
 use client::v1;
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, SOURCE, client_of};
+use super::{Actor, CALL_DEADLINE, ClientEnv, SOURCE, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 

@@ -2,7 +2,7 @@
 
 use client::v1;
 
-use super::{CALL_DEADLINE, Actor};
+use super::{Actor, CALL_DEADLINE};
 use crate::history::{Answer, Call};
 
 pub(super) async fn work(mut actor: Actor) {
@@ -17,7 +17,8 @@ pub(super) async fn work(mut actor: Actor) {
                 (size, year) = (0, 0);
             }
             let message = v1::CheckpointRequest { group: String::new(), old_size: size, size: 0, year };
-            let number = actor.shared.history.begin(&actor.user, deadline, Call::Checkpoint { message: message.clone() });
+            let number =
+                actor.shared.history.begin(&actor.user, deadline, Call::Checkpoint { message: message.clone() });
             let result = actor.client.checkpoint(message).await;
             if let Ok(checkpoint) = &result {
                 (size, year) = (checkpoint.size, checkpoint.year);
@@ -25,7 +26,8 @@ pub(super) async fn work(mut actor: Actor) {
             actor.shared.history.end(number, result.map(Answer::Checkpoint));
         } else if audits || actor.rng.percent(50) {
             let message = v1::ReadAuditRequest { limit: 20, ..Default::default() };
-            let number = actor.shared.history.begin(&actor.user, deadline, Call::ReadAudit { message: message.clone() });
+            let number =
+                actor.shared.history.begin(&actor.user, deadline, Call::ReadAudit { message: message.clone() });
             let result = actor.client.read_audit(message).await.map(Answer::Audit);
             actor.shared.history.end(number, result);
         } else if let Some((id, _)) = actor.shared.pick_known(&mut actor.rng, None)

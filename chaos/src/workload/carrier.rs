@@ -106,7 +106,8 @@ async fn submit(actor: &Actor, flight: u64, action: &str, travellers: Vec<v1::Ma
 }
 
 async fn list(actor: &Actor, traveller: &v1::ManifestTraveller, action: &str) {
-    let lookout = person_lookout(&full_name(traveller), &[traveller.birth_date.as_str()], action, "expected on a flight");
+    let lookout =
+        person_lookout(&full_name(traveller), &[traveller.birth_date.as_str()], action, "expected on a flight");
     actor.create_lookout(lookout).await;
 }
 

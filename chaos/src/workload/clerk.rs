@@ -12,7 +12,7 @@ use v1::change_user_request::Change;
 use v1::set_password_request::By;
 
 use super::officer::{ask, draw_query};
-use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, at_terminal, client_of};
+use super::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, at_terminal, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 
@@ -81,8 +81,7 @@ async fn enrol(actor: &Actor, env: &ClientEnv, control: &Client) -> Result<Optio
     change(actor, control, Change::Enrol(Ceremony::of(secret.as_bytes()).digest.to_vec())).await?;
     let world = &actor.shared.world;
     let everywhere = (1..=world.nodes).collect();
-    let Some(terminal) = at_terminal(world, actor.user.as_str(), everywhere, env, Arc::new(InMemory::default()))
-    else {
+    let Some(terminal) = at_terminal(world, actor.user.as_str(), everywhere, env, Arc::new(InMemory::default())) else {
         return Ok(None);
     };
     let (by, new_password) = (Some(By::Enrolment(secret)), PASSWORD.to_string());

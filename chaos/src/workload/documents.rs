@@ -7,7 +7,7 @@ use std::time::Duration;
 use client::{Client, ClientError, v1};
 use model::base::ids::to_hex;
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, Role, client_of, regulars};
+use super::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, Role, client_of, regulars};
 use crate::fault::Kind;
 use crate::history::{Answer, Call};
 use crate::people;

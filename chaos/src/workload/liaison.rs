@@ -12,7 +12,7 @@ use v1::grant::What;
 use v1::memorandum_terms::Subject;
 use v1::standing_fact::Fact;
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, client_of};
+use super::{Actor, CALL_DEADLINE, ClientEnv, client_of};
 use crate::people;
 
 const AGREEMENT: &str = "moa-1";

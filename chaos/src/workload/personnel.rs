@@ -9,7 +9,7 @@ use model::base::ids::RequestId;
 use model::base::time::UnixMillis;
 use v1::change_user_request::Change;
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, Role, client_of, liaison};
+use super::{Actor, CALL_DEADLINE, ClientEnv, Role, client_of, liaison};
 use crate::people;
 use crate::rng::{Rng, mix};
 use crate::topics::{alerts, feeds, proposals, trust};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use model::base::time::UnixMillis;
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_at, lane, officer, regulars, visit};
+use super::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, client_at, lane, officer, regulars, visit};
 use crate::clock::EPOCH_MS;
 use crate::history::{Answer, Call};
 use crate::people;

@@ -6,7 +6,7 @@ use client::{Client, ClientError, v1};
 use futures_util::future::{join, join_all};
 
 use super::archive::{self, SAMPLES};
-use super::{CALL_DEADLINE, Actor, ClientEnv};
+use super::{Actor, CALL_DEADLINE, ClientEnv};
 use crate::history::{Answer, Call};
 
 /// The day that begins during each run.
@@ -25,7 +25,8 @@ pub(super) async fn work(mut actor: Actor, colleague: Client, env: ClientEnv) {
             continue;
         }
         let holds = [0, RACE_MS / 4, RACE_MS].map(|latest_ms| {
-            let record = archive::id(batch * SAMPLES.len() + actor.rng.below(SAMPLES.len() as u64) as usize).to_string();
+            let record =
+                archive::id(batch * SAMPLES.len() + actor.rng.below(SAMPLES.len() as u64) as usize).to_string();
             let (matter, reason) = (format!("matter-{batch}-{latest_ms}"), "litigation".into());
             (
                 actor.rng.between(0, latest_ms),
@@ -82,7 +83,8 @@ async fn purge(actor: &Actor, env: &ClientEnv) {
         tokio::time::sleep(POLL).await;
         let listing = actor.client.purge_certificates(v1::ListPurgeCertificatesRequest { up_to: 0, page_size: 3 });
         let listed = actor.call(&actor.client, Call::Certificates, listing, Answer::Certificates).await;
-        if actor.shared.is_closing() || listed.is_none_or(|list| list.certificates.iter().all(|it| !it.finished_at.is_empty()))
+        if actor.shared.is_closing()
+            || listed.is_none_or(|list| list.certificates.iter().all(|it| !it.finished_at.is_empty()))
         {
             return;
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, v1};
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_of, listed};
+use super::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, client_of, listed};
 use crate::history::{Answer, Call};
 use crate::{event, people};
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use client::{Client, v1};
 
-use super::officer::{ask, deadline, draw_query};
 use super::Actor;
+use super::officer::{ask, deadline, draw_query};
 use crate::history::{Answer, Call};
 
 pub(super) async fn work(mut actor: Actor) {

@@ -6,7 +6,7 @@ use model::base::ids::RecordId;
 use model::base::time::UnixMillis;
 
 use super::agency::deadline;
-use super::{CALL_DEADLINE, Actor, Known, ClientEnv, client_of};
+use super::{Actor, CALL_DEADLINE, ClientEnv, Known, client_of};
 use crate::history::{Answer, Call};
 use crate::people;
 

@@ -8,7 +8,7 @@ use client::{Client, InMemory, SessionStore};
 use model::base::limits::DECISION_VALID_MS;
 use tokio::time::sleep;
 
-use super::{CALL_DEADLINE, Actor, ClientEnv, QUERY_DEADLINE, client_of, config_of, pinned};
+use super::{Actor, CALL_DEADLINE, ClientEnv, QUERY_DEADLINE, client_of, config_of, pinned};
 use crate::history::Answer;
 use crate::people;
 
@@ -41,7 +41,8 @@ pub(super) async fn keep_visiting(actor: &Actor, env: &ClientEnv, node: u64) -> 
 
 /// A client of one node that has a session and cannot begin another.
 fn in_session(actor: &Actor, env: &ClientEnv, node: u64, session: &str) -> Option<Client> {
-    let (config, store) = (config_of(&actor.shared.world, &actor.user, vec![node], QUERY_DEADLINE), InMemory::default());
+    let (config, store) =
+        (config_of(&actor.shared.world, &actor.user, vec![node], QUERY_DEADLINE), InMemory::default());
     store.save(Some(session)).ok()?;
     let network = env.network.shows(&people::certificate_name(&actor.user)?);
     Client::connect_with(config, network, env.clock.clone(), env.entropy.clone(), Arc::new(store)).ok().map(pinned)

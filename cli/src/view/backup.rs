@@ -104,7 +104,11 @@ pub(crate) fn by_group<'a>(
         for answer in answers.iter().filter(|answer| answer.keeps) {
             // An older node lists no groups, and backs up all of them.
             let unlisted = if answer.groups.is_empty() { answer.complete_ms } else { 0 };
-            let ms = answer.groups.iter().find(|status| status.group == *group).map_or(unlisted, |status| status.complete_ms);
+            let ms = answer
+                .groups
+                .iter()
+                .find(|status| status.group == *group)
+                .map_or(unlisted, |status| status.complete_ms);
             nodes.extend((ms > 0).then_some(answer.node));
             *until = ms.max(*until);
         }

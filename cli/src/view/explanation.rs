@@ -111,8 +111,7 @@ impl Explanation {
             let fields = fields.map(|field| format!("the {} {}", field.name(), field.value));
             let fields = fields.collect::<Vec<_>>().join(" and ");
             let effect = if supposed.found { "and match" } else { "and still not match" };
-            let _ =
-                writeln!(text, "  {:<12} With {fields} it would score {} % {effect}.", "", percent(supposed.score));
+            let _ = writeln!(text, "  {:<12} With {fields} it would score {} % {effect}.", "", percent(supposed.score));
         }
         write_reasons(&mut text, &self.sentence, &self.explanation);
         let word_matches: Vec<&WordMet> = self.explanation.iter().flat_map(|evidence| &evidence.words).collect();

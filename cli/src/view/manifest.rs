@@ -211,8 +211,7 @@ pub struct CarrierData(pub v1::PassengerRecord);
 
 impl Serialize for CarrierData {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let value =
-            crate::messages::to_json(&self.0).map_err(<S::Error as serde::ser::Error>::custom)?;
+        let value = crate::messages::to_json(&self.0).map_err(<S::Error as serde::ser::Error>::custom)?;
         value.serialize(serializer)
     }
 }

@@ -475,7 +475,8 @@ impl Diagnosis {
             }
             Some(_) => {}
         }
-        let Some(latest) = reports().max_by_key(|it| it.lists.iter().map(|list| list.begun_ms.max(list.ended_ms)).max())
+        let Some(latest) =
+            reports().max_by_key(|it| it.lists.iter().map(|list| list.begun_ms.max(list.ended_ms)).max())
         else {
             return;
         };

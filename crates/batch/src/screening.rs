@@ -169,7 +169,9 @@ fn merge_hits(hits: &mut Vec<Hit>, others: Vec<Hit>) {
     let is_weak =
         |hit: &Hit| hit.explanation.iter().any(|it| it.note.contains(model::screening::screen::ONLY_WEAK_ALIAS));
     hits.extend(others);
-    hits.sort_by(|a, b| (severity_rank(a), is_weak(a)).cmp(&(severity_rank(b), is_weak(b))).then(b.score.total_cmp(&a.score)));
+    hits.sort_by(|a, b| {
+        (severity_rank(a), is_weak(a)).cmp(&(severity_rank(b), is_weak(b))).then(b.score.total_cmp(&a.score))
+    });
     let mut seen = std::collections::HashSet::new();
     hits.retain(|hit| seen.insert(hit.id.clone()));
 }

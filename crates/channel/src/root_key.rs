@@ -86,7 +86,8 @@ pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootK
         annotations: kept.annotations.iter().map(annotation).collect::<Result<_, RootKeyError>>()?,
     };
     let opened =
-        call_service(socket, DEADLINE, async |mut service| Ok(service.decrypt(request.clone()).await?.into_inner())).await?;
+        call_service(socket, DEADLINE, async |mut service| Ok(service.decrypt(request.clone()).await?.into_inner()))
+            .await?;
     let opened = Zeroizing::new(opened.plaintext);
     let other = || failed(socket, format!("decrypted {} bytes, the wrong length for a root key", opened.len()));
     let key = Secret::new(<[u8; KEY_BYTES]>::try_from(opened.as_slice()).map_err(|_| other())?);

@@ -72,8 +72,10 @@ impl Client {
     /// The same caller and session, over other endpoints.
     pub(crate) fn over(&self, endpoints: Endpoints, config: Config) -> Self {
         let Shared { identity, clock, entropy, session_state, .. } = &*self.shared;
-        let (identity, clock, entropy, session_state) = (identity.clone(), clock.clone(), entropy.clone(), session_state.clone());
-        let shared = Arc::new(Shared { config, identity, endpoints: Arc::new(endpoints), clock, entropy, session_state });
+        let (identity, clock, entropy, session_state) =
+            (identity.clone(), clock.clone(), entropy.clone(), session_state.clone());
+        let shared =
+            Arc::new(Shared { config, identity, endpoints: Arc::new(endpoints), clock, entropy, session_state });
         Self { shared, ..self.clone() }
     }
 }

@@ -143,7 +143,8 @@ impl Members<'_> {
 
 /// The answer with the newest directory, among those of the same cluster as the first one.
 fn best_view(statuses: &[EndpointStatus]) -> Option<&v1::StatusResponse> {
-    let mut views = statuses.iter().filter_map(|it| it.status.as_ref().ok()).filter(|it| !it.nodes.is_empty()).peekable();
+    let mut views =
+        statuses.iter().filter_map(|it| it.status.as_ref().ok()).filter(|it| !it.nodes.is_empty()).peekable();
     let first = *views.peek()?;
     let applied =
         |view: &v1::StatusResponse| view.groups.iter().find(|it| it.group == "directory").map(|it| it.applied);

@@ -123,7 +123,8 @@ impl Client {
         Box::pin(async move {
             let session_state = &self.shared.session_state;
             let late = || ClientError::unavailable("timed out starting a session");
-            let _one_at_a_time = tokio::time::timeout_at(until, session_state.logging_on.lock()).await.map_err(|_| late())?;
+            let _one_at_a_time =
+                tokio::time::timeout_at(until, session_state.logging_on.lock()).await.map_err(|_| late())?;
             if session_state.current() != refused || session_state.reload(refused.as_ref())? {
                 return Ok(());
             }

@@ -72,7 +72,13 @@ pub async fn make(
         let document = Arc::new(Mutex::new(document));
         let (rest, kind) = (document.clone(), method.input());
         let message = stream::once(async move {
-            document.lock().await.message(&parser, kind).await.map_err(|problem| drop(problem_sender.send(problem))).ok()
+            document
+                .lock()
+                .await
+                .message(&parser, kind)
+                .await
+                .map_err(|problem| drop(problem_sender.send(problem)))
+                .ok()
         });
         let answer = grpc.client_streaming(call.map(|()| message.filter_map(ready)), path, codec).await;
         if answer.is_err()

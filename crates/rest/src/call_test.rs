@@ -76,7 +76,8 @@ fn screen(
     }
     let metadata_of = |key| request.metadata().get(key).map(|value| value.to_str().expect("text").to_string());
     let remote = request.extensions().get::<Remote>().map(|remote| remote.address.clone());
-    let arrived = [Some(question.name), metadata_of(metadata::USER), metadata_of("grpc-timeout"), metadata_of("cookie"), remote];
+    let arrived =
+        [Some(question.name), metadata_of(metadata::USER), metadata_of("grpc-timeout"), metadata_of("cookie"), remote];
     let warnings = arrived.into_iter().flatten().map(|text| v1::Warning { text, ..Default::default() }).collect();
     Ok(tonic::Response::new(answer_of(method, &v1::ScreenResponse { warnings, ..Default::default() })))
 }

@@ -161,7 +161,11 @@ impl AlertService {
         // After a conflict, the next attempt finds the colleague's acknowledgement. The deadline limits the loop.
         loop {
             let batch = self.acknowledgement_batch(admitted, &request.inspections).await?;
-            match self.writer.write_entries_audited(admitted, EventKind::CaseWrite, own, &request_bytes[..], batch).await {
+            match self
+                .writer
+                .write_entries_audited(admitted, EventKind::CaseWrite, own, &request_bytes[..], batch)
+                .await
+            {
                 Err(error) if is_conflict(&error) => {}
                 written => return Ok(Released::by_outbox(&written?, Vec::new())),
             }

@@ -93,7 +93,10 @@ impl CaseService {
             if self.case_reader.override_in_force(admitted, file.case.match_mut(lookout)?).await?.is_some() {
                 return Err(Invalid::new("lookout", "already has an override from this case".into()).into());
             }
-            file = file.after(Step::Override(lookout, id, override_request.reason.clone()), &actor(admitted, &seen, function))?;
+            file = file.after(
+                Step::Override(lookout, id, override_request.reason.clone()),
+                &actor(admitted, &seen, function),
+            )?;
         }
         let draft = self.case_writer.file_draft(&worker, Heading::after(seen.header), &file).await?;
         let outcome = self

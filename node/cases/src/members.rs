@@ -54,13 +54,16 @@ impl Change<'_> {
             (Some(CaseState::InProgress), Function::SecondaryInspect) => {
                 self.has(|it| matches!(it, RequestedStep::Conclude(_)))
             }
-            (Some(CaseState::Submitted), Function::CaseApprove) => self.has(|it| matches!(it, RequestedStep::SignOff(_))),
+            (Some(CaseState::Submitted), Function::CaseApprove) => {
+                self.has(|it| matches!(it, RequestedStep::SignOff(_)))
+            }
             _ => false,
         }
     }
 
     fn needs_party(&self, function: Function) -> bool {
-        let decides = has_vehicle_hit(&self.file) && self.has(|it| matches!(it, RequestedStep::Confirm(_) | RequestedStep::Reject(_)));
+        let decides = has_vehicle_hit(&self.file)
+            && self.has(|it| matches!(it, RequestedStep::Confirm(_) | RequestedStep::Reject(_)));
         let screens = self.has(|it| matches!(it, RequestedStep::Take(_) | RequestedStep::Correct(_)));
         self.is_current && self.seen.inspection().is_some() && (decides || screens || self.finishes(function))
     }
@@ -169,10 +172,17 @@ impl CaseService {
         }
         let mut seen = self.case_reader.case_by_id(admitted, record_id(&requested.id)?).await?;
         self.may_work(admitted, &seen, function)?;
-        if requested.steps.iter().any(|it| matches!(it.step, Some(RequestedStep::Depart(_) | RequestedStep::Reopen(_)))) {
+        if requested.steps.iter().any(|it| matches!(it.step, Some(RequestedStep::Depart(_) | RequestedStep::Reopen(_))))
+        {
             seen = self.case_reader.with_departure(admitted, seen).await?;
         }
-        Ok(Change { requested, place, file: seen.file(), is_current: is_current(&seen, requested.expected_version)?, seen })
+        Ok(Change {
+            requested,
+            place,
+            file: seen.file(),
+            is_current: is_current(&seen, requested.expected_version)?,
+            seen,
+        })
     }
 
     async fn apply_changes(
@@ -198,7 +208,9 @@ impl CaseService {
                 let next = Box::pin(next).await;
                 // Callers of the call for one case get a warning at sign-off instead.
                 let next = next.and_then(|file| match requested.step {
-                    Some(RequestedStep::Conclude(_)) if change.place.is_some() => require_class(&file.case).map(|()| file),
+                    Some(RequestedStep::Conclude(_)) if change.place.is_some() => {
+                        require_class(&file.case).map(|()| file)
+                    }
                     _ => Ok(file),
                 });
                 change.file = next.map_err(|error| of_member(within(error, &format!("steps[{at}]")), change.place))?;
@@ -293,7 +305,9 @@ impl CaseService {
     /// What follows a stored change: owners' notices, and warnings.
     async fn follow_change(&self, admitted: &Admitted, change: &Change<'_>) -> Vec<message::Warning> {
         let (case, mut warnings) = (&change.file.case, Vec::new());
-        if change.has(|it| matches!(it, RequestedStep::SendBack(_))) && case.matches.iter().any(|it| it.override_id.is_some()) {
+        if change.has(|it| matches!(it, RequestedStep::SendBack(_)))
+            && case.matches.iter().any(|it| it.override_id.is_some())
+        {
             let text = "an override from this inspection stays in force until it is ended".into();
             warnings.push(message::Warning { field: "send_back".into(), text });
         }

@@ -13,7 +13,7 @@ use raft::incarnation::OUTDATED_FILE;
 use raft::readmission::{DAMAGED_FILE, FLOORS_FILE, PEERS_FILE, RESET_FILE};
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 
-use super::join::{identity_from, bootstrap_router};
+use super::join::{bootstrap_router, identity_from};
 use node_core::config::{Config, Start};
 use node_core::runtime::env::Env;
 use node_core::runtime::identity::{self, Identity, IdentityError};

@@ -3,7 +3,7 @@
 use proto::v1::{self, import_request::Step, imports_client::ImportsClient};
 use serde_json::{Value, json};
 
-use crate::cluster::{Cluster, User, officer_request, create, new_id};
+use crate::cluster::{Cluster, User, create, new_id, officer_request};
 
 const NAME: &str = "Ottoline Vandersloot";
 

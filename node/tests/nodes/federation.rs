@@ -96,7 +96,10 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
     assert_eq!(coverage(&novice)["certified"], false);
     novice.fails(ASK, json!({"plate": "ABC123"}), "R11");
     system.fails(ASK, json!({"plate": "ABC123"}), "not-a-person");
-    assert_eq!(outcome_and_statuses(&ann, &query_partners(&ann, json!({}))), json!(["incomplete", ["no-gateway", "no-gateway"]]));
+    assert_eq!(
+        outcome_and_statuses(&ann, &query_partners(&ann, json!({}))),
+        json!(["incomplete", ["no-gateway", "no-gateway"]])
+    );
 
     let [ncic, nlets, iii] = [ncic, nlets, iii].map(Relay::leased);
     for (status, outcome) in [("checked", "clear"), ("partial", "incomplete"), ("circuit-open", "incomplete")] {
@@ -120,7 +123,10 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
     let refusal = bob.try_call(ASK, json!({"plate": "ABC123"})).unwrap_err();
     assert!(refusal.contains("R10") || refusal.contains("session-needed"), "{refusal}");
     system.fails("FederationRelay/Take", json!({"interface": "ncic", "queries": 1}), "R11");
-    assert_eq!(outcome_and_statuses(&ann, &query_partners(&ann, json!({}))), json!(["incomplete", ["agreement-ended", "agreement-ended"]]));
+    assert_eq!(
+        outcome_and_statuses(&ann, &query_partners(&ann, json!({}))),
+        json!(["incomplete", ["agreement-ended", "agreement-ended"]])
+    );
 }
 
 fn criminal_history_needs_a_purpose(hub: &Hub, iii: &Relay, ncic: &Relay) {

@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
-use crate::cluster::{Cluster, DEADLINE, officer_request, create, new_id, request_as, steps, until};
+use crate::cluster::{Cluster, DEADLINE, create, new_id, officer_request, request_as, steps, until};
 
 const SOURCE: &str = "list";
 const NAME: &str = "Fabrizio Mwangi";
@@ -189,7 +189,8 @@ fn the_default_limit_holds_an_import_without_a_preview_and_lets_its_additions_th
         for row in [99, 299] {
             assert_eq!(stored(&channel, row).await.state, "active");
         }
-        let answer = SourcesClient::new(channel.clone()).alerts(officer_request(v1::SourceAlertsRequest {})).await.unwrap();
+        let answer =
+            SourcesClient::new(channel.clone()).alerts(officer_request(v1::SourceAlertsRequest {})).await.unwrap();
         let alerts = Vec::from_iter(answer.into_inner().alerts.into_iter().map(|it| (it.kind, it.entries, it.users)));
         assert_eq!(
             alerts,
@@ -223,7 +224,8 @@ struct Preview(mpsc::Sender<v1::PreviewRequest>, Streaming<v1::PreviewResponse>)
 impl Preview {
     async fn of(channel: &Channel, rows: &[u64]) -> Self {
         let (send, sent) = steps();
-        let mut answers = SourcesClient::new(channel.clone()).preview_list(officer_request(sent)).await.unwrap().into_inner();
+        let mut answers =
+            SourcesClient::new(channel.clone()).preview_list(officer_request(sent)).await.unwrap().into_inner();
         let begin = v1::ImportBegin { source: SOURCE.into(), import_id: "a".repeat(32) };
         send.send(v1::PreviewRequest { step: Some(PreviewStep::Begin(begin)) }).await.unwrap();
         for &row in rows {
@@ -249,7 +251,8 @@ fn a_preview_completes_an_import_only_if_the_source_still_equals_the_list() {
         let finish = v1::PreviewFinish { removes: true, complete_unchanged: true, ..Default::default() };
         import(&channel, "a", &rows, 8).await;
         assert!(Preview::of(&channel, &rows).await.completes(&finish).await);
-        let list = SourcesClient::new(channel.clone()).list(officer_request(v1::ListSourcesRequest::default())).await.unwrap();
+        let list =
+            SourcesClient::new(channel.clone()).list(officer_request(v1::ListSourcesRequest::default())).await.unwrap();
         let last = list.into_inner().sources.remove(0).last.unwrap();
         assert_eq!((last.result.as_str(), last.change.unwrap().unchanged), ("imported", 8));
 
@@ -297,12 +300,15 @@ fn lookouts_that_look_back_together_each_get_their_own_notices() {
         PrimaryClient::new(channel.clone()).inspect(request_as(("jones", "CBP", "primary"), inspection)).await.unwrap();
         let mut expected = BTreeSet::new();
         for name in [OTHER, OTHER, NAME, OTHER, NAME] {
-            let created = LookoutsClient::new(channel.clone()).create(officer_request(create(name))).await.unwrap().into_inner();
+            let created =
+                LookoutsClient::new(channel.clone()).create(officer_request(create(name))).await.unwrap().into_inner();
             expected.extend((name == NAME).then(|| (created.id, "met-before".to_string())));
         }
         until("exactly the matching lookouts have notices", async || {
-            let list =
-                NoticesClient::new(channel.clone()).list(officer_request(v1::ListNoticesRequest::default())).await.unwrap();
+            let list = NoticesClient::new(channel.clone())
+                .list(officer_request(v1::ListNoticesRequest::default()))
+                .await
+                .unwrap();
             BTreeSet::from_iter(list.into_inner().notices.into_iter().map(|it| (it.record, it.kind))) == expected
         })
         .await;

@@ -13,7 +13,7 @@ use raft::storage::{Engine, Op, keys};
 use serde_json::json;
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, officer_request, create, until};
+use crate::cluster::{Cluster, DEADLINE, create, officer_request, until};
 use crate::shards::PORT;
 
 const NAME: &str = "Persis Almqvist";

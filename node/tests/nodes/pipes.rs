@@ -16,7 +16,7 @@ use tonic::Code;
 
 use crate::cluster::certified::{Certified, certificate_of};
 use crate::cluster::people::route_to;
-use crate::cluster::{Cluster, DEADLINE, officer_request, create, steps, until};
+use crate::cluster::{Cluster, DEADLINE, create, officer_request, steps, until};
 
 const RECORDS: GroupId = GroupId::Records(0);
 

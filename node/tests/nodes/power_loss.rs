@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::cluster::{Cluster, officer_request, create, until};
+use crate::cluster::{Cluster, create, officer_request, until};
 use proto::v1;
 use proto::v1::lookouts_client::LookoutsClient;
 use proto::v1::screening_client::ScreeningClient;
@@ -79,7 +79,8 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             let request = create(name);
             let (mut client, message) = (LookoutsClient::new(channel.clone()), request.clone());
             let mut answer = tokio::spawn(async move { client.create(officer_request(message)).await });
-            until("the write has come to both disks", async || disks.iter().all(crate::cluster::Disk::is_sync_blocked)).await;
+            until("the write has come to both disks", async || disks.iter().all(crate::cluster::Disk::is_sync_blocked))
+                .await;
             if let Ok(answer) = tokio::time::timeout(WATCHED, &mut answer).await {
                 let answer = answer.unwrap();
                 // An error is acceptable; an acknowledgement is not.

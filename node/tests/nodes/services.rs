@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::cluster::{Cluster, officer_request, create, until};
+use crate::cluster::{Cluster, create, officer_request, until};
 use proto::v1;
 use proto::v1::audit_client::AuditClient;
 use proto::v1::cluster_client::ClusterClient;
@@ -108,7 +108,10 @@ fn cluster_changes_are_audited_before_and_after_but_monitoring_is_not() {
         nodes.status(officer_request(v1::StatusRequest {})).await.unwrap();
         sessions.banner(officer_request(v1::BannerRequest {})).await.unwrap();
 
-        assert_eq!(sessions.who_am_i(officer_request(v1::WhoAmIRequest {})).await.unwrap_err().code(), Code::FailedPrecondition);
+        assert_eq!(
+            sessions.who_am_i(officer_request(v1::WhoAmIRequest {})).await.unwrap_err().code(),
+            Code::FailedPrecondition
+        );
         nodes.list_keys(officer_request(v1::ListKeysRequest {})).await.unwrap();
         matching.get_policies(officer_request(v1::GetPoliciesRequest::default())).await.unwrap();
         nodes.snapshot(officer_request(v1::SnapshotRequest { group: "records-0".into() })).await.unwrap();

@@ -311,7 +311,8 @@ fn r24_denied_matches_are_shown_only_to_auditors_who_see_the_records() {
     assert_eq!(NAME.len(), NOBODY.len());
     let cluster = Cluster::cut_by_agency();
     cluster.run(1, async |channel| {
-        let comparable = |answer: &v1::ScreenResponse| v1::ScreenResponse { as_of: None, audit: None, ..answer.clone() };
+        let comparable =
+            |answer: &v1::ScreenResponse| v1::ScreenResponse { as_of: None, audit: None, ..answer.clone() };
         let before = comparable(&screened(&channel, BROWN, NAME).await);
         let members = created(&channel, SMITH, NAME, "3", &[]).await;
         let named = created(&channel, SMITH, NAME, "4", &["U:jones"]).await;

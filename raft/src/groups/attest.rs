@@ -262,7 +262,14 @@ impl Attester {
                     Some(node) => groups.compare_with((node, address.clone())).await,
                     None => false,
                 };
-                Reply { address, node, wanted_all: wants_all, shown: watches.then_some(yours), is_compared, witness_reply }
+                Reply {
+                    address,
+                    node,
+                    wanted_all: wants_all,
+                    shown: watches.then_some(yours),
+                    is_compared,
+                    witness_reply,
+                }
             }));
         }
     }
@@ -289,7 +296,8 @@ impl Attester {
             self.groups.mark_outdated(&format!("it is empty, and node {} knows this node's id", witness_reply.witness));
         }
         self.agreed.insert(witness_reply.witness.0);
-        (witness.has_answered, witness.recorded, witness.electorate) = (true, witness_reply.recorded, witness_reply.electorate);
+        (witness.has_answered, witness.recorded, witness.electorate) =
+            (true, witness_reply.recorded, witness_reply.electorate);
         witness.watched_at = Some(Instant::now());
         if let Some((own, shown)) = witness_reply.all.remove(&witness_reply.witness).zip(shown) {
             // The witness has found the record that it was sent in its own history, so a copy cannot overwrite the

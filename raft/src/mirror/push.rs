@@ -261,8 +261,7 @@ impl Pusher {
     fn round(&mut self, audience: Audience, trigger: Trigger) -> Result<Option<Round>, GroupError> {
         let (groups, mut draft) = (self.groups.clone(), Draft::default());
         // First, so that the positions of this beat meet its needs.
-        let has_claim =
-            audience.is_port && trigger == Trigger::Heartbeat && self.heartbeats.is_multiple_of(PORT_BEATS);
+        let has_claim = audience.is_port && trigger == Trigger::Heartbeat && self.heartbeats.is_multiple_of(PORT_BEATS);
         let claim = has_claim.then(|| groups.accepted_claim()).flatten();
         for group in groups.iter() {
             if !feeds(group, audience) {

@@ -167,7 +167,8 @@ impl Subscription {
     }
 
     fn date(&self, entry: Entry, at_ms: u64, now: Instant) -> BeatUpdate {
-        let confirmed = entry.fresh_ms.and_then(|fresh_ms| self.clock_mapping.earliest(fresh_ms)).filter(|at| *at <= now);
+        let confirmed =
+            entry.fresh_ms.and_then(|fresh_ms| self.clock_mapping.earliest(fresh_ms)).filter(|at| *at <= now);
         let age = Duration::from_millis(at_ms.saturating_sub(entry.fresh_ms.unwrap_or(0)));
         let (age_max, overdue_after) = match entry.group {
             GroupId::Records(_) if self.is_port => (RECORDS_AGE_MAX, self.heartbeat * PORT_BEATS + LATE),

@@ -458,7 +458,11 @@ impl Router {
         let (router, to) = (self.clone(), address.to_string());
         // In a task, so that a distant peer gets connected even if this probe gives up, and the next one reaches it.
         let probe = tokio::spawn(async move {
-            router.call(DESCRIBE, (&to, None), deadline + connect_allowance, async |mut peer| peer.describe(request).await).await
+            router
+                .call(DESCRIBE, (&to, None), deadline + connect_allowance, async |mut peer| {
+                    peer.describe(request).await
+                })
+                .await
         });
         let deadline = deadline + round_trip.unwrap_or_default().min(PROBE_EXTRA_MAX);
         tokio::time::timeout(deadline, probe)

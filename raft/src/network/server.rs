@@ -556,7 +556,8 @@ impl Peer for PeerService {
         if request.key_check.as_ref() != router.key_check().0.as_slice() {
             return Err(Status::failed_precondition(OTHER_KEY));
         }
-        let floors = if is_own_cluster && request.wants_floors { self.groups.floors_for(from).await } else { Some(Vec::new()) };
+        let floors =
+            if is_own_cluster && request.wants_floors { self.groups.floors_for(from).await } else { Some(Vec::new()) };
         let floors = floors.ok_or_else(|| Status::aborted("not every group has confirmed that this node has left"))?;
         let acknowledged = self
             .groups
@@ -566,7 +567,8 @@ impl Peer for PeerService {
         let Presence { site, has_spools, spooled, ailments, .. } =
             if is_own_cluster { router.presence() } else { Presence::default() };
         let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
-        let groups_where = |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
+        let groups_where =
+            |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
         // A node with a backup location lists the directory, with index 0 while it has no current backup.
         let backed_up = self.groups.iter().filter(|it| is_own_cluster && (it.backup_end() > 0 || it.keeps_backups()));
         let backup_end = |group: &Group| peer::Acknowledged { group: group.id().number(), index: group.backup_end() };

@@ -202,7 +202,9 @@ impl Window<'_> {
         let may_wait = !append.entries.is_empty() && append.leader_commit < append.last_log_id() && !pace.is_prompt();
         match self.sent_commit {
             Some((sent_commit, _)) if sent_commit == append.leader_commit => {}
-            Some((sent_commit, at)) if may_wait && at.elapsed() < self.follower.commit_delay() => append.leader_commit = sent_commit,
+            Some((sent_commit, at)) if may_wait && at.elapsed() < self.follower.commit_delay() => {
+                append.leader_commit = sent_commit
+            }
             _ => self.sent_commit = Some((append.leader_commit, Instant::now())),
         }
     }

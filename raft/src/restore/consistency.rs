@@ -56,7 +56,9 @@ impl Restoring {
                 Destination::Group(GroupId::Audit(_)) => {
                     (losses.events, losses.undone) = (losses.events + repaired.lost, losses.undone + repaired.ahead);
                 }
-                Destination::Slot(_) if owners.contains_key(&lane.from) => losses.links += repaired.lost + repaired.ahead,
+                Destination::Slot(_) if owners.contains_key(&lane.from) => {
+                    losses.links += repaired.lost + repaired.ahead
+                }
                 // Lost revocation floors do not count: any decision that one would have refused expired long ago.
                 _ => {}
             }

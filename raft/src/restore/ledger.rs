@@ -45,7 +45,8 @@ impl Restoring {
                 write(vec![Write::PutLevel(Feature::Retention.level())])?;
             }
             for facts in shares.remove(&group).unwrap_or_default().chunks(FACTS_AT_A_TIME) {
-                let (writes, new_facts) = replay(&Overlay::new(&**store), facts).map_err(|error| unusable(group, error))?;
+                let (writes, new_facts) =
+                    replay(&Overlay::new(&**store), facts).map_err(|error| unusable(group, error))?;
                 if !new_facts.is_empty() {
                     write(writes)?;
                     let new_facts = encoded(&LedgerEntry(new_facts))?;
@@ -57,7 +58,9 @@ impl Restoring {
             for track in Track::ALL {
                 let Some(mut purge) = machine.read(|state| state.running_purge(*track))? else { continue };
                 purge.stopped = true;
-                write(replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unusable(group, error))?.0)?;
+                write(
+                    replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unusable(group, error))?.0,
+                )?;
             }
             if let Some(own) = own {
                 self.record().ledgers.insert(group, Digest(own.finalize().into()));

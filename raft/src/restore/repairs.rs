@@ -71,9 +71,11 @@ impl Restoring {
     pub(super) fn topology(&self) -> Result<Topology> {
         match &self.given {
             Some(given) => Ok(given.clone()),
-            None => {
-                Ok(Topology { owners: self.repair_slots()?, first: self.first_entry()?, groups: self.groups().collect() })
-            }
+            None => Ok(Topology {
+                owners: self.repair_slots()?,
+                first: self.first_entry()?,
+                groups: self.groups().collect(),
+            }),
         }
     }
 

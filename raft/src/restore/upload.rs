@@ -88,7 +88,12 @@ impl Groups {
             let Ok(description) = description else { continue };
             let is_restored = description.cluster == router.cluster().0.as_slice() && !description.epoch.is_empty();
             if is_restored && !router.is_of_this_cluster(&description) {
-                found.push(Successor { node: NodeId(description.node), address, index_min, epoch: description.epoch.to_vec() });
+                found.push(Successor {
+                    node: NodeId(description.node),
+                    address,
+                    index_min,
+                    epoch: description.epoch.to_vec(),
+                });
             }
         }
         Ok(found)

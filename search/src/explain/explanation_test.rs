@@ -48,9 +48,14 @@ fn a_hit_is_explained_word_by_word() {
         "{}",
         explanation.reason
     );
-    let found: Vec<(&str, &str)> = explanation.words.iter().map(|word| (word.asked.as_str(), word.found.as_str())).collect();
+    let found: Vec<(&str, &str)> =
+        explanation.words.iter().map(|word| (word.asked.as_str(), word.found.as_str())).collect();
     assert_eq!(found, [("Jon", "John"), ("Smyth", "Smith")]);
-    assert!(explanation.words.iter().all(|word| word.bits > 0) && explanation.bound >= Some(explanation.score) && explanation.supposed.is_empty());
+    assert!(
+        explanation.words.iter().all(|word| word.bits > 0)
+            && explanation.bound >= Some(explanation.score)
+            && explanation.supposed.is_empty()
+    );
 }
 
 #[test]

@@ -135,7 +135,8 @@ fn names_are_labelled_as_a_reader_would() {
 fn a_long_name_is_described_in_less_detail() {
     let asked = "Wickramasinghe Ramakrishnann Venkataraghavann Chernishevsky Hodorkovsky Lukashenko Krasnoyarsk Venkat";
     let held = "Vickramasinghe Ramakrishnan Venkataraghavan Chernyshevsky Khodorkovsky Lukashenka";
-    let text = sentence_for(asked, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, held, ("1970-03-04", "RUS", "")));
+    let text =
+        sentence_for(asked, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, held, ("1970-03-04", "RUS", "")));
     assert!(text.chars().count() <= SENTENCE_CHARS_MAX, "{text}");
     assert!(text.starts_with("Name ") && text.ends_with("same date of birth, same nationality."), "{text}");
 }

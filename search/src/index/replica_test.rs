@@ -237,8 +237,7 @@ fn outlines_distinguish_records_with_one_matching_word() {
     ];
     let steps = (0..).zip(names).map(|(n, name)| Step::Put(n, vec![name.into()], None, None));
     let ask = |name: &str| [20, 50, 70, 90, 98].map(|threshold| (Some(name.into()), None, None, false, threshold));
-    let queries =
-        ["Thomas Tomas", "Thomas Thomas", "Thomas", "Lili", "Lili Berg", "A. M. Ariyoshi"].map(ask).concat();
+    let queries = ["Thomas Tomas", "Thomas Thomas", "Thomas", "Lili", "Lili Berg", "A. M. Ariyoshi"].map(ask).concat();
     follows_the_predicate(steps.collect(), queries).expect("the same candidates");
 }
 

@@ -71,8 +71,7 @@ pub(crate) fn in_one_word(word: &str) -> Option<String> {
     }
     let vowel_off = |text: &str| text.strip_suffix(['a', 'e', 'i', 'o', 'u']).map(str::to_string);
     for din in ["dine", "din", "deen", "dean"] {
-        if let Some(stem) = without_end(word, din).and_then(|stem| stem.strip_suffix(['d', 'l'])).and_then(vowel_off)
-        {
+        if let Some(stem) = without_end(word, din).and_then(|stem| stem.strip_suffix(['d', 'l'])).and_then(vowel_off) {
             return Some(stem).filter(|stem| stem.len() >= 3).map(|stem| stem + "uddin");
         }
     }
@@ -93,7 +92,10 @@ pub(crate) fn ends_with(compound: &str, name: &str) -> bool {
 /// word in Arabic script, which is not part of the name.
 pub(crate) fn joined(words: Vec<Word>) -> Vec<Word> {
     let is = |list: &[&str], word: &Word| is_among(&word.0, list);
-    if !words.iter().any(|word| word.1 == Script::Arabic || is(&SERVANT, word) || is(&DIN_SPELLINGS, word) || is(&GOD, word)) {
+    if !words
+        .iter()
+        .any(|word| word.1 == Script::Arabic || is(&SERVANT, word) || is(&DIN_SPELLINGS, word) || is(&GOD, word))
+    {
         return words;
     }
     let mut made: Vec<Word> = Vec::with_capacity(words.len());

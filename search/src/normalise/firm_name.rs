@@ -159,11 +159,13 @@ impl<'a> FirmName<'a> {
     }
 
     fn from(pieces: Vec<Piece>, tables: &'a Tables) -> Self {
-        let (mut parts, mut rest, mut form) = (Vec::with_capacity(pieces.len()), &pieces[..], String::new());
-        while let Some(first) = rest.first() {
-            let (meaning, taken) = meaning_at_start(rest, &mut form, tables);
-            parts.push(Part { piece: first.clone(), words: taken, meaning });
-            rest = &rest[taken..];
+        let mut form = String::with_capacity(pieces.iter().map(|piece| piece.text.len()).sum());
+        let (mut parts, mut rest) = (Vec::with_capacity(pieces.len()), pieces.into_iter());
+        loop {
+            let (meaning, words) = meaning_at_start(rest.as_slice(), &mut form, tables);
+            let Some(piece) = rest.next() else { break };
+            parts.push(Part { piece, words, meaning });
+            rest.by_ref().take(words - 1).for_each(drop);
         }
         let mut name = Self { parts, tables };
         name.settle_short_forms();
@@ -303,7 +305,11 @@ impl<'a> FirmName<'a> {
     /// The name without a vessel's prefix, with its numbers in digits and its legal form apart; `None` if it is so.
     fn rewritten(&self) -> Option<Self> {
         let texts: Vec<&str> = self.parts.iter().map(|part| part.piece.text.as_str()).collect();
-        let (mut parts, mut is_changed) = (Vec::new(), false);
+        let is_kept = vessels::rewrite(&texts).all(|rewrite| rewrite == vessels::Rewrite::Keep);
+        if is_kept && self.parts.iter().all(|part| self.without_joined_form(part).is_none()) {
+            return None;
+        }
+        let mut parts = Vec::new();
         for (part, rewritten) in self.parts.iter().zip(vessels::rewrite(&texts)) {
             let with =
                 |text: &str, meaning| Part { piece: Piece { text: text.into(), ..part.piece }, words: 1, meaning };
@@ -314,14 +320,10 @@ impl<'a> FirmName<'a> {
                     let meaning = self.tables.firm_words.of_word(rest, self.tables);
                     parts.extend([with(rest, meaning), with(form, self.tables.firm_words.exact(form))]);
                 }
-                (vessels::Rewrite::Keep, None) => {
-                    parts.push(part.clone());
-                    continue;
-                }
+                (vessels::Rewrite::Keep, None) => parts.push(part.clone()),
             }
-            is_changed = true;
         }
-        is_changed.then_some(Self { parts, tables: self.tables })
+        Some(Self { parts, tables: self.tables })
     }
 
     /// `gradient` and `jsc` for `JSCGRADIENT`.

@@ -51,7 +51,14 @@ pub struct State {
 
 impl State {
     pub fn new() -> Self {
-        Self { tree: Tree::new(), power: Power::On, off_at: None, lies: false, is_unblocked: false, waiting: Vec::new() }
+        Self {
+            tree: Tree::new(),
+            power: Power::On,
+            off_at: None,
+            lies: false,
+            is_unblocked: false,
+            waiting: Vec::new(),
+        }
     }
 
     /// Called after every change; cuts the power when that is due.

@@ -7,7 +7,7 @@ use lapin::options::{BasicGetOptions, QueueDeclareOptions};
 use lapin::types::{AMQPValue, FieldTable};
 use lapin::{BasicProperties, Channel, Connection};
 
-use super::{WAIT_MAX, Site};
+use super::{Site, WAIT_MAX};
 use crate::{Program, free_port, wait_for};
 
 /// Debian's script in /usr/sbin would switch to the system's user and data.

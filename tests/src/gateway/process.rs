@@ -10,7 +10,7 @@ use model::base::time::Entropy;
 use serde_json::Value;
 use tokio::runtime::Handle;
 
-use super::{WAIT_MAX, Site, inbound_token};
+use super::{Site, WAIT_MAX, inbound_token};
 use crate::process::{Signal, send};
 use crate::system::SystemEntropy;
 use crate::{Program, get, metric, wait_for};

@@ -272,9 +272,8 @@ fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old
     playground.restart(1);
     playground.wait_ready(1);
     let known = |cli: &Cli| {
-        let ask = |query: &[&str]| {
-            cli.json(&[&["screen", "--freshness", "linearizable"], query].concat())["hits"].clone()
-        };
+        let ask =
+            |query: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], query].concat())["hits"].clone();
         let links = cli.json(&["link", "show", &sought])["nodes"].clone();
         (listed(cli), ask(&["--name", "Otilie Vandermolen"]), ask(&["--document", "P7654321"]), links)
     };

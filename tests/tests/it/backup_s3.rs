@@ -7,7 +7,7 @@ use std::process::Command;
 use portcullis_tests::{Playground, PlaygroundOptions, Program, binary, get, wait_for, workspace_root};
 use serde_json::{Value, json};
 
-use crate::backup::{SOON, done, fails, assert_writable, local, offline, restored, wait_for_backup};
+use crate::backup::{SOON, assert_writable, done, fails, local, offline, restored, wait_for_backup};
 use crate::slots::{create, import, listed};
 
 const USER: &str = "portcullis";

@@ -72,7 +72,8 @@ async fn a_hostile_zone_is_refused_and_an_unreadable_one_stops_no_other_check() 
         let error = client.screen(request).await.expect_err(reason);
         assert_eq!((error.kind, error.field.as_deref()), (ErrorKind::Invalid, Some("mrz")), "{error:?}");
     }
-    let request = v1::ScreenRequest { mrz: "P<SWE".into(), name: "Olga Stjernholm".into(), ..empty_query("linearizable") };
+    let request =
+        v1::ScreenRequest { mrz: "P<SWE".into(), name: "Olga Stjernholm".into(), ..empty_query("linearizable") };
     let answer = client.screen(request).await.unwrap();
     let check = &answer.document_checks[0];
     assert_eq!((check.field.as_str(), check.result.as_str()), ("mrz", "unreadable"));

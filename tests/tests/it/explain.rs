@@ -35,7 +35,10 @@ async fn a_hit_is_explained_word_by_word() {
     assert_eq!(words(&answer["hits"][0]["explanation"]), expected);
 
     let explanation = cli.json(&[["explain"].as_slice(), &query, &["--record", &smith]].concat());
-    assert_eq!((&explanation["outcome"], &explanation["rank"], &explanation["version"]), (&json!("found"), &json!(1), &json!(1)));
+    assert_eq!(
+        (&explanation["outcome"], &explanation["rank"], &explanation["version"]),
+        (&json!("found"), &json!(1), &json!(1))
+    );
     for field in ["score", "explanation", "sentence"] {
         assert_eq!(explanation[field], answer["hits"][0][field], "the explanation is that of the answer");
     }

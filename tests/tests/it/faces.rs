@@ -1,7 +1,7 @@
 //! Photographs and face comparisons from the command line, through a real gateway, to the simulated partner.
 
 use client::v1;
-use portcullis_tests::gateway::{WAIT_MAX, Site};
+use portcullis_tests::gateway::{Site, WAIT_MAX};
 use portcullis_tests::{Program, wait_for};
 use serde_json::{Value, json};
 

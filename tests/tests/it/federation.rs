@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use client::v1;
-use portcullis_tests::gateway::{Gateway, WAIT_MAX, Partner, Site};
+use portcullis_tests::gateway::{Gateway, Partner, Site, WAIT_MAX};
 use portcullis_tests::{Cli, Program, wait_for};
 use serde_json::{Value, json};
 
@@ -127,7 +127,9 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
     assert!(lane.ended(WAIT_MAX).success());
     let output = lane.output();
     assert!(
-        output.contains("nlets: checked, no hit\nREFER (other)\n") && !output.contains("\nGO") && !output.contains('\u{1b}'),
+        output.contains("nlets: checked, no hit\nREFER (other)\n")
+            && !output.contains("\nGO")
+            && !output.contains('\u{1b}'),
         "{output}"
     );
 

@@ -132,7 +132,8 @@ fn run_in(dir: &Path, shell: &dyn Fn() -> Command, page: &str, text: &str) -> us
                 let comparison = compared(&shown, &printed, &names);
                 (comparison.is_ok() || begun.elapsed() >= patience).then_some((comparison, printed))
             });
-            names = comparison.unwrap_or_else(|line| panic!("{page}: `{line}` is not what is said: {command}\n{printed}"));
+            names =
+                comparison.unwrap_or_else(|line| panic!("{page}: `{line}` is not what is said: {command}\n{printed}"));
             commands += 1;
         }
     }

@@ -4,9 +4,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use client::v1;
-use portcullis_tests::{
-    Cli, Playground, a_year_from_now, client_of, copy_dir, query_named, wait_for, workspace_root,
-};
+use portcullis_tests::{Cli, Playground, a_year_from_now, client_of, copy_dir, query_named, wait_for, workspace_root};
 use serde_json::{Value, json};
 
 use crate::inspector::blocks;

@@ -21,7 +21,10 @@ fn a_barcode_is_screened_from_a_file_standard_input_or_one_line() {
         let answer = cli.run_with(&arguments, File::open(&path).unwrap().into()).ok().json();
         assert_eq!(answer["hits"][0]["id"], id, "{answer}");
         let response = answer.to_string();
-        assert!(response.contains("DAVID ADAMS") && response.contains("is not signed") && !response.contains("CEDAR"), "{response}");
+        assert!(
+            response.contains("DAVID ADAMS") && response.contains("is not signed") && !response.contains("CEDAR"),
+            "{response}"
+        );
     }
     let of_quebec = cli.json(&["screen", "--barcode", &SCAN.replace("636012", "604428")]);
     assert_eq!((of_quebec["hits"].as_array().unwrap().len(), &of_quebec["possible"][0]["id"]), (0, &id));

@@ -4,9 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{
-    CsvList, Playground, Sample, binary, query_named, samples, wait_for, wanted, workspace_root,
-};
+use portcullis_tests::{CsvList, Playground, Sample, binary, query_named, samples, wait_for, wanted, workspace_root};
 
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
 

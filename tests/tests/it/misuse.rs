@@ -93,7 +93,11 @@ fn t01_opening_ones_own_record_by_id_or_one_at_the_same_address_is_found() {
     let receipts = records.map(|id| officer.json(&["subject", "show", &id])["audit"]["receipt"].clone());
     let found = findings(&auditor, &["--user", "officer"]);
     let reported: Vec<_> = found.iter().map(|it| (it["rule"].as_str().unwrap(), &it["receipt"])).collect();
-    assert_eq!(reported, [("self", &receipts[0]), ("address", &receipts[1]), ("undisclosed", &receipts[3])], "{found:?}");
+    assert_eq!(
+        reported,
+        [("self", &receipts[0]), ("address", &receipts[1]), ("undisclosed", &receipts[3])],
+        "{found:?}"
+    );
     assert_eq!(findings(&auditor, &["--user", "officer", "--rule", "self"]), found[..1], "the rule stays hidden");
     assert!(!json!(found).to_string().contains("Takahashi"), "no finding tells what a record holds: {found:?}");
 }

@@ -13,8 +13,8 @@ use std::time::{Duration, Instant};
 use client::{Client, ClientError, ErrorKind, v1};
 use model::base::ids::to_hex;
 use portcullis_tests::{
-    Playground, PlaygroundOptions, Rng, Survives, metric, polled, program_with_flags, query_named,
-    seed, wait_for, wanted, without_event,
+    Playground, PlaygroundOptions, Rng, Survives, metric, polled, program_with_flags, query_named, seed, wait_for,
+    wanted, without_event,
 };
 use serde_json::{Value, json};
 

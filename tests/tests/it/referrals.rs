@@ -47,8 +47,9 @@ fn f46_a_new_lookout_reports_missed_travellers_and_a_webhook_is_retried_until_it
     missed.sort_by_key(|row| row["kind"].to_string());
     assert_eq!(each(&missed, "name"), ["ANNA MARIA ERIKSSON", "Ana Maria Erikson"]);
     assert_eq!(each(&missed, "kind"), ["crossing", "query"]);
-    let received =
-        wait_for("its owner is told", Duration::from_secs(30), || Some(notices(&cli)).filter(|received| received.len() > 1));
+    let received = wait_for("its owner is told", Duration::from_secs(30), || {
+        Some(notices(&cli)).filter(|received| received.len() > 1)
+    });
     assert_eq!(each(&received, "kind"), ["met-before"; 2]);
     let events = playground.cli_as("auditor").run(&["audit", "tail", "--limit", "100"]).ok().lines();
     assert_eq!(events.iter().filter(|event| event["kind"] == "look-back").count(), 2, "asked for, and by itself");
@@ -223,7 +224,8 @@ fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_even_if_its_lookout
         let id = looked_for(&supervisor, &["--name", "Anna Maria Eriksson", "--dob", "1974-08-12", "--level", level]);
         let page = supervisor.json(&["lookout", "look-back", &id]);
         let has_its_receipt = |event: &Value| event["receipt"] == page["audit"]["receipt"];
-        let event = auditor.run(&["audit", "tail", "--limit", "100"]).ok().lines().into_iter().find(has_its_receipt).unwrap();
+        let event =
+            auditor.run(&["audit", "tail", "--limit", "100"]).ok().lines().into_iter().find(has_its_receipt).unwrap();
         let crossing =
             text(page["found"].as_array().unwrap().iter().find(|row| row["kind"] == "crossing").unwrap(), "id");
         let named = json!([event["results"][0]["id"], event["records_shown"], event["queries_shown"]]);

@@ -6,7 +6,7 @@ use model::base::time::Clock;
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, SystemClock, get, wait_for};
 use serde_json::{Value, json};
 
-use crate::backup::{Restore, SOON, done, fails, assert_writable, local, wait_for_backup};
+use crate::backup::{Restore, SOON, assert_writable, done, fails, local, wait_for_backup};
 use crate::islands::{authorise, end_the_drill, status_when};
 use crate::slots::{create, listed};
 

@@ -44,7 +44,8 @@ impl Ceiling {
                 let mut done = 0;
                 while Instant::now() < end {
                     // Spread the calls over the whole day.
-                    let request = inspect_request(calls[(done * CLIENTS + number) * 7_919 % calls.len()].crossing.clone());
+                    let request =
+                        inspect_request(calls[(done * CLIENTS + number) * 7_919 % calls.len()].crossing.clone());
                     let answer = lane.inspect(request.clone()).await?;
                     lane.dispose(as_advised(request, &answer)).await?;
                     done += 1;

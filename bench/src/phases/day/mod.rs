@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
 use crate::args::Args;
-use crate::border::{load_all, inspect_request, time_of};
+use crate::border::{inspect_request, load_all, time_of};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;

@@ -13,11 +13,11 @@ use crate::clients::client_at;
 use crate::cluster::{Cluster, NODES, Node};
 use crate::error::BenchError;
 use crate::growth::shard_with_a_port;
+use crate::headroom::{GB, Headroom, file_bytes};
 use crate::output::{figure, measuring, note};
 use crate::phases::import;
 use crate::phases::users::{Roster, accounts};
 use crate::process::memory;
-use crate::headroom::{GB, Headroom, file_bytes};
 use crate::settle::{rest_after_writes, until_indexed};
 
 /// Rows of one file, which is a source of its own.

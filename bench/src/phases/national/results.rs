@@ -5,9 +5,9 @@ use serde::Serialize;
 use super::loading::{Footprint, Loaded, Stage};
 use super::windows::{Peak, Usage};
 use super::{Measured, NATIONAL, National, Size};
+use crate::headroom::GB;
 use crate::output::{by_code, figure, figure_or_none, table};
 use crate::phases::users::shift::INSPECTION;
-use crate::headroom::GB;
 
 const MEASURED: &str = "measured";
 const SCALED: &str = "SCALED";

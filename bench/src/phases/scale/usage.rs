@@ -10,10 +10,10 @@ use crate::args::Args;
 use crate::clients::client_at;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::headroom::file_bytes;
 use crate::metrics::Scrape;
 use crate::output::measuring;
 use crate::process::cpu_seconds;
-use crate::headroom::file_bytes;
 use crate::settle::settle;
 
 const STORED: &str = "portcullis_group_stored_bytes";

@@ -16,8 +16,8 @@ use crate::clients::client_at;
 use crate::cluster::{Cluster, NODES, Node, cpu_of};
 use crate::error::BenchError;
 use crate::growth::{retry, shard_with_a_port};
-use crate::prepared::Recipe;
 use crate::output::measuring;
+use crate::prepared::Recipe;
 use crate::settle::{rest, until_pointed};
 
 const GROUPS: [u16; 2] = [3, 24];

@@ -14,8 +14,8 @@ use crate::border::{LANES, at_rate, load_all, shuffled_calls};
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::prepared::Recipe;
 use crate::output::{figure, measuring, note};
+use crate::prepared::Recipe;
 use crate::settle::{rest, rest_after_writes};
 
 const LOW_RATE: u32 = 50;

@@ -15,11 +15,11 @@ use crate::args::Args;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
-use crate::prepared::Recipe;
 use crate::load;
 use crate::output::{measuring, note};
 use crate::phases::import::{self, Summary};
 use crate::phases::memory;
+use crate::prepared::Recipe;
 use crate::settle::{rest, rest_after_writes, settle, until_indexed};
 use crate::work::{Kind, Supply};
 

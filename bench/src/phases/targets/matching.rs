@@ -14,9 +14,9 @@ use super::figures::Quantity::*;
 use super::lists::{Lists, with_list};
 use crate::cluster::{Cluster, Mode, Yente};
 use crate::error::BenchError;
-use crate::prepared::Recipe;
 use crate::load::{Latency, latencies};
 use crate::output::{measuring, note};
+use crate::prepared::Recipe;
 use crate::process::cpu_seconds;
 use crate::settle::rest_after_writes;
 

@@ -28,9 +28,9 @@ use serde::Serialize;
 
 use crate::args::Args;
 use crate::error::BenchError;
-use crate::prepared::Store;
-use crate::output::{Output, figure, note};
 use crate::headroom::guarded;
+use crate::output::{Output, figure, note};
+use crate::prepared::Store;
 use crate::work::Supply;
 use figures::{Figures, Quantity};
 use flags::Row;

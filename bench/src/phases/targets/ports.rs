@@ -11,8 +11,8 @@ use super::{Build, LONG};
 use crate::cluster::{Cluster, NODES, cpu_of};
 use crate::error::BenchError;
 use crate::growth::{add_ports, leaders, restore_leaders, shard_with_a_port};
-use crate::prepared::Recipe;
 use crate::output::measuring;
+use crate::prepared::Recipe;
 
 const GROUPS: u16 = 6;
 /// Time for the work of a rebalance and of new mirrors to end, and for the connections that it used to close.

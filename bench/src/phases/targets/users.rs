@@ -8,11 +8,11 @@ use super::inspections::{border_of, load_border};
 use super::lists::Lists;
 use crate::error::BenchError;
 use crate::growth::{leaders, restore_leaders};
-use crate::prepared::Recipe;
 use crate::output::{by_code, measuring, note};
 use crate::phases::users::sessions::Cards;
 use crate::phases::users::shift::{self, Calls, DISPOSITION, INSPECTION, Shift};
 use crate::phases::users::{Roster, accounts};
+use crate::prepared::Recipe;
 use crate::settle::{rest, settle};
 use crate::work::Supply;
 

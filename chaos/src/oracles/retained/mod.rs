@@ -62,8 +62,12 @@ fn erased(case: &Case<'_>) -> Findings {
             case.run.trace.mark("a purged record's slot moved");
         }
     }
-    for replica in
-        case.run.replicas.iter().chain(&case.run.mirrors).filter(|replica| replica.group.is_records() && case.is_whole(replica))
+    for replica in case
+        .run
+        .replicas
+        .iter()
+        .chain(&case.run.mirrors)
+        .filter(|replica| replica.group.is_records() && case.is_whole(replica))
     {
         for (id, tag) in &replica.holds.remains {
             let what = format!("{} on node {} has purged record {id} in table {tag:#04x}", replica.group, replica.node);

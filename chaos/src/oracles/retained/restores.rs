@@ -23,7 +23,8 @@ pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
     let is_current = |node: u64| {
         case.run.world.sharded.is_none() || (case.run.closed && case.run.replicas.iter().any(|it| it.node == node))
     };
-    let backup_stores = case.run.backup_stores.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
+    let backup_stores =
+        case.run.backup_stores.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
     for (_, store) in backup_stores.filter(|(node, _)| is_current(**node)) {
         let archive = Archive { vault: Arc::new(store.unpruned()), ring: Arc::new(keyring()) };
         for name in archive.backups()? {

@@ -7,7 +7,7 @@ use model::access::function::Function;
 
 use super::{AGENCY, CROSSINGS, INTERFACE, LOOKOUTS, SYSTEM, partner};
 use crate::history::{Answer, Call};
-use crate::workload::{CALL_DEADLINE, Actor, ClientEnv};
+use crate::workload::{Actor, CALL_DEADLINE, ClientEnv};
 
 const AGREEMENT: &str = "isa-1";
 const SCOPES: [&[&str]; 3] = [&[LOOKOUTS, CROSSINGS], &[LOOKOUTS], &[CROSSINGS]];

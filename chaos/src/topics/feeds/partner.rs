@@ -8,7 +8,7 @@ use model::crypto::certificate::{Bearer, CertificateName};
 
 use super::{AGENCY, INTERFACE, SYSTEM};
 use crate::history::{Answer, Call};
-use crate::workload::{CALL_DEADLINE, Actor, ClientEnv};
+use crate::workload::{Actor, CALL_DEADLINE, ClientEnv};
 use crate::world::World;
 use crate::{host, people};
 

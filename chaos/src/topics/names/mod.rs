@@ -13,7 +13,7 @@ use super::{Topic, moves};
 use crate::history::{Answer, Call};
 use crate::people;
 use crate::rng::Rng;
-use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, Shared, client_of};
+use crate::workload::{Actor, CALL_DEADLINE, ClientEnv, Shared, client_of};
 use crate::world::World;
 
 /// Above every recorded seed of an injected bug, so that their worlds keep their topics.

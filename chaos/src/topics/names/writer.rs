@@ -60,7 +60,9 @@ async fn create(actor: &mut Actor) -> Option<Written> {
     let (kind, name) = (*actor.rng.pick(kinds(&actor.shared.world))?, actor.rng.below(NAMES.len() as u64) as usize);
     let is_hidden = actor.shared.world.gated && actor.rng.percent(30);
     let id = if kind == RecordKind::Crossing {
-        actor.call(&actor.client, call("load", kind), load(&actor.client, actor.calls, name), |()| Answer::Done).await?;
+        actor
+            .call(&actor.client, call("load", kind), load(&actor.client, actor.calls, name), |()| Answer::Done)
+            .await?;
         RecordId::of_source(&format!("crossing {} {SOURCE}", people::AGENCY), &actor.calls.to_string()).to_string()
     } else {
         let level = if is_hidden { "4" } else { "1" }.into();

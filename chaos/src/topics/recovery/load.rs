@@ -149,7 +149,15 @@ impl Recorder {
             let mut observed = self.observed();
             if failure.is_none() {
                 let acknowledged_ms = ended_ms;
-                observed.written.push(Written { id, name, is_lookout, is_in_target, begun_ms, acknowledged_ms, writer });
+                observed.written.push(Written {
+                    id,
+                    name,
+                    is_lookout,
+                    is_in_target,
+                    begun_ms,
+                    acknowledged_ms,
+                    writer,
+                });
             }
             if writer == Writer::Stranded {
                 observed.stranded_ms = begun_ms;
@@ -175,7 +183,8 @@ impl Recorder {
             let Some(wanted) = self.wanted(&mut rng) else { continue };
             let travellers = vec![v1::Traveller { name: wanted.name.clone(), ..Default::default() }];
             let begun_ms = self.trace.now_ms();
-            let result = client.inspect(v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
+            let result =
+                client.inspect(v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }).await;
             let failure = match &result {
                 Ok(answer) => answer.partial.then(|| format!("it is partial: {:?}", answer.unchecked)),
                 Err(error) => Some(error.to_string()),

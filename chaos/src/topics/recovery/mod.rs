@@ -13,10 +13,10 @@ use std::time::Duration;
 use node::Options;
 
 use super::{Bug, Topic};
+use crate::backup_store::BackupStore;
 use crate::drive::Act;
 use crate::fault::Kind;
 use crate::rng::Rng;
-use crate::backup_store::BackupStore;
 use crate::world::World;
 
 const NAME: &str = "recovery";

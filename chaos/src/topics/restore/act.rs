@@ -17,12 +17,12 @@ use tokio::time::{Instant, sleep};
 use super::commands::{self, Restored};
 use super::lane::{Encounter, Lane, TRAVELLERS, lookout_on};
 use super::{AGENT, oracle};
+use crate::backup_store::BackupStore;
 use crate::disk::Left;
 use crate::drive::{Stage, retry};
 use crate::fault::Kind;
 use crate::people::{CHIEF, CONTROL, MAINTENANCE, PORT_CHIEF};
 use crate::rng::Rng;
-use crate::backup_store::BackupStore;
 use crate::workload::{CALL_DEADLINE, QUERY_DEADLINE};
 use crate::{event, host};
 
@@ -79,7 +79,8 @@ pub async fn play(stage: Stage) -> Step {
     lane.work((rounds + 1) * BATCH..TRAVELLERS.len()).await;
     let encounters = lane.encounters;
     oracle::marked_as_old(&encounters, lost_ms)?;
-    if encounters.iter().any(|it| it.requested_ms > listed_ms && lookouts.contains_key(&it.traveller) && is_passed(it)) {
+    if encounters.iter().any(|it| it.requested_ms > listed_ms && lookouts.contains_key(&it.traveller) && is_passed(it))
+    {
         trace.mark(super::PASSED);
     }
 

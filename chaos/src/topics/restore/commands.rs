@@ -15,9 +15,9 @@ use raft::storage::Engine;
 use raft::storage::memory::MemoryEngine;
 
 use super::SIGNERS;
+use crate::backup_store::BackupStore;
 use crate::host::{self, keyring};
 use crate::people;
-use crate::backup_store::BackupStore;
 
 type Done<T> = Result<T, Box<dyn Error>>;
 

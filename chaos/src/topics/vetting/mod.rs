@@ -12,7 +12,7 @@ pub(crate) use oracle::judge;
 use super::{Bug, Topic, moves};
 use crate::people;
 use crate::rng::Rng;
-use crate::workload::{CALL_DEADLINE, Actor, ClientEnv, Shared, client_of};
+use crate::workload::{Actor, CALL_DEADLINE, ClientEnv, Shared, client_of};
 use crate::world::World;
 
 /// The slots over which the product spreads subscriptions.

@@ -56,10 +56,13 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
     let lookouts = Lookouts { case, records: timeline::of(case, &[RecordKind::Lookout]), label };
     let (mut subscriptions, mut found) = (BTreeMap::<&str, Subscription<'_>>::new(), Vec::new());
     for (number, operation) in case.operations.iter().enumerate() {
-        let (Call::Vetting(request), Some((_, ended_ms, result))) = (&operation.call, &operation.ended) else { continue };
+        let (Call::Vetting(request), Some((_, ended_ms, result))) = (&operation.call, &operation.ended) else {
+            continue;
+        };
         match (request, result) {
             (Request::Subscribe { rows, .. }, Ok(Answer::Accepted(created))) => {
-                let requested_ms = case.operations.iter().find(|it| it.call == operation.call).map_or(0, |it| it.begun_ms);
+                let requested_ms =
+                    case.operations.iter().find(|it| it.call == operation.call).map_or(0, |it| it.begun_ms);
                 let new = Subscription { rows, requested_ms, complete_ms: *ended_ms, ..Default::default() };
                 subscriptions.insert(&created.id, new);
             }

@@ -10,7 +10,7 @@ use super::Request;
 use super::oracle::WITHIN_MS;
 use super::roster::{self, FIRST_ACTION, Listed, PEOPLE};
 use crate::history::{Answer, Call};
-use crate::workload::{CALL_DEADLINE, Actor};
+use crate::workload::{Actor, CALL_DEADLINE};
 
 const SUBSCRIPTIONS: usize = 3;
 const ROWS: usize = 4;
@@ -70,8 +70,10 @@ async fn subscribe(actor: &mut Actor, listed: &Listed) -> Option<String> {
 
 /// Cancels a subscription, and asks for its hits once more.
 async fn cancel(actor: &Actor, id: &str) {
-    let message =
-        v1::CancelSubscriptionRequest { request_id: actor.client.new_request_id().to_string(), subscription: id.into() };
+    let message = v1::CancelSubscriptionRequest {
+        request_id: actor.client.new_request_id().to_string(),
+        subscription: id.into(),
+    };
     for _ in 0..ATTEMPTS {
         let (call, sending) = (Request::Cancel { id: id.into() }, actor.client.cancel_subscription(message.clone()));
         if actor.call(&actor.client, Call::Vetting(call), sending, Answer::Accepted).await.is_some() {

@@ -48,6 +48,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let expected_version = versioned.or_read(in_force).await?;
     let send =
         async |request_id| client.put_budgets(v1::PutBudgetsRequest { request_id, budgets, expected_version }).await;
-    let confirmation = |put: &crate::view::record::Change| format!("version {} of the budgets is in force", put.version);
+    let confirmation =
+        |put: &crate::view::record::Change| format!("version {} of the budgets is in force", put.version);
     versioned.send(globals, &client, expected_version, send, confirmation).await
 }

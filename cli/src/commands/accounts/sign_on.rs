@@ -177,7 +177,9 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
     }
     let user = client.config().user.clone();
     let started = StartedSession { user, ends_at: started.ends_at, idle_seconds: started.idle_seconds };
-    globals.output.show(&started, |started| format!("{} is logged on until {} at the latest", started.user, started.ends_at))
+    globals
+        .output
+        .show(&started, |started| format!("{} is logged on until {} at the latest", started.user, started.ends_at))
 }
 
 fn acknowledged(digest: &str) -> Result<(), CliError> {

@@ -56,7 +56,8 @@ pub(super) async fn run(
         }
         (Some(dir), _) => offline(dir, state, trust, Some(&mut receipt_check)).map(|read| vec![read.log()]),
         (None, Some(dir)) => {
-            let read = stopped_node(dir, LogChoice { group: &group, year: args.year }, state, trust, Some(&mut receipt_check));
+            let read =
+                stopped_node(dir, LogChoice { group: &group, year: args.year }, state, trust, Some(&mut receipt_check));
             read.map(|read| vec![read.log()])
         }
         (None, None) if args.year.is_some() => {

@@ -177,12 +177,7 @@ pub struct Pages<'a> {
 
 impl<'a> Pages<'a> {
     /// Searches a range of log indexes. Without an end, it stops at the log's current size.
-    pub fn new(
-        client: &'a Client,
-        (group, filter): (GroupId, &Question),
-        from: Option<u64>,
-        end: Option<u64>,
-    ) -> Self {
+    pub fn new(client: &'a Client, (group, filter): (GroupId, &Question), from: Option<u64>, end: Option<u64>) -> Self {
         Self { client, next: Some(v1::SearchAuditRequest { from, ..filter.to_message(group) }), end }
     }
 

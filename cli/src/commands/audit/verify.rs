@@ -233,15 +233,15 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
                     .await
             }
         };
-        let outcome = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
-        {
-            Ok(verified) => globals.output.show(&Verified { replicas, ..verified }, Verified::to_text),
-            Err(CliError::Verification(error)) if all.len() > 1 => {
-                not_verified(globals, format!("{group}: {error}"), &replicas)
-            }
-            Err(CliError::Verification(error)) => not_verified(globals, error, &replicas),
-            Err(other) => Err(other),
-        };
+        let outcome =
+            match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) }) {
+                Ok(verified) => globals.output.show(&Verified { replicas, ..verified }, Verified::to_text),
+                Err(CliError::Verification(error)) if all.len() > 1 => {
+                    not_verified(globals, format!("{group}: {error}"), &replicas)
+                }
+                Err(CliError::Verification(error)) => not_verified(globals, error, &replicas),
+                Err(other) => Err(other),
+            };
         failed.extend(outcome.err());
     }
     // An unreachable log must not hide the result of another. The exit code is that of the worst result.

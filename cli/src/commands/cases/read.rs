@@ -112,8 +112,7 @@ pub async fn page(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let request = typed.fill(json!({ "page_size": PAGE_SHOWN }))?;
     match typed.verb.action {
         Action::Timeline => {
-            let page =
-                globals.client_for(Function::SubjectQuery)?.timeline(from_json(request)?).await?;
+            let page = globals.client_for(Function::SubjectQuery)?.timeline(from_json(request)?).await?;
             print(globals, page, view::timeline)
         }
         Action::Queue => {

@@ -68,9 +68,7 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
         return party::step(globals, &client, typed, &case, request).await;
     }
     let (answer, allowed, step) = match typed.verb.action {
-        Action::Review(step) => {
-            (client.review_case(from_json(request)?).await, &case.review_steps, step)
-        }
+        Action::Review(step) => (client.review_case(from_json(request)?).await, &case.review_steps, step),
         Action::Step(step) => {
             let message = from_json(request)?;
             let answer = match typed.kind {
@@ -80,9 +78,7 @@ pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
             };
             (answer, &case.steps, step)
         }
-        _ => {
-            (client.override_match(from_json(request)?).await, &case.steps, StepKind::Override)
-        }
+        _ => (client.override_match(from_json(request)?).await, &case.steps, StepKind::Override),
     };
     let answer = answer.map_err(|error| {
         if error.outcome_unknown {

@@ -95,7 +95,10 @@ async fn now(members: &[Client], wait: u64) -> Result<Coverage, CliError> {
             match node.backup_status().await {
                 Ok(status) if status.begun_ms >= requested_ms => break,
                 Ok(status) if status.failed_ms >= requested_ms => {
-                    return Err(CliError::Failed(format!("the backup of node {} failed: {}", status.node, status.failure)));
+                    return Err(CliError::Failed(format!(
+                        "the backup of node {} failed: {}",
+                        status.node, status.failure
+                    )));
                 }
                 Err(error) if error.counts_against_account() => return Err(error.into()),
                 _ if begun.elapsed().as_secs() >= wait => {

@@ -179,7 +179,9 @@ pub fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let authority = Authority::create(&dir, cluster, now)?;
             let created =
                 CreatedAuthority { cluster_id: cluster, authority: authority.certificate(), revoked: authority.list() };
-            globals.output.show(&created, |created| format!("authority of cluster {} in {}", created.cluster_id, dir.display()))
+            globals
+                .output
+                .show(&created, |created| format!("authority of cluster {} in {}", created.cluster_id, dir.display()))
         }
         Command::Issue { dir, to } => {
             let (mut authority, order) = (Authority::open(&dir)?, to.order()?);

@@ -54,9 +54,7 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(globals: &Globals, Command::SelfTest(arguments): Command) -> Result<(), CliError> {
     if arguments.findings {
         let found = globals.client_for(Function::RecordView)?.self_test_findings().await?;
-        return globals
-            .output
-            .show(&messages::to_json(&found)?, |_| view::findings(&found));
+        return globals.output.show(&messages::to_json(&found)?, |_| view::findings(&found));
     }
     let (response, within) = if arguments.last {
         (globals.client_for(Function::ClusterStatus)?.self_test().await?, Duration::MAX)

@@ -65,7 +65,8 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
     let is_terminal = std::io::stdin().is_terminal();
     let strict = strict || is_terminal;
     check_code("lane", &lane)?;
-    let (inspector, recorder) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
+    let (inspector, recorder) =
+        (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
     note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
     let empty_party = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
     let (mut waiting_party, mut entered) = (empty_party.clone(), Vec::<String>::new());
@@ -86,7 +87,15 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
         }
         take_all(&mut waiting_party, &std::mem::take(&mut entered));
         if waiting_party != empty_party {
-            match serve(globals, &inspector, &recorder, std::mem::replace(&mut waiting_party, empty_party.clone()), strict).await {
+            match serve(
+                globals,
+                &inspector,
+                &recorder,
+                std::mem::replace(&mut waiting_party, empty_party.clone()),
+                strict,
+            )
+            .await
+            {
                 // Each further attempt would count towards a suspension.
                 Err(CliError::Client(error)) if error.counts_against_account() => {
                     return Err(ClientError { text: format!("NOT CHECKED: {}", error.text), ..error }.into());

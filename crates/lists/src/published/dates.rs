@@ -45,7 +45,9 @@ fn read(text: &str, month_first: bool) -> Option<BirthDate> {
         Some((from, to)) => range(single(from)?, single(to)?, circa),
         None => single(bare).map(|from| BirthDate { from, to: None, circa }),
     };
-    date.or_else(|| prose::birth_date(text)).filter(|date| date.from.year() >= YEAR_MIN)
+    // The table reader has already rewritten some ranges as `1960/1962`.
+    let rewritten = || text.parse::<BirthDate>().ok().filter(|date| date.to.is_some());
+    date.or_else(rewritten).or_else(|| prose::birth_date(text)).filter(|date| date.from.year() >= YEAR_MIN)
 }
 
 fn single(text: &str, month_first: bool) -> Option<PartialDate> {
@@ -93,6 +95,7 @@ mod tests {
         for (text, expected) in [
             ("03/04/1958", "1958-04-03"),
             ("dd/09/1958", "1958-09"),
+            ("1955/1962", "1955/1962"),
             ("00/00/1975", "1975"),
             ("10/00/1983", "1983"),
             ("1985", "1985"),

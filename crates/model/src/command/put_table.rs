@@ -7,7 +7,7 @@ use crate::audit::event::EventDraft;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, Stop, request_digest, change_directory, check_version};
+use crate::command::people::common::{Done, Step, Stop, change_directory, check_version, request_digest};
 use crate::command::remember::stamp;
 use crate::records::record::Stamp;
 use crate::storage::view::{Effects, Read, View, Write};
@@ -24,10 +24,17 @@ pub struct PutTable {
 
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PutTable) -> Read<Effects> {
     let PutTable { table, entries, expected_version, event } = command;
-    change_directory(view, context, envelope, (object(*table), request_digest(&(entries, expected_version))?), event, || {
-        let by = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
-        put(view, by, *table, entries, *expected_version)
-    })
+    change_directory(
+        view,
+        context,
+        envelope,
+        (object(*table), request_digest(&(entries, expected_version))?),
+        event,
+        || {
+            let by = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
+            put(view, by, *table, entries, *expected_version)
+        },
+    )
 }
 
 fn object(table: TableName) -> RecordId {

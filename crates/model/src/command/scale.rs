@@ -62,7 +62,9 @@ pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders 
         return done(Vec::new());
     }
     if *number > next || next >= RECORDS_GROUPS_MAX || founders.is_empty() {
-        return wrong_state(format!("the next group is records-{next}; there may be {RECORDS_GROUPS_MAX}, each with voters"));
+        return wrong_state(format!(
+            "the next group is records-{next}; there may be {RECORDS_GROUPS_MAX}, each with voters"
+        ));
     }
     if view.placement()?.is_some_and(|applied| !applied.reached) {
         return wrong_state(PLACING);
@@ -88,11 +90,15 @@ pub fn add_audit_group(
     let next = groups.all().count() as u16;
     match groups.0.get(number) {
         Some(existing) if existing.region == group.region => return done(Vec::new()),
-        Some(existing) => return wrong_state(format!("audit-{number} is that of {}; the next is audit-{next}", existing.region)),
+        Some(existing) => {
+            return wrong_state(format!("audit-{number} is that of {}; the next is audit-{next}", existing.region));
+        }
         None => {}
     }
     if *number != next || next >= AUDIT_GROUPS_MAX || group.founders.is_empty() {
-        return wrong_state(format!("the next group is audit-{next}; there may be {AUDIT_GROUPS_MAX}, each with voters"));
+        return wrong_state(format!(
+            "the next group is audit-{next}; there may be {AUDIT_GROUPS_MAX}, each with voters"
+        ));
     }
     if view.placement()?.is_some_and(|applied| !applied.reached) {
         return wrong_state(PLACING);

@@ -10,7 +10,7 @@ use crate::base::ids::{AgencyId, ImportId, RecordId, SourceList, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, Stop, request_digest, change_directory, rejected};
+use crate::command::people::common::{Done, Step, Stop, change_directory, rejected, request_digest};
 use crate::command::remember::stamp;
 use crate::command::{Changed, Outcome};
 use crate::records::record::Stamp;
@@ -113,7 +113,11 @@ pub(in crate::command) fn effective_limit(view: &dyn View, agency: &AgencyId, so
 }
 
 /// Who caused the held change: its importer, and whoever set the source's URLs. Empty if none is held.
-pub(in crate::command) fn responsible_users(view: &dyn View, agency: &AgencyId, source: &SourceList) -> Read<BTreeSet<UserId>> {
+pub(in crate::command) fn responsible_users(
+    view: &dyn View,
+    agency: &AgencyId,
+    source: &SourceList,
+) -> Read<BTreeSet<UserId>> {
     Ok(limited(view, agency, source)?.responsible_users())
 }
 

@@ -9,7 +9,9 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::ImportId;
 use crate::cluster::level::Level;
 use crate::command::later::Later;
-use crate::command::source::{ChangeSource, ImportStep, SourceChange, TrackImport, responsible_users, effective_limit, limited};
+use crate::command::source::{
+    ChangeSource, ImportStep, SourceChange, TrackImport, effective_limit, limited, responsible_users,
+};
 use crate::command::testing::{World, asked_by, caller, code, event, list, source_id};
 use crate::command::{Command, Outcome};
 use crate::records::source::ImportChange;

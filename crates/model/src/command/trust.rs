@@ -16,7 +16,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, rejected};
+use crate::command::people::common::{Actor, Done, Step, actor, change_directory, rejected, request_digest};
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;

@@ -75,7 +75,9 @@ async fn prove(cx: &Cx, factors: Option<v1::Factors>) -> Result<v1::ChangeRespon
 /// Continues after a re-authentication.
 pub(super) fn after_reauthentication(cx: &Cx, answer: Result<v1::ChangeResponse, Error>, next: &str) -> Reply {
     match answer {
-        Err(Error::Api(error)) if error.code == RefusalCode::UnknownObject.code() => return resume::sign_in_page(cx, next),
+        Err(Error::Api(error)) if error.code == RefusalCode::UnknownObject.code() => {
+            return resume::sign_in_page(cx, next);
+        }
         answer => answer?,
     };
     cx.visitor().session.iter_mut().for_each(|session| (session.locked, session.seen) = (false, cx.now()));

@@ -60,7 +60,10 @@ pub fn replacement_from(request: &v1::ProposeReplacementRequest) -> Result<(Bund
         successor: account_from(successor_request).map_err(|error| error.within("successor"))?,
     }));
     bundle.validate()?;
-    Ok((bundle, personal::personal_from(successor_request.personal.clone()).map_err(|error| error.within("successor"))?))
+    Ok((
+        bundle,
+        personal::personal_from(successor_request.personal.clone()).map_err(|error| error.within("successor"))?,
+    ))
 }
 
 /// An account's holder as an approver sees them.

@@ -24,7 +24,9 @@ impl UserService {
         let budgets = serde_json::to_string(&found.map(|it| it.budgets).unwrap_or_default());
         let budgets = budgets.map_err(|error| ApiError::Internal(error.to_string()))?;
         let body = message::BudgetsRecord { budgets, put, version, audit: None };
-        self.people.release_objects(BUDGETS_GET, admitted, body, vec![audit_reference(Budgets::object(), version)]).await
+        self.people
+            .release_objects(BUDGETS_GET, admitted, body, vec![audit_reference(Budgets::object(), version)])
+            .await
     }
 
     pub(super) async fn change_budgets(

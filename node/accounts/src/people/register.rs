@@ -84,7 +84,9 @@ impl GovernanceService {
         if matches!(&change, Change::Put((Item::Controls(on), _)) if on.contains(&Control::CreateByRole)) {
             self.refuse_direct_grants(admitted).await?;
         }
-        self.writer.change_privileges(call, admitted, request_id, |event| Command::Govern(Govern { change, event })).await
+        self.writer
+            .change_privileges(call, admitted, request_id, |event| Command::Govern(Govern { change, event }))
+            .await
     }
 
     async fn put_agencies(

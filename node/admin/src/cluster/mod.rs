@@ -209,7 +209,9 @@ impl ClusterService {
         // The node serves requests, and may lead the directory, only once it has a copy of every group.
         loop {
             let description = groups.router().describe(&request.address, PROBE).await.ok().as_ref().map(report);
-            let lacked = groups.ids().find(|group| !description.as_ref().is_some_and(|description| description.has_copy(*group)));
+            let lacked = groups
+                .ids()
+                .find(|group| !description.as_ref().is_some_and(|description| description.has_copy(*group)));
             let Some(group) = lacked else { break };
             if admitted.left().unwrap_or_default() < PROBE * 2 {
                 let reason = format!("node {node} has joined and is building its mirror; run the command again");

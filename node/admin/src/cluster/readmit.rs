@@ -100,7 +100,8 @@ impl Readmission<'_> {
 
     /// A port finds its sources in the directory, so it is a learner there until it has a mirror of it.
     async fn seed_port(&mut self, directory: &Group) -> Result<(), ApiError> {
-        while !self.describe().await?.is_some_and(|description| description.mirrors.contains(&directory.id().number())) {
+        while !self.describe().await?.is_some_and(|description| description.mirrors.contains(&directory.id().number()))
+        {
             self.change(directory, Step::AddLearner(self.node, self.address.clone())).await?;
             tokio::time::sleep(POLL_INTERVAL).await;
         }

@@ -63,7 +63,11 @@ impl Admitter {
                         RETRY
                     }
                 };
-                let pause = if pause == POLL_INTERVAL { self.service.groups.pause(POLL_INTERVAL) } else { tokio::time::sleep(pause) };
+                let pause = if pause == POLL_INTERVAL {
+                    self.service.groups.pause(POLL_INTERVAL)
+                } else {
+                    tokio::time::sleep(pause)
+                };
                 pause.await;
             }
         };

@@ -54,14 +54,16 @@ pub(super) fn redeem(
         return Err(refused("was made before a group was recovered".into()));
     }
     if let Some(used) = &token.used {
-        let joiner = cluster_state.joiners.iter().find(|it| it.node == used.node && used.key_sha256 == request.key_sha256);
+        let joiner =
+            cluster_state.joiners.iter().find(|it| it.node == used.node && used.key_sha256 == request.key_sha256);
         let spent = || refused(format!("was already used by node {}", used.node));
         return joiner.cloned().map(Redemption::Repeated).ok_or_else(spent);
     }
     if token.expires <= cluster_state.now {
         return Err(refused(format!("expired at {}", token.expires.rfc3339_seconds())));
     }
-    let address = free_address(if token.host.is_empty() { &request.source } else { &token.host }, request, cluster_state)?;
+    let address =
+        free_address(if token.host.is_empty() { &request.source } else { &token.host }, request, cluster_state)?;
     let in_use = cluster_state.members.keys().copied().chain(cluster_state.joiners.iter().map(|it| it.node));
     let highest = in_use.fold(cluster_state.last_node, NodeId::max).0.max(request.highest_node);
     let node = highest.checked_add(1).ok_or_else(|| Invalid::new("highest_node", "leaves no node ID".into()))?;
@@ -70,7 +72,11 @@ pub(super) fn redeem(
 }
 
 /// The first offered port of a host that no member or joiner has, whether it runs or not.
-fn free_address(host: &str, request: &message::RedeemJoinTokenRequest, cluster_state: &ClusterState) -> Result<String, Invalid> {
+fn free_address(
+    host: &str,
+    request: &message::RedeemJoinTokenRequest,
+    cluster_state: &ClusterState,
+) -> Result<String, Invalid> {
     check_host("host", host)?;
     let ports = &request.free_ports;
     if ports.len() > FREE_PORTS_MAX || ports.iter().any(|port| !(1..=65_535).contains(port)) {
@@ -83,7 +89,8 @@ fn free_address(host: &str, request: &message::RedeemJoinTokenRequest, cluster_s
         );
         return Err(Invalid::new("host", reason));
     }
-    let taken = Vec::from_iter(cluster_state.members.values().chain(cluster_state.joiners.iter().map(|it| &it.address)));
+    let taken =
+        Vec::from_iter(cluster_state.members.values().chain(cluster_state.joiners.iter().map(|it| &it.address)));
     let mut offered = ports.iter().map(|port| format!("{host}:{port}"));
     offered
         .find(|address| !taken.iter().any(|other| is_same_address(address, other)))
@@ -148,7 +155,14 @@ mod tests {
 
     fn cluster_state() -> ClusterState {
         let members = [(NodeId(1), "localhost:7000".to_string())].into();
-        ClusterState { now: NOW, epoch: Epoch::FOUNDED, recovery: 0, members, joiners: Vec::new(), last_node: NodeId(0) }
+        ClusterState {
+            now: NOW,
+            epoch: Epoch::FOUNDED,
+            recovery: 0,
+            members,
+            joiners: Vec::new(),
+            last_node: NodeId(0),
+        }
     }
 
     fn request() -> message::RedeemJoinTokenRequest {
@@ -163,7 +177,11 @@ mod tests {
         }
     }
 
-    fn refusal(token: Option<&Token>, request: &message::RedeemJoinTokenRequest, cluster_state: &ClusterState) -> String {
+    fn refusal(
+        token: Option<&Token>,
+        request: &message::RedeemJoinTokenRequest,
+        cluster_state: &ClusterState,
+    ) -> String {
         redeem(token, request, cluster_state).expect_err("refused").to_string()
     }
 
@@ -180,7 +198,10 @@ mod tests {
 
     #[test]
     fn a_node_id_is_never_reused() {
-        assert_eq!(new(&token(), &request(), &ClusterState { last_node: NodeId(8), ..cluster_state() }).node, NodeId(9));
+        assert_eq!(
+            new(&token(), &request(), &ClusterState { last_node: NodeId(8), ..cluster_state() }).node,
+            NodeId(9)
+        );
         let issued = |highest_node| message::RedeemJoinTokenRequest { highest_node, ..request() };
         assert_eq!(new(&token(), &issued(20), &cluster_state()).node, NodeId(21));
         assert!(refusal(Some(&token()), &issued(u64::MAX), &cluster_state()).contains("no node ID"));
@@ -214,9 +235,13 @@ mod tests {
     #[test]
     fn a_refused_token_names_the_cause() {
         assert!(refusal(None, &request(), &cluster_state()).contains("unknown"));
-        assert!(refusal(Some(&token()), &request(), &ClusterState { now: NOW.after(1), ..cluster_state() }).contains("expired at"));
         assert!(
-            refusal(Some(&token()), &request(), &ClusterState { epoch: Epoch([1; 16]), ..cluster_state() }).contains("restored")
+            refusal(Some(&token()), &request(), &ClusterState { now: NOW.after(1), ..cluster_state() })
+                .contains("expired at")
+        );
+        assert!(
+            refusal(Some(&token()), &request(), &ClusterState { epoch: Epoch([1; 16]), ..cluster_state() })
+                .contains("restored")
         );
     }
 

@@ -115,8 +115,11 @@ impl IslandService {
 
     /// Whether a group is down that may hold the other half of a referral and its final decision.
     fn waits_for_a_group(&self, Pending { decision, .. }: &Pending) -> Result<bool, ApiError> {
-        let has_counterpart = !referrals(decision).is_empty() || decision.crossings.iter().any(|(_, it)| it.lane == LANE);
-        Ok(has_counterpart && self.groups.layout()?.is_some() && self.shards.routing()?.shares().any(|it| !is_up(it.group())))
+        let has_counterpart =
+            !referrals(decision).is_empty() || decision.crossings.iter().any(|(_, it)| it.lane == LANE);
+        Ok(has_counterpart
+            && self.groups.layout()?.is_some()
+            && self.shards.routing()?.shares().any(|it| !is_up(it.group())))
     }
 
     /// Creates a decision's records. Returns an event as well if its request id belongs to another decision, and None

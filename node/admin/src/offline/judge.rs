@@ -427,7 +427,9 @@ impl IslandService {
     fn wants_notice(&self, result: &ResultRef, caller: &str) -> Result<bool, ApiError> {
         let id = RecordId(result.id);
         let record = self.store.watched(id, Some(result.version))?;
-        let Some(record) = record.filter(|record| record.header.created.by.as_str() != caller) else { return Ok(false) };
+        let Some(record) = record.filter(|record| record.header.created.by.as_str() != caller) else {
+            return Ok(false);
+        };
         Ok(self.records.open(&record)?.wishes().hold_of(true))
     }
 

@@ -85,7 +85,8 @@ impl IslandService {
             let mark = Mark { outcome, by: admitted.caller.user.to_string(), at: admitted.at.rfc3339_seconds() };
             batch.put_json(marks(port), &id, Expect::Any, &mark, Some(admitted.at.after(MARK_KEPT_MS)))?;
         }
-        let changed = self.writer.write_entries_audited(admitted, MARK.kind, own, request_bytes.as_bytes(), batch).await?;
+        let changed =
+            self.writer.write_entries_audited(admitted, MARK.kind, own, request_bytes.as_bytes(), batch).await?;
         Ok(Released::by_outbox(&changed, Vec::new()))
     }
 }

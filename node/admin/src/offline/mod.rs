@@ -221,10 +221,14 @@ impl IslandService {
         for_ms: u64,
     ) -> Result<(), ApiError> {
         if let Some(group) = survey.cluster.lost_without(nodes) {
-            return Err(wrong_state(format!("{group} would have no quorum without them; see `portcullis cluster placement plan`")));
+            return Err(wrong_state(format!(
+                "{group} would have no quorum without them; see `portcullis cluster placement plan`"
+            )));
         }
         if let Some(node) = nodes.iter().find(|node| !survey.fit_islands.contains(node)) {
-            return Err(wrong_state(format!("node {node} cannot be an island; ask it why with `portcullis cluster island status`")));
+            return Err(wrong_state(format!(
+                "node {node} cannot be an island; ask it why with `portcullis cluster island status`"
+            )));
         }
         let end = admitted.at.after(DRILL_LEAD_IN_MS + for_ms);
         for port in nodes.iter().filter_map(|node| survey.cluster.nodes.get(node)?.site.port.as_ref()) {
@@ -235,8 +239,9 @@ impl IslandService {
                 .await?
                 .is_none_or(|given| given.until < end)
             {
-                let text =
-                    format!("port {port} is not authorised until the drill's end (`portcullis cluster island authorise`)");
+                let text = format!(
+                    "port {port} is not authorised until the drill's end (`portcullis cluster island authorise`)"
+                );
                 return Err(wrong_state(text));
             }
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::base::ids::{GroupId, RecordId};
 use model::cluster::feature::Feature;
 use model::screening::screen::Hit;
-use node_core::cluster::scale::removed_changes::{Adoptions, SUCCESSOR_GROUP, RemovedChanges, RemovedWithChanges};
+use node_core::cluster::scale::removed_changes::{Adoptions, RemovedChanges, RemovedWithChanges, SUCCESSOR_GROUP};
 use node_core::runtime::error::ApiError;
 use node_core::screening::query::ScreeningQuery;
 use node_core::screening::replica::HistoricalHit;

@@ -152,7 +152,8 @@ impl TrustService {
         for additions in batches {
             let id = batch_id(id, &Vec::from_iter(additions.iter().map(|it| it.material.fingerprint())));
             let event = self.writer.change_event(admitted, IMPORT.kind, id)?;
-            let stored = self.writer.change_privileges_with(admitted, id, command(Change::Store(additions), event), Vec::new());
+            let stored =
+                self.writer.change_privileges_with(admitted, id, command(Change::Store(additions), event), Vec::new());
             report.version = stored.await?.into_body().version;
         }
         Ok(Released::without_record_data(report))

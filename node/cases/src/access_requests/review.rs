@@ -178,7 +178,10 @@ impl AccessService {
         let answer = Box::pin(cases.change_redress(admitted, change)).await?;
         let (mut batch, request_bytes) = (Batch::default(), request.encode_to_vec());
         batch.put(collection(id), ENTRY, expect, choices.encode_to_vec(), Some(admitted.at.years_later(KEPT_YEARS)));
-        cases.writer.write_entries_audited(admitted, EventKind::CaseWrite, follow_up(own, id), &request_bytes, batch).await?;
+        cases
+            .writer
+            .write_entries_audited(admitted, EventKind::CaseWrite, follow_up(own, id), &request_bytes, batch)
+            .await?;
         Ok(answer)
     }
 }

@@ -48,7 +48,10 @@ impl Waiters {
         }
         let own = open.by_user.get(user).copied().unwrap_or(0);
         if own >= USER_WAITS_MAX || open.rates.take(user, now, 0).is_err() {
-            return Err(ApiError::SlowDown { text: format!("{user} has too many waits on this node"), again: RETRY_AFTER });
+            return Err(ApiError::SlowDown {
+                text: format!("{user} has too many waits on this node"),
+                again: RETRY_AFTER,
+            });
         }
         open.total += 1;
         open.by_user.insert(user.clone(), own + 1);

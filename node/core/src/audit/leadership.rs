@@ -164,7 +164,8 @@ mod tests {
     #[test]
     fn three_checks_must_agree_and_the_previous_leader_waits_an_hour() {
         let mut tenure = Tenure::default();
-        let checks = [2, 2, 0, 2, 2, 3, 3, 3, 3].map(|node| tenure.choose((node > 0).then_some(NodeId(node))).is_some());
+        let checks =
+            [2, 2, 0, 2, 2, 3, 3, 3, 3].map(|node| tenure.choose((node > 0).then_some(NodeId(node))).is_some());
         assert_eq!(checks, [false, false, false, false, false, false, false, true, false]);
         for leader in [Some(NodeId(2)), None, Some(NodeId(1))] {
             tenure.begin_check(leader);

@@ -155,10 +155,12 @@ impl Pipeline {
                 let mut by_quorum = std::pin::pin!(self.by_quorum(draft.clone()));
                 match tokio::time::timeout(patience, &mut by_quorum).await {
                     Ok(kept) => kept,
-                    Err(_) if island.mode_if_offline(port) == Mode::Island => match Box::pin(island.record(draft)).await {
-                        Ok(receipt) => Ok(Kept::spooled(receipt)),
-                        Err(_) => by_quorum.await,
-                    },
+                    Err(_) if island.mode_if_offline(port) == Mode::Island => {
+                        match Box::pin(island.record(draft)).await {
+                            Ok(receipt) => Ok(Kept::spooled(receipt)),
+                            Err(_) => by_quorum.await,
+                        }
+                    }
                     Err(_) => by_quorum.await,
                 }
             }

@@ -298,7 +298,8 @@ async fn run(command: Command) -> Result<()> {
                 wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
             }
             let (picks, place) = (pick(&found, &wish)?, EmptyDir::create(scratch)?);
-            let rehearsed = rehearse_with(place.engine()?, &picks, &Vec::from_iter(&archives), wish, &print_progress).await;
+            let rehearsed =
+                rehearse_with(place.engine()?, &picks, &Vec::from_iter(&archives), wish, &print_progress).await;
             let checked = objects.as_ref().zip(rehearsed.as_ref().ok());
             let report = checked.map(|(objects, (restoring, _))| audit_archive::check(objects, restoring));
             let sites = (!full_replication).then_some(&sites);
@@ -328,7 +329,10 @@ fn plan_file(
         if plan.wish.members.len() >= before.placement.voters as usize {
             return sharded::plan_file(restoring, plan, &before, sites, &archive.ring);
         }
-        tell_operator(format!("note: the layout needs {} members, so every member gets every group", before.placement.voters));
+        tell_operator(format!(
+            "note: the layout needs {} members, so every member gets every group",
+            before.placement.voters
+        ));
     }
     serde_json::to_string_pretty(&plan).map_err(refused)
 }
@@ -340,8 +344,15 @@ async fn apply(path: &Path, from: Sources, node_id: u64, data_dir: PathBuf) -> R
     let ledgers = Vec::from_iter(&archives);
     let (found, (place, _lock)) = (gather(&archives, None)?, EmptyDir::for_restore(data_dir, epoch_of(&note))?);
     let (engine, node) = (place.engine()?, NodeId(node_id));
-    let restore =
-        NodeRestore { engine, node, found: &found, ledgers: &ledgers, ring: &ring, note: &note, begins: &print_progress };
+    let restore = NodeRestore {
+        engine,
+        node,
+        found: &found,
+        ledgers: &ledgers,
+        ring: &ring,
+        note: &note,
+        begins: &print_progress,
+    };
     let done = match &layout {
         Some(layout) => sharded::restore_node(restore, &plan, layout, &repairs).await,
         None => restore_node(restore).await.map(|(_, epoch)| epoch),
@@ -476,7 +487,9 @@ fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<
                 }
                 fault => fault,
             };
-            fault.iter().for_each(|fault| tell_operator(format!("warning: {fault}; ignoring it and everything after it")));
+            fault
+                .iter()
+                .for_each(|fault| tell_operator(format!("warning: {fault}; ignoring it and everything after it")));
             all.extend(found);
         }
     }

@@ -178,7 +178,9 @@ impl Running {
             is_requested &= result.is_err();
             self.report(task, begun, result);
             match task {
-                Task::AllStates => is_requested |= timeout(pause, self.keeper.backups.requested.notified()).await.is_ok(),
+                Task::AllStates => {
+                    is_requested |= timeout(pause, self.keeper.backups.requested.notified()).await.is_ok()
+                }
                 _ => sleep(pause).await,
             }
         }

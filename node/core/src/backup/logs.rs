@@ -86,7 +86,10 @@ impl Running {
         let (placed, ends) = (Placed::of(&self.keeper.groups)?, chains.ends());
         let reached = self.applied_points(&placed, &ends).await;
         // The store gets an incarnation from after the cut, so it exposes every copy that lacks a backed-up entry.
-        if reached.as_ref().is_ok_and(|(_, points)| points.iter().any(|(group, point)| ends.get(group) != Some(&point.end))) {
+        if reached
+            .as_ref()
+            .is_ok_and(|(_, points)| points.iter().any(|(group, point)| ends.get(group) != Some(&point.end)))
+        {
             self.keeper.groups.begin_incarnation().await?;
         }
         self.keep_incarnation().await?;
@@ -162,7 +165,11 @@ impl Running {
     /// Waits until every acknowledged write is applied here, and records each replica's position. Any message between
     /// groups that its sender had deleted by then has reached its receiver. A lost region's audit group, any shard that
     /// is down, a new group or a replica that is being rebuilt is listed as behind instead of blocking the others.
-    async fn applied_points(&self, placed: &Placed, ends: &BTreeMap<GroupId, Mark>) -> Result<(Round, BTreeMap<GroupId, AppliedPoint>)> {
+    async fn applied_points(
+        &self,
+        placed: &Placed,
+        ends: &BTreeMap<GroupId, Mark>,
+    ) -> Result<(Round, BTreeMap<GroupId, AppliedPoint>)> {
         let (groups, time) = (&self.keeper.groups, self.now());
         let (directory, mut needed) = (groups.get(GroupId::Directory)?, BTreeSet::from_iter(groups.ids()));
         let (added, mut barriers) = (directory.read(|state| state.added())?, Vec::new());

@@ -99,7 +99,11 @@ impl Survey {
                     spooling.extend((reply.spooled > 0).then_some(node));
                     programs.insert(node, (Level::told(reply.level), reply.version));
                     let port = Some(reply.port).filter(|port| !port.is_empty());
-                    Found { address, site: Site { region: reply.region, zone: reply.zone, port }, alive: !reply.cut_off }
+                    Found {
+                        address,
+                        site: Site { region: reply.region, zone: reply.zone, port },
+                        alive: !reply.cut_off,
+                    }
                 }
                 None => {
                     let once = known.iter().find(|known| known.node == node);

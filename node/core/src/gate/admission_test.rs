@@ -140,7 +140,8 @@ async fn rows_beyond_the_rate_wait_for_it_and_are_never_refused() {
 async fn without_free_permits_subject_queries_are_refused_early_and_rows_wait() {
     let admission = admission(1, None);
     let held = question(&admission, "first", "primary").await.expect("free");
-    let (code, hint) = again(admission.enter(Need::Question, &request_of("clerk", "other").with_deadline(2 * A_WHILE)).await);
+    let (code, hint) =
+        again(admission.enter(Need::Question, &request_of("clerk", "other").with_deadline(2 * A_WHILE)).await);
     assert_eq!((code, hint), ("busy", Duration::from_secs(2)));
     // Revocations and writes have their own permits.
     let suspend = Need::Function(model::access::function::Function::UserSuspend);

@@ -98,7 +98,9 @@ mod tests {
         let brakes = Brakes::new(IntCounter::new("pauses", "Pauses.").expect("a name"));
         (0..2_000).for_each(|_| brakes.refused(Some(&holder(1))));
         let sent: Vec<u8> = (0..200).collect();
-        for (who, at_once, at_least) in [(1, READ_CHUNK_BYTES, Duration::from_millis(100)), (2, sent.len(), Duration::ZERO)] {
+        for (who, at_once, at_least) in
+            [(1, READ_CHUNK_BYTES, Duration::from_millis(100)), (2, sent.len(), Duration::ZERO)]
+        {
             let (mut client, server) = tokio::io::duplex(1_024);
             client.write_all(&sent).await.expect("has room");
             let (mut server, mut read, begun) = (brakes.on(Box::new(server), &holder(who)), [0; 200], Instant::now());

@@ -130,7 +130,12 @@ impl Denials {
     }
 
     /// Reports denials until the node has served its last call, then flushes the queue.
-    pub async fn keep(self, mut queued_denials: mpsc::Receiver<Queued>, reporter: DenialReporter, served: CancellationToken) {
+    pub async fn keep(
+        self,
+        mut queued_denials: mpsc::Receiver<Queued>,
+        reporter: DenialReporter,
+        served: CancellationToken,
+    ) {
         // Used only by an injected bug.
         let mut held: Vec<Denied> = Vec::new();
         while let Some(queued) = gather(&mut queued_denials, LINGER, DENIALS_MAX, &served).await {

@@ -177,8 +177,9 @@ impl Callers {
     ) -> Result<Arc<Known>, Unknown> {
         let powers = directory.machine().progress_now().powers;
         // Version 0 marks a system: an account of the same name must not lend it its rights.
-        let same =
-            |known: &Arc<Known>| known.version == 0 && known.powers == powers && now.since(known.made_at) < FRESH_FOR_MS;
+        let same = |known: &Arc<Known>| {
+            known.version == 0 && known.powers == powers && now.since(known.made_at) < FRESH_FOR_MS
+        };
         if let Some(known) = self.kept(agency, system).filter(same) {
             return Ok(known);
         }

@@ -33,7 +33,10 @@ pub fn add_dataset(user: &UserId, dataset: Dataset) -> String {
 
 /// `term` is the flag that names the function or dataset.
 pub fn agree(agency: &AgencyId, term: &str) -> String {
-    format!("`portcullis access agreement draft {} NAME {term} ...`, then its review and approval", word(agency.as_str()))
+    format!(
+        "`portcullis access agreement draft {} NAME {term} ...`, then its review and approval",
+        word(agency.as_str())
+    )
 }
 
 /// The message for the holder of an account that awaits approval.
@@ -114,11 +117,14 @@ mod tests {
     #[test]
     fn a_refusal_names_the_function_or_dataset_and_the_command() {
         let text = explained(&lee(), Denial::Function, Function::CrossingRecord, None);
-        assert!(
-            text.ends_with("(needed: crossing-record). To grant it: `portcullis user grant lee --function crossing-record`")
-        );
+        assert!(text.ends_with(
+            "(needed: crossing-record). To grant it: `portcullis user grant lee --function crossing-record`"
+        ));
         let text = explained(&lee(), Denial::Closed, Function::CrossingRecord, Some(Dataset::Bci));
-        assert!(text.contains("(needed: bci). To add it: `portcullis access personnel extend lee --dataset bci`"), "{text}");
+        assert!(
+            text.contains("(needed: bci). To add it: `portcullis access personnel extend lee --dataset bci`"),
+            "{text}"
+        );
         let text = explained(&lee(), Denial::Function, Function::FunctionGrant, None);
         assert!(text.ends_with("the category general cannot use it"), "{text}");
     }

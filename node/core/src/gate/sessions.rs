@@ -118,7 +118,9 @@ impl Sessions {
             match (session, known) {
                 (None, _) => drop(remote.remove(handle)),
                 (Some(_), Some((newer, _))) if newer > index => {}
-                (Some(session), Some((_, used))) => drop(remote.insert(*handle, RemoteSession { session, index, used })),
+                (Some(session), Some((_, used))) => {
+                    drop(remote.insert(*handle, RemoteSession { session, index, used }))
+                }
                 (Some(session), None) if remote.len() < ISLAND_SESSIONS_MAX => {
                     remote.insert(*handle, RemoteSession { session, index, used: Instant::now() });
                 }

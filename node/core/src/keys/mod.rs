@@ -302,7 +302,8 @@ impl Keys {
         let until = Instant::now() + within;
         let marks = self.ring().root_marks();
         let by = marks.into_iter().find(|mark| mark.id == by).ok_or_else(|| {
-            let reason = format!("this node's key file has no root key {by}; `portcullis key root-key replace` adds one");
+            let reason =
+                format!("this node's key file has no root key {by}; `portcullis key root-key replace` adds one");
             Invalid::new("to", reason)
         })?;
         let command = Command::ReplaceRootKey(ReplaceRootKey { by, members });

@@ -21,13 +21,14 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
-use super::{DEADLINE, Keys, CHECK_INTERVAL};
+use super::{CHECK_INTERVAL, DEADLINE, Keys};
 
 /// Rows scanned at a time.
 const PAGE: usize = 256;
 /// The pause between pages, which leaves time for requests.
 const PAUSE: Duration = Duration::from_millis(5);
-const _: () = assert!(CHECK_INTERVAL.as_millis() as u64 >= DEADLINE_MAX_MS, "no call outlasts the pause between two passes");
+const _: () =
+    assert!(CHECK_INTERVAL.as_millis() as u64 >= DEADLINE_MAX_MS, "no call outlasts the pause between two passes");
 /// Scan again after this long: a node that was cut off from the directory may have used an old key.
 const RESCAN_AFTER: Duration = Duration::from_secs(60 * 60);
 /// The pause after a pass that found something or failed.
@@ -57,7 +58,8 @@ impl Keys {
                 tracing::error!(%error, "cannot read the data encryption keys");
                 Default::default()
             });
-            let is_done = |(keys, at): &(BTreeSet<u32>, Instant)| replaced.is_subset(keys) && at.elapsed() < RESCAN_AFTER;
+            let is_done =
+                |(keys, at): &(BTreeSet<u32>, Instant)| replaced.is_subset(keys) && at.elapsed() < RESCAN_AFTER;
             let mut pause = CHECK_INTERVAL;
             if !group.leads() {
                 (done, once) = Default::default();
@@ -74,7 +76,9 @@ impl Keys {
                 match pass {
                     // A call that encrypted under an old key cannot outlast the pause between two empty passes.
                     Ok(0)
-                        if once.as_ref().is_some_and(|(keys, at)| replaced.is_subset(keys) && at.elapsed() >= CHECK_INTERVAL) =>
+                        if once
+                            .as_ref()
+                            .is_some_and(|(keys, at)| replaced.is_subset(keys) && at.elapsed() >= CHECK_INTERVAL) =>
                     {
                         (done, once) = (Some((replaced, Instant::now())), None);
                         pending.set(register.awaits(group.id()).into());

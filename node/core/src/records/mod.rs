@@ -349,7 +349,8 @@ fn life_message(life: &Life) -> Option<v1::Life> {
         let by_and_when = stamp.as_ref().map(|stamp| (stamp.by.to_string(), stamp.at.rfc3339()));
         by_and_when.unwrap_or_default()
     };
-    let ((approved_by, approved_at), (satisfied_by, satisfied_at)) = (by_and_when(&place.approved), by_and_when(&place.satisfied));
+    let ((approved_by, approved_at), (satisfied_by, satisfied_at)) =
+        (by_and_when(&place.approved), by_and_when(&place.satisfied));
     let (removal_requested_by, removal_requested_at) = by_and_when(&life.removal);
     Some(v1::Life {
         stage: place.stage.to_string(),

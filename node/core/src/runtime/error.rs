@@ -53,7 +53,9 @@ pub enum ApiError {
     #[error("log on first: the session is missing or has expired (`portcullis login`, or POST /v1/sessions/log-on)")]
     NoSession,
     /// The user locked the session and must re-authenticate.
-    #[error("the session is locked: unlock it with the credentials you logged on (`portcullis account session unlock`)")]
+    #[error(
+        "the session is locked: unlock it with the credentials you logged on (`portcullis account session unlock`)"
+    )]
     SessionLocked,
     /// A privileged call needs authentication within the last five minutes.
     #[error("re-authenticate to allow privileged commands for 5 minutes (`portcullis account session unlock`)")]

@@ -135,7 +135,8 @@ impl Vitals {
                         tracing::error!(event = "ailment", %ailments, "this node is degraded and will lead only if no other node can")
                     }
                 }
-                let is_time = !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= RETRY_PAUSE);
+                let is_time =
+                    !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= RETRY_PAUSE);
                 if join_all(groups.iter().filter(|_| is_time).map(Group::make_way)).await.iter().any(Result::is_err) {
                     failed = Some(Instant::now());
                 }

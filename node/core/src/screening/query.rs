@@ -221,7 +221,10 @@ impl ScreeningQuery {
     /// The query as it applies to the records of one list, and the fields that are scored.
     pub fn for_list(&self, list: Option<&SourceList>) -> (Query, Weighing) {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
-        (Pass { weighing, threshold: self.caller_threshold.unwrap_or(capped(threshold, weighing)) }.of(&self.query), weighing)
+        (
+            Pass { weighing, threshold: self.caller_threshold.unwrap_or(capped(threshold, weighing)) }.of(&self.query),
+            weighing,
+        )
     }
 
     /// Whether this is the search that judges the records of a list.

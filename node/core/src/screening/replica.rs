@@ -159,7 +159,12 @@ impl Replica {
     }
 
     /// Why a record does or does not match a query. None if it is absent or hidden from the caller.
-    pub fn explain(&self, share: &Share, id: RecordId, screening: &ScreeningQuery) -> Result<RecordExplained, ApiError> {
+    pub fn explain(
+        &self,
+        share: &Share,
+        id: RecordId,
+        screening: &ScreeningQuery,
+    ) -> Result<RecordExplained, ApiError> {
         // Read the index before the state, as a query does.
         let covered = self.views().covered();
         share.read_watch(|state| {

@@ -51,7 +51,8 @@ impl FederationService {
     ) -> Reply<message::ChangeResponse> {
         let own = request_id(&request.request_id)?;
         // Misuse detection allows more lane queries than subject queries.
-        if admitted.caller.purpose.as_str() == PRIMARY && self.gate.with_function(admitted, Function::PrimaryQuery).is_none()
+        if admitted.caller.purpose.as_str() == PRIMARY
+            && self.gate.with_function(admitted, Function::PrimaryQuery).is_none()
         {
             return Err(Invalid::new("purpose", "`primary` is only for holders of primary-query".into()).into());
         }

@@ -60,7 +60,13 @@ impl FederationService {
             ..task_of(admitted, kind::CONFIRMATION, TaskId { query: id, hit: Some(first) })
         };
         let (mut batch, confirmation) = (Batch::default(), Confirmation { due_ms: due.0, answer: None });
-        batch.put(folder(id), &confirmation_key(name, first), Expect::Absent, confirmation.encode_to_vec(), Some(expires));
+        batch.put(
+            folder(id),
+            &confirmation_key(name, first),
+            Expect::Absent,
+            confirmation.encode_to_vec(),
+            Some(expires),
+        );
         batch.put(queue(name), &task.id, Expect::Absent, task.encode_to_vec(), Some(expires));
         match self.writer.write_entries_audited(admitted, CONFIRM.kind, own, &request.encode_to_vec(), batch).await {
             Err(error) if is_conflict(&error) => Err(wrong_state("confirmation of this hit was already requested")),

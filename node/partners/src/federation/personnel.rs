@@ -82,7 +82,14 @@ impl FederationService {
         // The gateway's lease may be in any group.
         self.store.catch_up(None, admitted.left()?).await?;
         let request_bytes = request.encode_to_vec();
-        Box::pin(self.queue_query(admitted, ASK_PERSONNEL.kind, own, &request_bytes, OutgoingQuery::new(query, &partners))).await
+        Box::pin(self.queue_query(
+            admitted,
+            ASK_PERSONNEL.kind,
+            own,
+            &request_bytes,
+            OutgoingQuery::new(query, &partners),
+        ))
+        .await
     }
 
     pub(super) async fn file_verification(

@@ -144,7 +144,12 @@ fn inspection(
     if !class.is_empty() {
         *class = codes.in_force("outcome.class_of_admission", TableName::ClassesOfAdmission, class)?;
     }
-    let steps = sent.exams.iter().cloned().map(RequestedStep::Exam).chain(sent.findings.iter().cloned().map(RequestedStep::Finding));
+    let steps = sent
+        .exams
+        .iter()
+        .cloned()
+        .map(RequestedStep::Exam)
+        .chain(sent.findings.iter().cloned().map(RequestedStep::Finding));
     for step in steps.chain(sent.notice.clone().map(RequestedStep::Notice)).chain([RequestedStep::Conclude(outcome)]) {
         match step_from(&v1::CaseStep { step: Some(step) }, stamp)? {
             Step::Exam(exam) => it.exams.push(exam),

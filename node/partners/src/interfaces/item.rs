@@ -118,7 +118,9 @@ impl InterfaceService {
         );
         let (content, body) = match Operation::of(item) {
             Operation::Delete => (None, None),
-            Operation::Upsert => Some(self.read_item_data(&link.admitted, id, data_type, kind, &item.data, codes)?).unzip(),
+            Operation::Upsert => {
+                Some(self.read_item_data(&link.admitted, id, data_type, kind, &item.data, codes)?).unzip()
+            }
         };
         Ok(Item { id, kind, source, received: Received { version: item.version, content }, body })
     }

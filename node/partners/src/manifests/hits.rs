@@ -201,8 +201,7 @@ impl ManifestService {
         if let Some(officer) = &page.officer {
             let (rules, mut queries) = (self.vetting.boarding_rules()?, Vec::new());
             for identity in entry.body.identities() {
-                queries
-                    .extend(self.vetting.lookups_for(&identity, officer.at, &rules, &officer.visibility).questions);
+                queries.extend(self.vetting.lookups_for(&identity, officer.at, &rules, &officer.visibility).questions);
             }
             let freshness = if page.reachable.is_partial() { Freshness::Local } else { Freshness::Linearizable };
             let answered = Box::pin(self.searcher.search(officer, &Arc::new(queries), freshness)).await?;
@@ -241,7 +240,8 @@ impl ManifestService {
             present("result", optional_code("result", &requested.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
         text("reason", &requested.reason, REASON_CHARS_MAX, false)?;
         let (request, version) = (request_id(&requested.request_id)?, requested.expected_version);
-        let Opened { header, body } = self.manifests.requested_apis_record::<Passenger>(admitted, &requested.id).await?;
+        let Opened { header, body } =
+            self.manifests.requested_apis_record::<Passenger>(admitted, &requested.id).await?;
         let stale = ApiError::from(Refusal::new(
             RefusalCode::StaleVersion,
             "the entry has changed since that version; read it again",

@@ -31,7 +31,8 @@ impl ClearedMatchService {
         bounded("matches", request.matches.len(), MATCHES_MAX)?;
         let mut matches = Vec::new();
         for (at, requested) in request.matches.into_iter().enumerate() {
-            matches.push(self.read_match(admitted, requested).map_err(|error| error.within(&format!("matches[{at}]")))?);
+            matches
+                .push(self.read_match(admitted, requested).map_err(|error| error.within(&format!("matches[{at}]")))?);
         }
         // Read for hidden lookouts too, so that timing does not distinguish them from missing ones.
         let (cleared, partial) = match self.stored(admitted, &matches).await {

@@ -53,7 +53,10 @@ impl ImportService {
             }
             let after = self.shards.current(&renewed()).await?;
             let is_unchanged = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
-            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| is_unchanged(*slot, group))).collect();
+            left = left
+                .iter()
+                .filter(|slot| !before.taker(*slot).is_some_and(|group| is_unchanged(*slot, group)))
+                .collect();
         }
         Ok(progress)
     }

@@ -58,7 +58,8 @@ impl InquiryService {
         SeenCase { header, case, .. }: SeenCase,
         similarity: impl Fn(Person) -> Option<Similarity>,
     ) -> Result<Option<Row>, ApiError> {
-        let best = self.case_reader.shown_people(&case).await?.into_iter().filter_map(similarity).max_by_key(|it| it.score);
+        let best =
+            self.case_reader.shown_people(&case).await?.into_iter().filter_map(similarity).max_by_key(|it| it.score);
         let (kind, time_and_port) = (Kind::Record(header.kind), Some((header.created.at, case.port)));
         Ok(best.map(|similarity| Row { kind, id: header.id, version: header.version, similarity, time_and_port }))
     }

@@ -52,9 +52,10 @@ fn kinds_of(requested: &[String]) -> Result<Vec<Kind>, Invalid> {
     let unknown = || codes("kinds", all.iter().map(|kind| kind.code()));
     match requested {
         [] => Ok(all.clone()),
-        requested => {
-            requested.iter().map(|code| all.iter().copied().find(|kind| kind.code() == code).ok_or_else(unknown)).collect()
-        }
+        requested => requested
+            .iter()
+            .map(|code| all.iter().copied().find(|kind| kind.code() == code).ok_or_else(unknown))
+            .collect(),
     }
 }
 
@@ -87,7 +88,8 @@ impl InquiryService {
         admitted: &Admitted,
         request: message::FindRequest,
     ) -> Result<Findings, ApiError> {
-        let screen_request = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
+        let screen_request =
+            message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
         let input = QueryInput::read(&screen_request, admitted.at, &self.tables)?.strict()?;
         let freshness = input.freshness;
         let kinds = kinds_of(&request.kinds)?;
@@ -196,7 +198,9 @@ impl InquiryService {
                 if hidden > HIDDEN_SCORED_MAX {
                     continue;
                 }
-                denied.extend(denied_record(screening_query, Hidden::new(record), |record| Some(similarity(record).ok()??.score)));
+                denied.extend(denied_record(screening_query, Hidden::new(record), |record| {
+                    Some(similarity(record).ok()??.score)
+                }));
                 continue;
             };
             opened += 1;
@@ -204,7 +208,13 @@ impl InquiryService {
                 let reason = "matches too many records: add more of the name, a date of birth or a number";
                 return Err(Invalid::new("name", reason.into()).into());
             }
-            findings.rows.extend(similarity(seen.get())?.map(|similarity| Row { kind, id, version, similarity, time_and_port: None }));
+            findings.rows.extend(similarity(seen.get())?.map(|similarity| Row {
+                kind,
+                id,
+                version,
+                similarity,
+                time_and_port: None,
+            }));
         }
         if let Some(of_lookouts) = findings.denied.take() {
             findings.denied = Some(Denied::of(of_lookouts.records().cloned().chain(denied).collect()));

@@ -141,7 +141,8 @@ impl InquiryService {
                     reader.visibility.clone(),
                     tables,
                 );
-                let search = screening_query.searches.iter().find(|search| screening_query.is_judged_by(search, list))?;
+                let search =
+                    screening_query.searches.iter().find(|search| screening_query.is_judged_by(search, list))?;
                 let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
                 let is_hit = screening_query.grade(search, list, &lookout, &prepared, &scored, tables) == Grade::Hit;
                 is_hit.then(|| Similarity::of(&search.query, &search.prepared, &lookout, tables))?

@@ -70,7 +70,9 @@ impl InquiryService {
         similarity: impl Fn(Person) -> Option<Similarity>,
     ) -> Result<Option<Row>, ApiError> {
         let people = self.manifests.shown_traveller(&body).await?.people();
-        let Some(similarity) = people.into_iter().filter_map(similarity).max_by_key(|it| it.score) else { return Ok(None) };
+        let Some(similarity) = people.into_iter().filter_map(similarity).max_by_key(|it| it.score) else {
+            return Ok(None);
+        };
         let port = PortId::new(&body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
         // The version would show how often the result has changed.
         let (kind, version) = (Kind::Record(RecordKind::Manifest), 0);

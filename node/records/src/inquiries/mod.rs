@@ -283,7 +283,8 @@ impl InquiryService {
         rows.truncate(page.size);
         let next = rows.last().filter(|_| has_more).map(|last| self.records.place_token(&last.place()));
         let (queries, records): (Vec<&Row>, Vec<&Row>) = rows.iter().partition(|row| row.kind == Kind::Query);
-        let result = |row: &Row| ResultRef { score: row.similarity.score.parts(), ..audit_reference(row.id, row.version) };
+        let result =
+            |row: &Row| ResultRef { score: row.similarity.score.parts(), ..audit_reference(row.id, row.version) };
         let quoted = quoted.filter(|_| !rows.is_empty()).into_iter().collect();
         let beside = Beside::of(quoted, queries.iter().map(|row| RequestId(row.id.0)).collect());
         let payload =

@@ -196,7 +196,13 @@ impl InquiryService {
             addresses.into_iter().rev().filter_map(|address| query.score(&address).map(|score| (score, address)));
         let Some((score, sentence)) = scored.max_by_key(|(score, _)| *score) else { return Ok(None) };
         let similarity = Similarity { name, score, sentence };
-        Ok(Some(Row { kind: Kind::Record(header.kind), id: header.id, version: header.version, similarity, time_and_port: None }))
+        Ok(Some(Row {
+            kind: Kind::Record(header.kind),
+            id: header.id,
+            version: header.version,
+            similarity,
+            time_and_port: None,
+        }))
     }
 
     fn passage_row(

@@ -103,7 +103,9 @@ impl NoticeService {
         let size = page_size(request.page_size)?;
         // Mailboxes are found by name, and a system may have that of an account. It has only its subscriptions.
         let (found, dropped) = match admitted.is_system() {
-            true if self.gate.with_function(admitted, Function::BatchVetting).is_none() => return Err(ApiError::NotAPerson),
+            true if self.gate.with_function(admitted, Function::BatchVetting).is_none() => {
+                return Err(ApiError::NotAPerson);
+            }
             true => (Vec::new(), 0),
             false => self.notices_for(admitted, request.read).await?,
         };

@@ -105,7 +105,8 @@ impl<'a> Pool<'a> {
         }
         if !encounters.is_empty() {
             let walk = self.walk_crossings(&encounters);
-            let (ids, is_truncated) = self.add_newest(walk, RECORDS_MAX, &|seen: &Seen| seen.crossing().is_some()).await?;
+            let (ids, is_truncated) =
+                self.add_newest(walk, RECORDS_MAX, &|seen: &Seen| seen.crossing().is_some()).await?;
             journeys.records.extend(ids.into_iter().map(|id| (id, Connection::Party)));
             journeys.is_truncated |= is_truncated;
         }
@@ -138,7 +139,9 @@ impl<'a> Pool<'a> {
         for (at, connection) in met {
             // A referred traveller has two crossings in one encounter, and a booking can be listed beside its entry.
             let (journey, connection) = match &self.get(grouping.mentions[at].record)?.body {
-                Body::Crossing(it) => (it.encounter.0, if own.contains(&it.encounter) { Connection::Party } else { connection }),
+                Body::Crossing(it) => {
+                    (it.encounter.0, if own.contains(&it.encounter) { Connection::Party } else { connection })
+                }
                 Body::Entry(it) => (it.body.flight.0, connection),
                 _ => continue,
             };
@@ -173,7 +176,11 @@ impl<'a> Pool<'a> {
         Ok((try_join_all(messages).await?, journeys.is_truncated || companions.len() > COMPANIONS_MAX))
     }
 
-    async fn companion_message(&self, grouping: &Grouping, met: &[(usize, Connection)]) -> Result<message::PersonCompanion> {
+    async fn companion_message(
+        &self,
+        grouping: &Grouping,
+        met: &[(usize, Connection)],
+    ) -> Result<message::PersonCompanion> {
         let (listed, more) = met.split_at(met.len().min(JOURNEYS_MAX));
         let mut journeys = Vec::new();
         for &(at, connection) in listed {
@@ -191,8 +198,11 @@ fn journey_message(seen: &Seen, connection: Connection) -> message::SharedJourne
         Connection::Booking => "booking",
         Connection::Vehicle => "vehicle",
     };
-    let mut journey =
-        message::SharedJourney { connection: connection.into(), record: seen.header().id.to_string(), ..Default::default() };
+    let mut journey = message::SharedJourney {
+        connection: connection.into(),
+        record: seen.header().id.to_string(),
+        ..Default::default()
+    };
     match &seen.body {
         Body::Crossing(crossing) => {
             journey.at = seen.header().created.at.rfc3339_seconds();

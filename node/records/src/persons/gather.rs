@@ -135,7 +135,9 @@ impl Pool<'_> {
             let (name, birth_date, limit) = (name.clone(), born.to_string(), HITS_MAX as u32);
             let request = message::ScreenRequest { name, birth_date, limit, ..Default::default() };
             match QueryInput::read(&request, admitted.at, &service.tables) {
-                Ok(input) => queries.push(input.screening_query(admitted.at, &rules, &admitted.visibility, &service.tables)),
+                Ok(input) => {
+                    queries.push(input.screening_query(admitted.at, &rules, &admitted.visibility, &service.tables))
+                }
                 Err(_) => self.gaps.extend([SOME_LOOKOUTS]),
             }
         }

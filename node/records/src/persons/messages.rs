@@ -57,7 +57,13 @@ impl Pool<'_> {
         let first = *listed.first().ok_or_else(|| ApiError::Internal("a person has no record".into()))?;
         let (mut drawn, mut warned) = (BTreeSet::from_iter(listed), BTreeMap::new());
         let members = grouping.members(first);
-        drawn.extend(members.iter().copied().filter(|at| describes_person(grouping.mentions[*at].kind)).take(DESCRIPTIVE_RECORDS_MAX));
+        drawn.extend(
+            members
+                .iter()
+                .copied()
+                .filter(|at| describes_person(grouping.mentions[*at].kind))
+                .take(DESCRIPTIVE_RECORDS_MAX),
+        );
         for &at in members {
             for warning in &self.get(grouping.mentions[at].record)?.warnings {
                 drawn.insert(*warned.entry(*warning).or_insert(at));

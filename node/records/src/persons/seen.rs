@@ -35,7 +35,8 @@ pub struct Readers<'a> {
 impl<'a> Readers<'a> {
     pub fn new(gate: &Gate, admitted: &'a Admitted) -> Self {
         let functions = [Function::RecordView, Function::QueryHistory, Function::ManifestView, Function::OverrideList];
-        let [records, crossings, manifests, overrides] = functions.map(|function| gate.with_function(admitted, function));
+        let [records, crossings, manifests, overrides] =
+            functions.map(|function| gate.with_function(admitted, function));
         Self { admitted, records, crossings, manifests, overrides, rights: Rights::default() }
     }
 

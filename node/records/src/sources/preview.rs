@@ -83,7 +83,8 @@ impl SourceService {
         admitted.hold(&place);
         let step = async |admitted: &Admitted, request: message::PreviewRequest| {
             let (mut preview, mut payload) = (preview, admitted.payload());
-            let answer = self.preview_step(call, import_kind, admitted, &mut preview, request.step, &mut payload).await?;
+            let answer =
+                self.preview_step(call, import_kind, admitted, &mut preview, request.step, &mut payload).await?;
             drop(next.send(preview));
             let mut header = admitted.event(call.kind);
             header.verdict = Verdict::Unchanged.number();

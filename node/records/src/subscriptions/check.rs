@@ -70,7 +70,8 @@ impl SubscriptionService {
             for query in &row.queries {
                 // The owner was warned of it when it was added.
                 let Ok(input) = QueryInput::read(query, owner.at, tables) else { continue };
-                let screening_query = input.screening_query(owner.at, &rules, &owner.visibility, tables).with_possible().unlimited();
+                let screening_query =
+                    input.screening_query(owner.at, &rules, &owner.visibility, tables).with_possible().unlimited();
                 let documents = input.presented.documents;
                 let is_within = match scope {
                     Scope::All => true,
@@ -80,7 +81,12 @@ impl SubscriptionService {
                     }
                 };
                 if is_within {
-                    prepared.push(Prepared { row: row.clone(), query: query.clone(), question: screening_query, documents });
+                    prepared.push(Prepared {
+                        row: row.clone(),
+                        query: query.clone(),
+                        question: screening_query,
+                        documents,
+                    });
                 }
             }
         }

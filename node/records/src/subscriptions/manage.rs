@@ -83,7 +83,8 @@ impl SubscriptionService {
             progress: Progress::default(),
             cancelled: false,
         };
-        let (mut batch, request_bytes) = (Batch::default(), [address.key().into_bytes(), request.encode_to_vec()].concat());
+        let (mut batch, request_bytes) =
+            (Batch::default(), [address.key().into_bytes(), request.encode_to_vec()].concat());
         batch.put_json(address.heads(), &address.key(), Expect::Absent, &head, None)?;
         let changed = self.writer.write_entries_audited(admitted, CREATE.kind, own, &request_bytes, batch).await?;
         Ok(Released::by_outbox(&Changed { id: address.id, ..changed }, Vec::new()))

@@ -109,8 +109,10 @@ impl ReportService {
             return Err(Invalid::new("saved_as", "must be csv or xlsx".into()).into());
         }
         if !self.groups.get(GroupId::Directory)?.read(|state| state.level())?.has(Feature::Reports) {
-            let reason =
-                format!("needs feature level {}: finish the upgrade (`portcullis cluster upgrade`)", Feature::Reports.level());
+            let reason = format!(
+                "needs feature level {}: finish the upgrade (`portcullis cluster upgrade`)",
+                Feature::Reports.level()
+            );
             return Err(Invalid::new("report", reason).into());
         }
         // A node that is cut off must fail early, so that the client has time for another.

@@ -82,8 +82,9 @@ impl RetentionService {
         let (matter, viewer) = (MatterId::new(requested.matter.trim())?, Viewer::of(self, admitted));
         check_reason(&requested.reason)?;
         if let Some(user) = self.named_account(admitted, &requested.record).await? {
-            let command =
-                |event| Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: requested.release, event });
+            let command = |event| {
+                Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: requested.release, event })
+            };
             return self.writer.change_privileges(CHANGE_HOLD, admitted, &requested.request_id, command).await;
         }
         if let Some((queue, key)) = Queue::parse(&requested.record)? {
@@ -94,7 +95,8 @@ impl RetentionService {
         let found = self.run_survey(async move { bearer(&survey, &viewer, id).await });
         let RecordHeader { dataset, id, .. } = found.await?;
         let event = self.writer.change_event(admitted, CHANGE_HOLD.kind, request)?;
-        let command = Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: requested.release, event });
+        let command =
+            Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: requested.release, event });
         change_answer(self.writer.propose_about(id, admitted, request, command).await?, Vec::new())
     }
 

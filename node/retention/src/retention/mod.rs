@@ -144,7 +144,9 @@ impl RetentionService {
 
     async fn order_retention(&self, call: Call, admitted: &Admitted, request: &str, order: Order) -> Change {
         self.writer
-            .change_privileges(call, admitted, request, |event| Command::OrderRetention(OrderRetention { order, event }))
+            .change_privileges(call, admitted, request, |event| {
+                Command::OrderRetention(OrderRetention { order, event })
+            })
             .await
     }
 

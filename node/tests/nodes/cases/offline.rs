@@ -18,7 +18,10 @@ pub(super) fn status_when(cluster: &Cluster, condition: impl Fn(&proto::v1::Isla
         let chief = Person::new(&channel, "chief");
         let mut client = proto::v1::islands_client::IslandsClient::new(channel);
         until("the island's status", async || {
-            client.status(chief.request(proto::v1::IslandStatusRequest {})).await.is_ok_and(|it| condition(it.get_ref()))
+            client
+                .status(chief.request(proto::v1::IslandStatusRequest {}))
+                .await
+                .is_ok_and(|it| condition(it.get_ref()))
         })
         .await;
     });

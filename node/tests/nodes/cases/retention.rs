@@ -8,7 +8,7 @@ use model::storage::tables;
 use proto::v1::{self, load_request::Step};
 
 use super::*;
-use crate::cluster::{officer_request, eventually, until};
+use crate::cluster::{eventually, officer_request, until};
 
 pub const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJ";
 
@@ -53,7 +53,8 @@ pub fn load_from(cluster: &Cluster, first: usize, rows: &[[&str; 3]]) -> u64 {
     let steps = [Step::Begin(begin), Step::Batch(v1::LoadBatch { entries: entries.collect() })];
     cluster.run(1, async |channel| {
         let steps = futures_util::stream::iter(steps.map(|step| v1::LoadRequest { step: Some(step) }));
-        let mut answers = v1::loads_client::LoadsClient::new(channel).load(officer_request(steps)).await.unwrap().into_inner();
+        let mut answers =
+            v1::loads_client::LoadsClient::new(channel).load(officer_request(steps)).await.unwrap().into_inner();
         answers.message().await.unwrap();
         let progress = answers.message().await.unwrap().unwrap();
         assert_eq!(progress.rejected, []);

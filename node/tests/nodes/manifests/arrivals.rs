@@ -123,7 +123,10 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
     };
     let inspected = inspect(&bob);
     let instruction = inspected["verdict"]["instructions"][0].as_str().unwrap();
-    assert!(instruction.starts_with("Meet on arrival: Ivo Okonkwo, at Gate 4. Escort to the office (set by ann"), "{instruction}");
+    assert!(
+        instruction.starts_with("Meet on arrival: Ivo Okonkwo, at Gate 4. Escort to the office (set by ann"),
+        "{instruction}"
+    );
     assert_eq!(inspected["advice"], "go");
     assert_eq!(inspect(&analyst)["verdict"]["instructions"], json!([]));
     bob.call("Arrivals/Meet", with(okonkwo.clone(), json!({"end": true, "expected_version": 1})));

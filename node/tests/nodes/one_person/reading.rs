@@ -109,10 +109,7 @@ fn plain_reads() -> Vec<Step> {
         ask("Primary/Crossings", json!({"port": PORT})),
         ask("Primary/Inspect", json!({"lane": "1", "travellers": party})),
         ask("Redress/Stops", json!({"id": "$redress"})),
-        ask(
-            "Screening/Batch",
-            json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.query()}]),
-        ),
+        ask("Screening/Batch", json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.query()}])),
         ask("Screening/Screen", BY_NAME.query()),
         ask("Secondary/Get", json!({"id": "$inspection"})),
         ask("Subjects/Get", json!({"id": SUBJECT.id()})),

@@ -292,12 +292,7 @@ impl Records {
 
         let narrative = format!("Asked about a false floor, {}", marker(REPORTED.label));
         let details = json!({"moir": {"category": "other", "occurred": day(-1), "narrative": narrative}});
-        self.create(
-            REPORTED.label,
-            owner,
-            "Cases/Create",
-            json!({"people": [REPORTED.query()], "details": details}),
-        );
+        self.create(REPORTED.label, owner, "Cases/Create", json!({"people": [REPORTED.query()], "details": details}));
         let redress =
             json!({"request": "access", "route": "privacy-act", "received": day(-2), "statement": "All of it"});
         self.create(

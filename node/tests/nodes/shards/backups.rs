@@ -17,7 +17,7 @@ use proto::v1;
 use raft::storage::memory::MemoryEngine;
 
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, DEADLINE, officer_request, create, keyring, until};
+use crate::cluster::{Cluster, DEADLINE, create, keyring, officer_request, until};
 
 const NEW: GroupId = GroupId::Records(2);
 const LOOKOUTS: usize = 12;

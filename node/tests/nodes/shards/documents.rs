@@ -12,7 +12,7 @@ use raft::storage::Engine;
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, DEADLINE, officer_request, eventually, until};
+use crate::cluster::{Cluster, DEADLINE, eventually, officer_request, until};
 
 const PORT: usize = 4;
 const FEED: &str = "passports";
@@ -55,7 +55,8 @@ fn preview(cluster: &Cluster, rows: Range<u64>) -> [u64; 2] {
     let finish = v1::PreviewFinish { removes: true, dry_run: true, ..Default::default() };
     let steps = [PreviewStep::Begin(begin), PreviewStep::Documents(passports(rows)), PreviewStep::Finish(finish)];
     cluster.run(PORT, async |channel| {
-        let steps = officer_request(futures_util::stream::iter(steps.map(|step| v1::PreviewRequest { step: Some(step) })));
+        let steps =
+            officer_request(futures_util::stream::iter(steps.map(|step| v1::PreviewRequest { step: Some(step) })));
         let mut answers =
             v1::sources_client::SourcesClient::new(channel).preview_feed(steps).await.unwrap().into_inner();
         let mut change = None;

@@ -16,7 +16,7 @@ use raft::outbox::of_the_cluster;
 
 use super::PORT;
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, officer_request, create, new_id, until};
+use crate::cluster::{Cluster, create, new_id, officer_request, until};
 
 const PARENT: GroupId = GroupId::Records(1);
 const CHILD: GroupId = GroupId::Records(2);

@@ -32,7 +32,9 @@ fn create(cluster: &Cluster, token: u8, port: &str) -> Result<(), Box<Status>> {
     let site = Some(v1::JoinSite { port: port.into(), ..Default::default() });
     let message =
         v1::CreateJoinTokenRequest { token_sha256: vec![token; 32], valid_seconds: 60, site, host: String::new() };
-    cluster.operate(async |_| client(cluster, None).create_token(officer_request(message)).await.map(drop).map_err(Box::new))
+    cluster.operate(async |_| {
+        client(cluster, None).create_token(officer_request(message)).await.map(drop).map_err(Box::new)
+    })
 }
 
 /// Redeems a token for the address of a node, and returns the id that it gives.

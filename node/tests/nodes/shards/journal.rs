@@ -13,7 +13,7 @@ use raft::outbox::of_the_cluster;
 use raft::storage::memory::MemoryEngine;
 use raft::storage::{Engine, Op};
 
-use crate::cluster::{Cluster, DEADLINE, officer_request, create, eventually, new_id, until};
+use crate::cluster::{Cluster, DEADLINE, create, eventually, new_id, officer_request, until};
 
 const CORES: [usize; 3] = [1, 2, 3];
 const PORT: usize = 4;

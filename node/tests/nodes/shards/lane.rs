@@ -9,7 +9,7 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::PORT;
-use crate::cluster::{Cluster, officer_request, eventually, new_id, retry, until};
+use crate::cluster::{Cluster, eventually, new_id, officer_request, retry, until};
 
 const LOST: GroupId = GroupId::Records(1);
 

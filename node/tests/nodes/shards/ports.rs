@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tonic::transport::Channel;
 
 use crate::cluster::people::Person;
-use crate::cluster::{Cluster, officer_request, create, eventually, until};
+use crate::cluster::{Cluster, create, eventually, officer_request, until};
 
 const PORT: usize = 4;
 /// Longer than a mirror of a records group would wait between two pulls.

@@ -8,7 +8,7 @@ use proto::v1;
 use proto::v1::lookouts_client::LookoutsClient;
 
 use crate::cluster::people::{Person, call};
-use crate::cluster::{Cluster, DEADLINE, officer_request, create, until};
+use crate::cluster::{Cluster, DEADLINE, create, officer_request, until};
 
 const LOOKOUTS: usize = 20;
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use client::{Client, v1};
-use portcullis_tests::gateway::{Gateway, WAIT_MAX, Site};
+use portcullis_tests::gateway::{Gateway, Site, WAIT_MAX};
 use portcullis_tests::{Cli, Ran, wait_for, workspace_root};
 use serde::Deserialize;
 use serde_json::{Value, json};

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use client::v1;
-use portcullis_tests::gateway::{WAIT_MAX, Site};
+use portcullis_tests::gateway::{Site, WAIT_MAX};
 use portcullis_tests::{wait_for, wanted};
 use serde_json::{Value, json};
 

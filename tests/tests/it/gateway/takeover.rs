@@ -57,7 +57,8 @@ fn killing_gateways_and_leaders_in_mid_flow_loses_nothing_and_applies_nothing_tw
 
     let groups = ["records-0", "records-1", "directory"];
     for (round, group) in groups.into_iter().enumerate() {
-        let (leader, closed, requests_before) = (site.playground.leader_of(group), gate.write(), partner.requests().len());
+        let (leader, closed, requests_before) =
+            (site.playground.leader_of(group), gate.write(), partner.requests().len());
         let doomed = in_mid_flow(round + 1);
         site.playground.kill(leader);
         until("a page is on its way", || partner.requests().len() > requests_before);

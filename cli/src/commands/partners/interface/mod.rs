@@ -81,9 +81,7 @@ pub enum Command {
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let (client, output) = (|| globals.client_for(Function::InterfaceManage), globals.output);
     match command {
-        Command::Catalogue { entry: Some(name) } => {
-            output.show(&to_json(&declare::entry(&name)?)?, view::sheet)
-        }
+        Command::Catalogue { entry: Some(name) } => output.show(&to_json(&declare::entry(&name)?)?, view::sheet),
         Command::Catalogue { entry: None } => {
             let entries = declare::catalogue()?;
             let rows = entries.iter().map(to_json).collect::<Result<Vec<_>, _>>()?;
@@ -106,8 +104,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let list = client()?.list_interfaces(v1::ListInterfacesRequest {}).await?;
             output.show(&to_json(&list)?, |_| view::list(&list.interfaces))
         }
-        Command::Show { name, version } => output
-            .show(&to_json(&get(&client()?, &name, version.unwrap_or(0)).await?)?, view::record),
+        Command::Show { name, version } => {
+            output.show(&to_json(&get(&client()?, &name, version.unwrap_or(0)).await?)?, view::record)
+        }
         Command::DeadLetters { name, id: None } => letters::list(globals, &client()?, name).await,
         Command::DeadLetters { name, id: Some(id) } => letters::show(globals, &client()?, name, id).await,
         Command::Replay(selection) => letters::replay(globals, &client()?, selection).await,

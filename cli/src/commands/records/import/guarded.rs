@@ -161,7 +161,8 @@ impl Job<'_> {
                 match pass.zip(recording) {
                     Some((pass, recording)) => {
                         let mut session = begin(&id).await?;
-                        let pass = pass.replay(recording, &mut session, self.observer.pass(settings.what, bytes)).await?;
+                        let pass =
+                            pass.replay(recording, &mut session, self.observer.pass(settings.what, bytes)).await?;
                         conclude(pass, session, settings, checks, self.observer).await?
                     }
                     None => {

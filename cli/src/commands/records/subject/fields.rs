@@ -199,7 +199,8 @@ mod tests {
     #[test]
     fn a_flag_replaces_its_field_and_the_narrative_is_kept() {
         let narrative_of = |text: &str| Narrative { text: text.into(), ..Narrative::default() };
-        let mut subject = Subject { narratives: vec![narrative_of("first")], phones: vec!["1".into()], ..Subject::default() };
+        let mut subject =
+            Subject { narratives: vec![narrative_of("first")], phones: vec!["1".into()], ..Subject::default() };
         let looks = Looks { eyes: Some("BRO".into()), caution: vec!["medical".into()], ..Looks::default() };
         let fields = SubjectFields {
             looks,

@@ -71,9 +71,7 @@ pub async fn list(globals: &Globals, args: List) -> Result<(), CliError> {
         [args.day, args.carrier, args.number, args.place].map(Option::unwrap_or_default);
     let Paging { page_size, page_token } = args.paging;
     let request = v1::ListFlightsRequest { day, carrier, number, place, page_size, page_token };
-    print(globals, &globals.client_for(ManifestView)?.list_flights(request).await?,
-        view::flights,
-    )
+    print(globals, &globals.client_for(ManifestView)?.list_flights(request).await?, view::flights)
 }
 
 pub async fn show(globals: &Globals, args: Show) -> Result<(), CliError> {

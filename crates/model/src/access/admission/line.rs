@@ -119,7 +119,8 @@ impl<W> Line<W> {
             self.empty_at[at] = now;
         }
         let before = self.waiting[at].len() as u64;
-        let backlog = self.must_yield(priority, now) && before >= BACKLOG.0 && before * self.pace.pause(now) > BACKLOG.1;
+        let backlog =
+            self.must_yield(priority, now) && before >= BACKLOG.0 && before * self.pace.pause(now) > BACKLOG.1;
         if (turns_back && backlog) || self.waiting[at].len() >= ADMISSION_QUEUE_MAX {
             return Entry::Refused;
         }

@@ -163,7 +163,8 @@ impl<'a> Watch<'a> {
             return Vec::new();
         }
         let all = Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms));
-        let mut violations: Vec<Violation> = all.iter().flat_map(|query| self.of_people(event, query, &alike)).collect();
+        let mut violations: Vec<Violation> =
+            all.iter().flat_map(|query| self.of_people(event, query, &alike)).collect();
         let aliases = Asked::aliases(event.payload);
         let of_aliases = aliases.iter().flat_map(|query| self.of_people(event, query, &alike));
         for (rule, why) in Vec::from_iter(of_aliases.chain(self.of_record(event, &alike))) {

@@ -69,6 +69,9 @@ pub(super) fn too_few(wish: &Wish, region: Option<&String>, available: usize) ->
     let (field, place) = region.map_or(("voters", String::new()), |region| ("audit_region", format!(" in {region}")));
     Invalid::new(
         field,
-        format!("{} voters are required, but only {available} nodes are reachable{place}: add or start nodes", wish.voters),
+        format!(
+            "{} voters are required, but only {available} nodes are reachable{place}: add or start nodes",
+            wish.voters
+        ),
     )
 }

@@ -115,7 +115,9 @@ impl<'a> Course<'a> {
     fn join(&self, group: GroupId, node: NodeId, address: &str) -> Next {
         let is_alive = self.cluster.is_alive(node);
         let is_member = self.cluster.groups.get(&GroupId::Directory).is_some_and(|members| members.has(node));
-        if self.layout.ports.contains_key(&node) && (!is_alive || self.reports_that(node, |it| it.mirrors.contains(&group))) {
+        if self.layout.ports.contains_key(&node)
+            && (!is_alive || self.reports_that(node, |it| it.mirrors.contains(&group)))
+        {
             Next::Reached
         } else if !is_alive {
             silent(group, node)
@@ -162,7 +164,9 @@ impl<'a> Course<'a> {
         match (next, voters.iter().find(|node| !self.cluster.is_alive(**node))) {
             (Next::Take(_, step), _) if is_harmless(&step) => Next::Take(group, step),
             (Next::Take(..), Some(dead)) => silent(group, *dead),
-            (Next::Reached, None) => successor.map_or(Next::Reached, |successor| Next::Take(group, Step::Transfer(successor))),
+            (Next::Reached, None) => {
+                successor.map_or(Next::Reached, |successor| Next::Take(group, Step::Transfer(successor)))
+            }
             (next, _) => next,
         }
     }

@@ -13,7 +13,7 @@ use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::disclosure::{discloser, existing_case};
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, request_digest, denied, change_directory, rejected};
+use crate::command::people::common::{Done, change_directory, denied, rejected, request_digest};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

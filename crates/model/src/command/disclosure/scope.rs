@@ -11,7 +11,7 @@ use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
-use crate::command::people::common::{Done, request_digest, change_directory, check_version};
+use crate::command::people::common::{Done, change_directory, check_version, request_digest};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -17,7 +17,7 @@ use crate::base::limits::ASSIGN_MAX;
 use crate::base::text::bounded;
 use crate::cluster::feature::Feature;
 use crate::cluster::level::Level;
-use crate::command::people::common::{Actor, Step, denied, agency_and_principal, existing_account, rejected};
+use crate::command::people::common::{Actor, Step, agency_and_principal, denied, existing_account, rejected};
 use crate::records::record::Stamp;
 use crate::storage::view::View;
 
@@ -47,7 +47,10 @@ pub fn confirm(
     let (_, proposer) = agency_and_principal(view, &existing_account(view, &stamp.by)?, actor.now)?;
     let is_entitled = actor.agency.is_national(&stamp.by) && proposer.holds(Function::FunctionGrant, actor.now);
     if !is_entitled || standing::standing(&proposer, actor.now).is_err() {
-        return Err(rejected(RefusalCode::WrongState, format!("{} may no longer propose it: propose it again", stamp.by)));
+        return Err(rejected(
+            RefusalCode::WrongState,
+            format!("{} may no longer propose it: propose it again", stamp.by),
+        ));
     }
     if let Some(id) = &extension.role
         && view.role(id)?.is_some_and(|role| role.put.at > stamp.at)

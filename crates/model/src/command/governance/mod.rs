@@ -18,7 +18,7 @@ use crate::audit::event::EventDraft;
 use crate::base::ids::{RecordId, UserId};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{actor, request_digest, change_directory};
+use crate::command::people::common::{actor, change_directory, request_digest};
 use crate::storage::view::{Effects, Read, View};
 
 /// A change with its audit event.
@@ -61,7 +61,9 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         Change::Acknowledge(_) | Change::TakeTest(_) => RecordId::of_object("training", caller),
     };
     let holder = |function| actor(view, context, envelope, function);
-    change_directory(view, context, envelope, (id, request_digest(&command.change)?), &command.event, || match &command.change {
+    change_directory(view, context, envelope, (id, request_digest(&command.change)?), &command.event, || match &command
+        .change
+    {
         Change::Put((item, expected)) => {
             register::put(view, context, &holder(item.key().section.writer())?, item, *expected)
         }

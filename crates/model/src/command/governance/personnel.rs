@@ -12,7 +12,7 @@ use crate::base::limits::AUTHORITY_CHARS_MAX;
 use crate::base::text::text;
 use crate::base::time::UnixMillis;
 use crate::cluster::feature::Feature;
-use crate::command::people::common::{Actor, Done, Step, agency, denied, put_profile, target_account, rejected};
+use crate::command::people::common::{Actor, Done, Step, agency, denied, put_profile, rejected, target_account};
 use crate::command::people::user::StandingFact;
 use crate::records::record::Stamp;
 use crate::storage::tables::{PERSONNEL, PERSONNEL_HISTORY};

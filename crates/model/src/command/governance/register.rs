@@ -14,7 +14,7 @@ use crate::base::ids::RecordId;
 use crate::base::text::bounded;
 use crate::command::Changed;
 use crate::command::decide::Context;
-use crate::command::people::common::{Actor, Done, Step, agency, denied, existing_account, rejected, check_version};
+use crate::command::people::common::{Actor, Done, Step, agency, check_version, denied, existing_account, rejected};
 use crate::records::change::ChangeKind;
 use crate::storage::tables::REGISTER;
 use crate::storage::view::{View, Write};

@@ -10,7 +10,7 @@ use crate::base::error::RefusalCode;
 use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, denied, agency_and_principal, rejected};
+use crate::command::people::common::{Done, Step, agency_and_principal, denied, rejected};
 use crate::records::record::Stamp;
 use crate::storage::view::View;
 

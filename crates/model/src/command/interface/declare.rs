@@ -14,7 +14,10 @@ use crate::base::time::UnixMillis;
 use crate::command::Changed;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, agency_and_principal, existing_account, rejected, check_version};
+use crate::command::people::common::{
+    Actor, Done, Step, actor, agency_and_principal, change_directory, check_version, existing_account, rejected,
+    request_digest,
+};
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::storage::tables::{INTERFACE_VERSIONS, INTERFACES};

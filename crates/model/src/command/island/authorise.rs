@@ -12,7 +12,7 @@ use crate::base::time::UnixMillis;
 use crate::cluster::island::Authorisation;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, actor, request_digest, denied, change_directory};
+use crate::command::people::common::{Done, actor, change_directory, denied, request_digest};
 use crate::storage::view::{Effects, Read, View, Write};
 
 /// The caller computes the end time with their own clock, which may be this far ahead.

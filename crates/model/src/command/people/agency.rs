@@ -12,7 +12,9 @@ use crate::base::error::RefusalCode;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, existing_account, rejected, check_version};
+use crate::command::people::common::{
+    Actor, Done, Step, actor, change_directory, check_version, existing_account, rejected, request_digest,
+};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

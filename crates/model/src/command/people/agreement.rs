@@ -16,7 +16,8 @@ use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::checks;
 use crate::command::people::common::{
-    Actor, Done, Step, actor, agency, request_digest, denied, change_directory, raise_agency_epoch, rejected, check_version,
+    Actor, Done, Step, actor, agency, change_directory, check_version, denied, raise_agency_epoch, rejected,
+    request_digest,
 };
 use crate::command::team::are_small_team;
 use crate::records::change::ChangeKind;

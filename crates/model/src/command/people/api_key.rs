@@ -10,7 +10,9 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::{RecordId, to_hex};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, raise_agency_epoch, rejected};
+use crate::command::people::common::{
+    Actor, Done, Step, actor, change_directory, raise_agency_epoch, rejected, request_digest,
+};
 use crate::crypto::merkle::Hash;
 use crate::storage::tables::API_KEYS;
 use crate::storage::view::{Effects, Read, View};

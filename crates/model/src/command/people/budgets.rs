@@ -7,7 +7,7 @@ use crate::access::function::Function;
 use crate::audit::event::EventDraft;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, actor, request_digest, change_directory, check_version};
+use crate::command::people::common::{Done, actor, change_directory, check_version, request_digest};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -194,7 +194,8 @@ pub fn actor(view: &dyn View, context: Context, envelope: &Envelope, function: F
 /// The caller's account, in any state.
 pub fn account_of(view: &dyn View, envelope: &Envelope) -> Step<Profile> {
     let caller = envelope.caller.as_ref();
-    let caller = caller.ok_or_else(|| rejected(RefusalCode::Invalid, "a change of people and powers needs a caller"))?;
+    let caller =
+        caller.ok_or_else(|| rejected(RefusalCode::Invalid, "a change of people and powers needs a caller"))?;
     let profile = view.profile(&caller.user)?.filter(|profile| profile.agency == caller.agency);
     let text = "the caller has no account at this agency";
     profile.ok_or_else(|| denied(RefusalCode::NotEntitled, Denial::Suspended, text))
@@ -311,7 +312,11 @@ impl Actor {
     /// Checks that the actor is the account's control officer, or a national control officer above it.
     pub fn require_authority_over(&self, view: &dyn View, profile: &Profile) -> Step<()> {
         self.require_other_user(&profile.user)?;
-        if self.is_national_for(&agency(view, &profile.agency)?) { Ok(()) } else { self.require_control_officer(profile) }
+        if self.is_national_for(&agency(view, &profile.agency)?) {
+            Ok(())
+        } else {
+            self.require_control_officer(profile)
+        }
     }
 }
 

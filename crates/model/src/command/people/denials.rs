@@ -16,7 +16,7 @@ use crate::cluster::outbox::Message;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{directory_cluster, request_digest, floor_posts};
+use crate::command::people::common::{directory_cluster, floor_posts, request_digest};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::team::recovery;
 use crate::records::change::ChangeKind;

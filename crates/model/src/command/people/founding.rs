@@ -21,7 +21,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, request_digest, denied, change_directory, rejected};
+use crate::command::people::common::{Done, Step, change_directory, denied, rejected, request_digest};
 use crate::command::signed::{Act, Statement};
 use crate::command::team;
 use crate::crypto::note::is_key;

@@ -15,7 +15,7 @@ use crate::base::ids::{AgencyId, RoleId};
 use crate::base::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
 use crate::base::time::UnixMillis;
 use crate::command::governance::checks;
-use crate::command::people::common::{Actor, Step, agency, denied, agency_and_principal, rejected};
+use crate::command::people::common::{Actor, Step, agency, agency_and_principal, denied, rejected};
 use crate::command::people::user::{Assignment, Grant};
 use crate::storage::view::View;
 

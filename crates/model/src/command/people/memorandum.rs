@@ -15,7 +15,8 @@ use crate::base::limits::MEMORANDA_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::common::{
-    Actor, Done, Step, actor, agency, request_digest, denied, change_directory, existing_account, raise_agency_epoch, rejected, check_version,
+    Actor, Done, Step, actor, agency, change_directory, check_version, denied, existing_account, raise_agency_epoch,
+    rejected, request_digest,
 };
 use crate::records::change::ChangeKind;
 use crate::storage::view::{Effects, Read, View, Write};

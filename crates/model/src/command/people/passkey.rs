@@ -17,11 +17,12 @@ use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::common::{
-    Done, Step, account_of, directory_cluster, request_digest, denied, change_directory, agency_and_principal, settle, rejected,
+    Done, Step, account_of, agency_and_principal, change_directory, denied, directory_cluster, rejected,
+    request_digest, settle,
 };
 use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};
-use crate::command::people::sign_on::{count_failure, password_account, own, put};
+use crate::command::people::sign_on::{count_failure, own, password_account, put};
 use crate::command::remember::{Decided, once_here};
 use crate::command::team::national_officer;
 use crate::command::{Changed, Outcome};
@@ -110,7 +111,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             }
             let about = (RecordId::of_request(envelope.request), Some(request_digest(fault)?));
             once_here(view, context, envelope, about, event, || {
-                let known = password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
+                let known =
+                    password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
                 Ok(failed(event, *fault, known))
             })
         }

@@ -13,7 +13,9 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, denied, change_directory, rejected, check_version};
+use crate::command::people::common::{
+    Actor, Done, Step, actor, change_directory, check_version, denied, rejected, request_digest,
+};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,7 +100,8 @@ fn approve(
     approval: &PolicyApproval,
     text_sha256: Option<&[u8; 32]>,
 ) -> Step<Done> {
-    let proposed = view.proposed_bundle()?.ok_or_else(|| rejected(RefusalCode::UnknownObject, "nothing is proposed"))?;
+    let proposed =
+        view.proposed_bundle()?.ok_or_else(|| rejected(RefusalCode::UnknownObject, "nothing is proposed"))?;
     let ProposedBundle { draft, proposed: author } = proposed;
     check_version(draft.version, approval.version)?;
     check_version(in_force(view)? + 1, draft.version)?;
@@ -112,7 +115,10 @@ fn approve(
     }
     // Both people must be active when it takes effect, so refuse if the author has been suspended since.
     if !view.profile(&author.by)?.is_some_and(|author| author.is_active()) {
-        return Err(rejected(RefusalCode::WrongState, format!("{} is not active any more: propose it anew", author.by)));
+        return Err(rejected(
+            RefusalCode::WrongState,
+            format!("{} is not active any more: propose it anew", author.by),
+        ));
     }
     let bundle = draft.approved(author.by, actor.profile.user.clone());
     bundle.validate()?;

@@ -16,7 +16,9 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::{AgencyId, PortId, Token, UserId};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Actor, Done, Step, actor, agency, request_digest, denied, change_directory, existing_account, rejected};
+use crate::command::people::common::{
+    Actor, Done, Step, actor, agency, change_directory, denied, existing_account, rejected, request_digest,
+};
 use crate::command::retention::account::was_purged;
 use crate::crypto::sealed::Sealed;
 use crate::records::record::Dataset;

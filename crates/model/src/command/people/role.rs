@@ -13,7 +13,7 @@ use crate::base::ids::{RecordId, RoleId};
 use crate::base::limits::FUNCTIONS_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, check_version};
+use crate::command::people::common::{Actor, Done, Step, actor, change_directory, check_version, request_digest};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -17,7 +17,9 @@ use crate::cluster::feature::Feature;
 use crate::command::Outcome;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, actor, directory_cluster, request_digest, denied, change_directory, agency_and_principal, rejected};
+use crate::command::people::common::{
+    Done, Step, actor, agency_and_principal, change_directory, denied, directory_cluster, rejected, request_digest,
+};
 use crate::command::team::recovery;
 use crate::crypto::merkle::Hash;
 use crate::records::change::ChangeKind;
@@ -128,7 +130,9 @@ pub fn end(view: &dyn View, context: Context, envelope: &Envelope, command: &End
         Some(handle) => object(handle),
         None => RecordId::of_object("sessions", command.user.as_str()),
     };
-    change_directory(view, context, envelope, (id, digest), &command.event, || ended(view, context, envelope, id, command))
+    change_directory(view, context, envelope, (id, digest), &command.event, || {
+        ended(view, context, envelope, id, command)
+    })
 }
 
 fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, command: &EndSession) -> Step<Done> {

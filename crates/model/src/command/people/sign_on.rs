@@ -13,7 +13,9 @@ use crate::base::ids::{RecordId, Token, UserId};
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, directory_cluster, request_digest, denied, change_directory, settle, rejected};
+use crate::command::people::common::{
+    Done, Step, change_directory, denied, directory_cluster, rejected, request_digest, settle,
+};
 use crate::command::people::passkey::{drop_all, is_required_of};
 use crate::command::people::resets;
 use crate::command::people::session::{BeginSession, begun, object};

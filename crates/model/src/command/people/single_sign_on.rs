@@ -8,7 +8,7 @@ use crate::base::error::RefusalCode;
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{request_digest, change_directory, rejected};
+use crate::command::people::common::{change_directory, rejected, request_digest};
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::people::sign_on::{own, put};
 use crate::crypto::merkle::Hash;
@@ -45,19 +45,26 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &B
 
 pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &ProveSingleSignOn) -> Read<Effects> {
     let ProveSingleSignOn { handle, certificate, authenticated, event } = command;
-    change_directory(view, context, envelope, (object(handle), request_digest(&(certificate, authenticated))?), event, || {
-        let before = own(view, context, envelope, handle)?;
-        if before.path != LogOnPath::SingleSignOn || before.certificate != *certificate {
-            return Err(rejected(RefusalCode::WrongState, "the session was started in another way; sign in again"));
-        }
-        let after = Session { locked: false, factor: *authenticated, seen: context.time, ..before.clone() };
-        // Otherwise the provider's own cookie would unlock an unattended screen.
-        if after.factor <= before.factor || !after.is_fresh(context.time) {
-            return Err(rejected(
-                RefusalCode::LogOnRefused,
-                "the identity provider did not ask for your credentials again",
-            ));
-        }
-        Ok(put(after))
-    })
+    change_directory(
+        view,
+        context,
+        envelope,
+        (object(handle), request_digest(&(certificate, authenticated))?),
+        event,
+        || {
+            let before = own(view, context, envelope, handle)?;
+            if before.path != LogOnPath::SingleSignOn || before.certificate != *certificate {
+                return Err(rejected(RefusalCode::WrongState, "the session was started in another way; sign in again"));
+            }
+            let after = Session { locked: false, factor: *authenticated, seen: context.time, ..before.clone() };
+            // Otherwise the provider's own cookie would unlock an unattended screen.
+            if after.factor <= before.factor || !after.is_fresh(context.time) {
+                return Err(rejected(
+                    RefusalCode::LogOnRefused,
+                    "the identity provider did not ask for your credentials again",
+                ));
+            }
+            Ok(put(after))
+        },
+    )
 }

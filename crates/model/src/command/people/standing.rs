@@ -8,7 +8,7 @@ use crate::access::standing::standing;
 use crate::base::error::{Invalid, RefusalCode};
 use crate::base::time::UnixMillis;
 use crate::command::governance::checks;
-use crate::command::people::common::{Actor, Step, denied, agency_and_principal, rejected};
+use crate::command::people::common::{Actor, Step, agency_and_principal, denied, rejected};
 use crate::command::people::user::{SealedPersonal, StandingFact};
 use crate::storage::view::View;
 

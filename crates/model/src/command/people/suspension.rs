@@ -15,7 +15,9 @@ use crate::storage::view::View;
 
 pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -> Step<Profile> {
     match cause {
-        Cause::Auto => return Err(rejected(RefusalCode::Invalid, "cause: only the denial score suspends automatically")),
+        Cause::Auto => {
+            return Err(rejected(RefusalCode::Invalid, "cause: only the denial score suspends automatically"));
+        }
         Cause::ControlOfficer => actor.require_authority_over(view, before)?,
         Cause::Opr => {
             actor.require_other_user(&before.user)?;
@@ -53,7 +55,9 @@ pub fn reinstate(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profi
         }
     };
     let first_is_either = match &suspension.agreed {
-        Some((first, _)) => view.state().is_small_team_administrator(first)? && existing_account(view, first)?.is_active(),
+        Some((first, _)) => {
+            view.state().is_small_team_administrator(first)? && existing_account(view, first)?.is_active()
+        }
         None => false,
     };
     // The agreement of someone who is no longer a superior does not count.

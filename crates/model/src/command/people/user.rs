@@ -13,7 +13,9 @@ use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::governance::personnel::history_of;
-use crate::command::people::common::{Actor, Done, Step, actor, request_digest, change_directory, put_profile, target_account};
+use crate::command::people::common::{
+    Actor, Done, Step, actor, change_directory, put_profile, request_digest, target_account,
+};
 use crate::command::people::{credential, grants, resets, standing, superiors, suspension};
 use crate::crypto::merkle::Hash;
 use crate::crypto::sealed::Sealed;

@@ -39,7 +39,9 @@ use crate::cluster::level::Level;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{Done, Step, Stop, account_of, directory_cluster, request_digest, denied, settle, rejected};
+use crate::command::people::common::{
+    Done, Step, Stop, account_of, denied, directory_cluster, rejected, request_digest, settle,
+};
 use crate::command::people::user::SealedPersonal;
 use crate::command::remember::{AUDIT, once_here, told};
 use crate::command::signed::Act;

@@ -24,7 +24,9 @@ use crate::command::decide::Context;
 use crate::command::governance::{personnel, register};
 use crate::command::interface::declare;
 use crate::command::people::agreement::AgreementStep;
-use crate::command::people::common::{self, Actor, Done, Step, entitled, existing_account, put_profile, target_account, rejected};
+use crate::command::people::common::{
+    self, Actor, Done, Step, entitled, existing_account, put_profile, rejected, target_account,
+};
 use crate::command::people::request::{AccountDraft, request};
 use crate::command::people::user::{self, Grant, Nationality, StandingFact, UserChange};
 use crate::command::people::{agency, agreement, api_key, passkey};
@@ -196,7 +198,8 @@ pub(super) fn tasks<'a>(view: &dyn View, proposal: &'a Proposal) -> Step<Vec<Tas
 
 /// Any control officer but the proposer and the holder, who would be agreeing to somebody else's link for themselves.
 fn second_for_reset(view: &dyn View, proposer: &UserId, user: &UserId) -> Step<By> {
-    let (holder, own) = (existing_account(view, user)?, common::agency(view, &existing_account(view, proposer)?.agency)?);
+    let (holder, own) =
+        (existing_account(view, user)?, common::agency(view, &existing_account(view, proposer)?.agency)?);
     let except = vec![proposer.clone(), user.clone()];
     if own.operator && own.is_national(user) && own.national.iter().all(|it| except.contains(it)) && user != proposer {
         let text = "no other national control officer can approve it; ask the holder to propose their own invitation";
@@ -342,9 +345,13 @@ impl Action<'_> {
         let standing = |user: &UserId, fact: StandingFact| change(user, UserChange::Standing(fact));
         match *self {
             Self::Request(account) => request_account(view, actor, account),
-            Self::Justify(user, need) => {
-                personnel::record(view, actor, user, &Fact::Justification(need.into()), existing_account(view, user)?.version)
-            }
+            Self::Justify(user, need) => personnel::record(
+                view,
+                actor,
+                user,
+                &Fact::Justification(need.into()),
+                existing_account(view, user)?.version,
+            ),
             Self::Investigation(Account { user, eligibility, .. }) => {
                 let (kind, completed) = (eligibility.investigation, eligibility.completed.or_signed(signed));
                 standing(user, StandingFact::Background(Background { kind, completed, adjudicated: true }))
@@ -433,7 +440,8 @@ fn change_account(view: &dyn View, actor: &Actor, user: &UserId, change: &UserCh
 
 fn request_account(view: &dyn View, actor: &Actor, account: &Account) -> Step<Done> {
     let personal = PROPOSED_USERS.read(view, &account.user)?.and_then(|it| it.personal);
-    let personal = personal.ok_or_else(|| rejected(RefusalCode::WrongState, "the holder's personal data is missing"))?;
+    let personal =
+        personal.ok_or_else(|| rejected(RefusalCode::WrongState, "the holder's personal data is missing"))?;
     let Account { user, agency, category, control_officer, supervisors, stations, datasets, certificates, .. } =
         account.clone();
     // The digest only tells retries of `RequestUser` apart.

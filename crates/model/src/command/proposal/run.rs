@@ -14,7 +14,9 @@ use crate::base::error::RefusalCode;
 use crate::base::ids::UserId;
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
-use crate::command::people::common::{Actor, Done, Step, Stop, entitled, agency_and_principal, existing_account, rejected};
+use crate::command::people::common::{
+    Actor, Done, Step, Stop, agency_and_principal, entitled, existing_account, rejected,
+};
 use crate::storage::Overlay;
 use crate::storage::proposals::{Proposal, Signer};
 use crate::storage::view::{Read, View, Write};

@@ -52,7 +52,10 @@ pub(in crate::command) fn gate(view: &dyn View, now: UnixMillis, envelope: &Enve
     }
     let Some(change) = change_of(view, now, caller, &envelope.command)? else { return Ok(None) };
     if view.profile(&caller.user)?.is_none_or(|it| it.agency != caller.agency) {
-        return Err(rejected(RefusalCode::NotEntitled, "this change takes two people, and a system is not one of them"));
+        return Err(rejected(
+            RefusalCode::NotEntitled,
+            "this change takes two people, and a system is not one of them",
+        ));
     }
     if responsible_users(view, &change)?.contains(&caller.user) {
         let text = "you caused the change that this limit holds, so others must raise it";

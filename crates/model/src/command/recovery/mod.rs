@@ -83,7 +83,9 @@ pub fn begin(view: &dyn View, context: Context, BeginRecovery { signed, event }:
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     let highest = recoveries(view.state()).map_err(unreadable)?.iter().map(|it| it.first).max();
-    let Some(first) = plan.first(highest.unwrap_or(0)) else { return wrong_state("the plan's log positions are too high") };
+    let Some(first) = plan.first(highest.unwrap_or(0)) else {
+        return wrong_state("the plan's log positions are too high");
+    };
     let recovery = Recovery { plan: plan.clone(), first, ordered: context.time, is_open: false, is_done: false };
     let mut writes = vec![RECOVERIES.put(&group, &recovery)?];
     writes.extend(place(view, group, plan.holders.clone())?);

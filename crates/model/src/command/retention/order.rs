@@ -15,7 +15,9 @@ use crate::cluster::feature::Feature;
 use crate::cluster::outbox::Message;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
-use crate::command::people::common::{self, Done, Step, Stop, request_digest, denied, change_directory, rejected, check_version};
+use crate::command::people::common::{
+    self, Done, Step, Stop, change_directory, check_version, denied, rejected, request_digest,
+};
 use crate::command::remember::{AUDIT, post_here, stamp, told};
 use crate::command::{Changed, Outcome};
 use crate::keys::retired::RetiredKey;
@@ -106,7 +108,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 fn officer(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp> {
     let stamp = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
     if view.any_profile()? {
-        let (agency, principal) = common::agency_and_principal(view, &common::existing_account(view, &stamp.by)?, stamp.at)?;
+        let (agency, principal) =
+            common::agency_and_principal(view, &common::existing_account(view, &stamp.by)?, stamp.at)?;
         standing::standing(&principal, stamp.at)
             .and_then(|()| standing::function(&principal, Function::RetentionManage, stamp.at))
             .and(if agency.operator { Ok(()) } else { Err(Denial::Approval) })
@@ -125,7 +128,11 @@ fn refuse_held(view: &dyn View, now: UnixMillis) -> Step<()> {
 }
 
 fn second(first: &Stamp, by: &Stamp) -> Step<()> {
-    if first.by == by.by { Err(rejected(RefusalCode::SecondPerson, "another person must confirm this")) } else { Ok(()) }
+    if first.by == by.by {
+        Err(rejected(RefusalCode::SecondPerson, "another person must confirm this"))
+    } else {
+        Ok(())
+    }
 }
 
 /// The newest purge of a track. Below feature level 13 all purges share one.

@@ -181,7 +181,10 @@ pub(in crate::command) fn appoint(view: &dyn View, signers: [&UserId; 2], accoun
     }
     let mut operator = first.agency;
     if account.agency != operator.id || account.category != Category::ControlOfficer {
-        return Err(rejected(RefusalCode::Invalid, "role: an administrator is a control officer of the operating agency"));
+        return Err(rejected(
+            RefusalCode::Invalid,
+            "role: an administrator is a control officer of the operating agency",
+        ));
     }
     give_every_right(account);
     operator.national.insert(account.user.clone());

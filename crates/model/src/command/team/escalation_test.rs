@@ -14,8 +14,8 @@ use crate::base::error::RefusalCode::{
 use crate::command::Command;
 use crate::command::people::agency::PutAgency;
 use crate::command::people::agreement::{AdvanceAgreement, AgreementStep};
-use crate::command::people::denials::{Denied, RecordDenials};
 use crate::command::people::common::put_profile;
+use crate::command::people::denials::{Denied, RecordDenials};
 use crate::command::people::role::PutRole;
 use crate::command::people::testing::{DAY_MS, agency, by, role_id, user};
 use crate::command::people::user::{Grant, StandingFact, UserChange};

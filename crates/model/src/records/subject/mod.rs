@@ -205,7 +205,9 @@ impl SubjectRecord {
                 return misfit(field.to_string());
             }
         }
-        if let Some(at) = self.registrations.iter().position(|registration| !may_have_registration(subject, registration.kind)) {
+        if let Some(at) =
+            self.registrations.iter().position(|registration| !may_have_registration(subject, registration.kind))
+        {
             return misfit(format!("registrations[{at}].kind"));
         }
         if let Some(at) = self.countries.iter().position(|country| !is_tied(subject, country.role)) {

@@ -24,7 +24,9 @@ pub fn activity_of(kind: Kind, event: &v1::AuditEvent) -> Activity {
         Kind::ManifestView if has_term("list", "arrivals") => ("view the arrivals board", None),
         Kind::ManifestView if has_term("list", "booking") => ("view a passenger and their booking", None),
         Kind::ManifestView if has_term("list", "meetings") => ("view meetings on arrival", None),
-        Kind::ManifestView if has_term("list", "hits") || has_term("list", "mine") || has_term("list", "unassigned") => {
+        Kind::ManifestView
+            if has_term("list", "hits") || has_term("list", "mine") || has_term("list", "unassigned") =>
+        {
             ("view hits on flights", None)
         }
         Kind::LinkShow if event.function == "subject-query" => ("view a person’s page", None),

@@ -21,7 +21,8 @@ pub async fn plan_for(cx: &Cx, file: &[u8]) -> Result<Option<Plan>, Error> {
         let plan = job.plan().await?;
         let layout = plan.layout.clone();
         let read_options = [layout.sheet.clone(), layout.encoding.clone(), layout.header_row.clone()];
-        let is_corrected = !layout.columns.is_empty() || !layout.date_order.is_empty() || !read_options.concat().is_empty();
+        let is_corrected =
+            !layout.columns.is_empty() || !layout.date_order.is_empty() || !read_options.concat().is_empty();
         let earlier = Vec::from_iter(plan.headers.iter().map(|header| header.trim().to_string()));
         // Without headers, nothing shows that the columns are the same.
         if !is_corrected || earlier.iter().all(String::is_empty) {

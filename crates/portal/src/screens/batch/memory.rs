@@ -101,7 +101,9 @@ fn why_not_remembered(error: &ClientError) -> Option<&'static str> {
             Some("the listed entry has changed since this file was screened")
         }
         (ErrorKind::Invalid, Some("reference" | "queries")) => Some("the row cannot be told from a namesake"),
-        (ErrorKind::Refused, _) if error.code == RefusalCode::WrongState.code() => Some("no more false matches can be stored"),
+        (ErrorKind::Refused, _) if error.code == RefusalCode::WrongState.code() => {
+            Some("no more false matches can be stored")
+        }
         _ => None,
     }
 }

@@ -13,8 +13,9 @@ pub const OVERVIEW: &str = "records/overview.html";
 /// What the heading of every tab needs. It is read first, so that a hidden record costs one miss only.
 pub async fn frame(cx: &Cx, record: &Record) -> Result<Value, Error> {
     let newest = record.get(cx, 0).await?;
-    let may_change =
-        newest["owner"] == cx.session()?.agency && newest["state"] == RecordState::Active.code() && cx.may(record.kind.update_function());
+    let may_change = newest["owner"] == cx.session()?.agency
+        && newest["state"] == RecordState::Active.code()
+        && cx.may(record.kind.update_function());
     Ok(json!({ "kind": record.kind.code(), "here": record.url(), "record": newest, "may_change": may_change }))
 }
 

@@ -40,7 +40,9 @@ pub(super) fn state(account: &Account) -> Topic {
     let mut topic = Topic::new(format!("active, {} of {}", profile.category, profile.agency));
     match &profile.state {
         AccountState::Active(_) => {}
-        AccountState::Requested(_) => topic.add(Severity::Fault, "not approved yet", account.command("user approve", "")),
+        AccountState::Requested(_) => {
+            topic.add(Severity::Fault, "not approved yet", account.command("user approve", ""))
+        }
         AccountState::Suspended(suspension) => {
             let why = match suspension.cause {
                 Cause::Auto => "after repeated refusals",
@@ -50,7 +52,9 @@ pub(super) fn state(account: &Account) -> Topic {
             let remedy = format!("{}, by its control officer and a supervisor", account.command("user reinstate", ""));
             topic.add(Severity::Fault, format!("suspended {why} at {}", suspension.at.rfc3339_seconds()), remedy);
         }
-        AccountState::Closed(_) => topic.add(Severity::Fault, "closed for good", "`portcullis user add`, under a new name"),
+        AccountState::Closed(_) => {
+            topic.add(Severity::Fault, "closed for good", "`portcullis user add`, under a new name")
+        }
     }
     if !agency.active {
         let remedy = format!("`portcullis access agency put {} --active true`", word(agency.id.as_str()));
@@ -99,13 +103,16 @@ pub(super) fn standing(account: &Account) -> Topic {
         if lapsed.contains(&denial) {
             topic.add(Severity::Fault, format!("lacks {what} ({rule})"), remedy(denial));
         } else if let Some(until) = until.filter(|until| until.since(now) < EXPIRY_WARNING_MS) {
-            topic.add(Severity::Warning, format!("has {what} only until {} ({rule})", until.rfc3339_seconds()), remedy(denial));
+            topic.add(
+                Severity::Warning,
+                format!("has {what} only until {} ({rule})", until.rfc3339_seconds()),
+                remedy(denial),
+            );
         }
     }
     let enters = [Function::LookoutCreate, Function::RecordCreate, Function::ListImport, Function::CaseWrite];
     if account.lacks_consent && account.granted().iter().any(|it| enters.contains(it)) {
-        let remedy =
-            "the holder agrees under Training in the portal, or runs \
+        let remedy = "the holder agrees under Training in the portal, or runs \
              `portcullis account training acknowledge level-one`";
         topic.add(Severity::Warning, "has not agreed that all users see level 1 records, so cannot enter one", remedy);
     }
@@ -160,7 +167,9 @@ pub(super) fn signing_key(account: &Account) -> Topic {
         let register = account.command("user signing-key", "--key LINE");
         let remedy = match account.proposed_key {
             Some(id) => format!("one is proposed, and waits for `portcullis approve {id}`"),
-            None => format!("the holder makes one in the portal, or with `portcullis account signing-key FILE` for {register}"),
+            None => format!(
+                "the holder makes one in the portal, or with `portcullis account signing-key FILE` for {register}"
+            ),
         };
         topic.add(Severity::Fault, format!("has none, and needs one for {}", listed(signed)), remedy);
     }

@@ -82,7 +82,11 @@ pub(super) fn functions(account: &Account) -> Topic {
     if granted.is_empty() && profile.transactions.iter().all(|it| it.to <= account.now) {
         topic.add(Severity::Fault, "has no role and no function", account.command("user grant", "--role ROLE"));
     } else if profile.frozen {
-        topic.add(Severity::Fault, "its new control officer has not affirmed its grants", account.command("user affirm", ""));
+        topic.add(
+            Severity::Fault,
+            "its new control officer has not affirmed its grants",
+            account.command("user affirm", ""),
+        );
     } else {
         unusable(account, &granted, &mut topic);
     }
@@ -92,14 +96,19 @@ pub(super) fn functions(account: &Account) -> Topic {
         let users = listed(users.iter().filter(|it| granted.contains(*it)));
         if !users.is_empty() && built_in(account).is_empty() {
             named.insert(*helper);
-            topic.add(Severity::Warning, format!("lacks {helper}, which goes with {users}"), grant(&profile.user, *helper));
+            topic.add(
+                Severity::Warning,
+                format!("lacks {helper}, which goes with {users}"),
+                grant(&profile.user, *helper),
+            );
         }
     }
     for role in &account.roles {
         let Some(job) = BuiltInRole::of_id(role.id.as_str()) else { continue };
         let missing = listed(job.functions().into_iter().filter(|it| can_be_granted(it) && !named.contains(it)));
         if !missing.is_empty() {
-            let remedy = format!("if the job needs them, {} for each", account.command("user grant", "--function FUNCTION"));
+            let remedy =
+                format!("if the job needs them, {} for each", account.command("user grant", "--function FUNCTION"));
             topic.add(Severity::Warning, format!("lacks {missing}, which the built-in role {job} has"), remedy);
         }
     }
@@ -128,8 +137,10 @@ fn unusable(account: &Account, granted: &BTreeSet<Function>, topic: &mut Topic) 
             Denial::Agreement => ("no agreement names".into(), agree(&profile.agency, "--function FUNCTION")),
             Denial::Nationality => ("only nationals may use".into(), account.command("user revoke", "--role ROLE")),
             _ => {
-                let (position, role) =
-                    (account.command("access personnel position", "POSITION"), account.command("user grant", "--role ROLE"));
+                let (position, role) = (
+                    account.command("access personnel position", "POSITION"),
+                    account.command("user grant", "--role ROLE"),
+                );
                 ("its position, or the control create-by-role, excludes".into(), format!("{position} or {role}"))
             }
         };

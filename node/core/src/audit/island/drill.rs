@@ -10,7 +10,7 @@ use raft::group::Group;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
-use super::{ISLAND_AFTER, Ground, Island};
+use super::{Ground, ISLAND_AFTER, Island};
 
 /// The polling interval for the directory and for peers.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);

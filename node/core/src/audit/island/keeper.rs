@@ -19,7 +19,7 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::spools::Mark;
-use super::{ISLAND_AFTER, Ground, Island, Waiting};
+use super::{Ground, ISLAND_AFTER, Island, Waiting};
 use crate::audit::Receipt;
 use crate::runtime::error::ApiError;
 

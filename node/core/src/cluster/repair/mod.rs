@@ -197,7 +197,10 @@ impl Controller {
             true => (Action::DeclareAlive, format!("dead node {node} has left the cluster")),
             false => {
                 dead.insert(node);
-                (Action::DeclareDead, format!("node {node} is dead after {} s of silence", self.settings.grace.as_secs()))
+                (
+                    Action::DeclareDead,
+                    format!("node {node} is dead after {} s of silence", self.settings.grace.as_secs()),
+                )
             }
         };
         self.act(action, what, Change::Dead(dead)).await

@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 use super::coverage::BackupGate;
 use super::pace::{Distance, Pace};
 use super::parts::{
-    self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, BATCH_ROWS, BATCH_SLOTS, rows_of,
+    self, BATCH_ROWS, BATCH_SLOTS, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, rows_of,
 };
 use super::prepare::{obstacle, prepare};
 use super::{Replicas, split};
@@ -155,7 +155,9 @@ impl Mover {
         let (started, mut silent) = (Instant::now(), BTreeSet::new());
         let heard = groups.records().filter(|group| is_heard(group.id()));
         let words =
-            join_all(heard.map(async |group| (group.id(), group.linearize(REPLY_DEADLINE).await.ok().map(|_| started.elapsed()))));
+            join_all(heard.map(async |group| {
+                (group.id(), group.linearize(REPLY_DEADLINE).await.ok().map(|_| started.elapsed()))
+            }));
         for (group, round_trip) in words.await {
             match round_trip {
                 Some(round_trip) => self.distances.entry(group).or_default().note(round_trip),

@@ -216,7 +216,8 @@ impl Judge {
             Grade::Hit => {}
             // Ignore a weak match on a number that is only a guessed reading.
             Grade::Possible(doubt)
-                if screening.with_possible && (search.query.name.is_some() || search.probe.query == screening.query) =>
+                if screening.with_possible
+                    && (search.query.name.is_some() || search.probe.query == screening.query) =>
             {
                 doubt.apply(&mut scored)
             }

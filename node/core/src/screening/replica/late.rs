@@ -48,7 +48,8 @@ impl Replica {
             let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);
             HistoricalHit { hit, from, until: None }
         };
-        let mut met: Vec<Vec<HistoricalHit>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
+        let mut met: Vec<Vec<HistoricalHit>> =
+            hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
         // If a lookout has moved, the last version that this group wrote is either not among its hits or has been
         // replaced elsewhere.
         for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {

@@ -249,7 +249,8 @@ impl<'a> Selection<'a> {
                 grounds.tell(&mut tellers[grounds.search], &mut hit.evidence);
             }
             hit.sentence = sentence(&hit.evidence);
-            if planted(KnownBug::BearersCountedBeforeTheCut) && self.judged.len() > 1 && screening.query.name.is_none() {
+            if planted(KnownBug::BearersCountedBeforeTheCut) && self.judged.len() > 1 && screening.query.name.is_none()
+            {
                 hit.sentence += &format!(" {} records bear this number.", self.judged.len());
             }
         }

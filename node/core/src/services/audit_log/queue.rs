@@ -145,7 +145,8 @@ impl AuditService {
         };
         // Findings about a purged account must remain reviewable.
         let is_operator = admitted.authorised.as_ref().is_none_or(|on| on.known.agency.operator);
-        let is_known = profile.map_or(is_operator, |it| is_shown(admitted, &it)) && redaction.may_know_of(finding).await?;
+        let is_known =
+            profile.map_or(is_operator, |it| is_shown(admitted, &it)) && redaction.may_know_of(finding).await?;
         Ok(is_known.then_some(queued))
     }
 

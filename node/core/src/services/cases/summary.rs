@@ -60,7 +60,9 @@ impl CaseReader {
                 *it = message::SecondaryDetails { outcome, ..Default::default() };
             }
             // These can stem from a lookout that only the lane may know of.
-            Of::Secondary(it) if !is_open_at_callers_port(admitted, case) => (it.reason, it.safety) = Default::default(),
+            Of::Secondary(it) if !is_open_at_callers_port(admitted, case) => {
+                (it.reason, it.safety) = Default::default()
+            }
             Of::Secondary(it) => it.redress_status = self.redress_status(admitted, seen, &it.redress_number).await?,
             _ => {}
         }

@@ -26,9 +26,11 @@ impl SelfTestMetrics {
         let conditions = "1 for each condition that this node reports to `portcullis status`.";
         Ok(Self {
             failures: registry.counter_vec("portcullis_self_test_failures_total", failures, &["cause"])?,
-            busy: registry.add(Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?)?,
+            busy: registry
+                .add(Counter::new("portcullis_self_test_busy_seconds_total", "Time that the self-test has worked.")?)?,
             records: registry.counter_vec("portcullis_self_test_records_total", records, &["cause"])?,
-            failed: registry.gauge("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
+            failed: registry
+                .gauge("portcullis_self_test_failed", "1 while a failed self-test stops this node's GO.")?,
             verified_at: registry.gauge("portcullis_self_test_verified_timestamp_seconds", verified_at)?,
             verified: registry.gauge_vec("portcullis_self_test_verified_records", verified, &["kind"])?,
             conditions: registry.gauge_vec("portcullis_node_condition", conditions, &["code", "severity"])?,

@@ -25,7 +25,7 @@ use raft::remote::Query;
 use tokio::task::coop::consume_budget;
 
 use crate::audit::Pipeline;
-use crate::audit::island::{ISLAND_AFTER, DECISION_TOKENS, Island};
+use crate::audit::island::{DECISION_TOKENS, ISLAND_AFTER, Island};
 use crate::gate::Admitted;
 use crate::records::lane_queries::{PendingDecisions, bytes_max};
 use crate::records::store::RecordStore;

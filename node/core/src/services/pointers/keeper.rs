@@ -233,7 +233,11 @@ impl PointerKeeper {
                 (cleaning.has_no_outdated, self.pointers.records.keys().now().before(REMOVE_AFTER_MS));
             let page = self.work.run(move || {
                 reader.read(|state| {
-                    let outdated = if skips { Vec::new() } else { state.outdated_pointers(slots, generation, after, OUTDATED_MAX)? };
+                    let outdated = if skips {
+                        Vec::new()
+                    } else {
+                        state.outdated_pointers(slots, generation, after, OUTDATED_MAX)?
+                    };
                     Ok((outdated, state.purged_with_pointers(before, PURGED_MAX)?))
                 })
             });

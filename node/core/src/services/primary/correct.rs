@@ -95,9 +95,10 @@ impl Dispositions {
             (cases, warnings) = Box::pin(self.corrected_cases(admitted, &correction)).await?;
             advice = self.advice_against(admitted, &correction).await?;
             let disclosed_advice = advice.filter(|_| self.may_learn_advice(admitted));
-            warnings.extend(
-                disclosed_advice.map(|it| warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))),
-            );
+            warnings
+                .extend(disclosed_advice.map(|it| {
+                    warning("disposition", format!("the corrected crossing goes against the advice `{it}`"))
+                }));
             Box::pin(self.case_writer.reopen_stays(admitted, crossed, before, right)).await?;
         }
         marked.terms.push(ReviewMark::new(before.port.clone(), (id, header.version + 1), advice).term());

@@ -9,6 +9,7 @@ use model::audit::event::{EventHeader, EventPayload, Term};
 use model::base::ids::{GroupId, Purpose};
 use model::cluster::feature::Feature;
 use model::cluster::island::DEFERRED;
+use model::screening::verdict::Flag;
 use proto::v1 as message;
 use raft::groups::Groups;
 
@@ -138,8 +139,10 @@ impl Inspector {
         let Answer { body, terms, local, flags, .. } =
             answer_of(admitted.request, party, report, &instructions, &payload);
         payload.terms.extend(terms);
-        let (query, zones) = (partner_query(&request), chip_zones(party));
-        self.checks.partners.consultations.offer_follow(admitted, &mut as_of, query, zones, &local, &flags);
+        if flags.has(Flag::PartnerPending) {
+            let (query, zones) = (partner_query(&request), chip_zones(party));
+            self.checks.partners.consultations.offer_follow(admitted, &mut as_of, query, zones, &local, &flags);
+        }
         if let Some(verdict) = &body.verdict {
             self.advice.remember(admitted.request, verdict, body.travellers.iter().flat_map(|it| &it.verdict));
         }

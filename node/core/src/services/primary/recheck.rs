@@ -125,7 +125,9 @@ impl Inspector {
                 }
             }
             if model::base::known_bugs::injected("late-check-skips-lost-and-revoked") {
-                finding.take_if(|state| [StandingState::Lost.code(), StandingState::Revoked.code()].contains(&state.as_str()));
+                finding.take_if(|state| {
+                    [StandingState::Lost.code(), StandingState::Revoked.code()].contains(&state.as_str())
+                });
             }
             reported.extend(finding.map(|state| (place, state)));
         }

@@ -121,7 +121,9 @@ impl InspectionRebuilder {
         let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
         for (query, (input, kept)) in party.all().zip(kept).enumerate() {
             let question = Arc::new(
-                input.screening_query(UnixMillis(header.at_ms), &rules, &reader.visibility, &self.tables).with_possible(),
+                input
+                    .screening_query(UnixMillis(header.at_ms), &rules, &reader.visibility, &self.tables)
+                    .with_possible(),
             );
             let own: Vec<ResultRef> = results.by_ref().take(kept.hits).collect();
             let hits = self.searcher.recompute_hits(reader, question, &own).await?.hits;

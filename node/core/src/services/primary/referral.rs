@@ -144,7 +144,8 @@ impl PartyFindings {
             // Partners' answers alone do not replace what the lookouts said.
             if !self.is_screened && !["", DISCRETION].contains(&earlier.as_str()) && inspection.reason != earlier {
                 let is_included = earlier.contains(&inspection.reason);
-                inspection.reason = if is_included { earlier.clone() } else { format!("{earlier}; {}", inspection.reason) };
+                inspection.reason =
+                    if is_included { earlier.clone() } else { format!("{earlier}; {}", inspection.reason) };
             }
             inspection.reason = keeping_scans(&earlier, &inspection.reason);
             inspection.screening_incomplete = self.incomplete.unwrap_or(inspection.screening_incomplete);

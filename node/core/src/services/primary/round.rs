@@ -395,7 +395,8 @@ impl RoundReader {
         admitted.left()?;
         let (mut reach, mut listed) = (reach.clone(), Vec::new());
         if reach.missing.is_empty() {
-            let reading = Reading { lists: &[list], sight, reads_all_groups, documents_of: &BTreeSet::new(), at: admitted.at };
+            let reading =
+                Reading { lists: &[list], sight, reads_all_groups, documents_of: &BTreeSet::new(), at: admitted.at };
             listed = self.pointers.read(&mut reach, &reading).await;
         }
         reach.routing.whole()?;

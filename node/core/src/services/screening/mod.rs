@@ -119,7 +119,8 @@ impl ScreeningService {
         let rules = self.searcher.rules(admitted.caller.purpose.clone())?;
         let questions = Arc::new(input.for_screen(admitted.at, &rules, &admitted.visibility, &self.tables));
         let answered = self.searcher.search(admitted, &questions, input.freshness).await?;
-        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), plain_response).await
+        self.answer_screen((kind, admitted), (&input, &rules), answered, Some(for_partners(request)), plain_response)
+            .await
     }
 
     /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for

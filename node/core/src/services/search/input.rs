@@ -172,7 +172,13 @@ impl QueryInput {
     }
 
     /// Prepares the searches for all its readings.
-    pub fn screening_query(&self, at: UnixMillis, rules: &Rules, visibility: &Visibility, tables: &Tables) -> ScreeningQuery {
+    pub fn screening_query(
+        &self,
+        at: UnixMillis,
+        rules: &Rules,
+        visibility: &Visibility,
+        tables: &Tables,
+    ) -> ScreeningQuery {
         self.query_with_threshold(self.threshold, at, rules, visibility, tables)
     }
 

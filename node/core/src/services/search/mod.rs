@@ -235,7 +235,8 @@ impl Searcher {
             Some(found) => found,
             None => {
                 let (all, shared_queries) = (groups.clone(), queries.clone());
-                Box::pin(self.run_search(admitted, until, move || Ok(ask_together(&all, &shared_queries, until)))).await?
+                Box::pin(self.run_search(admitted, until, move || Ok(ask_together(&all, &shared_queries, until))))
+                    .await?
             }
         };
         groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));

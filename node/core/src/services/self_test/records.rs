@@ -196,8 +196,9 @@ impl SelfTest {
     /// Keeps a record's result. A fault stops `go` at once, and the first miss in a group has its index rebuilt.
     fn note(&self, id: RecordId, tested: Tested, group: GroupId) {
         let (finding, mut results) = (tested.finding(), self.results());
-        let is_first_miss =
-            finding == Some(Finding::Missed) && !results.findings.has_fault_in(group) && results.findings.accepts_more();
+        let is_first_miss = finding == Some(Finding::Missed)
+            && !results.findings.has_fault_in(group)
+            && results.findings.accepts_more();
         let before = results.findings.set(id, finding.map(|finding| (finding, group)));
         if ![before, finding].iter().flatten().any(|finding| finding.is_fault()) {
             return;

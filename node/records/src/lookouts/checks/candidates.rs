@@ -23,7 +23,8 @@ pub(super) const GAP_NEWEST_CHECKS: &str = "the newest lane checks of some ports
 pub(super) const GAP_NO_CROSSINGS: &str = "crossings and the lanes' decisions: your account does not include them";
 const GAP_OTHER_SPELLINGS: &str =
     "lane checks that ended without a decision and spell the name differently: the lookout has no full date of birth";
-const GAP_CONVEYANCES: &str = "vessels and aircraft that a lane entered as the conveyance, unless this lookout hit them";
+const GAP_CONVEYANCES: &str =
+    "vessels and aircraft that a lane entered as the conveyance, unless this lookout hit them";
 const GAP_ENHANCED_DOCUMENTS: &str = "the numbers of enhanced licences and tribal cards: only a lane may read them";
 
 /// What the query history indexes about a lookout's subject.

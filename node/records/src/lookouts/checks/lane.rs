@@ -91,7 +91,9 @@ impl<'a> OnPrimary<'a> {
 
     fn is_overridden(&self, screening_query: &ScreeningQuery, search: &Search) -> bool {
         let query = &search.probe.query;
-        let applies = |it: &Opened| screening_query.variants(query).all(|query| it.applies(self.lookout, &query, screening_query.at));
+        let applies = |it: &Opened| {
+            screening_query.variants(query).all(|query| it.applies(self.lookout, &query, screening_query.at))
+        };
         may_be_told_apart(query) && self.overrides.iter().any(applies)
     }
 }

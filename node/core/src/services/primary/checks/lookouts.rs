@@ -47,7 +47,8 @@ impl Check for LookoutCheck {
 impl LookoutCheck {
     /// A lane's query for each member.
     pub(crate) fn queries(&self, admitted: &Admitted, party: &Party, rules: &Rules) -> Arc<Vec<ScreeningQuery>> {
-        let queries = party.all().map(|member| member.screening_query(admitted.at, rules, &admitted.visibility, &self.tables));
+        let queries =
+            party.all().map(|member| member.screening_query(admitted.at, rules, &admitted.visibility, &self.tables));
         Arc::new(queries.map(|query| query.with_possible().on_primary().auditing_denied()).collect())
     }
 

@@ -22,17 +22,17 @@ pub struct ManifestCheck {
 impl Check for ManifestCheck {
     async fn run(&self, inspection: &Inspection<'_>, earlier: &Report) -> Vec<(u16, Finding)> {
         let &Inspection { admitted, stage, party, round, .. } = inspection;
-        let (modes, conveyance) = match stage {
-            Stage::Lane { request, mode } => (vec![mode], &request.conveyance),
+        let (modes, conveyance) = match &stage {
+            Stage::Lane { request, mode } => (std::slice::from_ref(mode), &request.conveyance),
             // This stage is not given the mode, so each is tried.
             Stage::Decision { request, .. } if !request.conveyance.trim().is_empty() => {
-                (vec![Mode::Air, Mode::Sea, Mode::Land], &request.conveyance)
+                (&[Mode::Air, Mode::Sea, Mode::Land][..], &request.conveyance)
             }
             Stage::Decision { .. } | Stage::Recheck => return Vec::new(),
         };
         let (mut findings, mut lacks_entries) = (Vec::new(), false);
         for ((whom, input), entries) in (1_u16..).zip(&party.travellers).zip(&round.manifests) {
-            for mode in &modes {
+            for mode in modes {
                 let Announced { found, meetings, records, has_gap } =
                     self.manifests.match_manifest(admitted, &input.presented, entries.as_ref(), *mode, conveyance);
                 lacks_entries |= has_gap;

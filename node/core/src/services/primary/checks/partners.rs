@@ -24,9 +24,7 @@ impl Check for PartnerCheck {
         match inspection.stage {
             Stage::Lane { request, .. } => {
                 let (query, zones) = (partner_query(request), chip_zones(inspection.party));
-                flags =
-                    Box::pin(self.consultations.partner_flags(inspection.admitted, &query, &zones, EventKind::Inspect))
-                        .await;
+                flags = self.consultations.partner_flags(inspection.admitted, &query, &zones, EventKind::Inspect).await;
             }
             Stage::Decision { request, caller } => {
                 let (encounter, travellers) = (inspection.occasion.encounter, &request.travellers);

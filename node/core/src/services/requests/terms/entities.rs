@@ -5,7 +5,7 @@ use model::identity::ssn;
 use proto::v1;
 use search::entity::{BYTES_MAX, VALUES_MAX, numbers_in};
 
-use crate::services::requests::terms::{AuditTerms, check_whole, shorten, number, query_from_terms, stated};
+use crate::services::requests::terms::{AuditTerms, check_whole, number, query_from_terms, shorten, stated};
 
 /// The first term of an entity. Its value is the number of values that were sent.
 const ENTITY: &str = "entity";

@@ -121,7 +121,7 @@ impl Consultations {
         local: &PartyFindings,
         flags: &Flags,
     ) {
-        let Some(coverage) = as_of.partners.as_mut() else { return };
+        let Some(coverage) = as_of.partners.as_mut().filter(|_| flags.has(Flag::PartnerPending)) else { return };
         let mut own = flags.clone();
         own.raised.retain(|(_, flag)| !flag.is_from_partner());
         own.partner_gaps.clear();

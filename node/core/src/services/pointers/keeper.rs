@@ -252,7 +252,7 @@ impl PointerKeeper {
             self.pointers.send(pointers, |row| slot_of(row.token), Change::Remove).await?;
             self.pointers.send(places, |row| row.id.slot(), Change::Forget).await?;
             let clean_at = (!has_outdated && !has_others).then_some(applied);
-            *cleaning = Cleaning { of, after: last, has_no_outdated: !has_outdated, clean_at };
+            *cleaning = Cleaning { of: cleaning.of, after: last, has_no_outdated: !has_outdated, clean_at };
         }
         Ok(has_work)
     }

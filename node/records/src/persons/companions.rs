@@ -199,7 +199,7 @@ fn journey_message(seen: &Seen, connection: Connection) -> message::SharedJourne
         Connection::Vehicle => "vehicle",
     };
     let mut journey = message::SharedJourney {
-        connection: connection.into(),
+        how: connection.into(),
         record: seen.header().id.to_string(),
         ..Default::default()
     };

@@ -108,7 +108,8 @@ pub(crate) struct Comparison {
     pub held: Own,
     /// One is a limited company and the other a joint-stock company.
     pub forms_differ: bool,
-    /// Only the listed name has a legal form, trade or place, and the query has a person's name that the other lacks.
+    /// The query has a person's name that the listed one lacks. And either only the listed one has a legal form, trade or
+    /// place, or it is one word of a personal name.
     pub may_be_person: bool,
 }
 
@@ -203,12 +204,13 @@ impl Comparison {
         let is_of_firms = |(_, kind): &(&Token, Kind)| matches!(kind, Kind::Form | Kind::Trade | Kind::Place);
         let is_own_name =
             |(at, (token, _)): (usize, &(&Token, Kind))| asked.is_open(at) && tables.is_attested(&token.text);
+        let is_personal_name = held.words.len() == 1 && asked.words.iter().all(|(it, _)| tables.is_attested(&it.text));
         Self {
             shared,
             asked: asked.own(),
             held: held.own(),
             forms_differ: differ("llc", "jsc") || differ("jsc", "llc"),
-            may_be_person: held.words.iter().any(is_of_firms)
+            may_be_person: (held.words.iter().any(is_of_firms) || is_personal_name)
                 && !asked.words.iter().any(is_of_firms)
                 && asked.words.iter().enumerate().any(is_own_name),
         }

@@ -20,6 +20,8 @@ const BASE: i32 = 660;
 /// The percentage of the shared distinctive words' weight that counts, up to a limit beyond the rarest.
 const DISTINCTIVE: i32 = 18;
 const FURTHER_DISTINCTIVE_MAX: u32 = 2_000;
+/// The weight of a word that no table of names or firms has.
+const RARE_BRAND: u32 = 1_700;
 const NEAR: i32 = -110;
 const FAR: i32 = -170;
 /// Each shared word of another kind, and the most that count.
@@ -138,6 +140,11 @@ fn evidence(names: &Comparison) -> i32 {
     let each = |count: u32, (bits, most): (i32, u32)| bits * count.min(most) as i32;
     let distinctive = shared.distinctive.min(shared.rarest + FURTHER_DISTINCTIVE_MAX) as i32;
     let is_only_known = shared.distinctive + shared.common + shared.numbers + shared.abbreviated == 0;
+    // A rare brand alone says nothing about a place: `Kemtrion` is `Suzhou Kemtrion Instruments`.
+    let is_brand_alone = asked.is_empty()
+        && shared.rarest >= RARE_BRAND
+        && shared.near + shared.far + shared.trades + shared.places + held.words == 0;
+    let held = &Own { places: if is_brand_alone { 0 } else { held.places }, ..*held };
     let against = [
         (is_only_known && shared.trades + shared.places <= KNOWN_WORDS_MAX, NOTHING_DISTINCTIVE),
         (*forms_differ, OTHER_FORM),

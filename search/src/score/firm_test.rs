@@ -164,6 +164,14 @@ fn a_given_name_hides_no_organisation_but_tells_a_person_from_a_company() {
 }
 
 #[test]
+fn a_rare_brand_hits_alone_and_a_given_name_is_no_vessel() {
+    let firm = listed(SubjectKind::Business, "Ningbo Veltrion Marine Equipment Co., Ltd.");
+    assert_eq!(grade(&firm, named("Veltrion")), Grade::Hit);
+    assert_ne!(grade(&firm, named("Wuhan Veltrion")), Grade::Hit);
+    assert_eq!(grade(&listed(SubjectKind::Vessel, "ANNABELLA"), named("Annabella Clark")), Grade::Nothing);
+}
+
+#[test]
 fn a_firm_that_is_listed_as_a_person_is_matched_as_a_firm() {
     let lookout = listed(SubjectKind::Person, "Общество с ограниченной ответственностью Кедровик");
     assert_eq!(grade(&lookout, named("Кедровик")), Grade::Hit);

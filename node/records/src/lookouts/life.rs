@@ -69,7 +69,14 @@ impl LookoutService {
         }
         let expected_version = (request.expected_version != 0).then_some(request.expected_version);
         let event = self.writer.change_event(admitted, EventKind::Advance, id)?;
-        let advance = AdvanceLookout { dataset: DATASET, id: record, step, expected_version, by_the_operator: is_by_operator, event };
+        let advance = AdvanceLookout {
+            dataset: DATASET,
+            id: record,
+            step,
+            expected_version,
+            by_the_operator: is_by_operator,
+            event,
+        };
         let command = match step {
             Step::TakeOff => self.take_off_command(admitted, seen.get(), advance, &request.reason).await?,
             _ => Command::AdvanceLookout(advance),

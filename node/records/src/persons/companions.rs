@@ -198,11 +198,8 @@ fn journey_message(seen: &Seen, connection: Connection) -> message::SharedJourne
         Connection::Booking => "booking",
         Connection::Vehicle => "vehicle",
     };
-    let mut journey = message::SharedJourney {
-        how: connection.into(),
-        record: seen.header().id.to_string(),
-        ..Default::default()
-    };
+    let mut journey =
+        message::SharedJourney { how: connection.into(), record: seen.header().id.to_string(), ..Default::default() };
     match &seen.body {
         Body::Crossing(crossing) => {
             journey.at = seen.header().created.at.rfc3339_seconds();

@@ -127,10 +127,11 @@ const BANNED_IN_MODEL: [(&str, &str); 14] = [
 const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node", "proto", "client", "channel", "rest"];
 
 /// The allowed `static` items, with their reasons.
-const STATICS: [(&str, &str); 8] = [
+const STATICS: [(&str, &str); 9] = [
     // The same table for everybody, never changed.
     ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
     ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
+    ("crates/proto/src/json.rs", "static POOL: "),
     ("node/partners/src/interfaces/json.rs", "static MESSAGES: "),
     ("search/src/normalise/titles.rs", "static PLAIN_FORMS: "),
     // An injected bug applies to the whole process, in builds that support injection.

@@ -63,6 +63,10 @@ impl Traveller {
                 _ => None,
             }));
         }
+        let is_unreadable = |input: &QueryInput| input.clone().usable().1.iter().any(|invalid| invalid.field == "dob");
+        if row.values("dob").is_empty() && inputs.iter().any(is_unreadable) {
+            self.notes.push("screened without a possible birth date that cannot be read".into());
+        }
         let mut messages = inputs.iter().filter_map(|input| input.to_message(options).ok());
         for message in messages.by_ref().take(DETAIL_QUERIES_MAX) {
             add(&mut self.queries, message);

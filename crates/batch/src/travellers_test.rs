@@ -19,6 +19,17 @@ fn first(text: &str) -> Traveller {
 }
 
 #[test]
+fn every_date_in_a_column_of_possible_birth_dates_is_tried_or_noted() {
+    let file = "Name;Xq\nAl Bo;14.03.1975\nAl Di;a) 14.03.1975 b) 1976\nAl Eo;1962-1965\nAl Fu;31.02.1966\n";
+    let rows = read(&file.as_bytes().to_vec().into());
+    let dates =
+        |row: usize| Vec::from_iter(rows[row].queries.iter().map(|it| &*it.birth_date).filter(|it| !it.is_empty()));
+    assert_eq!(dates(1), ["1975-03-14", "1976"]);
+    assert_eq!(dates(2), ["1962/1965"]);
+    assert_eq!(rows[3].notes, ["screened without a possible birth date that cannot be read"]);
+}
+
+#[test]
 fn every_name_meets_every_date_and_every_number_is_queried() {
     let traveller = first("name,aka,dob,passport,ID card,plate\nAnn Lee,Ann Roe,02/01/1970,X1;X2,X3,TX:AB1\n");
     let queries: Vec<String> =

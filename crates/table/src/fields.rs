@@ -57,7 +57,7 @@ pub const ALIASES: Field = Field::new(
 pub const BIRTH_DATE: Field = Field::new(
     "dob",
     Kind::BirthDate,
-    "dob|date of birth|dates of birth|birth date|birth dates|birth dt|date birth|geburtsdatum|geb datum|\
+    "dob|date of birth|dates of birth|birth date|birth dates|birth dt|date birth|geburtsdatum|geb datum|geb dat|\
      date de naissance|fecha de nacimiento|fecha nacimiento|data di nascita|data de nascimento|geboortedatum|\
      fodelsedatum|data urodzenia|дата рождения|出生日期",
 )

@@ -180,12 +180,18 @@ impl Row {
     }
 
     fn read_date(&mut self, text: &str, column: &Column, survey: &Survey) {
-        if column.looks.is_for_births() || date::is_date(text) || number::is_digits(text) {
+        let is_date = column.looks.is_for_births() || date::is_date(text) || number::is_digits(text);
+        // Other text with digits may list dates, or be a range.
+        if is_date || text.contains(char::is_numeric) {
             for value in cell::values(text, &fields::BIRTH_DATE.many()) {
                 let dates = column.dates.read(&value, Kind::BirthDate, &survey.options, true).unwrap_or_default();
                 dates.into_iter().for_each(|date| self.add_side(SideKind::Date, date, column));
             }
-        } else if number::is_identifier(text) {
+        }
+        if is_date {
+            return;
+        }
+        if number::is_identifier(text) {
             self.read_number(text, column);
         } else if text.contains(' ') && unused::is_name(text) {
             self.read_name(text, column);

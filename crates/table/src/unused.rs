@@ -1,7 +1,7 @@
 //! Judges whether a column that is not used may hold a name, number or birth date.
 
 use crate::header::{among, words};
-use crate::{Kind, Suspicion, cell, date, harmless, number, wording};
+use crate::{Kind, Suspicion, birth_dates, cell, date, harmless, internet, number, wording};
 
 /// A header with one of these words is about something other than the traveller's identity.
 const OTHER_THINGS: &str = "flight|airline|carrier|airport|port|hotel|city|town|street|address|country|place|pob|\
@@ -110,10 +110,14 @@ impl Looks {
             self.flags += 1;
             return;
         }
+        let named = internet::without_addresses(text);
+        if named.is_empty() && self.by_header.is_none() {
+            return;
+        }
         self.values += 1;
-        self.names += u64::from(if self.is_for_own_numbers { harmless::has_name(text) } else { is_name(text) });
+        self.names += u64::from(if self.is_for_own_numbers { harmless::has_name(text) } else { is_name(&named) });
         self.numbers += u64::from(self.fits(Suspicion::Number, text));
-        self.old_dates += u64::from(date::is_before(text, 2000));
+        self.old_dates += u64::from(birth_dates::split(text).iter().any(|date| date::is_before(date, 2000)));
         self.successors += u64::from(is_successor);
         self.repeats += u64::from(text == self.previous);
         self.previous = text.chars().take(64).collect();
@@ -256,6 +260,8 @@ mod tests {
             "john (jack) smith",
             "maria de los angeles de la cruz y garcia",
             "travels with John Smith",
+            "http://a.example Zeltra Ltd",
+            "https://a.example (Darko Velimirac)",
         ] {
             assert_eq!(suspicion("Yolcu", name), Some(Suspicion::Name), "{name}");
         }

@@ -47,6 +47,10 @@ pub(crate) struct Looks {
     /// Cells that are not empty, flags or the numbers that the header announces.
     values: u64,
     names: u64,
+    /// Whether one of those has several words, and so is no bare domain such as `example.com.tw`.
+    has_full_name: bool,
+    /// Cells with only web or e-mail addresses. They are not among `values`.
+    addresses: u64,
     numbers: u64,
     old_dates: u64,
     /// Values whose digits are those of the row before plus one, as in a running number.
@@ -112,8 +116,10 @@ impl Looks {
         }
         let named = internet::without_addresses(text);
         if named.is_empty() && self.by_header.is_none() {
+            self.addresses += 1;
             return;
         }
+        self.has_full_name |= named.contains(' ') && is_name(&named);
         self.values += 1;
         self.names += u64::from(if self.is_for_own_numbers { harmless::has_name(text) } else { is_name(&named) });
         self.numbers += u64::from(self.fits(Suspicion::Number, text));
@@ -149,6 +155,7 @@ impl Looks {
     /// What the whole column looks like.
     pub(crate) fn suspicion(&self) -> Option<Suspicion> {
         let throughout = |count: u64| self.values > 2 && count + 1 == self.values;
+        let others = if self.has_full_name { 0 } else { self.addresses };
         match self.by_header {
             _ if self.values == 0 => None,
             Some(Suspicion::Number) if self.numbers == 0 => None,
@@ -156,7 +163,7 @@ impl Looks {
             Some(suspicion) => Some(suspicion),
             None if self.is_for_own_numbers && self.names > 0 => Some(Suspicion::Name),
             None if self.old_dates > 0 => Some(Suspicion::BirthDate),
-            None if 2 * self.names >= self.values => Some(Suspicion::Name),
+            None if 2 * self.names >= self.values + others => Some(Suspicion::Name),
             None if (self.may_count && throughout(self.successors)) || throughout(self.repeats) => None,
             None => (self.numbers > 0).then_some(Suspicion::Number),
         }
@@ -264,6 +271,15 @@ mod tests {
             "https://a.example (Darko Velimirac)",
         ] {
             assert_eq!(suspicion("Yolcu", name), Some(Suspicion::Name), "{name}");
+        }
+    }
+
+    #[test]
+    fn one_name_among_addresses_is_suspected_and_a_bare_domain_is_not() {
+        for (last, expected) in [("www.c.example Bo Roe", Some(Suspicion::Name)), ("example.com.tw", None)] {
+            let mut looks = Looks::new("Extra");
+            ["www.a.example", "http://b.example", last].into_iter().for_each(|text| looks.add(text));
+            assert_eq!(looks.suspicion(), expected, "{last}");
         }
     }
 

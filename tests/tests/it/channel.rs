@@ -128,7 +128,7 @@ fn t15_a_node_runs_with_its_own_certificate_and_nobody_elses() {
             ("--tls-ca", pki.join("ca.pem").to_string_lossy().into_owned()),
         ]
     };
-    ends(start(&[], "without.log"), &["--tls-certificate", "portcullis pki"]);
+    ends(start(&[], "without.log"), &["--tls-certificate", "portcullis key pki"]);
     // It joins with another node's certificate, and is refused as soon as it identifies itself.
     let mut thief = start(&tls("node-2"), "thief.log");
     let status = thief.ended(SOON);

@@ -40,7 +40,7 @@ impl AppliedPoint {
         Some(Self { replica, end: end?, tree })
     }
 
-    /// Stores the entries between a mark and this cut. None if the log cannot supply them.
+    /// Stores the entries between a mark and this point. None if the log cannot supply them.
     async fn entries_after(&self, after: Mark, writer: &Writer<'_>) -> Result<Option<Part>> {
         match writer.log(&self.replica, Some(after), self.end.index).await {
             Ok((log, reached)) if reached == Some(self.end) => {
@@ -85,7 +85,7 @@ impl Running {
         };
         let (placed, ends) = (Placed::of(&self.keeper.groups)?, chains.ends());
         let reached = self.applied_points(&placed, &ends).await;
-        // The store gets an incarnation from after the cut, so it exposes every copy that lacks a backed-up entry.
+        // The store gets an incarnation from after these points, so it exposes any copy that lacks a backed-up entry.
         if reached
             .as_ref()
             .is_ok_and(|(_, points)| points.iter().any(|(group, point)| ends.get(group) != Some(&point.end)))
@@ -214,7 +214,7 @@ impl Running {
         Ok((Round { manifest, needed: &needed - &exempt, removed }, points))
     }
 
-    /// Copies the replicas' new ledger entries. A replica that has left meanwhile loses its cut.
+    /// Copies the replicas' new ledger entries. A replica that has left meanwhile loses its point.
     async fn extend_ledger(&self, points: &mut BTreeMap<GroupId, AppliedPoint>) -> Result<()> {
         let (groups, cluster) = (&self.keeper.groups, self.keeper.groups.router().cluster());
         for (group, replica) in Vec::from_iter(points.iter().map(|(group, point)| (*group, point.replica.clone()))) {
@@ -230,7 +230,7 @@ impl Running {
         Ok(())
     }
 
-    /// Extends these backups to the cuts. Returns the groups that are now backed up until the time of the round.
+    /// Extends these backups to these points. Returns the groups that are now backed up to the time of the round.
     async fn extend_all(
         &self,
         open: Vec<&mut Open>,

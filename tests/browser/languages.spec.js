@@ -28,6 +28,12 @@ test("the browser's language is the default, and a user's choice outlasts the se
   }).toPass({ timeout: 60_000 });
   await expect(page.locator(".verdict")).toContainText("Un señalamiento indica derivar");
   await check("lane-es");
+  await expect(async () => {
+    await page.keyboard.press("Escape");
+    await enter(page, "Ilse Varnhagen; 1979-11-23; IND; passport:Z8815530:IND");
+    // Which line it is depends on whether the cluster has visa data.
+    await expect(page.locator(".entry-line")).toHaveText(/^(Necesita un visado|Entrada sin comprobar: no hay|No se sabe si puede entrar: no se)/, { timeout: 5_000 });
+  }).toPass({ timeout: 60_000 });
   await page.keyboard.press("Escape");
 
   await page.getByRole("button", { name: "Français" }).click();

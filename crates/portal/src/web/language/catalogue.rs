@@ -1,4 +1,4 @@
-//! Catalogues: for each language, the translations of English texts and of verdict reasons.
+//! Catalogues: for each language, the translations of English texts, verdict reasons and messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -55,6 +55,8 @@ pub(super) struct Catalogue {
     pub scripts: Texts,
     /// By the code of a verdict's reason.
     pub reasons: Texts,
+    /// By the English form of a message or of one of its clauses.
+    pub messages: Texts,
 }
 
 /// The catalogues, by language code in lower case.
@@ -104,7 +106,7 @@ impl Languages {
             return Err(Fault::Code);
         }
         let added: Catalogue = serde_json::from_str(json)?;
-        for (key, text) in added.texts.iter().chain(&added.scripts).chain(&added.reasons) {
+        for (key, text) in added.texts.iter().chain(&added.scripts).chain(&added.reasons).chain(&added.messages) {
             if text.trim().is_empty() || placeholders(key) != placeholders(text) {
                 return Err(Fault::Translation(key.clone()));
             }
@@ -125,6 +127,7 @@ impl Languages {
         catalogue.texts.extend(added.texts);
         catalogue.scripts.extend(added.scripts);
         catalogue.reasons.extend(added.reasons);
+        catalogue.messages.extend(added.messages);
         Ok(())
     }
 }
@@ -192,6 +195,7 @@ mod tests {
     fn a_faulty_catalogue_is_refused() {
         for (code, json, fault) in [
             ("es", r#"{"texts": {"Lane {0}": "Carril"}}"#, "other placeholders"),
+            ("es", r#"{"messages": {"Entry unknown: {gap}": "No se sabe"}}"#, "other placeholders"),
             ("es", r#"{"reasons": {"lookout": " "}}"#, "is empty"),
             ("es", r#"{"text": {}}"#, "unknown field"),
             ("de", "{}", "needs a name"),

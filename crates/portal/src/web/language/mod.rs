@@ -2,6 +2,10 @@
 
 mod catalogue;
 mod choice;
+mod forms;
+mod message;
+#[cfg(test)]
+mod message_test;
 mod translate;
 
 pub use catalogue::{LanguageError, Languages};

@@ -29,6 +29,11 @@ pub fn add_to(environment: &mut Environment<'static>, languages: &Arc<Languages>
         let reason = reason.unwrap_or_default();
         of_page(&all, state).and_then(|it| it.reason(reason)).unwrap_or_else(|| verdict_reason(reason))
     });
+    let all = languages.clone();
+    environment.add_filter("message", move |state: &State<'_, '_>, english: Option<&str>| {
+        let english = english.unwrap_or_default();
+        of_page(&all, state).and_then(|it| it.message(english)).unwrap_or_else(|| english.to_owned())
+    });
     environment.add_filter("bdi", |value: Value| Value::from_safe_string(format!("<bdi>{}</bdi>", as_html(&value))));
 }
 
@@ -84,7 +89,7 @@ fn fill(text: &str, values: &[Value]) -> Value {
 }
 
 /// Replaces `{0}`, `{1}` and so on in one pass, so that braces in a value stay as they are.
-fn substitute(text: &str, values: &[String]) -> String {
+pub(super) fn substitute(text: &str, values: &[String]) -> String {
     let mut pieces = text.split('{');
     let mut filled = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
@@ -119,6 +124,15 @@ mod tests {
             "Carril &lt;b&gt;{1}, Entrada. Vehículo <bdi>&lt;b&gt;{1}</bdi>. New "
         );
         assert_eq!(render("en", source, "Lane"), "Lane Lane, Inbound. Vehicle <bdi>Lane</bdi>. New ");
+    }
+
+    #[test]
+    fn a_message_is_escaped_and_stays_english_if_it_is_not_known() {
+        let message = |language: &str, english: &str| render(language, "{{ value|message }}", english);
+        let line = "Needs a visa: <b> is revoked";
+        assert_eq!(message("es", line), "Necesita un visado: el documento &lt;b&gt; está revocado");
+        assert_eq!(message("en", line), "Needs a visa: &lt;b&gt; is revoked");
+        assert_eq!(message("es", "Needs a newer paper"), "Needs a newer paper");
     }
 
     #[test]

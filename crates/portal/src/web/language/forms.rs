@@ -1,0 +1,176 @@
+//! The English forms of the messages that are translated clause by clause. Each is a key of a catalogue's `messages`,
+//! unless it is empty or only a placeholder.
+
+/// The name of the forms that a whole message can have.
+pub(super) const MESSAGE: &str = "message";
+
+/// Placeholders that stand for digits.
+pub(super) const NUMERIC: [&str; 6] = ["day", "days", "months", "used", "window", "year"];
+
+/// The forms that a placeholder stands for, in order of preference. A placeholder that is neither here nor in
+/// [`NUMERIC`] stands for a code, such as a class, a document's number or `2027-07-03`, which is copied.
+///
+/// No form may lead back to its own placeholder without text before it.
+pub(super) const FORMS: &[(&str, &[&str])] = &[
+    (
+        MESSAGE,
+        &[
+            "May enter as {class}{term}{limit}{basis}{expiry}{unchecked}",
+            "{lack}",
+            "Entry unknown: {gap}",
+            "Entry not checked: no visa data",
+            "Entry not checked: no travel authorisation data",
+            "{note}",
+            "{date}",
+            "{confirmation}",
+        ],
+    ),
+    ("term", &["", " until {date}", " until {date} at the latest", " for the duration of status"]),
+    ("limit", &["", " (limited by the passport)", " (rest of the earlier stay)", " (the days left)"]),
+    (
+        "basis",
+        &[
+            ", on the {document}",
+            ", on residence card {number}",
+            ", on visa {number}",
+            ", on travel authorisation {number}",
+            ", on revalidated visa {number}",
+            ", with a visa that was not checked",
+            ", with a travel authorisation that was not checked",
+        ],
+    ),
+    ("expiry", &["", "; the {document} expires before then"]),
+    ("unchecked", &["", "; {gap}"]),
+    (
+        "document",
+        &[
+            "passport",
+            "visa",
+            "residence card",
+            "enhanced licence",
+            "tribal card",
+            "trusted traveller card",
+            "travel document",
+        ],
+    ),
+    ("number", &["(number withheld)", "{code}"]),
+    (
+        "lack",
+        &[
+            "No entry rule allows this",
+            "Needs a passport",
+            "Needs a visa",
+            "Needs a residence card",
+            "Needs an enhanced licence",
+            "Needs a tribal card",
+            "Needs a trusted traveller card",
+            "Needs a travel document",
+            "Needs a travel authorisation",
+            "The {document} has expired",
+            "The {document} is reported lost, stolen or revoked",
+            "The {document} must last 1 month beyond the stay",
+            "The {document} must last {months} months beyond the stay",
+            "Needs a visa: {number} {fault}",
+            "Needs a travel authorisation: {number} {fault}",
+            "Needs a review: a visa {fault}",
+            "Needs a review: a travel authorisation {fault}",
+            "Needs a review: an overstay is open",
+            "No days of stay are left",
+        ],
+    ),
+    (
+        "fault",
+        &[
+            "has expired",
+            "has no entries left",
+            "is valid",
+            "is expired",
+            "is entries-used",
+            "is revoked",
+            "is denied",
+            "is lost",
+            "is stolen",
+            "is unconfirmed",
+            "is not yet valid",
+            "is for another passport",
+            "is of another class",
+        ],
+    ),
+    (
+        "gap",
+        &[
+            "no nationality was given",
+            "no document was given",
+            "the document's issuer was not given",
+            "the document's expiry was not given",
+            "it depends on the mode of travel",
+            "visas could not be read",
+            "travel authorisations could not be read",
+            "no record confirms the visa",
+            "no record confirms the travel authorisation",
+            "earlier stays could not be checked",
+            "it depends on the length of the absence",
+        ],
+    ),
+    (
+        "departure",
+        &[
+            "{lack}",
+            "The passport covers a stay only until {last}",
+            "The rules allow a stay only until {last}",
+            "This class needs an end date",
+        ],
+    ),
+    ("date", &["{day_month}", "{day_month} {year}"]),
+    ("day_month", &["1 {month}", "{day} {month}"]),
+    (
+        "month",
+        &[
+            "January",
+            "February",
+            "March",
+            "April",
+            "May",
+            "June",
+            "July",
+            "August",
+            "September",
+            "October",
+            "November",
+            "December",
+        ],
+    ),
+    (
+        "note",
+        &[
+            "give a reason for this admission: {note}",
+            "give a reason for deciding against the advice, or check the traveller again",
+            "recorded against the advice “{advice}”, without a reason",
+            "the verdict is COMPARE",
+            "admitted after COMPARE, without a reason",
+            "is missing: this class has no usual term, so give the last day of the stay",
+            "class {class} has no usual term: set the admit-until date on the I-94",
+            "the term is {until}, because {why}",
+            "it is against the entry rules. {departure}",
+            "the stay outlasts the passport, which expires on {last}",
+            "a visa of class {visa_class} does not allow class {class}",
+            "no day is left: {count}",
+            "the days left end on {last}: {count}",
+            "the stay ends on {last}: {count}",
+            "fewer days may be left: an earlier stay has no departure, or could not be read",
+        ],
+    ),
+    ("why", &["the passport covers no more", "it is the rest of the earlier stay", "no more days are left"]),
+    ("count", &["the limit is {stay_limit}, of which {used} are used"]),
+    ("stay_limit", &["{days} days in {window}"]),
+    ("advice", &["go", "refer", "ask-again"]),
+    (
+        "confirmation",
+        &[
+            "The decision is stored at this port or in the audit log, and is delivered later.{details}",
+            "The crossing was recorded. The port is connected again, so conclude the inspection as usual.{details}",
+            "You have signed out. You may still be signed in at {provider}: close the browser.",
+        ],
+    ),
+    ("details", &["", " I-94 {code}.{details}", " Admit until {until}.{details}", " Note: {note}.{details}"]),
+];

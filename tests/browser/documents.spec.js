@@ -109,9 +109,33 @@ test("a forged chip is caught, and stays with its holder until the decision", as
 
   await page.keyboard.press("F4");
   await expect(page.locator("#outcome")).toContainText("MALIN WIKANDER referred");
+  await expect(page.locator("#outcome")).toContainText("Secondary has the chip’s photograph.");
   await enter(page, site.zone("genuine"));
   await expect(verdict(page)).toHaveText("GO");
   await expect(page.locator(".evidence")).toHaveCount(0);
+});
+
+test("the lane and the case say that a chip's photograph was not kept, and secondary attaches it", async ({ page, site, check }) => {
+  const [outcome, findings] = [page.locator("#outcome"), page.getByRole("region", { name: "Findings of the lane" })];
+  await inspect(page, passport("BRATTVIK<<SOLVEIG", "DC7700993", "870312").join(""), "GO");
+  await attach(page, 1, site.chip("forged"));
+  await expect(verdict(page)).toHaveText("REFER");
+  await page.route("**/lane/faces/kept", (route) => route.abort());
+  await page.keyboard.press("F4");
+  await expect(outcome.getByText("The chip’s photograph was not kept. Secondary must read the chip again.")).toBeVisible();
+
+  await page.goto(await outcome.locator("a[href^='/secondary/']").getAttribute("href"));
+  await expect(findings).toContainText(/No photograph of the chip was kept\.\s+If the chip is in doubt, read it again/);
+  await check("chip-not-kept");
+  const send = async (files) => {
+    await page.getByLabel("Files from the chip reader").setInputFiles(files);
+    await button(page, "Attach the chip’s photograph").click();
+  };
+  await send([site.file("forged/dg1.bin")]);
+  await expect(page.getByRole("alert")).toContainText("including its data group 2");
+  await send(site.chip("forged"));
+  await expect(findings.locator("figcaption")).toHaveText("Photograph in a chip that was not verified");
+  await expect(findings).not.toContainText("No photograph");
 });
 
 test("a reader's folder and a camera's file feed the party, and no GO stands while either is unsettled", async ({ page, site, check }) => {

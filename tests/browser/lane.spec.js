@@ -268,11 +268,20 @@ test("a signed-in lane keeps working while its port is an island @full", async (
     await page.goto(`${url}/lane`);
     await inspect(page, "Ottilie Vandermolen", "REFER");
 
+    const specimens = join(cluster.dir, "specimens");
+    await cluster.cli("generate", "passports", "--out", specimens);
+    await inspect(page, passport("BRATTVIK<<SOLVEIG", "DC7700993", "870312").join(""), "GO");
+    const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.getByRole("button", { name: "Chip or seal files of traveller 1" }).click()]);
+    await chooser.setFiles(["sod", "dg1", "dg2"].map((name) => join(specimens, "forged", `${name}.bin`)));
+    await expect(verdict(page)).toHaveText("REFER");
+    await page.keyboard.press("F4");
+    await expect(page.locator("#outcome")).toContainText(/Pending:[^]*The chip’s photograph was not kept/);
+
     await cluster.cli("drill", "stop");
     await eventually(() => cluster.cli("drill", "report"));
     await status({ connected: true });
     const { crossings } = await cluster.cli("crossing", "list", "--port", 2404);
-    expect(crossings.map((it) => it.disposition)).toEqual(["admitted", "admitted", "referred"]);
+    expect(crossings.map((it) => it.disposition)).toEqual(["referred", "admitted", "admitted", "referred"]);
     await inspect(page, "Casimir Oyelaran", "REFER");
     await expect(page.locator(".offline")).toHaveCount(0);
     await signIn("supervisor", url);

@@ -17,6 +17,7 @@ use cli_base::output::Form;
 use model::base::date::BirthDate;
 
 use crate::args::{Cli, Command};
+use crate::commands::screening::doubted_chips::DoubtedChips;
 use crate::commands::screening::scans::ScanFlags;
 pub use crate::compat::parser::parse;
 use crate::compat::parser::{check_name_comes_before, cli_from, released_command};
@@ -62,6 +63,8 @@ pub(crate) struct AddedFlags {
     pub address: Option<String>,
     /// Flags of `primary inspect`.
     pub scans: ScanFlags,
+    /// Flag of `primary dispose`.
+    pub doubted_chips: DoubtedChips,
     /// Flags of `screen`.
     pub particulars: Option<client::v1::Particulars>,
 }
@@ -114,8 +117,9 @@ fn with_additions(command: clap::Command) -> clap::Command {
             "dispose",
             |dispose| {
                 let help = "Fail if a class or a reason is missing, instead of recording the decision with a warning";
+                let dispose = dispose.arg(switch(STRICT, help)).arg(DoubtedChips::definition());
                 // --request-id stays last, before --help, which clap puts at 999.
-                dispose.arg(switch(STRICT, help)).mut_arg("request_id", |id| id.display_order(998))
+                dispose.mut_arg("request_id", |id| id.display_order(998))
             },
         ),
         "api-key" => sub.mut_subcommand("issue", |issue| {
@@ -154,6 +158,7 @@ pub fn parse_invocation(arguments: impl IntoIterator<Item = OsString>) -> Result
             dob: query.and_then(|(_, verb)| verb.get_one(DOB).copied()),
             address: leaf(matches, &["find"]).and_then(|find| find.get_one(ADDRESS).cloned()),
             scans: leaf(matches, &["primary", "inspect"]).map(ScanFlags::of).unwrap_or_default(),
+            doubted_chips: leaf(matches, &["primary", "dispose"]).map(DoubtedChips::of).unwrap_or_default(),
             particulars: leaf(matches, &["screen"]).map(particulars).transpose()?.flatten(),
         };
         Action::Released(Box::new(cli_from(matches)?.command), flags)

@@ -54,7 +54,9 @@ async fn run_released(globals: Globals, command: Command, flags: AddedFlags) -> 
         Command::Retention(command) => records::retention::run(&globals, command).await,
         Command::Vet(args) => screening::vet::run(&globals, *args).await,
         Command::Screen(args) => screening::screen::run_with(&globals, args, flags.particulars).await,
-        Command::Primary(command) => screening::primary::run_with(&globals, command, flags.strict, &flags.scans).await,
+        Command::Primary(command) => {
+            screening::primary::run_with(&globals, command, flags.strict, &flags.scans, &flags.doubted_chips).await
+        }
         Command::Partner(command) => partners::partner::run(&globals, command).await,
         Command::Manifest(command) => screening::manifest::run(&globals, *command).await,
         Command::Lane(args) => screening::lane::run_with(&globals, args, flags.strict).await,

@@ -1,5 +1,6 @@
 //! A traveller's photographs and their comparison, for users and for gateways.
 
+use model::records::case::lane_finding::CHIP_PHOTOGRAPH;
 pub use proto::faces::{LIVE_BYTES_MAX, RECORDS_MAX};
 use proto::{rpc, v1};
 
@@ -21,6 +22,34 @@ pub fn photographs_of(encounter: &str, answer: &v1::TravellerAnswer, dg2: Vec<u8
         crossings: crossings.take(RECORDS_MAX).collect(),
         encounter: encounter.into(),
     }
+}
+
+/// Whether a chip's file is data group 2, which holds the photograph.
+#[doc(hidden)]
+pub fn is_dg2(file: &[u8]) -> bool {
+    file.first() == Some(&0x75)
+}
+
+/// Whether a traveller's chip was not proved valid, or differs from the printed zone. A referral keeps the photograph
+/// of such a chip.
+#[doc(hidden)]
+pub fn is_chip_doubted(answer: &v1::TravellerAnswer) -> bool {
+    answer.chip.as_ref().is_none_or(|chip| chip.result != "valid" || chip.zone == "differs")
+}
+
+/// The request that attaches a doubted chip's photograph to the referring crossing, or a sentence on why there is none.
+/// `found` is the answer of `Faces.Photographs` for the chip's data group 2 alone.
+#[doc(hidden)]
+pub fn chip_attachment(crossing: &str, found: v1::PhotographsResponse) -> Result<v1::AttachImageRequest, String> {
+    let Some(v1::Photograph { content, .. }) = found.photographs.into_iter().next() else {
+        return Err(found.gaps.into_iter().next().map_or_else(|| "The chip has no photograph.".into(), |gap| gap.text));
+    };
+    Ok(v1::AttachImageRequest {
+        record: crossing.into(),
+        caption: CHIP_PHOTOGRAPH.into(),
+        content,
+        ..Default::default()
+    })
 }
 
 impl Client {
@@ -51,5 +80,26 @@ calls! { face_relay:
     writes {
         /// Stores a partner's answer.
         answer_face_task = ANSWER(AnswerFaceTaskRequest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chip_is_doubted_unless_it_is_valid_and_does_not_differ() {
+        for (result, zone, expected) in [
+            ("valid", "matches", false),
+            ("valid", "not-compared", false),
+            ("valid", "differs", true),
+            ("invalid", "matches", true),
+            ("undetermined", "matches", true),
+            ("of-a-later-release", "matches", true),
+        ] {
+            let chip = Some(v1::ChipCheck { result: result.into(), zone: zone.into(), ..Default::default() });
+            let answer = v1::TravellerAnswer { chip, ..Default::default() };
+            assert_eq!(is_chip_doubted(&answer), expected, "{result}, {zone}");
+        }
     }
 }

@@ -52,17 +52,19 @@ export function holdChips(form, result) {
 }
 
 /**
- * Sends secondary the photographs of those who were referred.
+ * Sends secondary the photographs of those who were referred. Each place holds a warning, which stays unless that succeeds.
  * @param {HTMLFormElement} form
  * @param {Element} outcome
  */
 export async function keepChips(form, outcome) {
-  for (const place of /** @type {NodeListOf<HTMLElement>} */ (outcome.querySelectorAll("[data-referred]"))) {
+  const places = /** @type {NodeListOf<HTMLElement>} */ (outcome.querySelectorAll("[data-referred]:not([data-pending])"));
+  for (const place of places) place.hidden = true;
+  for (const place of places) {
     const body = await doubted.get(form)?.get(place.dataset.files);
-    if (!body) continue;
-    body.set("crossing", place.dataset.referred ?? "");
-    const answer = "pending" in place.dataset ? null : await request("/lane/faces/kept", body);
-    place.replaceChildren((answer?.status === 200 && answer.fragment) || t("The chip’s photograph was not kept. Secondary must read the chip again."));
+    body?.set("crossing", place.dataset.referred ?? "");
+    const answer = body && (await request("/lane/faces/kept", body));
+    if (answer?.status === 200 && answer.fragment) place.replaceChildren(answer.fragment);
+    place.hidden = false;
   }
 }
 

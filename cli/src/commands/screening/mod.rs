@@ -2,6 +2,7 @@
 
 pub(crate) mod approve_override;
 pub mod batch;
+pub(crate) mod doubted_chips;
 pub mod explain;
 pub mod find;
 pub(crate) mod find_text;

@@ -6,6 +6,7 @@ use model::access::function::Function;
 use model::base::date::BirthDate;
 use model::identity::country::code_of;
 
+use super::doubted_chips::{DoubtedChips, reminders};
 use super::scans::ScanFlags;
 use super::zone;
 use crate::commands::records::lookout::change::Once;
@@ -136,10 +137,13 @@ const DISPOSE_HELP: &str = r#"Examples:
   portcullis primary dispose ENCOUNTER --lane 4 --mrz zone.txt --disposition admitted --class B2
   portcullis primary dispose ENCOUNTER --lane 4 --name "Ann Lee" --name "Ben Lee" \
     --disposition referred --referral customs --disposition admitted --referral ""
+  portcullis primary dispose ENCOUNTER --lane 4 --mrz zone.txt --disposition referred --doubted-chip dg2.bin
 The travellers are given as they were to `primary inspect`. All of them are recorded, or none.
 A referral opens a secondary inspection, and the admission of a visitor who is not exempt an I-94. A decision against
 the advice is listed for the port's supervisors (`record crossing flagged`). "pending" means that an
 offline port stored the decision and will deliver it.
+A doubted chip's photograph is attached after the decision is shown. If that fails or the decision is pending, a warning
+on stderr says what to do, and the exit code is still 0.
 JSON: {"crossings":[ids],"request_id","cases":[{"traveller","kind","id","number","admit_until"}],"warnings":[],"pending"}.
 Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; each traveller has one crossing then."#;
@@ -226,19 +230,20 @@ fn canonical(text: &str, parsed: Option<impl ToString>) -> String {
 
 /// Runs the subcommand.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
-    run_with(globals, command, false, &ScanFlags::default()).await
+    run_with(globals, command, false, &ScanFlags::default(), &DoubtedChips::default()).await
 }
 
-/// As [`run`], with the value of `dispose --strict` and the scans of `inspect`.
+/// As [`run`], with the values of `dispose --strict` and `--doubted-chip`, and the scans of `inspect`.
 pub(crate) async fn run_with(
     globals: &Globals,
     command: Command,
     strict: bool,
     scans: &ScanFlags,
+    chips: &DoubtedChips,
 ) -> Result<(), CliError> {
     match command {
         Command::Inspect(args) => inspect(globals, *args, scans).await,
-        Command::Dispose(args) => dispose(globals, *args, strict).await,
+        Command::Dispose(args) => dispose(globals, *args, strict, chips).await,
         Command::Referrals => {
             let answer = globals.client_for(Function::SecondaryInspect)?.referrals(v1::ReferralsRequest {}).await?;
             globals.output.show(&Referrals::from(answer), Referrals::to_text)
@@ -246,10 +251,11 @@ pub(crate) async fn run_with(
     }
 }
 
-async fn inspect(globals: &Globals, args: Inspect, scans: &ScanFlags) -> Result<(), CliError> {
+async fn inspect(globals: &Globals, args: Inspect, flags: &ScanFlags) -> Result<(), CliError> {
     let Inspect { stands, rfid, device } = args;
     let mut travellers = stands.travellers()?;
-    let scans = scans.read(&mut travellers)?;
+    let scans = flags.read(&mut travellers)?;
+    let dg2_files = flags.dg2_files(&scans);
     let PartyArgs { lane, direction, mode, plate, conveyance, .. } = stands;
     let message = v1::InspectRequest {
         lane,
@@ -263,10 +269,14 @@ async fn inspect(globals: &Globals, args: Inspect, scans: &ScanFlags) -> Result<
     };
     let (client, plate) = (globals.client_for(Function::PrimaryQuery)?, message.plate.clone());
     let answer = client.following_partners().examine(v1::ExamineRequest { inspection: Some(message), scans }).await?;
-    crate::commands::partners::answers::inspected(globals.output, &client, &travellers, &plate, answer).await.map(drop)
+    let reminders = reminders(&dg2_files, &answer);
+    let shown =
+        crate::commands::partners::answers::inspected(globals.output, &client, &travellers, &plate, answer).await;
+    reminders.into_iter().for_each(cli_base::output::note);
+    shown.map(drop)
 }
 
-async fn dispose(globals: &Globals, args: Dispose, strict: bool) -> Result<(), CliError> {
+async fn dispose(globals: &Globals, args: Dispose, strict: bool, chips: &DoubtedChips) -> Result<(), CliError> {
     let Dispose { encounter, stands, disposition, class, admit_until, referral, comment, once } = args;
     let travellers = stands.travellers()?;
     let count = travellers.len();
@@ -286,7 +296,7 @@ async fn dispose(globals: &Globals, args: Dispose, strict: bool) -> Result<(), C
     let request_id = once.id(&client);
     let message = v1::DisposeRequest {
         request_id: request_id.clone(),
-        encounter,
+        encounter: encounter.clone(),
         lane: stands.lane,
         direction: stands.direction,
         mode: stands.mode,
@@ -295,7 +305,10 @@ async fn dispose(globals: &Globals, args: Dispose, strict: bool) -> Result<(), C
         conveyance: stands.conveyance.unwrap_or_default(),
     };
     let answer = if strict { client.requiring_reasons().decide(message).await } else { client.dispose(message).await };
-    globals.output.show(&Recorded::new(answer?, request_id), Recorded::to_text)
+    let recorded = answer?;
+    let shown = globals.output.show(&Recorded::new(recorded.clone(), request_id.clone()), Recorded::to_text);
+    chips.keep(globals, &encounter, &request_id, &recorded).await;
+    shown
 }
 
 #[cfg(test)]

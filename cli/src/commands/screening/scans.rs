@@ -7,6 +7,7 @@ use std::path::Path;
 
 use clap::{Arg, ArgAction, ArgMatches};
 use cli_base::error::CliError;
+use client::faces::is_dg2;
 use client::v1;
 
 const SOD: &str = "sod";
@@ -77,10 +78,20 @@ impl ScanFlags {
         }
         Ok(scans.into_values().collect())
     }
+
+    /// Pairs of a traveller and the path of their data group 2. `scans` is the result of [`Self::read`].
+    pub fn dg2_files(&self, scans: &[v1::DocumentScan]) -> Vec<(u32, &str)> {
+        let mut found = Vec::new();
+        for scan in scans {
+            let files = self.data_groups.iter().map(|it| split_position(it)).filter(|it| it.0 == scan.traveller);
+            found.extend(files.zip(&scan.data_groups).find(|(_, group)| is_dg2(group)).map(|(file, _)| file));
+        }
+        found
+    }
 }
 
 /// The traveller that a value names, and the rest of it.
-fn split_position(value: &str) -> (u32, &str) {
+pub(super) fn split_position(value: &str) -> (u32, &str) {
     value.split_once('=').and_then(|(place, rest)| Some((place.parse().ok()?, rest))).unwrap_or((1, value))
 }
 

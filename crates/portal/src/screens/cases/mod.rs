@@ -2,6 +2,7 @@
 
 mod access;
 mod case;
+mod chip;
 mod correction;
 mod create;
 mod documents;
@@ -28,6 +29,7 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/secondary/escalations", &[SecondaryInspect, CaseApprove], lists::escalations)
         .get("/secondary/{id}", &[SecondaryInspect], page::show)
         .post("/secondary/{id}", &[SecondaryInspect], step::submit)
+        .upload("/secondary/{id}/chip-photograph", &[CrossingRecord], chip::attach)
         .get("/secondary/{id}/new/{kind}", &[CaseWrite], create::show)
         .post("/secondary/{id}/new/{kind}", &[CaseWrite], create::submit)
         .get("/cases", &[RecordList, CaseWrite], lists::cases)
@@ -36,6 +38,7 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/cases/new/{kind}", &[CaseWrite, RedressCase], create::submit)
         .get("/cases/{id}", &[RecordView], page::show)
         .post("/cases/{id}", &[RecordView], step::submit)
+        .upload("/cases/{id}/chip-photograph", &[CrossingRecord], chip::attach)
         .get("/cases/{id}/new/{kind}", &[CaseWrite, RedressCase], create::show)
         .post("/cases/{id}/new/{kind}", &[CaseWrite, RedressCase], create::submit)
         .get("/cases/{id}/records", &[RedressCase], access::show)

@@ -60,6 +60,7 @@ pub struct View {
     /// The photographs of the referring crossing.
     #[serde(skip_serializing_if = "Option::is_none")]
     lane_gallery: Option<Part<v1::ListImagesResponse>>,
+    lacks_chip_photograph: bool,
     classes: Vec<(String, String)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     dispositions: Option<v1::ReferenceTable>,
@@ -111,7 +112,12 @@ pub async fn load(cx: &Cx, case: &Case, version: u64) -> Result<View, Error> {
     if let Some(v1::case_details::Of::Secondary(inspection)) = details(&view.frame.case) {
         view.lane_findings = findings::of(inspection);
         if !view.lane_findings.is_empty() && !inspection.crossing.is_empty() && cx.may(Function::QueryHistory) {
-            view.lane_gallery = Some(gallery(cx, &inspection.crossing).await?);
+            let listed = gallery(cx, &inspection.crossing).await?;
+            view.lacks_chip_photograph = listed
+                .content
+                .as_ref()
+                .is_some_and(|it| findings::lack_chip_photograph(&view.lane_findings, &it.images));
+            view.lane_gallery = Some(listed);
         }
     }
     if view.frame.case.kind == RecordKind::Redress.code() {

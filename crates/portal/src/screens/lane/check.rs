@@ -1,5 +1,6 @@
 //! Checks a party with one call, and renders the verdict.
 
+use client::faces::is_chip_doubted;
 use client::rpc::primary;
 use client::v1;
 use model::screening::primary::Advice;
@@ -10,7 +11,7 @@ use super::decide::{Advised, Encounter, SEALED_AS};
 use super::party::{self, Party, Traveller};
 use super::{compare, faces, partners, roster, scans, template};
 use crate::screens::partners::Panel;
-use crate::web::{Cx, Error, Reply};
+use crate::web::{Cx, Error, Form, Reply};
 
 #[derive(Serialize)]
 struct View {
@@ -78,7 +79,8 @@ async fn inspect(cx: &Cx, mut party: Party) -> Result<Checked, Error> {
     if answer.verdict.is_none() {
         answer.verdict = Some(verdict_of_old_node(&answer));
     }
-    let advised = party.travellers.iter().enumerate().map(|(place, it)| advised(it, place, &answer)).collect();
+    let advised =
+        party.travellers.iter().enumerate().map(|(place, it)| advised(cx.form(), it, place, &answer)).collect();
     let (id, referral) = (answer.encounter.clone(), answer.referral.clone());
     let offline = answer.as_of.as_ref().is_some_and(|it| it.mode == proto::metadata::ISLAND);
     let encounter = Encounter { id, lane, direction, mode, party, advised, referral, offline };
@@ -124,13 +126,14 @@ pub fn is_go(verdict: Option<&v1::Verdict>) -> bool {
     verdict.is_some_and(|it| it.advice == Advice::Go.code())
 }
 
-fn advised(traveller: &Traveller, place: usize, answer: &v1::InspectResponse) -> Advised {
+fn advised(form: &Form, traveller: &Traveller, place: usize, answer: &v1::InspectResponse) -> Advised {
     let own = answer.travellers.get(place);
     let scanned = own.and_then(|own| own.document_checks.iter().find(|check| check.field == "name"));
     let names = [&*traveller.name, scanned.map_or("", |check| check.value.as_str()), &traveller.document];
     Advised {
         name: names.into_iter().find(|name| !name.is_empty()).unwrap_or("Unreadable document").into(),
         clear: is_go(own.and_then(|own| own.verdict.as_ref())) || is_go(answer.verdict.as_ref()),
+        has_doubted_chip: scans::face(form, &traveller.files).is_some() && own.is_some_and(is_chip_doubted),
     }
 }
 
@@ -153,9 +156,9 @@ mod tests {
     fn an_empty_or_unknown_answer_clears_nobody() {
         for advice in ["", "new-advice"] {
             let mut answer = v1::InspectResponse { advice: advice.into(), ..Default::default() };
-            assert!(!advised(&Traveller::default(), 0, &answer).clear);
+            assert!(!advised(&Form::default(), &Traveller::default(), 0, &answer).clear);
             answer.verdict = Some(verdict_of_old_node(&answer));
-            assert!(!advised(&Traveller::default(), 0, &answer).clear);
+            assert!(!advised(&Form::default(), &Traveller::default(), 0, &answer).clear);
         }
     }
 }

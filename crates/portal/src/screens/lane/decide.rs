@@ -39,6 +39,9 @@ pub struct Advised {
     pub name: String,
     /// Whether the traveller can be admitted without a reason.
     pub clear: bool,
+    /// Whether a referral should keep the photograph in the traveller's chip.
+    #[serde(default)]
+    pub has_doubted_chip: bool,
 }
 
 #[derive(Serialize)]

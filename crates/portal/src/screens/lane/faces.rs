@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use client::faces::{chip_attachment, is_chip_doubted};
 use client::rpc::{faces, images};
 use client::v1;
 use model::access::function::Function;
-use model::records::case::lane_finding::CHIP_PHOTOGRAPH;
 use model::records::lookout::Action;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -88,7 +88,7 @@ pub fn offer(cx: &Cx, answer: &v1::InspectResponse, encounter: &Encounter) -> Re
         };
         let is_eager = sources.chip.is_some() || !sources.document.is_empty();
         offers.push(if is_eager || !sources.crossings.is_empty() {
-            let is_doubted = sources.chip.as_ref().is_some_and(|it| !it.is_proved || it.differs);
+            let is_doubted = sources.chip.is_some() && is_chip_doubted(own);
             let (sealed, files) = (cx.seal(SEALED_AS, &sources)?, traveller.files.clone());
             Some(Offer { sealed, files, eager: is_eager, is_doubted })
         } else {
@@ -126,13 +126,17 @@ pub async fn show(cx: Cx) -> Reply {
 /// Attaches the photograph of the chip that was checked to the crossing that referred its holder.
 pub async fn keep(cx: Cx) -> Reply {
     let sources = Sources::of(&cx)?;
-    let request =
-        v1::PhotographsRequest { dg2: sources.face(&cx)?, encounter: sources.encounter, ..Default::default() };
-    let photograph = cx.send(faces::PHOTOGRAPHS, request).await?.photographs.into_iter().next();
-    let content = photograph.ok_or_else(|| Error::invalid("files", "have no photograph that can be read"))?.content;
-    let (record, caption) = (cx.form().get("crossing").into(), CHIP_PHOTOGRAPH.into());
-    cx.send(images::ATTACH, v1::AttachImageRequest { record, caption, content, ..Default::default() }).await?;
+    let dg2 = sources.face(&cx)?;
+    attach_chip_photograph(&cx, &sources.encounter, cx.form().get("crossing"), dg2).await?;
     cx.page("lane/face_kept.html", ())
+}
+
+/// Attaches the photograph in a doubted chip's data group 2 to a crossing.
+pub async fn attach_chip_photograph(cx: &Cx, encounter: &str, crossing: &str, dg2: Vec<u8>) -> Result<(), Error> {
+    let request = v1::PhotographsRequest { dg2, encounter: encounter.into(), ..Default::default() };
+    let found = cx.send(faces::PHOTOGRAPHS, request).await?;
+    let attachment = chip_attachment(crossing, found).map_err(|reason| Error::invalid("files", reason))?;
+    cx.send(images::ATTACH, attachment).await.map(drop)
 }
 
 pub async fn compare(cx: Cx) -> Reply {

@@ -17,6 +17,7 @@ mod scans;
 use model::access::function::Function;
 
 pub(super) use self::decide::Encounter;
+pub(super) use self::faces::attach_chip_photograph;
 use crate::web::{Cx, Routes};
 
 const PAGE: &str = "lane/page.html";

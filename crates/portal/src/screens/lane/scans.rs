@@ -1,6 +1,7 @@
 //! Sorts the files that chip and seal readers saved for a traveller into the parts of a `DocumentScan`. Only the node
 //! judges their content.
 
+use client::faces::is_dg2;
 use client::v1;
 
 use super::party::{Party, Traveller};
@@ -44,7 +45,7 @@ pub fn files<'a>(form: &'a Form, id: &str) -> Vec<&'a Upload> {
 
 /// Data group 2, which holds the photograph.
 pub fn face<'a>(form: &'a Form, id: &str) -> Option<&'a [u8]> {
-    files(form, id).into_iter().map(|file| &*file.content).find(|content| content.first() == Some(&0x75))
+    files(form, id).into_iter().map(|file| &*file.content).find(|content| is_dg2(content))
 }
 
 /// Whether files were added for a traveller but are missing from the form, as happens after the session was locked.

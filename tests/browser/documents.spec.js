@@ -305,6 +305,7 @@ test("a family with visas is admitted with one key, and a traveller without one 
       `--name=${name} TRANEFORS`, "--nationality=SWE", `--dob=${year}-07-01`, "--issued=2021-01-01", "--expires=2089-12-31",
       "--status=valid", "--visa-class=B1/B2", "--visa-entries=multiple");
   }
+  await site.cluster.cli("table", "switch", "entry-rules", "visa-data");
   const [lists, terms] = [page.getByLabel("Class of admission"), page.getByLabel("Admit until")];
   await inspect(page, family.flatMap(([name, number, year]) => passport(`TRANEFORS<<${name}`, number, `${year.slice(2)}0701`)).join(""), "GO");
   await expect(page.locator(".entry-line")).toContainText([1, 2, 3, 4].map((number) => `Traveller ${number}: May enter as B2 until`));

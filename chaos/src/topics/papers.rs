@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use client::v1;
+use client::{ClientError, v1};
 
 use super::Topic;
 use crate::family::Family;
@@ -69,25 +69,42 @@ fn visa(number: &str, name: &str, issued: &str, status: &str) -> v1::TravelDocum
 
 /// Enters the records, each by one request that is repeated until it is acknowledged.
 pub(crate) async fn issue(actor: Actor) {
+    let request_id = actor.client.new_request_id().to_string();
+    let document = Some(visa("PQV000001", "Søren Quillfeather", "2015-03-02", "revoked"));
+    let message = v1::CreateDocumentRequest { request_id, document };
+    repeat(&actor, REVOKED, || actor.client.create_document(message.clone())).await;
+    // Only the feed that revoked a visa can replace it.
     for (holder, document) in [
-        (REVOKED, visa("PQV000001", "Søren Quillfeather", "2015-03-02", "revoked")),
         (REISSUED, visa("PQV000002", "Ottoline Vanterpool", "2018-03-02", "valid")),
         ("an earlier visa", visa("PQV000003", "Ottoline Vanterpool", "2015-03-02", "revoked")),
     ] {
-        let request_id = actor.client.new_request_id().to_string();
-        let message = v1::CreateDocumentRequest { request_id, document: Some(document) };
-        while !actor.shared.is_closing() {
-            let creating = actor.client.create_document(message.clone());
-            if actor.call(&actor.client, call(ENTER, holder), creating, |_| Answer::Done).await.is_some() {
-                break;
-            }
-            tokio::time::sleep(Duration::from_secs(1)).await;
-        }
+        let import = actor.client.new_request_id().to_string();
+        repeat(&actor, holder, || feed(&actor, &import, document.clone())).await;
     }
     // No account of the simulation has the dataset of I-94s.
     if !actor.shared.world.gated {
         enter_overstay(&actor).await;
     }
+}
+
+/// Repeats the request that enters a holder's record until it is acknowledged.
+async fn repeat<T, F>(actor: &Actor, holder: &str, request: impl Fn() -> F)
+where
+    F: Future<Output = Result<T, ClientError>>,
+{
+    while !actor.shared.is_closing() {
+        if actor.call(&actor.client, call(ENTER, holder), request(), |_| Answer::Done).await.is_some() {
+            break;
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+}
+
+async fn feed(actor: &Actor, import: &str, document: v1::TravelDocument) -> Result<v1::ImportProgress, ClientError> {
+    let mut session = actor.client.feed_document_changes("visas", import).await?;
+    session.send(vec![v1::DocumentEntry { row: 1, source_ref: document.number.clone(), document: Some(document) }]).await?;
+    session.acknowledged().await?;
+    session.finish().await
 }
 
 async fn enter_overstay(actor: &Actor) {
@@ -104,13 +121,7 @@ async fn enter_overstay(actor: &Actor) {
         people: vec![v1::CasePerson { name, birth_date, nationality, ..Default::default() }],
         ..Default::default()
     };
-    while !actor.shared.is_closing() {
-        let creating = actor.client.create_case(message.clone());
-        if actor.call(&actor.client, call(ENTER, OVERSTAYER), creating, |_| Answer::Done).await.is_some() {
-            break;
-        }
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
+    repeat(actor, OVERSTAYER, || actor.client.create_case(message.clone())).await;
 }
 
 /// The first officer works a lane at each node, since the bootstrap creates only a few accounts.

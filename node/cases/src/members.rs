@@ -211,7 +211,7 @@ impl CaseService {
                 // case gets a warning at sign-off instead.
                 let is_strict = change.place.is_some() && matches!(requested.step, Some(RequestedStep::Conclude(_)));
                 let next = match next {
-                    Ok(file) if is_strict => match require_complete(admitted, &file.case) {
+                    Ok(file) if is_strict => match require_complete(admitted, self.case_reader.home()?, &file.case) {
                         Ok(()) => Box::pin(self.require_reason(admitted, &file.case)).await.map(|()| file),
                         Err(error) => Err(error),
                     },

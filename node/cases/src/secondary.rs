@@ -81,7 +81,7 @@ impl CaseService {
         let Entry { id, crossing, at, .. } = entry;
         let (mut i94, mut warnings) =
             self.case_reader.stay_of(&mut Codes::new(&self.groups, &self.gate), id, crossing, until, at)?;
-        warnings.extend(class_warning(crossing));
+        warnings.extend(class_warning(self.case_reader.home()?, crossing));
         let mut notes = Vec::from_iter(warnings.into_iter().map(|warning| Note { warning, needs_reason: false }));
         notes.extend(Box::pin(self.stays.check_entry(admitted, entry, i94.as_mut())).await?);
         notes.extend(Box::pin(self.dispositions.check_entry_rules(admitted, entry, i94.as_mut())).await?);

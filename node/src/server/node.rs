@@ -43,13 +43,13 @@ use node_core::records::Records;
 use node_core::records::deadlines::Sweeper;
 use node_core::records::entries::Entries;
 use node_core::records::notices::Notices;
-use node_core::records::paper_data::PaperScan;
 use node_core::records::sharded::ShardedStore;
 use node_core::runtime::env::{BoxFuture, Env};
 use node_core::runtime::node_error::NodeError;
 use node_core::runtime::topology::{NO_PORT, of_the_node, site};
 use node_core::runtime::vault::Vault;
 use node_core::screening::replica::IndexerSettings;
+use node_core::services::stays::StayIndexer;
 use node_core::services::monitoring::Metrics;
 use node_core::services::pointers::Pointers;
 use node_core::services::pointers::keeper::PointerKeeper;
@@ -206,8 +206,9 @@ impl Node {
             missing_groups: metrics.without_pointers.clone(),
         };
         tasks.spawn(stopping.clone().run_until_cancelled_owned(pointers.keep()).boxed());
-        let papers = PaperScan { groups: groups.clone(), records: records.clone(), work: env.work };
-        tasks.spawn(stopping.clone().run_until_cancelled_owned(papers.keep()).boxed());
+        let pointers = Pointers::new(groups.clone(), records.clone());
+        let stays = StayIndexer { groups: groups.clone(), records: records.clone(), pointers, work: env.work };
+        tasks.spawn(stopping.clone().run_until_cancelled_owned(stays.keep()).boxed());
         let entries = Entries::new(groups.clone(), keys.clone(), env.entropy.clone());
         tasks.spawn(entries.clone().keep_expiring(stopping.clone()).boxed());
         let (seen, (denials, queued_denials)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));

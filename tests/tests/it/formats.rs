@@ -53,6 +53,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::command => Outcome, Remembered;
         model::command::cluster => ClusterInfo, NodeInfo;
         model::command::import => ImportState;
+        model::storage::stay_index => StayIndex;
         model::records::crossing => Crossing;
         model::keys::data_key => DataKey;
         model::audit::disclosure::case => DisclosureCase, CaseText;

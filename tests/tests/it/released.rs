@@ -172,6 +172,14 @@ fn the_released_cluster_with_a_port_and_a_recovered_group_is_raised_and_restored
     let port = playground.cli_of(5);
     let lane = port.json(&["primary", "inspect", "--lane", "2", "--name", "Ivan Petrov", "--dob", "1970-01-02"]);
     assert_eq!(lane["travellers"][0]["hits"][0]["id"], expected.kinds["lookout"], "{lane}");
+    // The release stored Rui Costa's I-94 without the token for other spellings.
+    let inspect = "primary inspect --lane 2 --dob 1984-07-19 --nationality BRA --document passport:GA770134:BRA --name";
+    let inspect = Vec::from_iter(inspect.split(' ').chain(["Rui Manuel Costa"]));
+    for node in [&cli, &port] {
+        wait_for("the open stay is found under a new passport and a fuller name", Duration::from_secs(30), || {
+            node.json(&inspect)["travellers"][0]["stay"]["open"].get(0).cloned()
+        });
+    }
     assert_restores_whole(playground, expected);
 }
 

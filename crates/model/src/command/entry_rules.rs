@@ -1,5 +1,5 @@
-//! Replaces the entry rules, or switches them on or off. Also records whether the installation has stored any valid
-//! visas or travel authorisations ([`PaperData`]).
+//! Replaces the entry rules, or switches them on or off. Also records whether the installation has visa or travel
+//! authorisation data ([`PaperData`]).
 
 use serde::{Deserialize, Serialize};
 
@@ -42,26 +42,24 @@ fn object() -> RecordId {
 pub(super) fn apply(view: &dyn View, by: Stamp, change: &RulesChange, expected: u64) -> Step<Done> {
     let mut table = ENTRY_RULES.read(view, &())?.unwrap_or_default();
     check_version(table.version, expected)?;
-    let mut cleared = None;
+    let (data, mut new_data) = (PAPER_DATA.read(view, &())?.unwrap_or_default(), None);
     match change {
         RulesChange::Replace(entries) => {
             validate(entries)?;
             table.imported.clone_from(entries);
         }
         RulesChange::Switch(is_on) => table.is_on = *is_on,
-        RulesChange::Clear(kinds) => {
-            let left = PAPER_DATA.read(view, &())?.unwrap_or_default().without(*kinds);
-            cleared = Some(PAPER_DATA.put(&(), &left)?);
-        }
+        RulesChange::Clear(kinds) => new_data = Some(data.without(*kinds)),
+        RulesChange::Declare(kinds) => new_data = Some(data.with(*kinds)),
     }
     (table.version, table.put) = (table.version + 1, Some(by));
     let mut done = Done::new(ENTRY_RULES.put(&(), &table)?, object(), table.version);
     done.writes.push(ENTRY_RULE_VERSIONS.put(&table.version, &table)?);
-    done.writes.extend(cleared);
+    done.writes.extend(new_data.map(|data| PAPER_DATA.put(&(), &data)).transpose()?);
     Ok(done)
 }
 
-/// Records that the installation has stored these kinds of documents. The rules table keeps its version, so a change
+/// Records that a feed has delivered these kinds of documents. The rules table keeps its version, so a change
 /// that waits for a second person stays valid.
 pub fn mark(view: &dyn View, kinds: PaperData) -> Read<Effects> {
     let all = PAPER_DATA.read(view, &())?.unwrap_or_default().with(kinds);

@@ -9,7 +9,7 @@ use crate::command::spec::Disk::{Bulk, Small};
 use crate::command::spec::Retry::{Reapplied, Remembered};
 use crate::command::spec::of_bundle;
 use crate::command::{
-    Command, advance, approve_override, carry_changes, correct_crossing, edit_lookout, entry_rules, island, loosen,
+    Command, advance, approve_override, carry_changes, correct_crossing, edit_lookout, entry_rules, index_stays, island, loosen,
     people, pointers, proposal, record_override, recovery, repair, retention, source_limit, time, trust,
 };
 
@@ -106,6 +106,8 @@ commands! {
             Level::INTEGRITY, Remembered, Small, [], unsigned, [Classes];
         791 => MarkPaperData(PaperData) = entry_rules::mark(view, *it),
             Level::INTEGRITY, Reapplied, Small, [], unsigned, [];
+        792 => IndexStays(Box<index_stays::IndexStays>) = index_stays::decide(view, context, it),
+            Level::INTEGRITY, Reapplied, Bulk, [], unsigned, [];
     }
 }
 

@@ -28,6 +28,8 @@ pub mod governance;
 pub mod growth;
 pub mod hold;
 pub mod import;
+#[doc(hidden)]
+pub mod index_stays;
 pub mod interface;
 pub mod island;
 pub mod job;

@@ -55,13 +55,57 @@ pub fn is_parole(crossing: &Crossing) -> bool {
     crossing.disposition == PAROLED
 }
 
-/// The class that a nationality implies.
+/// The class that a nationality implies in the United States.
 pub fn class_of_nationality(nationality: &str) -> Option<&'static str> {
     (country::code_of(nationality) == Some(UNITED_STATES)).then_some(CITIZEN)
 }
 
-fn is_admitted_citizen(crossing: &Crossing) -> bool {
-    is_entry(crossing) && crossing.nationality.as_deref() == Some(UNITED_STATES)
+/// The state whose border the installation serves. The class `USC` exists only in the United States; elsewhere the
+/// entry rules give every traveller's class.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Home {
+    UnitedStates,
+    Elsewhere,
+}
+
+impl Home {
+    /// Whether a national of this country enters as `USC`, with no I-94 and no stay to count.
+    pub fn has_citizen(self, nationality: Option<&str>) -> bool {
+        self == Self::UnitedStates && nationality.and_then(class_of_nationality).is_some()
+    }
+
+    fn admits_citizen(self, crossing: &Crossing) -> bool {
+        self == Self::UnitedStates && is_entry(crossing) && crossing.nationality.as_deref() == Some(UNITED_STATES)
+    }
+
+    /// Gives an entering citizen or parolee their class.
+    pub fn settle_class(self, crossing: &mut Crossing) -> Option<ClassFault> {
+        if !is_entry(crossing) {
+            return None;
+        }
+        if self.admits_citizen(crossing) {
+            let given = crossing.class_of_admission.replace(CITIZEN.into());
+            return given.filter(|class| !class.eq_ignore_ascii_case(CITIZEN)).map(|_| ClassFault::NotForCitizens);
+        }
+        if crossing.disposition == PAROLED {
+            crossing.class_of_admission.get_or_insert_with(|| PAROLEE.into());
+        }
+        match &crossing.class_of_admission {
+            None => Some(ClassFault::Missing),
+            Some(class) if class.eq_ignore_ascii_case(CITIZEN) && crossing.nationality.is_some() => {
+                Some(ClassFault::OnlyForCitizens)
+            }
+            Some(_) => None,
+        }
+    }
+}
+
+/// Whether a crossing is that of a US national who was not admitted as a visitor.
+#[doc(hidden)]
+pub fn is_of_citizen(crossing: &Crossing) -> bool {
+    Home::UnitedStates.has_citizen(crossing.nationality.as_deref())
+        && crossing.class_of_admission.as_deref().is_none_or(|class| class.eq_ignore_ascii_case(CITIZEN))
 }
 
 /// The first field that an I-94 needs and a crossing lacks. Without it, a departure or an overstay may not be matched.
@@ -109,25 +153,9 @@ impl ClassFault {
     }
 }
 
-/// Gives an entering citizen or parolee their class.
+/// Gives a citizen or parolee who enters the United States their class.
 pub fn settle_class(crossing: &mut Crossing) -> Option<ClassFault> {
-    if !is_entry(crossing) {
-        return None;
-    }
-    if is_admitted_citizen(crossing) {
-        let given = crossing.class_of_admission.replace(CITIZEN.into());
-        return given.filter(|class| !class.eq_ignore_ascii_case(CITIZEN)).map(|_| ClassFault::NotForCitizens);
-    }
-    if crossing.disposition == PAROLED {
-        crossing.class_of_admission.get_or_insert_with(|| PAROLEE.into());
-    }
-    match &crossing.class_of_admission {
-        None => Some(ClassFault::Missing),
-        Some(class) if class.eq_ignore_ascii_case(CITIZEN) && crossing.nationality.is_some() => {
-            Some(ClassFault::OnlyForCitizens)
-        }
-        Some(_) => None,
-    }
+    Home::UnitedStates.settle_class(crossing)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -291,6 +319,19 @@ impl ClassRules {
         until: Option<AdmitUntil>,
         arrived: Day,
     ) -> Result<Option<I94>, Invalid> {
+        self.i94_in(Home::UnitedStates, id, crossing, until, arrived)
+    }
+
+    /// As [`Self::i94`], at any state's border.
+    #[doc(hidden)]
+    pub fn i94_in(
+        &self,
+        home: Home,
+        id: RecordId,
+        crossing: &Crossing,
+        until: Option<AdmitUntil>,
+        arrived: Day,
+    ) -> Result<Option<I94>, Invalid> {
         let class = crossing.class_of_admission.as_deref().filter(|_| is_entry(crossing));
         let is_among = |codes: &[&str]| crossing.nationality.as_deref().is_some_and(|own| codes.contains(&own));
         let is_limited = !self.nationalities.is_empty() && crossing.nationality.is_some();
@@ -302,7 +343,7 @@ impl ClassRules {
             let unused = || Invalid::new("admit_until", "requires an inbound admission in a class with an I-94".into());
             return until.map_or(Ok(None), |_| Err(unused()));
         };
-        if is_admitted_citizen(crossing) || (until.is_none() && is_among(&self.exempt)) {
+        if home.admits_citizen(crossing) || (until.is_none() && is_among(&self.exempt)) {
             return Ok(None);
         }
         let i94 = I94 {

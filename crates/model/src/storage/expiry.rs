@@ -121,7 +121,10 @@ impl Reach {
     pub fn of(schedule: &Schedule, scope: &PurgeScope) -> Self {
         let end = |section: Section| {
             let classes = section.classes().iter().filter(|class| scope.includes(**class));
-            classes.map(|class| schedule.first_start_not_due(*class, scope.on)).max().filter(|end| end.0 > 0)
+            let has_applications = section == Section::EnhancedDocument && scope.includes(Class::TravelDocument);
+            let of_applications = has_applications.then(|| schedule.first_application_not_due(scope.on));
+            let ends = classes.map(|class| schedule.first_start_not_due(*class, scope.on)).chain(of_applications);
+            ends.max().filter(|end| end.0 > 0)
         };
         Self(Section::ALL.iter().filter_map(|section| Some((*section, end(*section)?))).collect())
     }

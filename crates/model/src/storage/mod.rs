@@ -31,6 +31,8 @@ pub mod station;
 #[cfg(test)]
 mod station_test;
 mod table;
+#[doc(hidden)]
+pub mod stay_index;
 pub mod tables;
 #[cfg(test)]
 mod tables_test;

@@ -44,6 +44,7 @@ use crate::base::ids::{
     SlotId, SourceList, Token, UserId,
 };
 use crate::base::time::UnixMillis;
+use super::stay_index::StayIndex;
 use crate::cluster::info::{ClusterInfo, NodeInfo};
 use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
 use crate::cluster::layout::{Layout, WatchMarks};
@@ -154,6 +155,8 @@ declare! {
     [0x9d] PAPER_DATA: () => PaperData, Group, Plain, Always;
     [0x9e] ENTRY_RULES: () => EntryTable, Group, Plain, Always;
     [0x9f] ENTRY_RULE_VERSIONS: u64 => EntryTable, Group, Plain, Always;
+    /// From feature level 15.
+    [0x9b] STAY_INDEX: () => StayIndex, Group, Plain, UntilRestore;
 
     // Messages between groups. The group that posted a message delivers it, even after its slot has moved.
     [0x20] OUTBOX: (SlotId, Destination, u64) => Posted, Group, Monthly, Pruned;

@@ -98,6 +98,7 @@ fn keys_checksums_and_slots_match_the_fixture() {
         TIME: (),
         RESETS: code!(UserId),
         FIRST_REQUESTS: (Slotted(id), Token([2; 16])),
+        STAY_INDEX: (),
     });
     let slot = |slot: Option<SlotId>| slot.map_or("-".into(), |slot| slot.0.to_string());
     let lines: Vec<String> = all

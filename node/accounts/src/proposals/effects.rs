@@ -27,6 +27,7 @@ pub(super) fn summary(change: &Change) -> String {
         Change::EntryRules((RulesChange::Replace(_), _)) => "Replace the entry rules".into(),
         Change::EntryRules((RulesChange::Switch(_), _)) => "Switch the entry rules off".into(),
         Change::EntryRules((RulesChange::Clear(kinds), _)) => format!("Clear the mark that there is {kinds}"),
+        Change::EntryRules((RulesChange::Declare(kinds), _)) => format!("Set the mark that there is {kinds}"),
         Change::SourceLimit((_, source, 100..)) => format!("Remove the change limit of {source}"),
         Change::SourceLimit((_, source, percent)) => format!("Raise the change limit of {source} to {percent}%"),
         Change::Grant((user, Power::Role(role))) => format!("Grant {user} the role {role}"),
@@ -50,10 +51,10 @@ pub(super) fn effects(state: State<'_>, change: &Change) -> Result<Vec<String>> 
         Change::EntryRules((RulesChange::Switch(_), _)) => {
             vec!["WARNING: no inspection then checks whether a traveller may enter.".into()]
         }
+        Change::EntryRules((RulesChange::Declare(_), _)) => Vec::new(),
         Change::EntryRules((RulesChange::Clear(_), _)) => {
             vec![
-                "WARNING: a traveller who lacks such a paper then gets GO, until a valid one is stored or found."
-                    .into(),
+                "WARNING: a traveller who lacks such a paper then gets GO, until a feed delivers a valid one.".into(),
             ]
         }
         Change::SourceLimit((_, _, percent)) => {

@@ -31,6 +31,7 @@ use model::base::time::UnixMillis;
 use model::identity::number::NumberKey;
 use model::keys::data_key::{Bucket, event_may_be_destroyed};
 use model::keys::seal::{AES_256_GCM, Scope, SealError, Sealed};
+use model::records::admission::is_of_citizen;
 use model::records::case::Person;
 use model::records::crossing::Crossing;
 use model::records::life::{Came, Life};
@@ -221,7 +222,9 @@ impl Records {
             Heading { id, kind, subject, dataset, owner, level, labels: Vec::new(), source: None, expires: None };
         let ring = self.keys.ring();
         let mut tokens: Vec<Token> = crossing.ways().iter().map(|way| ring.crossing(way)).collect();
-        tokens.extend(Person::of(crossing).family_way().map(|way| ring.crossing(&way)));
+        if !is_of_citizen(crossing) {
+            tokens.extend(Person::of(crossing).family_way().map(|way| ring.crossing(&way)));
+        }
         // A token that is listed twice tells the store to also keep a history row (the most recent crossings) for it.
         tokens.extend(crossing.history_ways().iter().map(|way| ring.crossing(way)));
         tokens.push(ring.tally(crossing, &heading.owner));

@@ -193,6 +193,7 @@ impl Core {
             shards: shards.clone(),
             documents: documents.clone(),
             zones: Arc::default(),
+            entry_rules: Arc::default(),
         });
         let case_writer = Arc::new(CaseWriter {
             gate: parts.gate.clone(),
@@ -326,7 +327,6 @@ impl Core {
             redactor: redactor.clone(),
         });
         let dispositions = Arc::new(Dispositions {
-            entry_rules: Arc::default(),
             gate: parts.gate.clone(),
             groups: parts.groups.clone(),
             records: parts.records.clone(),

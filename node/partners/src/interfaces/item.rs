@@ -111,12 +111,7 @@ impl InterfaceService {
         codes: &mut Codes<'_>,
     ) -> Result<Item> {
         let source = Source { list: data_type.source(&link.declaration.name)?, reference: item.reference.clone() };
-        // The id is derived from a text with spaces, which no source name can contain, so it cannot collide with the id
-        // of a record from a list, a load or another interface.
-        let id = RecordId::of_source(
-            &format!("received {kind} {} {}", link.declaration.partner, source.list),
-            &item.reference,
-        );
+        let id = kind.received_id(&link.declaration.partner, &source);
         let (content, body) = match Operation::of(item) {
             Operation::Delete => (None, None),
             Operation::Upsert => {

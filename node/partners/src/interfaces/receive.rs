@@ -12,6 +12,7 @@ use model::base::text::bounded;
 use model::command::interface::receive::ReceiveRecords;
 use model::command::{Command, Outcome};
 use node_core::gate::Admitted;
+use node_core::records::RecordType;
 use node_core::runtime::error::{ApiError, Result};
 use node_core::services::partners::link::{Link, one_line};
 use node_core::services::reference::Codes;
@@ -20,7 +21,7 @@ use prost::Message;
 use proto::v1;
 
 use crate::interfaces::change_limit::Reserved;
-use crate::interfaces::item::{Item, classify};
+use crate::interfaces::item::{Body, Item, classify};
 use crate::interfaces::letter_visibility::partner_record;
 use crate::interfaces::plan::{Plan, Planned, UNCHANGED};
 use crate::interfaces::{ATTEMPTS, InterfaceService, Reply, contended, term};
@@ -63,6 +64,11 @@ impl InterfaceService {
         }
         let mut results = Results::new();
         let pending = Box::pin(self.read_items(&link, &request.items, &mut results)).await?;
+        let papers = Vec::from_iter(pending.iter().filter_map(|(_, item)| match &item.body {
+            Some(Body::Document { document, .. }) => document.valid_paper(),
+            _ => None,
+        }));
+        Box::pin(self.writer.mark_papers(&link.admitted, &papers)).await?;
         Box::pin(self.store_items(&link, pending, &mut results)).await?;
         let mut results: Vec<_> = results.into_values().collect();
         // An empty batch is a heartbeat. A batch with only refused items does not count as an arrival, so the interface

@@ -1,12 +1,8 @@
 //! Travel authorisations: their calls, their audience, and denials at the lane, in a query and on a manifest.
 
-use proto::v1;
-use proto::v1::paper_feed_request::Step;
-
 use super::stays::has_reason;
 use super::*;
 use crate::cluster::eventually;
-use crate::cluster::people::Person;
 
 const PASSPORT: &str = "Z1234567";
 
@@ -21,7 +17,7 @@ fn holder(state: &str) -> Value {
 }
 
 #[test]
-fn a_denial_is_found_from_the_passport_until_a_later_approval() {
+fn a_denial_is_found_from_the_passport_and_a_typed_approval_does_not_end_it() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
     let entry = ann.announce_arjun(PASSPORT);
@@ -50,8 +46,7 @@ fn a_denial_is_found_from_the_passport_until_a_later_approval() {
     let plain = json!({"kind": "other", "number": "A1", "country": "USA", "status": "revoked"});
     ann.fails("Documents/Update", json!({"id": id, "expected_version": 1, "document": plain}), "cannot replace");
     ann.call("Papers/Create", json!({"paper": authorisation("A2", "approved", "2025-03-01")}));
-    eventually(|| (ann.at_the_lane(&holder("IND"))["advice"] == "go").then_some(()));
-    ann.await_boarding(&entry, "board");
+    assert_eq!(ann.latest_reasons(holder("IND")), json!(["authorisation-denied"]));
 }
 
 #[test]
@@ -75,30 +70,7 @@ fn a_restricted_denial_refers_but_is_not_shown_to_those_who_read_passports() {
 fn a_feed_of_changes_revokes_an_authorisation() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
-    let feed = |status: &str| {
-        let document = v1::TravelDocument {
-            kind: "travel-authorisation".into(),
-            number: "A1".into(),
-            country: "USA".into(),
-            nationality: "IND".into(),
-            issued: "2024-01-05".into(),
-            status: status.into(),
-            ..Default::default()
-        };
-        let paper = v1::Paper { document: Some(document), passport_number: PASSPORT.into(), ..Default::default() };
-        let entries = vec![v1::PaperEntry { row: 1, source_ref: "1".into(), paper: Some(paper) }];
-        let begin = v1::FeedBegin { source: "esta".into(), import_id: new_id().to_string(), partial: true };
-        let steps = [Step::Begin(begin), Step::Batch(v1::PaperBatch { entries, kept: Vec::new() })];
-        cluster.run(1, async |channel| {
-            let person = Person::of(&channel, "ann", "CBP");
-            let steps = futures_util::stream::iter(steps.map(|step| v1::PaperFeedRequest { step: Some(step) }));
-            let mut client = v1::papers_client::PapersClient::new(channel);
-            let mut answers = client.feed(person.request(steps)).await.unwrap().into_inner();
-            answers.message().await.unwrap();
-            let progress = answers.message().await.unwrap().unwrap();
-            (progress.created, progress.updated)
-        })
-    };
+    let feed = |status: &str| ann.feed_papers("esta", &[authorisation("A1", status, "2024-01-05")]);
     assert_eq!(feed("approved"), (1, 0));
     let found = ann.call("Papers/Find", json!({"number": PASSPORT}));
     assert_eq!(found["papers"][0]["record"]["source"], "esta");
@@ -106,9 +78,14 @@ fn a_feed_of_changes_revokes_an_authorisation() {
     assert_eq!(feed("revoked"), (0, 1));
     eventually(|| has_reason(&ann.at_the_lane(&holder("IND")), "authorisation-denied").then_some(()));
 
-    // A later approval that somebody types does not overrule the feed.
-    ann.call("Papers/Create", json!({"paper": authorisation("A2", "approved", "2025-03-01")}));
-    let mut query = holder("IND");
-    query["freshness"] = json!("linearizable");
-    assert_eq!(ann.call("Screening/Screen", query)["verdict"]["reasons"], json!(["authorisation-denied"]));
+    // A later approval counts only if the same feed sends it.
+    let approval = authorisation("A2", "approved", "2025-03-01");
+    ann.call("Papers/Create", json!({"paper": approval}));
+    ann.feed_papers("my-file", std::slice::from_ref(&approval));
+    assert_eq!(ann.latest_reasons(holder("IND")), json!(["authorisation-denied"]));
+    let entry = ann.announce_arjun(PASSPORT);
+    ann.await_boarding(&entry, "do-not-board");
+    ann.feed_papers("esta", &[approval]);
+    ann.await_boarding(&entry, "board");
+    eventually(|| (ann.at_the_lane(&holder("IND"))["advice"] == "go").then_some(()));
 }

@@ -3,7 +3,7 @@
 
 use model::screening::entry::{Notice, OutcomeKind};
 
-use super::admission::national;
+use super::admission::{admit, decision, national};
 use super::stays::noon;
 use super::*;
 use crate::cluster::eventually;
@@ -95,7 +95,7 @@ impl Row {
                 document["expires"] = json!(moved(expires));
                 let tied = if matches!(part(item, 5), "" | "D1") { self.passport.as_str() } else { part(item, 5) };
                 let paper = json!({"document": document, "passport_number": tied, "passport_country": self.issuer()});
-                user.call("Papers/Create", json!({"paper": paper}));
+                user.feed_papers(&format!("papers-{}", self.passport), &[paper]);
             }
         }
     }
@@ -166,7 +166,7 @@ fn missing_data_is_said_once_and_only_an_arrival_with_a_document_gets_a_line() {
 
     let visa = json!({"kind": "visa", "number": "N4471902", "country": "USA", "names": ["Arjun Mehta"],
         "nationality": "IND", "birth_date": "1981-06-14", "visa_class": "B1/B2"});
-    ann.call("Documents/Create", json!({"document": visa}));
+    ann.feed_papers("visas", &[json!({"document": visa})]);
     let verdict =
         eventually(|| Some(inspect("inbound")).filter(|it| notices(it).len() == 2 && notices(it)[0].class == "B2"));
     assert_eq!(json!([verdict["state"], verdict["reasons"]]), json!(["compare", ["entry-missing"]]));
@@ -191,29 +191,88 @@ fn visa_of(name: &str, country: &str, status: &str) -> Value {
         "birth_date": "1981-06-14", "visa_class": "B1/B2", "status": status}})
 }
 
+fn switch(user: &User, code: &str) -> Result<Value, String> {
+    let version = user.call("Reference/Get", json!({"table": "entry-rules-switch"}))["version"].take();
+    let entries = json!([{"code": code, "text": code}]);
+    user.try_call("Reference/Put", json!({"table": "entry-rules-switch", "expected_version": version, "entries": entries}))
+}
+
 #[test]
-fn only_a_valid_visa_of_the_own_state_marks_visa_data_and_the_scan_finds_one_that_set_no_mark() {
+fn visa_data_comes_from_a_feed_of_the_own_states_visas_even_while_the_rules_are_off() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
-    let table = || ann.call("Reference/Get", json!({"table": "entry-rules-switch"}));
-    let says = |text: &str| table()["about"].as_str().unwrap().contains(text);
-    let switch = |code: &str, version: u64| {
-        let entries = json!([{"code": code, "text": code}]);
-        ann.call(
-            "Reference/Put",
-            json!({"table": "entry-rules-switch", "expected_version": version, "entries": entries}),
-        )
-    };
-    ann.call("Documents/Create", visa_of("Arjun Mehta", "FRA", "valid"));
-    assert!(says("has no visa or authorisation data"));
-
-    switch("off", 0);
+    let about = || ann.call("Reference/Get", json!({"table": "entry-rules-switch"}))["about"].to_string();
     ann.call("Documents/Create", visa_of("Arjun Mehta", "USA", "valid"));
-    assert!(says("has no visa or authorisation data; switched off"));
-    switch("on", 1);
-    eventually(|| says("has visa data").then_some(()));
+    ann.feed_papers("foreign", &[visa_of("Arjun Mehta", "FRA", "valid")]);
+    assert!(about().contains("has no visa or authorisation data"), "{}", about());
+    assert_eq!(by_air(&ann, national("Omar Haddad", "JOR")).0, "go");
+
+    switch(&ann, "off").unwrap();
+    ann.feed_papers("visas", &[visa_of("Mina Rao", "USA", "valid")]);
+    assert!(about().contains("has visa data; switched off"), "{}", about());
+    switch(&ann, "on").unwrap();
     let needs_one = (json!("compare"), "Needs a visa".to_string());
     eventually(|| (by_air(&ann, national("Omar Haddad", "JOR")) == needs_one).then_some(()));
+}
+
+#[test]
+fn switching_the_rules_on_needs_a_statement_about_the_stored_visas() {
+    let cluster = Cluster::start();
+    let ann = User::of(&cluster, "ann", "CBP");
+    switch(&ann, "off").unwrap();
+    let refusal = switch(&ann, "on").unwrap_err();
+    assert!(refusal.contains("a traveller without a visa would get GO"), "{refusal}");
+    switch(&ann, "visa-data").unwrap();
+    switch(&ann, "on").unwrap();
+    let needs_one = (json!("compare"), "Needs a visa".to_string());
+    eventually(|| (by_air(&ann, national("Omar Haddad", "JOR")) == needs_one).then_some(()));
+}
+
+#[test]
+fn an_identity_card_is_amber_only_at_an_installation_with_data_but_always_needs_a_reason() {
+    let cluster = Cluster::start();
+    let ann = User::of(&cluster, "ann", "CBP");
+    let card = json!({"mrz": "I<MDALORNITENNIG<<YVETTE<<<<<<<<<<<<\nT738404759MDA4602192F<<<<<<0<<<<<<<6"});
+    assert_eq!(by_air(&ann, card.clone()), (json!("go"), "Needs a passport".to_string()));
+    ann.fails("Primary/Decide", decision(json!([admit(&card, "B2")])), "against the entry rules. Needs a passport");
+    switch(&ann, "visa-data").unwrap();
+    eventually(|| (by_air(&ann, card.clone()).0 == "compare").then_some(()));
+}
+
+/// The rows of an example table in `data/entry-rules`, as the API takes them.
+fn rows_of(csv: &str) -> Vec<Value> {
+    let mut lines = csv.lines().map(|line| line.split(','));
+    let header = Vec::from_iter(lines.next().unwrap());
+    let row = |cells| {
+        let mut row = json!({"fields": {}});
+        for (column, cell) in header.iter().copied().zip(cells).filter(|(_, cell): &(&str, &str)| !cell.is_empty()) {
+            let is_field = !["code", "text", "valid_from", "valid_until"].contains(&column);
+            (if is_field { &mut row["fields"] } else { &mut row })[column] = json!(cell);
+        }
+        row
+    };
+    lines.map(row).collect()
+}
+
+#[test]
+fn under_the_schengen_rules_an_american_is_a_visitor_whose_days_are_counted() {
+    let cluster = Cluster::start();
+    noon(&cluster);
+    let ann = User::of(&cluster, "ann", "CBP");
+    for (table, csv) in [
+        ("classes-of-admission", include_str!("../../../../crates/model/data/entry-rules/schengen-classes.csv")),
+        ("entry-rules", include_str!("../../../../crates/model/data/entry-rules/schengen.csv")),
+    ] {
+        ann.call("Reference/Put", json!({"table": table, "expected_version": 0, "entries": rows_of(csv)}));
+    }
+    let american = national("Dale Whitlock", "USA");
+    eventually(|| by_air(&ann, american.clone()).1.starts_with("May enter as C until").then_some(()));
+    let recorded = ann.call("Primary/Decide", decision(json!([admit(&american, "C")])));
+    assert_eq!(recorded["cases"][0]["kind"], "i94", "{recorded}");
+
+    let respelt = national("DALE ROBERT WHITLOCK", "USA");
+    let stay = || ann.at_the_lane(&respelt)["travellers"][0]["stay"].take();
+    eventually(|| (stay()["allowances"][0]["days_used"] == 1).then_some(()));
 }
 
 #[test]
@@ -231,7 +290,7 @@ fn a_revoked_visa_leaves_no_permission_in_the_line_of_somebody_who_needs_no_visa
 fn of_british_nationals_only_citizens_get_the_waiver() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
-    ann.call("Documents/Create", visa_of("Arjun Mehta", "USA", "valid"));
+    ann.feed_papers("visas", &[visa_of("Arjun Mehta", "USA", "valid")]);
     let line = |code: &str| by_air(&ann, national(NAME, code)).1;
     for code in ["GBD", "GBN", "GBO", "GBP", "GBS"] {
         eventually(|| (line(code) == "Needs a visa").then_some(()));
@@ -248,7 +307,7 @@ fn a_visa_that_is_tied_to_the_passport_lets_only_its_holder_in_but_refers_anybod
         paper["document"]["number"] = json!(number);
         paper["passport_number"] = json!(passport);
         paper["passport_country"] = json!("IND");
-        ann.call("Papers/Create", json!({"paper": paper}));
+        ann.feed_papers("visas", &[paper]);
     };
     let with = |name: &str, passport: &str| {
         let document = format!("passport:{passport}:IND");
@@ -268,7 +327,7 @@ fn a_visa_that_is_tied_to_the_passport_lets_only_its_holder_in_but_refers_anybod
 fn without_a_nationality_the_issuer_of_the_passport_counts_at_the_lane_and_in_a_query() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
-    ann.call("Documents/Create", visa_of("Arjun Mehta", "USA", "valid"));
+    ann.feed_papers("visas", &[visa_of("Arjun Mehta", "USA", "valid")]);
     let traveller = json!({"name": NAME, "birth_date": "1990-02-03", "document": "passport:Z1000002:IND"});
     eventually(|| (by_air(&ann, traveller.clone()) == (json!("compare"), "Needs a visa".to_string())).then_some(()));
     let verdict = ann.call("Screening/Screen", traveller)["verdict"].take();

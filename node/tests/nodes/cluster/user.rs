@@ -1,8 +1,10 @@
 //! A user who calls the API in JSON. Each test module adds the calls that it needs.
 
+use proto::v1;
+use proto::v1::paper_feed_request::Step;
 use serde_json::Value;
 
-use super::Cluster;
+use super::{Cluster, new_id};
 use super::people::Person;
 
 /// Calls node 1, on a new connection each time so that the node may restart in between.
@@ -26,6 +28,27 @@ impl<'a> User<'a> {
     #[track_caller]
     pub fn call(&self, call: &str, request: Value) -> Value {
         self.try_call(call, request).unwrap()
+    }
+
+    /// Sends visas or travel authorisations as changes of a feed. Returns how many were created and updated.
+    pub fn feed_papers(&self, source: &str, papers: &[Value]) -> (u64, u64) {
+        let entry = |(row, paper): (u64, &Value)| v1::PaperEntry {
+            row,
+            source_ref: paper["document"]["number"].as_str().unwrap().into(),
+            paper: Some(serde_json::from_value(paper.clone()).unwrap()),
+        };
+        let batch = v1::PaperBatch { entries: (1..).zip(papers).map(entry).collect(), kept: Vec::new() };
+        let begin = v1::FeedBegin { source: source.into(), import_id: new_id().to_string(), partial: true };
+        let steps = [Step::Begin(begin), Step::Batch(batch)].map(|step| v1::PaperFeedRequest { step: Some(step) });
+        self.0.run(1, async |channel| {
+            let mut client = v1::papers_client::PapersClient::new(channel);
+            let request = self.1.request(futures_util::stream::iter(steps));
+            let mut answers = client.feed(request).await.unwrap().into_inner();
+            answers.message().await.unwrap();
+            let progress = answers.message().await.unwrap().unwrap();
+            assert_eq!(progress.rejected, []);
+            (progress.created, progress.updated)
+        })
     }
 
     #[track_caller]

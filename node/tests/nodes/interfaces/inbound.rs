@@ -217,3 +217,28 @@ fn guards(site: &Site) {
     assert_eq!(receive(deletions[..30].to_vec()), 20, "the default limit is 10");
     assert_eq!(receive(deletions[30..].to_vec()), 30, "the limit still applies to the shrunken source");
 }
+
+#[test]
+fn a_partners_visas_count_as_visa_data_and_a_later_one_ends_another_agencys_denial() {
+    let hub = Hub::start(&[("ann", General, &[SubjectQuery, RecordView, RecordCreate, DocumentFeed], Dataset::ALL)]);
+    let site = Site { hub: &hub, system: hub.agree("FBI", "isa", json!({})), officer: hub.user("ann") };
+    hub.declare(json!({"name": "fbi", "partner": "FBI", "inbound": ["travel-document"]}));
+    let reasons = |name: &str| {
+        let query = json!({"name": name, "birth_date": "1981-06-14", "document": "passport:Z1234567:IND",
+            "freshness": "linearizable"});
+        site.officer.call("Screening/Screen", query)["verdict"]["reasons"].take()
+    };
+    let paper = |kind: &str, number: &str, issued: &str, status: &str| {
+        json!({"kind": kind, "number": number, "country": "USA", "names": ["Arjun Mehta"], "birth_date": "1981-06-14",
+            "issued": issued, "status": status})
+    };
+    let denial = json!({"passport_number": "Z7654321", "passport_country": "IND",
+        "document": paper("travel-authorisation", "A1", "2020-01-05", "denied")});
+    site.officer.call("Papers/Create", json!({"paper": denial}));
+    assert_eq!([reasons("Arjun Mehta"), reasons("Omar Haddad")], [json!(["authorisation-denied"]), json!([])]);
+
+    let visa = with(paper("visa", "N4471902", "2022-03-01", "valid"), json!({"visa_class": "B1/B2"}));
+    site.send(json!([item("travel-document", "v", 1, visa)]), &["created"]);
+    assert_eq!(reasons("Arjun Mehta"), json!([]));
+    eventually(|| (reasons("Omar Haddad") == json!(["entry-missing"])).then_some(()));
+}

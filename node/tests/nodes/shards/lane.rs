@@ -9,6 +9,7 @@ use proto::v1;
 use serde_json::{Value, json};
 
 use super::PORT;
+use crate::cluster::User;
 use crate::cluster::{Cluster, eventually, new_id, officer_request, retry, until};
 
 const LOST: GroupId = GroupId::Records(1);
@@ -243,17 +244,21 @@ fn a_final_decision_is_stored_while_its_referral_waits_and_concludes_it_later() 
 fn a_port_reads_a_later_visa_from_its_group_and_knows_a_revocation_without_it() {
     let mut cluster = Cluster::start().sharded();
     let holder = |name: &str| json!({ "name": name, "birth_date": "1991-08-23", "nationality": "IND" });
-    let enter = |name: &str, number: String, issued: &str, status: &str| {
-        let visa = json!({ "kind": "visa", "number": number, "country": "USA", "names": [name],
-            "birth_date": "1991-08-23", "issued": issued, "status": status });
-        let created = call(&cluster, "Documents/Create", json!({ "document": visa }));
-        is_lost(&cluster, created["id"].as_str().unwrap().parse().unwrap())
+    let visa = |name: &str, number: &str, issued: &str, status: &str| {
+        json!({ "document": { "kind": "visa", "number": number, "country": "USA", "names": [name],
+            "birth_date": "1991-08-23", "issued": issued, "status": status } })
     };
-    assert!((10..99).any(|serial| enter("Arjun Mehta", format!("R77309{serial}"), "2019-04-14", "revoked")));
-    enter("Priya Nair", "R8840111".into(), "2019-04-14", "revoked");
+    assert!((10..99).any(|serial| {
+        let revoked = visa("Arjun Mehta", &format!("R77309{serial}"), "2019-04-14", "revoked");
+        is_lost(&cluster, call(&cluster, "Documents/Create", revoked)["id"].as_str().unwrap().parse().unwrap())
+    }));
+    let feed = |number: &str, issued: &str, status: &str| {
+        User::of(&cluster, "ann", "CBP").feed_papers("visas", &[visa("Priya Nair", number, issued, status)])
+    };
+    feed("R8840111", "2019-04-14", "revoked");
     let inspection = |name: &str| json!({ "lane": "1", "travellers": [holder(name)] });
     call_until(&cluster, "Primary/Inspect", inspection("Priya Nair"), |it| it["advice"] == "refer");
-    enter("Priya Nair", "R8840222".into(), "2021-02-03", "valid");
+    feed("R8840222", "2021-02-03", "valid");
     call_until(&cluster, "Primary/Inspect", inspection("Priya Nair"), |it| it["advice"] == "go");
     call_until(&cluster, "Primary/Inspect", inspection("Arjun Mehta"), |it| it["advice"] == "refer");
 

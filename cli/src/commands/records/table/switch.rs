@@ -1,9 +1,9 @@
-//! `record table switch`: turns the entry rules on or off, or clears the marks which record that the installation has
+//! `record table switch`: turns the entry rules on or off, or sets and clears the marks which record that the installation has
 //! visa or travel authorisation data.
 
 use cli_base::error::CliError;
 use model::access::reference::Entry;
-use model::access::reference::entry_rules::{NAME, NO_AUTHORISATION_DATA, NO_VISA_DATA, OFF, ON, SWITCH};
+use model::access::reference::entry_rules::{NAME, POSITIONS, SWITCH};
 
 use super::file::File;
 use crate::commands::records::lookout::change::Once;
@@ -17,8 +17,8 @@ pub(crate) enum Command {
         /// The table.
         #[arg(value_parser = [NAME])]
         table: String,
-        /// Whether inspections apply it, or the mark to clear.
-        #[arg(value_parser = [ON, OFF, NO_VISA_DATA, NO_AUTHORISATION_DATA])]
+        /// Whether inspections apply it, or whether the installation has all visas or travel authorisations.
+        #[arg(value_parser = POSITIONS)]
         position: String,
         /// Fail with exit code 7 unless this is the current version [default: the latest].
         #[arg(long, value_name = "V")]
@@ -28,7 +28,8 @@ pub(crate) enum Command {
     },
 }
 
-const HELP: &str = r#"Switching off, or clearing the mark that there is visa or authorisation data, waits for a second person.
+const HELP: &str = r#"With visa-data, a traveller who needs a visa and has none on record gets COMPARE; an import of visas sets it too.
+`on` is refused without it. `off`, no-visa-data and no-authorisation-data wait for a second person.
 Example:
   portcullis record table switch entry-rules on
 JSON: {"id","version","change","request_id"}."#;

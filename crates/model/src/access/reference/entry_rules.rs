@@ -17,9 +17,16 @@ pub const ABOUT: &str = "what a traveller needs to enter";
 pub const SWITCH: &str = "entry-rules-switch";
 pub const ON: &str = "on";
 pub const OFF: &str = "off";
-/// Codes for [`SWITCH`] that reset one of the two flags of [`PaperData`].
+/// Switches the rules on although the installation has no visa data. [`ON`] is refused in that case.
+pub const ON_WITHOUT_VISA_DATA: &str = "on-without-visa-data";
+/// Codes for [`SWITCH`] that set or reset one of the two flags of [`PaperData`].
+pub const VISA_DATA: &str = "visa-data";
+pub const AUTHORISATION_DATA: &str = "authorisation-data";
 pub const NO_VISA_DATA: &str = "no-visa-data";
 pub const NO_AUTHORISATION_DATA: &str = "no-authorisation-data";
+/// Every code that [`SWITCH`] takes.
+pub const POSITIONS: [&str; 7] =
+    [ON, ON_WITHOUT_VISA_DATA, OFF, VISA_DATA, NO_VISA_DATA, AUTHORISATION_DATA, NO_AUTHORISATION_DATA];
 
 const BUILT_IN: &str = include_str!("../../../data/entry-rules/us.csv");
 
@@ -39,8 +46,8 @@ impl Stored for EntryTable {
     const VERSION: u8 = 1;
 }
 
-/// Whether the installation has stored any valid visa, and any valid travel authorisation, issued by the state whose
-/// entry rules apply (decision 152).
+/// Whether the installation has its state's visas, and its travel authorisations, so that a traveller without a record
+/// has none. A feed or an operator says so; a few typed records do not (decision 152).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PaperData {
     pub visas: bool,
@@ -95,6 +102,7 @@ crate::numbered! {
         1 => Replace(Vec<Entry>),
         2 => Switch(bool),
         3 => Clear(PaperData),
+        4 => Declare(PaperData),
     }
 }
 
@@ -104,35 +112,48 @@ impl EntryTable {
         if self.imported.is_empty() { shipped(BUILT_IN) } else { self.imported.clone() }
     }
 
+    /// The rules, whether or not they are switched on.
+    pub fn rules(&self) -> Result<EntryRules, Invalid> {
+        checked(&self.entries())
+    }
+
     /// None while the rules are switched off.
     pub fn in_force(&self) -> Result<Option<EntryRules>, Invalid> {
-        self.is_on.then(|| checked(&self.entries())).transpose()
+        self.is_on.then(|| self.rules()).transpose()
     }
 }
 
 impl RulesChange {
-    /// Reads the entries that were sent for [`NAME`] or [`SWITCH`].
-    pub fn read(name: &str, entries: Vec<Entry>) -> Result<Self, Invalid> {
+    /// Reads the entries that were sent for [`NAME`] or [`SWITCH`], at an installation that has this data.
+    pub fn read(name: &str, entries: Vec<Entry>, data: PaperData) -> Result<Self, Invalid> {
         if name == NAME {
             super::validate(&entries)?;
             checked(&entries)?;
             return Ok(Self::Replace(entries));
         }
-        match &entries[..] {
-            [only] if only.code == ON || only.code == OFF => Ok(Self::Switch(only.code == ON)),
-            [only] if only.code == NO_VISA_DATA => Ok(Self::Clear(PaperData::of(PaperKind::Visa))),
-            [only] if only.code == NO_AUTHORISATION_DATA => Ok(Self::Clear(PaperData::of(PaperKind::Authorisation))),
-            _ => {
-                let codes = format!("{ON}, {OFF}, {NO_VISA_DATA} or {NO_AUTHORISATION_DATA}");
-                Err(Invalid::new("entries", format!("expected one entry with the code {codes}")))
-            }
-        }
+        let (visas, authorisations) = (PaperData::of(PaperKind::Visa), PaperData::of(PaperKind::Authorisation));
+        let reason = match if let [only] = &entries[..] { only.code.as_str() } else { "" } {
+            // Visas that an earlier release stored have set no flag, so only the operator knows whether they exist.
+            ON if !data.visas => format!(
+                "the installation has no visa data, so a traveller without a visa would get GO. If all visas are \
+                 already stored, switch `{VISA_DATA}` first. Otherwise import them, or switch `{ON_WITHOUT_VISA_DATA}`"
+            ),
+            ON | ON_WITHOUT_VISA_DATA => return Ok(Self::Switch(true)),
+            OFF => return Ok(Self::Switch(false)),
+            VISA_DATA => return Ok(Self::Declare(visas)),
+            AUTHORISATION_DATA => return Ok(Self::Declare(authorisations)),
+            NO_VISA_DATA => return Ok(Self::Clear(visas)),
+            NO_AUTHORISATION_DATA => return Ok(Self::Clear(authorisations)),
+            _ => format!("expected one entry, with one of the codes {}", POSITIONS.join(", ")),
+        };
+        Err(Invalid::new("entries", reason))
     }
 
-    /// Whether the change needs a second person's approval. Only switching the rules on does not. Any new table may
-    /// loosen the rules, and replicas cannot check that, because the built-in rules differ between releases.
+    /// Whether the change needs a second person's approval. Switching the rules on and declaring data make them
+    /// stricter, and do not. Any new table may loosen the rules, and replicas cannot check that, because the built-in
+    /// rules differ between releases.
     pub fn takes_two(&self) -> bool {
-        *self != Self::Switch(true)
+        !matches!(self, Self::Switch(true) | Self::Declare(_))
     }
 }
 

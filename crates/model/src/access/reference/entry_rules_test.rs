@@ -1,6 +1,6 @@
 //! The shipped entry rules, tried on the travellers of `data/entry-rules/travellers.txt`.
 
-use super::{BUILT_IN, EntryTable, NAME, RulesChange, SWITCH, read, shipped};
+use super::{BUILT_IN, EntryTable, NAME, PaperData, RulesChange, SWITCH, read, shipped};
 use crate::access::reference::{Entry, TableName, built_in, validate};
 use crate::records::case::Day;
 use crate::records::case::i94::AdmitUntil;
@@ -238,7 +238,13 @@ fn the_rules_apply_only_while_they_are_switched_on() {
     assert_eq!(title(on.clone()).as_deref(), Some("Entry rules of the United States"));
     assert_eq!(title(EntryTable { imported: shipped(SCHENGEN), ..on }).as_deref(), Some("Schengen example"));
 
-    let change = |name: &str, code: &str| RulesChange::read(name, vec![Entry::new(code, "x")]).map_err(|it| it.field);
+    let (none, visas) = (PaperData::default(), PaperData { visas: true, authorisations: false });
+    let with = |name: &str, code: &str, data| RulesChange::read(name, vec![Entry::new(code, "x")], data);
+    let change = |name: &str, code: &str| with(name, code, none).map_err(|it| it.field);
+    assert_eq!(change(SWITCH, "on"), Err("entries".to_string()));
+    assert_eq!(with(SWITCH, "on", visas), Ok(RulesChange::Switch(true)));
+    assert_eq!(change(SWITCH, "on-without-visa-data"), Ok(RulesChange::Switch(true)));
+    assert_eq!(change(SWITCH, "visa-data"), Ok(RulesChange::Declare(visas)));
     assert_eq!(change(SWITCH, "off"), Ok(RulesChange::Switch(false)));
     assert_eq!(change(SWITCH, "of"), Err("entries".to_string()));
     assert_eq!(change(NAME, "on"), Err("entries[0].type".to_string()));

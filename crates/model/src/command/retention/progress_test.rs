@@ -260,3 +260,14 @@ fn manifests_have_a_track_of_their_own_and_a_certificate_waits_for_the_groups() 
     assert_eq!([run(&mut world, close(1)), run(&mut world, finish(1)), order(&mut world, longer)], [None; 3]);
     assert!(world.all(PURGE_STAGES).is_empty() && world.all(PURGES).values().all(|it| it.state() == "complete"));
 }
+
+#[test]
+fn a_purge_of_travel_documents_reads_travel_authorisations_after_their_built_in_term() {
+    let mut world = World::default();
+    let mut paper = draft(RecordId([0; 16]), "body");
+    (paper.kind, paper.labels) = (RecordKind::TravelDocument, vec!["C:CBP/travel-authorisations".into()]);
+    world.write(put(None, StoredRecord::created(&paper, by("ann", at("2010-01-01")))));
+    let scope = PurgeScope { on: Day::of(at("2026-01-01")), classes: [Class::TravelDocument].into() };
+    let page = world.state().filed(SlotSet::all(), &Reach::of(&Schedule::default(), &scope), None, 2).expect("reads");
+    assert_eq!(Vec::from_iter(page.rows.iter().map(|row| row.id)), [paper.id]);
+}

@@ -7,7 +7,6 @@ use crate::identity::country;
 use crate::identity::fields::sorted_words;
 use crate::identity::licence::are_different;
 use crate::identity::number::normalise_number;
-use crate::records::admission::class_of_nationality;
 use crate::records::crossing::{Crossing, DocumentUsed, Way};
 use crate::records::travel_document::same_name::{family_word, is_one_name};
 
@@ -35,11 +34,11 @@ impl Person {
         documents.chain(self.birth_date.and_then(|date| Way::person(&self.name, date))).collect()
     }
 
-    /// The key that finds a visitor's crossings and I-94s under other spellings of the name. Records of earlier
-    /// releases lack it.
+    /// The key that finds a visitor's crossings and I-94s under other spellings of the name. Crossings of earlier
+    /// releases lack it, and their I-94s get it in the background.
     #[doc(hidden)]
     pub fn family_way(&self) -> Option<Way> {
-        let nationality = self.nationality.as_deref().filter(|it| class_of_nationality(it).is_none())?;
+        let nationality = self.nationality.as_deref()?;
         let born = self.birth_date.filter(|date| date.from.day().is_some())?;
         Some(Way::Person(format!("~{} {born} {nationality}", family_word(&self.name)?)))
     }

@@ -218,14 +218,22 @@ impl Schedule {
     /// The earliest start day for which no agency's record of a class is due on the day `on`.
     pub(crate) fn first_start_not_due(&self, class: Class, on: Day) -> Day {
         let terms = self.terms.iter().filter(|((of, _), _)| *of == class).map(|(_, term)| *term);
-        let shortest = terms.fold(self.term(class, None), Term::min);
-        let (mut low, mut high) = (0_u32, on.plus(1).0);
-        while low < high {
-            let middle = low.midpoint(high);
-            if shortest.due(Day(middle)) <= on { low = middle + 1 } else { high = middle }
-        }
-        Day(low)
+        first_start_not_due(terms.fold(self.term(class, None), Term::min), on)
     }
+
+    /// The earliest start day for which no travel authorisation or waiver is due on the day `on`.
+    pub(crate) fn first_application_not_due(&self, on: Day) -> Day {
+        first_start_not_due(self.term(Class::TravelDocument, AgencyId::new(APPLICATIONS).ok().as_ref()), on)
+    }
+}
+
+fn first_start_not_due(term: Term, on: Day) -> Day {
+    let (mut low, mut high) = (0_u32, on.plus(1).0);
+    while low < high {
+        let middle = low.midpoint(high);
+        if term.due(Day(middle)) <= on { low = middle + 1 } else { high = middle }
+    }
+    Day(low)
 }
 
 #[cfg(test)]

@@ -4,9 +4,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::{DocumentStatus, ShownDocument, TravelDocument, TravelDocumentKind, holder, key_of};
+use crate::access::interface::ItemKind;
 use crate::base::codec::{self, CodecError, Stored};
 use crate::base::error::Invalid;
-use crate::base::ids::AgencyId;
+use crate::base::ids::{AgencyId, SourceList};
 use crate::base::time::UnixMillis;
 use crate::identity::country;
 use crate::identity::number::normalise_number;
@@ -108,29 +109,40 @@ pub fn is_application(header: &RecordHeader) -> bool {
     header.kind == RecordKind::TravelDocument && header.labels.iter().any(|label| label.ends_with(APPLICATIONS))
 }
 
-/// Where a paper's record came from: its owning agency, and whether a feed supplied it or a user entered it.
+/// Where a paper's record came from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Origin {
     owner: AgencyId,
-    is_from_feed: bool,
+    /// The feed that supplied it. None if a user entered it.
+    feed: Option<SourceList>,
+    /// Whether the feed is a partner's interface, which two people have approved.
+    is_from_interface: bool,
+    /// Whether a user entered or edited this version.
     is_by_hand: bool,
 }
 
 impl Origin {
     pub fn of(header: &RecordHeader) -> Self {
-        let is_from_feed = header.source.is_some();
+        let source = header.source.as_ref();
         Self {
             owner: header.owner.clone(),
-            is_from_feed,
-            is_by_hand: !is_from_feed || header.life.came == Came::Online,
+            feed: source.map(|it| it.list.clone()),
+            is_from_interface: source
+                .is_some_and(|it| ItemKind::TravelDocument.received_id(&header.owner, it) == header.id),
+            is_by_hand: source.is_none() || header.life.came == Came::Online,
         }
     }
 
-    /// Whether a later paper of this origin may end the referral that a denied or revoked paper causes. A paper of the
-    /// same kind must have the same owner (R20). One of another kind need not, because visas and authorisations come
-    /// from different agencies. A paper entered or edited by hand never overrules one from a feed.
+    /// Whether a later paper of this origin may end the referral that a denied or revoked paper causes. Lifting a
+    /// revocation takes two people, so a paper that one person types or imports under a new source name must not.
+    ///
+    /// The feed that reported the revocation may, because it could withdraw its report as well. So may an interface of
+    /// the same agency (R20), or of any agency if the papers are of different kinds, because visas and authorisations
+    /// come from different agencies.
     pub fn may_overrule(&self, barring: &Self, is_same_kind: bool) -> bool {
-        (self.owner == barring.owner || !is_same_kind) && !(self.is_by_hand && barring.is_from_feed)
+        let is_same_owner = self.owner == barring.owner;
+        let is_same_feed = is_same_owner && self.feed == barring.feed;
+        !self.is_by_hand && (is_same_feed || (self.is_from_interface && (is_same_owner || !is_same_kind)))
     }
 }
 
@@ -278,19 +290,30 @@ mod tests {
     }
 
     #[test]
-    fn neither_another_agency_nor_a_typed_paper_overrules_an_issuers_feed() {
-        let origin = |owner: &str, is_from_feed, is_by_hand| Origin {
+    fn only_the_reporting_feed_or_an_interface_overrules_a_revocation() {
+        let from = |owner: &str, feed: &str| Origin {
             owner: AgencyId::new(owner).expect("a code"),
-            is_from_feed,
-            is_by_hand,
+            feed: SourceList::new(feed).ok(),
+            is_from_interface: feed.starts_with("interface:"),
+            is_by_hand: feed.is_empty(),
         };
-        let (fed, edited, typed) = (origin("DOS", true, false), origin("DOS", true, true), origin("DOS", false, true));
-        let later = [fed.clone(), edited.clone(), typed.clone(), origin("CBP", true, false)];
-        let against = |barring: &Origin, is_same_kind| later.clone().map(|it| it.may_overrule(barring, is_same_kind));
-        assert_eq!(against(&fed, true), [true, false, false, false]);
-        assert_eq!(against(&edited, true), [true, false, false, false]);
-        assert_eq!(against(&fed, false), [true, false, false, true]);
-        assert_eq!(against(&typed, true), [true, true, true, false]);
+        let (fed, typed) = (from("DOS", "visas"), from("DOS", ""));
+        let edited = Origin { is_by_hand: true, ..fed.clone() };
+        for (later, barring, of_same_kind, of_other_kind) in [
+            (&fed, &fed, true, true),
+            (&fed, &edited, true, true),
+            (&edited, &fed, false, false),
+            (&typed, &typed, false, false),
+            (&typed, &fed, false, false),
+            (&fed, &typed, false, false),
+            (&from("DOS", "my-file"), &fed, false, false),
+            (&from("CBP", "visas"), &fed, false, false),
+            (&from("DOS", "interface:ccd"), &typed, true, true),
+            (&from("CBP", "interface:ccd"), &fed, false, true),
+        ] {
+            let found = [true, false].map(|is_same_kind| later.may_overrule(barring, is_same_kind));
+            assert_eq!(found, [of_same_kind, of_other_kind], "{later:?} over {barring:?}");
+        }
     }
 
     #[test]

@@ -45,6 +45,7 @@ impl Admission {
     pub fn of(cx: &Cx, party: &Party, answer: Option<&v1::InspectResponse>) -> Self {
         let (classes, now) = (classes::options(cx), cx.now());
         let today = cx.local_time().day(&now.rfc3339_seconds()).parse::<PartialDate>().ok();
+        let is_offered = |class: &str| classes.iter().any(|(code, _)| code == class);
         let mut rows = Vec::new();
         for (place, traveller) in party.travellers.iter().enumerate() {
             let zone = mrz::read(&traveller.mrz, now).ok();
@@ -59,8 +60,9 @@ impl Admission {
             rows.push(Row {
                 age,
                 is_minor: age.is_some_and(|(least, _)| least < ADULT_AGE),
-                is_citizen: class_of_nationality(&nationality).is_some(),
-                proposal: proposal.filter(|class| classes.iter().any(|(code, _)| code == class)),
+                // Another state's classes of admission have none for US citizens.
+                is_citizen: class_of_nationality(&nationality).is_some_and(is_offered),
+                proposal: proposal.filter(|class| is_offered(class)),
                 is_go: answer.is_some_and(|answer| is_plain_go(answer, place)),
                 is_compare: verdict.is_some_and(|it| it.state == State::Compare.code()),
                 until: own.and_then(entry_line).map(|it| it.until).filter(|it| !it.is_empty()),

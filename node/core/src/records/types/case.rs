@@ -17,8 +17,7 @@ impl Records {
         self.keys().ring().case(key)
     }
 
-    /// The lookup tokens by which a lane finds a person's I-94s. I-94s stored by earlier releases have no token for the
-    /// family name.
+    /// The lookup tokens by which a lane finds a person's I-94s.
     pub fn stay_tokens(&self, person: &Person) -> Vec<Token> {
         person.ways().iter().chain(&person.family_way()).map(|way| self.case_token(&CaseKey::traveller(way))).collect()
     }

@@ -7,7 +7,7 @@ use model::base::error::Invalid;
 use model::base::ids::{GroupId, RecordId};
 use model::base::time::UnixMillis;
 use model::identity::licence::LicenceKind;
-use model::records::admission::{ClassFault, is_entry, missing_for_i94, settle_class};
+use model::records::admission::{ClassFault, Home, is_entry, missing_for_i94};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::lane_finding::lane_findings;
 use model::records::case::{Case, Day, Details, MatchVerdict, Step};
@@ -26,22 +26,18 @@ pub(crate) fn warning(field: &str, text: impl Into<String>) -> message::Warning 
     message::Warning { field: field.into(), text: text.into() }
 }
 
-fn class_fault(crossing: &Crossing) -> Option<ClassFault> {
-    settle_class(&mut crossing.clone())
-}
-
 /// The warning for an admission whose class is missing or does not fit the nationality.
-pub fn class_warning(crossing: &Crossing) -> Option<message::Warning> {
-    class_fault(crossing).map(|fault| warning("class_of_admission", fault.warning()))
+pub fn class_warning(home: Home, crossing: &Crossing) -> Option<message::Warning> {
+    home.settle_class(&mut crossing.clone()).map(|fault| warning("class_of_admission", fault.warning()))
 }
 
 /// Refuses a secondary inspection that ends in an admission whose class is missing or does not fit the nationality,
 /// or, for a caller who requires reasons, that leaves a finding of the lane undecided.
-pub fn require_complete(admitted: &Admitted, case: &Case) -> Result<(), ApiError> {
+pub fn require_complete(admitted: &Admitted, home: Home, case: &Case) -> Result<(), ApiError> {
     let (Details::Secondary(inspection), [person]) = (&case.details, &case.people[..]) else { return Ok(()) };
     let Some(outcome) = &inspection.outcome else { return Ok(()) };
     let crossing = outcome.crossing(inspection.crossing.clone(), person);
-    if let Some(fault) = class_fault(&crossing) {
+    if let Some(fault) = home.settle_class(&mut crossing.clone()) {
         return Err(within(fault.error().into(), "conclude"));
     }
     let (findings, is_strict) = (lane_findings(&inspection.exams), admitted.requires_reasons && is_entry(&crossing));
@@ -53,6 +49,11 @@ pub fn require_complete(admitted: &Admitted, case: &Case) -> Result<(), ApiError
 }
 
 impl CaseReader {
+    /// The state whose border this installation serves, according to its entry rules.
+    pub fn home(&self) -> Result<Home, ApiError> {
+        self.entry_rules.home(&self.groups)
+    }
+
     /// The ports' time zones, from this node's copy of the directory.
     pub fn port_zones(&self) -> Result<Arc<PortZones>, ApiError> {
         let (directory, key) = (self.groups.get(GroupId::Directory)?, REFERENCE.key(&TableName::Ports));
@@ -78,7 +79,8 @@ impl CaseReader {
         }
         let (zones, port) = (self.port_zones()?, &crossing.port);
         let rules = codes.class_rules(crossing.class_of_admission.as_deref().unwrap_or_default())?;
-        let Some(i94) = rules.i94(id, crossing, until, zones.day(port, at))? else { return Ok((None, Vec::new())) };
+        let i94 = rules.i94_in(self.home()?, id, crossing, until, zones.day(port, at))?;
+        let Some(i94) = i94 else { return Ok((None, Vec::new())) };
         let mut warnings = Vec::new();
         if i94.until.is_none() {
             let text = format!("class {} has no usual term: set the admit-until date on the I-94", i94.class);
@@ -109,7 +111,7 @@ impl CaseReader {
             return Ok(());
         };
         let mut crossing = outcome.crossing(inspection.crossing.clone(), person);
-        if settle_class(&mut crossing) == Some(ClassFault::NotForCitizens) {
+        if self.home()?.settle_class(&mut crossing) == Some(ClassFault::NotForCitizens) {
             outcome.admit_until = None;
         }
         outcome.class_of_admission.clone_from(&crossing.class_of_admission);

@@ -23,6 +23,7 @@ use crate::runtime::decoded::Decoded;
 use crate::runtime::error::ApiError;
 use crate::services::documents::DocumentLookup;
 use crate::services::reading::require_visible_as;
+use crate::services::reference::RulesInForce;
 use crate::services::shards::Shards;
 
 /// Reads cases with the visibility of the caller.
@@ -35,6 +36,7 @@ pub struct CaseReader {
     pub(crate) shards: Arc<Shards>,
     pub(crate) documents: Arc<DocumentLookup>,
     pub(crate) zones: Arc<Decoded<PortZones>>,
+    pub(crate) entry_rules: Arc<RulesInForce>,
 }
 
 impl CaseReader {

@@ -19,7 +19,7 @@ use model::command::later::Later;
 use model::command::pointers::{Change, ROWS_MAX};
 use model::records::case::{Case, Day};
 use model::records::crossing::{Crossing, Way};
-use model::records::record::{RecordKind, StoredRecord};
+use model::records::record::{Dataset, RecordKind, StoredRecord};
 use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
 use model::storage::pointers::{BRIEF_DAYS, Pointer, Traits, slot_of};
@@ -27,7 +27,7 @@ use model::storage::view::Timed;
 use raft::group::Group;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
-use raft::routing::Routing;
+use raft::routing::{Routing, Share};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::records::{CROSSINGS, Records, batches};
@@ -116,6 +116,19 @@ impl Pointers {
             pointers.extend(pointers_of(&self.records, covered.generation, &record));
         }
         self.add(until, pointers).await
+    }
+
+    /// Stores the pointers of records that gained a token without a new version, which the background task does not
+    /// notice.
+    pub(crate) async fn store_again(&self, share: &Share, dataset: Dataset, ids: &[RecordId]) -> Result<()> {
+        let Some(generation) = self.generation()? else { return Ok(()) };
+        let until = self.valid_until();
+        share.group().linearize(DEADLINE).await?;
+        let records = share.read(|state| match state.keeps_pointers()? {
+            true => ids.iter().filter_map(|id| state.record(dataset, *id).transpose()).collect(),
+            false => Ok(Vec::new()),
+        })?;
+        self.add(until, records.iter().flat_map(|it| pointers_of(&self.records, generation, it)).collect()).await
     }
 
     /// The expiry time for new pointers. Call this before reading the records.

@@ -74,7 +74,7 @@ impl Dispositions {
             return None;
         }
         let (known, class) = (facts.traveller.as_deref()?, crossing.class_of_admission.as_deref()?);
-        let (rules, terms) = (self.entry_rules.get(&self.groups).ok()??, self.stays.terms().ok()?);
+        let (rules, terms) = (self.case_reader.entry_rules.get(&self.groups).ok()??, self.stays.terms().ok()?);
         let day = self.case_reader.port_zones().ok()?.day(&crossing.port, entry.at);
         // The decision may name another mode than the inspection did, and a correction may follow a later stay.
         let mut traveller = Traveller { day, mode: Some(crossing.mode), ..known.clone() };

@@ -4,7 +4,7 @@ use model::access::reference::TableName;
 use model::base::error::Invalid;
 use model::base::time::UnixMillis;
 use model::identity::licence::LicenceKind;
-use model::records::admission::{ClassFault, class_of_nationality, is_entry, settle_class};
+use model::records::admission::{ClassFault, is_entry};
 use model::records::case::secondary::REFERRED;
 use model::records::correction::is_same_admission;
 use model::records::crossing::{Crossing, DocumentUsed, is_enhanced};
@@ -90,7 +90,8 @@ impl Dispositions {
             None if after.disposition != REFERRED => after.referral = None,
             None => {}
         }
-        let is_citizen = |it: &Crossing| it.nationality.as_deref().and_then(class_of_nationality).is_some();
+        let home = self.case_reader.home()?;
+        let is_citizen = |it: &Crossing| home.has_citizen(it.nationality.as_deref());
         let is_other_entry = before.disposition != after.disposition
             || is_entry(before) != is_entry(&after)
             || is_citizen(before) != is_citizen(&after);
@@ -100,7 +101,7 @@ impl Dispositions {
             None => {}
         }
         if !is_same_admission(before, &after) {
-            settle_class(&mut after).map(ClassFault::error).map_or(Ok(()), Err)?;
+            home.settle_class(&mut after).map(ClassFault::error).map_or(Ok(()), Err)?;
         }
         after.validate()?;
         Ok(after)

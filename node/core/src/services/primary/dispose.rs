@@ -16,7 +16,7 @@ use model::command::Outcome;
 use model::command::island::delivery::connected;
 use model::command::write_records::WriteRecords;
 use model::identity::licence;
-use model::records::admission::{ClassFault, missing_for_i94, settle_class};
+use model::records::admission::{ClassFault, missing_for_i94};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::secondary::{LANE, REFERRED, Secondary};
 use model::records::case::{Case, Details, Person};
@@ -47,7 +47,7 @@ use crate::services::primary::inspect::Inspector;
 use crate::services::primary::lane;
 use crate::services::primary::lane::{Lane, check_count, check_typed, field_of};
 use crate::services::reading::RecordReader;
-use crate::services::reference::{Codes, RulesInForce, SharedTables};
+use crate::services::reference::{Codes, SharedTables};
 use crate::services::requests::fields::{given, within};
 use crate::services::requests::terms::redress_number;
 use crate::services::requests::{Requests, request_id};
@@ -109,7 +109,6 @@ pub struct Dispositions {
     pub(crate) stays: Arc<StayReader>,
     pub(crate) pointers: Arc<Pointers>,
     pub(crate) reference: Arc<SharedTables>,
-    pub(crate) entry_rules: Arc<RulesInForce>,
 }
 
 impl Dispositions {
@@ -141,7 +140,8 @@ impl Dispositions {
         }
         let (submitted, mut warnings) = (Submitted { id, request: &request, incomplete }, Vec::new());
         let mut decision = self.prepare_disposition(admitted, submitted, &mut warnings).await?;
-        // This comes first, because it recalls the visas of an inspection on another node.
+        // Get the advice before the checks below. If another node made the inspection, this also fetches the visas that
+        // were scanned there.
         let advised = Box::pin(self.advice_for(admitted, &request, &decision.decision)).await?;
         let mut marks =
             Box::pin(self.compare_with_advice(admitted, submitted, &decision.decision, &advised, &mut warnings))
@@ -307,7 +307,7 @@ impl Dispositions {
         at: UnixMillis,
         incomplete: Incomplete,
     ) -> Result<(Option<I94>, Vec<message::Warning>), ApiError> {
-        let (until, fault) = (AdmitUntil::read(admit_until)?, settle_class(crossing));
+        let (until, fault) = (AdmitUntil::read(admit_until)?, self.case_reader.home()?.settle_class(crossing));
         if let Some(fault) = fault.filter(|_| incomplete == Incomplete::Refuse) {
             return Err(fault.error().into());
         }

@@ -253,7 +253,8 @@ impl RoundReader {
         let mut lists = Vec::new();
         let mut sought = Vec::from_iter(all.iter().map(|wanted| (wanted, None)));
         for (input, person) in party.all().zip(&people) {
-            sought.extend(person.as_ref().map(|person| (person, person_of(&input.presented).family_way())));
+            let family = person_of(&input.presented).family_way().filter(|_| !self.stays.is_citizen(&input.presented));
+            sought.extend(person.as_ref().map(|person| (person, family)));
         }
         for (wanted, family) in sought {
             let ways = BTreeSet::from_iter(wanted.ways().into_iter().chain(family).filter(|_| has_crossings));

@@ -6,6 +6,7 @@ use model::access::reference::Entry;
 use model::access::reference::entry_rules::{ABOUT, EntryTable, NAME, OFF, ON, PaperData, SWITCH};
 use model::base::error::Invalid;
 use model::base::ids::GroupId;
+use model::records::admission::Home;
 use model::screening::entry::EntryRules;
 use model::storage::tables::{ENTRY_RULE_VERSIONS, ENTRY_RULES};
 use proto::convert::reference::entry_to;
@@ -18,16 +19,37 @@ use crate::runtime::error::ApiError;
 
 /// The rules of this node's copy of the directory. They are read again only when the table changes.
 #[derive(Default)]
-pub struct RulesInForce(Decoded<Result<Option<Arc<EntryRules>>, Invalid>>);
+pub struct RulesInForce(Decoded<ParsedTable>);
+
+struct ParsedTable {
+    is_on: bool,
+    rules: Result<Arc<EntryRules>, Invalid>,
+}
+
+impl ParsedTable {
+    fn rules(&self) -> Result<&Arc<EntryRules>, ApiError> {
+        self.rules.as_ref().map_err(|fault| ApiError::Internal(format!("the entry rules cannot be read: {fault}")))
+    }
+}
 
 impl RulesInForce {
+    fn table(&self, groups: &Groups) -> Result<Arc<ParsedTable>, ApiError> {
+        Ok(self.0.read(groups.get(GroupId::Directory)?, &ENTRY_RULES.key(&()), |state| {
+            let table = stored(state, 0)?.unwrap_or_default();
+            Ok(ParsedTable { is_on: table.is_on, rules: table.rules().map(Arc::new) })
+        })?)
+    }
+
     /// None while the rules are switched off. After an error the rules are unknown, so the caller must not report that
     /// a traveller may enter.
     pub fn get(&self, groups: &Groups) -> Result<Option<Arc<EntryRules>>, ApiError> {
-        let read = self.0.read(groups.get(GroupId::Directory)?, &ENTRY_RULES.key(&()), |state| {
-            Ok(stored(state, 0)?.unwrap_or_default().in_force().map(|rules| rules.map(Arc::new)))
-        })?;
-        Result::clone(&read).map_err(|fault| ApiError::Internal(format!("the entry rules cannot be read: {fault}")))
+        let table = self.table(groups)?;
+        table.is_on.then(|| table.rules().cloned()).transpose()
+    }
+
+    /// The state that the table is for, even while the rules are switched off.
+    pub fn home(&self, groups: &Groups) -> Result<Home, ApiError> {
+        Ok(self.table(groups)?.rules()?.home())
     }
 }
 

@@ -195,7 +195,7 @@ impl ReferenceService {
         };
         let entries: Vec<Entry> = entries.into_iter().enumerate().map(entry).collect::<Result<_, Invalid>>()?;
         if let Some(name) = rules_table::named(&table) {
-            let change = RulesChange::read(name, entries)?;
+            let change = RulesChange::read(name, entries, self.shards.directory(admitted, paper_data::marks).await?)?;
             let command = |event| {
                 Command::from(Later::ChangeEntryRules(Box::new(ChangeEntryRules { change, expected_version, event })))
             };

@@ -26,7 +26,6 @@ use crate::records::paper_data;
 use crate::runtime::decoded::Decoded;
 use crate::runtime::error::ApiError;
 use crate::services::documents::Papers;
-use crate::services::reference::RulesInForce;
 
 /// In place of the number of a record that the caller may not read.
 const WITHHELD: &str = "(number withheld)";
@@ -76,13 +75,12 @@ impl EntryAdvice {
 /// Answers whether travellers may enter.
 pub struct EntryAdviser {
     stays: Arc<StayReader>,
-    rules: RulesInForce,
     data: Decoded<PaperData>,
 }
 
 impl EntryAdviser {
     pub(crate) fn new(stays: Arc<StayReader>) -> Self {
-        Self { stays, rules: RulesInForce::default(), data: Decoded::default() }
+        Self { stays, data: Decoded::default() }
     }
 
     /// Whether the installation stores visas and authorisations, according to this node's copy of the directory.
@@ -96,7 +94,7 @@ impl EntryAdviser {
         if screening_profile::applies_at(admitted.caller.port.as_str()) {
             return Ok(None);
         }
-        self.rules.get(&self.stays.groups)
+        self.stays.case_reader.entry_rules.get(&self.stays.groups)
     }
 
     /// Whether the installation has visa or authorisation data. True if that cannot be read.
@@ -181,6 +179,9 @@ impl EntryAdviser {
             None => Support::Nothing,
         };
         let flag = match assessment.outcome {
+            // The traveller may have a passport beside the card that was read. An installation without any data only
+            // says so in the line; an admission still needs a reason.
+            Outcome::Missing(Lack::Document(_)) if data.is_empty() => None,
             Outcome::Missing(_) => Some(Flag::EntryMissing),
             Outcome::Unknown(_) => (!data.is_empty() || papers.has_reports).then_some(Flag::EntryUnknown),
             Outcome::MayEnter { .. } | Outcome::NoData(_) => None,

@@ -23,7 +23,7 @@ use search::presented::Presented;
 use super::facts::{History, KnownPaper};
 use super::travels::{Current, Gathered};
 use super::visas::SeenVisa;
-use super::{StayReader, is_citizen, person_of};
+use super::{StayReader, person_of};
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crate::records::lane_lists::{List, Listed};
@@ -181,7 +181,7 @@ impl StayReader {
     /// The list of a traveller's I-94s for the first round. It is cheap for a traveller without I-94s, because groups
     /// can tell that from memory.
     pub(crate) fn lane_list(&self, admitted: &Admitted, presented: &Presented) -> Option<List> {
-        if is_citizen(presented) || !has_dataset(admitted, Dataset::Niis) {
+        if self.is_citizen(presented) || !has_dataset(admitted, Dataset::Niis) {
             return None;
         }
         let tokens = self.records.stay_tokens(&person_of(presented));
@@ -195,7 +195,7 @@ impl StayReader {
         if traveller.visa().is_some() {
             return None;
         }
-        if is_citizen(traveller.presented) {
+        if self.is_citizen(traveller.presented) {
             return Some(TravellerStay::default());
         }
         if traveller.rows.i94s.as_ref().is_some_and(|it| *it != Listed::default()) {
@@ -278,7 +278,7 @@ impl StayReader {
         let until = admitted.recheck.map_or(UnixMillis(u64::MAX), |_| admitted.at);
         let (travels, mut records) = gathered.finish(until, Current::Encounter(occasion.encounter)).await?;
 
-        let (mut checked, is_visitor) = (TravellerStay::default(), !is_citizen(presented));
+        let (mut checked, is_visitor) = (TravellerStay::default(), !self.is_citizen(presented));
         if is_visitor {
             checked = stays_of(&travels, counting, occasion.direction, is_complete);
             if self.groups.get(GroupId::Directory)?.machine().level().has(Feature::LastingFindings) {

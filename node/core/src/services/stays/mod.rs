@@ -3,6 +3,7 @@
 mod adviser;
 mod entry;
 mod facts;
+mod indexer;
 mod lane;
 mod pages;
 mod travels;
@@ -12,7 +13,7 @@ use std::sync::Arc;
 
 use model::access::reference::{TableName, built_in};
 use model::base::ids::GroupId;
-use model::records::admission::class_of_nationality;
+use model::records::admission::Home;
 use model::records::case::Person;
 use model::records::crossing::{DocumentUsed, is_enhanced};
 use model::screening::stays::Terms;
@@ -24,6 +25,7 @@ pub use self::adviser::{Arrival, EntryAdvice, EntryAdviser};
 pub use self::entry::{Entry, Note};
 pub(crate) use self::facts::documents_of;
 pub use self::facts::{History, document_of};
+pub use self::indexer::StayIndexer;
 pub(crate) use self::lane::LaneTraveller;
 pub use self::lane::{Occasion, StayRows, TravellerStay, shown_ids};
 use self::visas::RecentVisas;
@@ -51,6 +53,12 @@ pub struct StayReader {
 }
 
 impl StayReader {
+    /// Whether a traveller is a US citizen at a US border, and so has no stays. In doubt their stays are read.
+    pub(crate) fn is_citizen(&self, presented: &Presented) -> bool {
+        let nationality = presented.main.query.nationality.as_deref();
+        Home::UnitedStates.has_citizen(nationality) && matches!(self.case_reader.home(), Ok(Home::UnitedStates))
+    }
+
     /// The classes of admission, from this node's copy of the directory.
     pub(crate) fn terms(&self) -> Result<Arc<Terms>, ApiError> {
         let (directory, name) = (self.groups.get(GroupId::Directory)?, TableName::ClassesOfAdmission);
@@ -76,8 +84,4 @@ pub(crate) fn person_of(presented: &Presented) -> Person {
         }),
         address: String::new(),
     }
-}
-
-fn is_citizen(presented: &Presented) -> bool {
-    presented.main.query.nationality.as_deref().and_then(class_of_nationality).is_some()
 }

@@ -97,7 +97,6 @@ impl Handlers<'_> {
             return self.write(request, heading, Some(expected_version), after).await;
         }
         records.keys().ready_for(heading.dataset, admitted.left()?).await?;
-        writer.mark_papers(admitted, &Vec::from_iter(after.valid_paper())).await?;
         let mut unattributed = after.clone();
         (unattributed.document.status_since, unattributed.document.reported_by) = (None, None);
         let requested_content = records.encrypt(heading.clone(), &unattributed)?.content;
@@ -123,7 +122,6 @@ impl Handlers<'_> {
         service.records.keys().ready_for(heading.dataset, admitted.left()?).await?;
         let (draft, event) =
             (service.records.encrypt(heading, body)?, service.writer.change_event(admitted, call.kind, request)?);
-        service.writer.mark_papers(admitted, &Vec::from_iter(body.valid_paper())).await?;
         let command = match after {
             None => Command::CreateRecord(CreateRecord { draft, event }),
             Some(expected_version) => Command::UpdateRecord(UpdateRecord { draft, expected_version, event }),

@@ -109,7 +109,7 @@ impl RecordWriter {
     }
 
     /// Records in the directory that the installation has visas or travel authorisations of these kinds and issuers.
-    /// Call it before such valid papers are written.
+    /// Call it before a feed writes such valid papers.
     pub async fn mark_papers(&self, admitted: &Admitted, papers: &[(PaperKind, String)]) -> Result<(), ApiError> {
         if papers.is_empty() {
             return Ok(());

@@ -148,6 +148,10 @@ impl Act {
                 .with("change", "clear a mark of the entry rules")
                 .with("from version", version)
                 .with("mark", kinds.to_string()),
+            C::EntryRules((RulesChange::Declare(kinds), version)) => self
+                .with("change", "set a mark of the entry rules")
+                .with("from version", version)
+                .with("mark", kinds.to_string()),
             C::SourceLimit((agency, source, percent)) => self
                 .with("change", "raise the change limit of a source")
                 .with("agency", agency)

@@ -1,0 +1,60 @@
+//! Adds a search token to the I-94s of earlier releases, so that lanes find them under other spellings of the name
+//! (decision 148). Readers and partners see no change: there is no new version, event or entry in the change log.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::error::RefusalCode;
+use crate::base::ids::{RecordId, Token};
+use crate::cluster::slots::SlotSet;
+use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::remember::misplaced_among;
+use crate::records::record::{Dataset, RecordKind, RecordState};
+use crate::storage::Slotted;
+use crate::storage::handles::{RECORDS, STAY_INDEX, TIMED};
+use crate::storage::stay_index::StayIndex;
+use crate::storage::view::{Effects, Read, Timed, View};
+
+/// The maximum number of I-94s in one command.
+pub const STAYS_MAX: usize = 256;
+
+/// The token that one version of an I-94 lacks.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MissingToken {
+    pub id: RecordId,
+    pub version: u64,
+    pub token: Token,
+}
+
+/// One page of the leader's scan.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IndexStays {
+    pub missing: Vec<MissingToken>,
+    /// The slots whose scan has ended.
+    pub completes: SlotSet,
+}
+
+/// Refused as a whole if the group cannot write one of the slots. Skips an I-94 that has changed since the scan, because
+/// every new version has the token.
+pub fn decide(view: &dyn View, context: Context, IndexStays { missing, completes }: &IndexStays) -> Read<Effects> {
+    if missing.len() > STAYS_MAX {
+        return Ok(Effects::refused(RefusalCode::Invalid, format!("missing: at most {STAYS_MAX} are allowed")));
+    }
+    let slots: SlotSet = missing.iter().map(|it| it.id.slot()).chain(completes.iter()).collect();
+    if let Some(refusal) = misplaced_among(view, context, slots.iter())? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let complete = STAY_INDEX.read(view, &())?.unwrap_or_default().complete.iter().chain(completes.iter()).collect();
+    let mut writes = vec![STAY_INDEX.put(&(), &StayIndex { complete })?];
+    for MissingToken { id, version, token } in missing {
+        let Some(mut record) = RECORDS.read(view, &(Dataset::Niis, Slotted(*id)))? else { continue };
+        let header = &mut record.header;
+        let is_as_scanned = (header.kind, header.state, header.version) == (RecordKind::I94, RecordState::Active, *version);
+        if let Some(position) = Timed::of(header).filter(|_| is_as_scanned && !header.tokens.contains(token)) {
+            header.tokens.push(*token);
+            header.tokens.sort_unstable();
+            writes.extend([TIMED.put(*token, position), RECORDS.replace_version(record, true)]);
+        }
+    }
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}

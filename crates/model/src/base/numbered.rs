@@ -109,8 +109,13 @@ macro_rules! coded {
 
             /// The value of a code; case and `_` or `-` do not matter.
             pub fn from_code(text: &str) -> Option<Self> {
-                let folded = text.trim().to_ascii_lowercase().replace('_', "-");
-                match folded.as_str() { $($code => Some(Self::$variant),)+ _ => None }
+                Self::from_exact_code(&text.trim().to_ascii_lowercase().replace('_', "-"))
+            }
+
+            /// The value of a code that is written exactly as [`Self::code`] gives it.
+            #[doc(hidden)]
+            pub fn from_exact_code(text: &str) -> Option<Self> {
+                match text { $($code => Some(Self::$variant),)+ _ => None }
             }
         }
 

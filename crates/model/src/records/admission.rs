@@ -11,6 +11,7 @@ use crate::identity::country;
 use crate::records::case::Day;
 use crate::records::case::i94::{AdmitUntil, Form, I94};
 use crate::records::crossing::{Crossing, Direction};
+use crate::records::disposition::Disposition::{self, Admitted, Departed, Paroled};
 use crate::records::stay_limit::StayLimit;
 
 /// The built-in classes. Each line has the code, the [`FIELDS`], and the text.
@@ -24,8 +25,6 @@ const NONE: &str = "none";
 const UNITED_STATES: &str = "USA";
 const CITIZEN: &str = "USC";
 const PAROLEE: &str = "PAR";
-const ADMITTED: &str = "admitted";
-const PAROLED: &str = "paroled";
 
 type Fields = [(&'static str, &'static str); FIELDS.len()];
 
@@ -41,18 +40,18 @@ pub(crate) fn built_in_classes() -> impl Iterator<Item = (&'static str, &'static
 
 /// Whether a disposition lets the traveller cross.
 pub fn passes(disposition: &str) -> bool {
-    [ADMITTED, PAROLED, "departed"].contains(&disposition)
+    matches!(Disposition::of(disposition), Admitted | Paroled | Departed)
 }
 
 /// Whether the traveller of a crossing entered the country.
 pub fn is_entry(crossing: &Crossing) -> bool {
-    crossing.direction == Direction::Inbound && [ADMITTED, PAROLED].contains(&crossing.disposition.as_str())
+    crossing.direction == Direction::Inbound && matches!(crossing.decided(), Admitted | Paroled)
 }
 
 /// Whether the traveller of a crossing was paroled, which is an officer's discretion outside the entry rules.
 #[doc(hidden)]
 pub fn is_parole(crossing: &Crossing) -> bool {
-    crossing.disposition == PAROLED
+    crossing.decided() == Paroled
 }
 
 /// The class that a nationality implies in the United States.
@@ -88,7 +87,7 @@ impl Home {
             let given = crossing.class_of_admission.replace(CITIZEN.into());
             return given.filter(|class| !class.eq_ignore_ascii_case(CITIZEN)).map(|_| ClassFault::NotForCitizens);
         }
-        if crossing.disposition == PAROLED {
+        if is_parole(crossing) {
             crossing.class_of_admission.get_or_insert_with(|| PAROLEE.into());
         }
         match &crossing.class_of_admission {
@@ -380,7 +379,7 @@ pub(crate) mod tests {
             document: None,
             plate: None,
             conveyance: None,
-            disposition: ADMITTED.into(),
+            disposition: "admitted".into(),
             class_of_admission: Some(class.into()).filter(|_| !class.is_empty()),
             referral: None,
             comment: None,

@@ -20,6 +20,7 @@ use crate::identity::number::{Likeness, Number, NumberKind, normalise_number, pl
 use crate::identity::{country, written};
 use crate::records::checkpoint::is_stop;
 use crate::records::correction::Corrected;
+use crate::records::disposition::Disposition;
 use crate::records::travel_document::TravelDocumentKind;
 use crate::records::travel_document::same_name::is_one_name;
 
@@ -149,6 +150,18 @@ pub fn is_same_plate(queried: &str, held: &str) -> bool {
 }
 
 impl Crossing {
+    /// What its disposition means to the rules.
+    #[doc(hidden)]
+    pub fn decided(&self) -> Disposition {
+        Disposition::of(&self.disposition)
+    }
+
+    /// Whether the traveller was sent to secondary inspection.
+    #[doc(hidden)]
+    pub fn is_referred(&self) -> bool {
+        self.decided() == Disposition::Referred
+    }
+
     /// All lookup keys of this crossing.
     pub fn ways(&self) -> BTreeSet<Way> {
         let person = self.name.as_deref().zip(self.birth_date).and_then(|(name, date)| Way::person(name, date));
@@ -181,11 +194,11 @@ impl Crossing {
             text("comment", comment, COMMENT_CHARS_MAX, false)?;
         }
         let disposition = self.disposition.as_str();
-        if self.referral.is_some() && disposition != "referred" {
+        if self.referral.is_some() && !self.is_referred() {
             return Err(Invalid::new("referral", "requires the disposition `referred`".into()));
         }
         if self.class_of_admission.is_some()
-            && (["refused", "withdrawn"].contains(&disposition) || is_stop(disposition))
+            && (matches!(self.decided(), Disposition::Refused | Disposition::Withdrawn) || is_stop(disposition))
         {
             return Err(Invalid::new(
                 "class_of_admission",

@@ -10,6 +10,8 @@ pub mod change_log;
 pub mod checkpoint;
 pub mod correction;
 pub mod crossing;
+#[doc(hidden)]
+pub mod disposition;
 pub mod entry;
 pub mod feed;
 pub mod image;

@@ -1,14 +1,14 @@
 //! Which decisions at a lane go against the node's advice.
 
 use crate::records::admission::passes;
-use crate::records::case::secondary::REFERRED;
-use crate::records::checkpoint::Stop;
+use crate::records::disposition::Disposition;
 use crate::screening::primary::Advice;
 
 /// Whether a disposition goes against the advice for its traveller. An officer may always refer.
 pub fn is_against(advice: Advice, disposition: &str) -> bool {
-    let goes_on = passes(disposition) || disposition == Stop::Released.code();
-    disposition != REFERRED && goes_on != (advice == Advice::Go)
+    let decided = Disposition::of(disposition);
+    let goes_on = passes(disposition) || decided == Disposition::CheckpointReleased;
+    decided != Disposition::Referred && goes_on != (advice == Advice::Go)
 }
 
 #[cfg(test)]

@@ -16,10 +16,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::offline::IslandService;
 
-/// Outcomes are fixed codes, because free text about a traveller would remain after their records are purged.
-const OUTCOMES: [&str; 4] = ["located", "passed-on", "not-a-match", "no-action"];
-/// The outcome that clears a mark.
-const OPEN: &str = "open";
+model::coded! {
+    /// Outcomes are fixed codes, because free text about a traveller would remain after their records are purged.
+    pub enum Outcome {
+        1 "located" => Located,
+        2 "passed-on" => PassedOn,
+        3 "not-a-match" => NotAMatch,
+        4 "no-action" => NoAction,
+        /// The outcome that clears a mark.
+        5 "open" => Open,
+    }
+}
+
 /// Longer than a late hit is tracked, so that a handled one never opens again by itself.
 const MARK_KEPT_MS: u64 = 4 * TRACKED_MS;
 
@@ -70,16 +78,15 @@ impl IslandService {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (own, port) = (request_id(&request.request_id)?, &admitted.caller.port);
         let (id, outcome) = (request.id, request.outcome);
-        if outcome != OPEN && !OUTCOMES.contains(&outcome.as_str()) {
-            return Err(codes("outcome", OUTCOMES.into_iter().chain([OPEN])).into());
-        }
+        let chosen = Outcome::from_exact_code(&outcome)
+            .ok_or_else(|| codes("outcome", Outcome::ALL.iter().map(|it| it.code())))?;
         let logs = self.shards.current_logs(admitted).await?;
         let ways = ways(&self.records, port, &Basis::open_to(&admitted.visibility));
         if !tracked(&logs, &ways, admitted.at).await?.contains(&id) {
             return Err(Invalid::new("id", "is not a late hit of your port from the last 90 days".into()).into());
         }
         let (request_bytes, mut batch) = (format!("{id} {outcome}"), Batch::default());
-        if outcome == OPEN {
+        if chosen == Outcome::Open {
             batch.delete(marks(port), &id, Expect::Any);
         } else {
             let mark = Mark { outcome, by: admitted.caller.user.to_string(), at: admitted.at.rfc3339_seconds() };

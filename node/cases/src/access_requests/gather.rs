@@ -4,7 +4,7 @@
 use model::access::function::Function;
 use model::access::reference::{PortZones, Table};
 use model::base::ids::RecordId;
-use model::records::case::secondary::{LANE, REFERRED};
+use model::records::case::secondary::LANE;
 use model::records::case::{CaseState, Details, Person};
 use model::records::record::{AccessLevel, Dataset, RecordHeader, RecordKind, StoredRecord};
 use model::screening::manifest::Passenger;
@@ -135,7 +135,7 @@ impl AccessService {
         zones: &PortZones,
     ) -> Result<Option<Found>, ApiError> {
         let seen = self.cases.crossings.seen_crossing(reader, id, false).await?;
-        let seen = seen.filter(|it| it.crossing.lane != LANE || it.crossing.disposition == REFERRED);
+        let seen = seen.filter(|it| it.crossing.lane != LANE || it.crossing.is_referred());
         Ok(seen.map(|VisibleCrossing { header, crossing, .. }| {
             let (day, time) = day_and_time(&zones.wall_clock(&crossing.port, header.created.at).rfc3339_seconds());
             let record = TravelRecord {

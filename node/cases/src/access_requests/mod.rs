@@ -23,7 +23,7 @@ use node_core::services::writing::handlers::Reply;
 use proto::convert::cases::person_to;
 use proto::v1 as message;
 
-use self::review::RELEASE;
+use self::review::Decision;
 use crate::appeals::{agency_name, ports, where_to_appeal};
 use crate::service::CaseService;
 
@@ -132,7 +132,7 @@ impl AccessService {
                     None => {
                         return Err(refusal("some are new, changed or undecided: review them first, on every page"));
                     }
-                    Some(choice) if choice.decision == RELEASE => {
+                    Some(choice) if choice.is(Decision::Release) => {
                         places.push(place);
                         released.push(found);
                     }

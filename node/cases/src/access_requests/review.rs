@@ -25,9 +25,13 @@ use proto::v1::case_step::Step;
 use super::gather::Found;
 use super::{AccessService, PAGE_SIZE, access_request};
 
-pub(super) const RELEASE: &str = "release";
-const WITHHOLD: &str = "withhold";
-const OTHER_PERSON: &str = "other-person";
+model::coded! {
+    pub enum Decision {
+        1 "release" => Release,
+        2 "withhold" => Withhold,
+        3 "other-person" => OtherPerson,
+    }
+}
 
 const ENTRY: &str = "choices";
 const CHOICES_MAX: usize = 5_000;
@@ -73,6 +77,12 @@ pub(super) struct Choice {
     pub logged: u64,
 }
 
+impl Choice {
+    pub fn is(&self, decision: Decision) -> bool {
+        self.decision == decision.code()
+    }
+}
+
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct Choices {
     #[prost(message, repeated, tag = "1")]
@@ -83,7 +93,7 @@ impl Choices {
     /// The decision in force for a record. If the content has changed since the review, only a decision to withhold
     /// still applies, so nothing is released in a form that the officer has not seen.
     pub fn on(&self, key: &Key) -> Option<&Choice> {
-        self.all.iter().find(|it| it.record == key.record && (it.content == key.content || it.decision == WITHHOLD))
+        self.all.iter().find(|it| it.record == key.record && (it.content == key.content || it.is(Decision::Withhold)))
     }
 
     /// A retry can arrive after a later decision, which then stands.
@@ -108,17 +118,18 @@ fn describe(request: &message::ReviewRecordsRequest) -> Result<(String, String),
     }
     bounded("records", count, PAGE_SIZE)?;
     let records = format!("{count} gathered record{}", if count == 1 { "" } else { "s" });
-    let (exemption, heading) = match request.decision.as_str() {
-        RELEASE => (String::new(), format!("Approved {records} for release")),
-        OTHER_PERSON => (String::new(), format!("Left out {records} of another person")),
-        WITHHOLD => {
+    let decision = Decision::from_exact_code(&request.decision)
+        .ok_or_else(|| codes("decision", Decision::ALL.iter().map(|it| it.code())))?;
+    let (exemption, heading) = match decision {
+        Decision::Release => (String::new(), format!("Approved {records} for release")),
+        Decision::OtherPerson => (String::new(), format!("Left out {records} of another person")),
+        Decision::Withhold => {
             let exemption = Exemption::from_code(&request.exemption)
                 .ok_or_else(|| Invalid::new("exemption", "choose the one that allows withholding".into()))?;
             (exemption.to_string(), format!("Withheld {records} under 5 U.S.C. {}", exemption.citation()))
         }
-        _ => return Err(codes("decision", [RELEASE, WITHHOLD, OTHER_PERSON].into_iter())),
     };
-    if request.reason.trim().is_empty() && request.decision != WITHHOLD {
+    if request.reason.trim().is_empty() && decision != Decision::Withhold {
         return Ok((exemption, heading));
     }
     Ok((exemption, format!("{heading}: {}", reason("reason", &request.reason)?)))

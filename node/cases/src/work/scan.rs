@@ -6,7 +6,6 @@ use std::sync::Arc;
 use model::base::ids::{AgencyId, GroupId, PortId, RecordId, Token};
 use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::base::time::UnixMillis;
-use model::records::case::secondary::REFERRED;
 use model::records::case::{CaseFile, CaseKey, Details, HitId};
 use model::records::crossing::{Crossing, Way};
 use model::records::labels::Labels;
@@ -127,8 +126,8 @@ impl Scanner {
             Source::Flights => return self.flight_facts(record).map(Some),
             Source::Travellers => return self.traveller_facts(record).map(Some),
             Source::Crossings(_) => {
-                let Crossing { lane, disposition, .. } = self.records.open_as(record)?;
-                let (officer, is_referred) = (created.by.clone(), disposition == REFERRED);
+                let crossing: Crossing = self.records.open_as(record)?;
+                let (officer, is_referred, lane) = (created.by.clone(), crossing.is_referred(), crossing.lane);
                 return Ok(Some(Facts::Crossing { at: created.at, lane, officer, is_referred }));
             }
             _ => {}

@@ -7,8 +7,9 @@ use model::base::ids::{PortId, RecordId};
 use model::base::text::bounded;
 use model::base::time::UnixMillis;
 use model::records::case::i94::{DepartureSource, I94};
-use model::records::case::secondary::{REFERRED, Secondary};
+use model::records::case::secondary::Secondary;
 use model::records::case::{Case, CaseState, Day, Details, LogEntry, Step, StepKind};
+use model::records::disposition::Disposition;
 use model::records::record::Stamp;
 use node_core::gate::Admitted;
 use node_core::runtime::error::Result;
@@ -109,7 +110,7 @@ fn referral(case: &v1::CaseRecord, sent: &v1::SecondaryDetails, at: UnixMillis) 
     let v1::CasePerson { name, birth_date, nationality, document, .. } =
         present("people", case.people.first())?.clone();
     let v1::SecondaryDetails { lane, direction, plate, referral, referral_comment: comment, .. } = sent.clone();
-    let (at, port, disposition) = (at.rfc3339(), case.port.clone(), REFERRED.to_string());
+    let (at, port, disposition) = (at.rfc3339(), case.port.clone(), Disposition::Referred.to_string());
     Ok(v1::CrossingRecord {
         at,
         port,
@@ -138,7 +139,7 @@ fn inspection(
     bounded("findings", sent.findings.len(), ENTRIES_MAX)?;
     let mut outcome = present("outcome", sent.outcome.clone())?;
     outcome.disposition = codes.in_force("outcome.disposition", TableName::Dispositions, &outcome.disposition)?;
-    if outcome.disposition == REFERRED {
+    if Disposition::of(&outcome.disposition) == Disposition::Referred {
         return Err(Invalid::new("outcome.disposition", "must be final, so it cannot be `referred`".into()).into());
     }
     let class = &mut outcome.class_of_admission;

@@ -18,13 +18,19 @@ use node_core::services::partners::link::Link;
 use crate::interfaces::InterfaceService;
 use crate::interfaces::item::{Body, Item};
 
-pub(super) const UNCHANGED: &str = "unchanged";
-const SUPERSEDED: &str = "superseded";
+model::coded! {
+    /// The outcome of an item that changed no record.
+    pub enum Unwritten {
+        1 "unchanged" => Unchanged,
+        2 "superseded" => Superseded,
+        3 "refused" => Refused,
+    }
+}
 
 /// The action to take for an item.
 pub(crate) enum Plan {
     /// Nothing is written; this is the outcome.
-    Skip(&'static str),
+    Skip(Unwritten),
     Write(Box<Planned>),
 }
 
@@ -46,8 +52,8 @@ impl InterfaceService {
         let (id, dataset, new) = (item.id, item.kind.dataset(), item.received);
         let last = trace.received;
         match last {
-            Some(last) if last.version > new.version => return Ok(Plan::Skip(SUPERSEDED)),
-            Some(last) if last == new => return Ok(Plan::Skip(UNCHANGED)),
+            Some(last) if last.version > new.version => return Ok(Plan::Skip(Unwritten::Superseded)),
+            Some(last) if last == new => return Ok(Plan::Skip(Unwritten::Unchanged)),
             Some(last) if last.version == new.version => {
                 let reason =
                     format!("{} was received with other content; a change needs a higher version", new.version);
@@ -59,7 +65,7 @@ impl InterfaceService {
         let is_purged = stored.is_none() && trace.was_purged;
         match &item.body {
             // Only new information brings a purged record back, such as the theft of an old passport.
-            Some(Body::Crossing(..) | Body::Case(..)) if is_purged => return Ok(Plan::Skip(SUPERSEDED)),
+            Some(Body::Crossing(..) | Body::Case(..)) if is_purged => return Ok(Plan::Skip(Unwritten::Superseded)),
             // After a restore, the cluster may know that the record was purged but not which version the sender last
             // delivered, so it cannot tell whether this item is new.
             Some(_) if is_purged && last.is_none() => {

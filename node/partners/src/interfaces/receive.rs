@@ -23,10 +23,9 @@ use proto::v1;
 use crate::interfaces::change_limit::Reserved;
 use crate::interfaces::item::{Body, Item, classify};
 use crate::interfaces::letter_visibility::partner_record;
-use crate::interfaces::plan::{Plan, Planned, UNCHANGED};
+use crate::interfaces::plan::{Plan, Planned, Unwritten};
 use crate::interfaces::{ATTEMPTS, InterfaceService, Reply, contended, term};
 
-const REFUSED: &str = "refused";
 /// The size limit for the records of one command. A single record may exceed it.
 const COMMAND_BYTES: usize = 384 * 1024;
 
@@ -44,7 +43,8 @@ fn done(id: RecordId, outcome: &str) -> v1::ItemResult {
 fn refusal(error: ApiError) -> Result<v1::ItemResult> {
     match error {
         ApiError::Invalid(Invalid { field, reason }) => {
-            Ok(v1::ItemResult { outcome: REFUSED.into(), field, reason: one_line(&reason), ..Default::default() })
+            let outcome = Unwritten::Refused.to_string();
+            Ok(v1::ItemResult { outcome, field, reason: one_line(&reason), ..Default::default() })
         }
         other => Err(other),
     }
@@ -73,7 +73,7 @@ impl InterfaceService {
         let mut results: Vec<_> = results.into_values().collect();
         // An empty batch is a heartbeat. A batch with only refused items does not count as an arrival, so the interface
         // can still become stale.
-        if results.is_empty() || results.iter().any(|it| it.outcome != REFUSED) {
+        if results.is_empty() || results.iter().any(|it| it.outcome != Unwritten::Refused.code()) {
             self.note_arrival(admitted, &request.interface).await?;
         }
         Box::pin(self.keep_refused_items(&link, request.items, &mut results)).await?;
@@ -159,7 +159,7 @@ impl InterfaceService {
         for (((at, item), stored), trace) in round.into_iter().zip(stored).zip(traces) {
             match self.plan_item(link, item, stored, trace).await {
                 Ok(Plan::Write(planned)) => writes.push((*at, planned)),
-                Ok(Plan::Skip(outcome)) => drop(results.insert(*at, done(item.id, outcome))),
+                Ok(Plan::Skip(outcome)) => drop(results.insert(*at, done(item.id, outcome.code()))),
                 Err(error) => drop(results.insert(*at, refusal(error)?)),
             }
             tokio::task::coop::consume_budget().await;
@@ -197,7 +197,8 @@ impl InterfaceService {
         while !writes.is_empty() {
             let (mut records, mut outcomes, count) = (Vec::new(), Results::new(), fitting(&writes));
             for (at, planned) in writes.drain(..count) {
-                outcomes.insert(at, done(planned.incoming.id, planned.change.map_or(UNCHANGED, ChangeKind::code)));
+                let outcome = planned.change.map_or(Unwritten::Unchanged.code(), ChangeKind::code);
+                outcomes.insert(at, done(planned.incoming.id, outcome));
                 records.push(planned.incoming);
             }
             let request = self.gate.request_id();
@@ -221,7 +222,9 @@ impl InterfaceService {
         results: &mut [v1::ItemResult],
     ) -> Result<()> {
         let mut letters = BTreeMap::new();
-        for (item, result) in sent.into_iter().zip(results).filter(|(_, result)| result.outcome == REFUSED) {
+        for (item, result) in
+            sent.into_iter().zip(results).filter(|(_, result)| result.outcome == Unwritten::Refused.code())
+        {
             let (id, reason) =
                 (to_hex(&self.case_writer.request_digest(&item).0), format!("{}: {}", result.field, result.reason));
             result.dead_letter.clone_from(&id);

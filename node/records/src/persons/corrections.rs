@@ -8,7 +8,7 @@ use model::base::error::Invalid;
 use model::base::ids::RecordId;
 use model::base::text::text;
 use model::identity::ssn;
-use model::records::link::{Link, LinkKind, SEPARATION_MARK, may_be_linked};
+use model::records::link::{GroupingVerdict, Link, LinkKind, SEPARATION_MARK, may_be_linked};
 use model::records::lookout::SubjectKind;
 use model::records::record::{RecordHeader, RecordKind, RecordState};
 use node_core::gate::Admitted;
@@ -24,8 +24,6 @@ use super::PersonService;
 use super::grouping::{Claim, Statement};
 use super::seen::Readers;
 
-const SAME: &str = "same-person";
-const DIFFERENT: &str = "different-people";
 /// Leaves room for the mark of a separation in a link's evidence.
 const REASON_CHARS_MAX: usize = 900;
 /// How long the response to a correction waits for the link to be delivered to both records, and the poll interval.
@@ -49,7 +47,8 @@ impl Correction {
     }
 
     pub fn verdict(&self) -> &'static str {
-        if self.statement.claim == Claim::Same { SAME } else { DIFFERENT }
+        let is_same = self.statement.claim == Claim::Same;
+        if is_same { GroupingVerdict::Same.code() } else { GroupingVerdict::Different.code() }
     }
 }
 
@@ -61,10 +60,10 @@ fn link_of(request: &message::CorrectGroupingRequest) -> Result<Link> {
     }
     text("reason", request.reason.trim(), REASON_CHARS_MAX, true)?;
     let reason = ssn::guarded_text(request.reason.trim());
-    let (kind, evidence) = match request.verdict.as_str() {
-        SAME => (LinkKind::SamePerson, reason),
-        DIFFERENT => (LinkKind::Other, format!("{SEPARATION_MARK}{reason}")),
-        _ => return Err(codes("verdict", [SAME, DIFFERENT].into_iter()).into()),
+    let (kind, evidence) = match GroupingVerdict::from_exact_code(&request.verdict) {
+        Some(GroupingVerdict::Same) => (LinkKind::SamePerson, reason),
+        Some(GroupingVerdict::Different) => (LinkKind::Other, format!("{SEPARATION_MARK}{reason}")),
+        None => return Err(codes("verdict", GroupingVerdict::ALL.iter().map(|it| it.code())).into()),
     };
     Ok(Link { from, to, kind, since: None, evidence })
 }

@@ -7,7 +7,7 @@ use model::base::error::Invalid;
 use model::base::ids::PortId;
 use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::records::case::Day;
-use model::records::case::secondary::REFERRED;
+use model::records::disposition::Disposition;
 use model::records::report::{Grouping, Query, ReportKind, Sheet};
 use node_core::audit::Unreleased;
 use node_core::gate::Admitted;
@@ -41,7 +41,7 @@ impl Filter<'_> {
             Self::Mode(mode) => {
                 !seen.result_only && seen.inspection().is_some_and(|it| it.crossing.mode.code() == mode)
             }
-            Self::Disposition(disposition) => disposition == REFERRED,
+            Self::Disposition(disposition) => Disposition::of(disposition) == Disposition::Referred,
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::base::codec::{self, CodecError, Stored};
 use crate::base::ids::{RecordId, Token};
 use crate::identity::fields::sorted_words;
 use crate::identity::number::normalise_number;
-use crate::records::case::secondary::{LANE, Outcome, REFERRED};
+use crate::records::case::secondary::{LANE, Outcome};
 use crate::records::case::{Annex, Case, CaseFile, CaseState, Details, LogEntry, StepKind};
 use crate::records::crossing::Crossing;
 use crate::records::record::Stamp;
@@ -91,7 +91,7 @@ pub fn decides_referral(later: &Crossing, referral: &Crossing) -> bool {
     let same = [name(later).zip(name(referral)), number(later).zip(number(referral))]
         .map(|both| both.map(|(one, other)| one == other));
     later.lane == LANE
-        && later.disposition != REFERRED
+        && !later.is_referred()
         && (later.encounter, &later.port, later.direction) == (referral.encounter, &referral.port, referral.direction)
         && same.contains(&Some(true))
         && !same.contains(&Some(false))

@@ -10,6 +10,7 @@ use crate::base::ids::{PortId, RecordId};
 use crate::base::time::UnixMillis;
 use crate::records::admission::{ClassRules, is_entry};
 use crate::records::crossing::Crossing;
+use crate::records::disposition::Disposition;
 
 /// The classes of citizens and permanent residents, who get no I-94.
 pub const RESIDENT_CLASSES: [&str; 2] = ["USC", "LPR"];
@@ -140,8 +141,8 @@ impl Case {
     ) -> bool {
         let (Details::I94(i94), CaseState::Admitted) = (&mut self.details, self.state) else { return false };
         let evidence = crossings.iter().filter_map(|(at, crossing)| {
-            let source = match crossing.disposition.as_str() {
-                "departed" => DepartureSource::Crossing,
+            let source = match crossing.decided() {
+                Disposition::Departed => DepartureSource::Crossing,
                 _ if is_entry(crossing) => DepartureSource::LaterArrival,
                 _ => return None,
             };

@@ -7,9 +7,10 @@ use super::{Person, require};
 use crate::base::error::Invalid;
 use crate::base::ids::{RecordId, UserId};
 use crate::records::crossing::{Crossing, Direction};
+use crate::records::disposition::Disposition;
 
 /// The disposition that opens an inspection.
-pub const REFERRED: &str = "referred";
+pub const REFERRED: &str = Disposition::Referred.code();
 /// The lane of the crossing that records an inspection's outcome.
 pub const LANE: &str = "secondary";
 
@@ -176,13 +177,14 @@ impl Secondary {
     }
 
     pub(super) fn conclude(&mut self, outcome: Outcome) -> Result<String, Invalid> {
-        let impossible = if self.crossing.direction == Direction::Inbound { "departed" } else { "admitted" };
-        require(outcome.disposition != REFERRED, "disposition", "must be final, so it cannot be `referred`")?;
+        let (decided, is_inbound) =
+            (Disposition::of(&outcome.disposition), self.crossing.direction == Direction::Inbound);
+        let impossible = if is_inbound { Disposition::Departed } else { Disposition::Admitted };
+        require(decided != Disposition::Referred, "disposition", "must be final, so it cannot be `referred`")?;
         let reason = format!("cannot be `{impossible}` for an {} traveller", self.crossing.direction);
-        require(outcome.disposition != impossible, "disposition", &reason)?;
+        require(decided != impossible, "disposition", &reason)?;
         let special = SpecialOutcome::from_code(&outcome.disposition);
         let is_parole = special == Some(SpecialOutcome::Paroled);
-        let is_inbound = self.crossing.direction == Direction::Inbound;
         require(!is_parole || is_inbound, "disposition", "cannot be `paroled` for an outbound traveller")?;
         let reason = format!("is not allowed with the disposition `{}`", outcome.disposition);
         require(special.is_none() || is_parole || outcome.class_of_admission.is_none(), "class_of_admission", &reason)?;

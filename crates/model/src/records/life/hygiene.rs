@@ -1,12 +1,16 @@
 //! The outcomes of a lookout's hits, and the action proposed to its owner. An obsolete lookout stops the same people
 //! repeatedly. A proposal changes nothing: removal still needs two people.
 
+use crate::records::disposition::Disposition::{
+    self, Admitted, CheckpointHeld, CheckpointReleased, Departed, Detained, HandedOver, Paroled, Refused, Withdrawn,
+};
+
 /// Removal is proposed after this many consecutive referrals in which everyone was released.
 pub const FRUITLESS_MAX: usize = 3;
 /// Dispositions that let a traveller proceed.
-const RELEASED: &[&str] = &["admitted", "departed", "paroled", "checkpoint-released"];
+const RELEASED: &[Disposition] = &[Admitted, Departed, Paroled, CheckpointReleased];
 /// Dispositions that stop a traveller.
-const STOPPED: &[&str] = &["refused", "withdrawn", "detained", "handed-over", "checkpoint-held"];
+const STOPPED: &[Disposition] = &[Refused, Withdrawn, Detained, HandedOver, CheckpointHeld];
 
 /// The outcome of an encounter that a lookout referred.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,7 +28,8 @@ pub enum Came {
 impl Came {
     /// Derives the outcome from the party's size and its dispositions, including those from secondary.
     pub fn of(travellers: usize, dispositions: &[String]) -> Self {
-        let count = |codes: &[&str]| dispositions.iter().filter(|code| codes.contains(&code.as_str())).count();
+        let count =
+            |among: &[Disposition]| dispositions.iter().filter(|it| among.contains(&Disposition::of(it))).count();
         match (count(STOPPED), count(RELEASED)) {
             _ if dispositions.is_empty() => Self::Unanswered,
             (1.., _) => Self::Stopped,

@@ -18,6 +18,15 @@ use crate::base::time::UnixMillis;
 use crate::records::record::RecordKind;
 
 crate::coded! {
+    /// What an analyst states about two records.
+    #[doc(hidden)]
+    pub enum GroupingVerdict {
+        1 "same-person" => Same,
+        2 "different-people" => Different,
+    }
+}
+
+crate::coded! {
     /// How the link's source record relates to its target.
     pub enum LinkKind {
         1 "family" => Family,

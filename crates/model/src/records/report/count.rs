@@ -7,11 +7,12 @@ use super::{Counts, Figure, Grouping, ReportKind, Sheet};
 use crate::base::time::UnixMillis;
 use crate::records::case::i94::AdmitUntil;
 use crate::records::case::redress::Redress;
-use crate::records::case::secondary::{LANE, REFERRED, Secondary, SpecialOutcome};
+use crate::records::case::secondary::{LANE, Secondary, SpecialOutcome};
 use crate::records::case::seizure::{ItemKind, Seizure};
 use crate::records::case::{Case, CaseState, Day, Details, Match, MatchVerdict, StepKind};
 use crate::records::checkpoint::is_stop;
 use crate::records::crossing::{Crossing, Direction};
+use crate::records::disposition::Disposition;
 use crate::records::record::RecordHeader;
 
 fn referral(crossing: &Crossing) -> &str {
@@ -30,12 +31,12 @@ fn add_outcome(counts: &mut Counts, case: &Case, inspection: &Secondary) {
         *counts.special.entry(special).or_default() += 1;
         return;
     }
-    counts.add_one(match code {
+    counts.add_one(match code.map(Disposition::of) {
         None => Figure::Open,
-        Some("admitted") => Figure::Admitted,
-        Some("departed") => Figure::Departed,
-        Some("refused") => Figure::Refused,
-        Some("withdrawn") => Figure::Withdrawn,
+        Some(Disposition::Admitted) => Figure::Admitted,
+        Some(Disposition::Departed) => Figure::Departed,
+        Some(Disposition::Refused) => Figure::Refused,
+        Some(Disposition::Withdrawn) => Figure::Withdrawn,
         Some(_) => Figure::OtherOutcome,
     });
 }
@@ -45,7 +46,7 @@ impl Sheet {
     pub fn wants(&self, crossing: &Crossing) -> bool {
         self.query.has_port(&crossing.port)
             && !is_stop(&crossing.disposition)
-            && (self.query.kind == ReportKind::Traffic || crossing.disposition == REFERRED)
+            && (self.query.kind == ReportKind::Traffic || crossing.is_referred())
     }
 
     /// Adds `number` crossings of one day, for which `crossing` stands: they all have its [tally token](super::tally).
@@ -55,7 +56,7 @@ impl Sheet {
             Grouping::Referral => referral(crossing),
             _ => crossing.disposition.as_str(),
         };
-        let is_referral = crossing.disposition == REFERRED;
+        let is_referral = crossing.is_referred();
         self.count(&Position { header, port: &crossing.port, day, category }, |counts| {
             if crossing.lane == LANE && !is_referral {
                 counts.add(Figure::SecondaryOutcomes, number);

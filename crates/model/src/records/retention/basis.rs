@@ -9,6 +9,7 @@ use crate::records::case::i94::RESIDENT_CLASSES;
 use crate::records::case::seizure::Dates;
 use crate::records::case::{Case, Day, Details};
 use crate::records::crossing::Crossing;
+use crate::records::disposition::Disposition::{Admitted, CheckpointReleased, Departed};
 use crate::records::life::Stage;
 use crate::records::record::{RecordHeader, RecordKind, RecordState};
 use crate::records::travel_document::{DocumentStatus, TravelDocument};
@@ -58,7 +59,7 @@ impl Basis {
     /// The basis of a crossing made at `at`. Without a class of admission, US nationality counts only if the officer
     /// accepted it.
     pub fn of_crossing(crossing: &Crossing, at: UnixMillis) -> Self {
-        let passed = ["admitted", "departed", "checkpoint-released"].contains(&crossing.disposition.as_str());
+        let passed = matches!(crossing.decided(), Admitted | Departed | CheckpointReleased);
         let is_resident = match crossing.class_of_admission.as_deref() {
             Some(class) => RESIDENT_CLASSES.contains(&class),
             None => passed && crossing.nationality.as_deref() == Some("USA"),

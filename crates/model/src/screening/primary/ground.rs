@@ -8,6 +8,7 @@ use crate::base::error::Invalid;
 use crate::base::ids::RecordId;
 use crate::identity::fields::DocumentState;
 use crate::records::lookout::Action;
+use crate::records::travel_document::StandingState;
 use crate::screening::screen::Hit;
 
 crate::coded! {
@@ -156,13 +157,13 @@ pub(super) fn causes(hit: &Hit) -> impl Iterator<Item = Cause> {
 
 /// The grounds of a document's status code. An unrecognised code counts as invalid.
 pub fn of_document(whom: u16, state: &str, holder_differs: bool) -> Vec<Ground> {
-    let cause = match state {
-        "" | "valid" | "unknown" => None,
-        "lost" => Some(Cause::DocumentLost),
-        "stolen" => Some(Cause::DocumentStolen),
-        "revoked" => Some(Cause::DocumentRevoked),
-        "expired" => Some(Cause::DocumentExpired),
-        _ => Some(Cause::DocumentInvalid),
+    let cause = match StandingState::from_exact_code(state) {
+        Some(StandingState::Valid | StandingState::Unknown) => None,
+        Some(StandingState::Lost) => Some(Cause::DocumentLost),
+        Some(StandingState::Stolen) => Some(Cause::DocumentStolen),
+        Some(StandingState::Revoked) => Some(Cause::DocumentRevoked),
+        Some(StandingState::Expired) => Some(Cause::DocumentExpired),
+        None => (!state.is_empty()).then_some(Cause::DocumentInvalid),
     };
     let another = holder_differs.then_some(Cause::DocumentOfAnother);
     cause.into_iter().chain(another).map(|cause| Ground { cause, whom, record: None }).collect()

@@ -5,6 +5,7 @@ use crate::records::admission::is_entry;
 use crate::records::case::Day;
 use crate::records::case::i94::{AdmitUntil, DepartureSource};
 use crate::records::crossing::Direction;
+use crate::records::disposition::Disposition;
 use crate::records::stay_limit::{Span, StayLimit};
 
 /// A traveller's days under one limit. Classes with the same limit share their days.
@@ -71,7 +72,7 @@ impl Travels {
     /// Every admission as a visitor, oldest first.
     fn visits(&self) -> Vec<Visit<'_>> {
         let settled = self.settled_until();
-        let moves = |it: &&Passage| is_entry(&it.crossing) || it.crossing.disposition == "departed";
+        let moves = |it: &&Passage| is_entry(&it.crossing) || it.crossing.decided() == Disposition::Departed;
         let own = self.passages.iter().filter(moves).filter(|it| self.is_own(it) && Some(it.day) > settled);
         let (own, mut unmatched) = (Vec::from_iter(own), Vec::from_iter(self.stays_as_visitor()));
         let mut visits = Vec::new();

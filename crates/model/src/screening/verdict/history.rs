@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use super::Flag;
 use crate::base::time::UnixMillis;
-use crate::records::case::secondary::{LANE, REFERRED};
+use crate::records::case::secondary::LANE;
 use crate::records::crossing::Crossing;
+use crate::records::disposition::Disposition::{Admitted, Referred, Refused};
 
 /// Older referrals and refusals raise no flag.
 const RECENT_MS: u64 = 30 * 24 * 60 * 60 * 1_000;
@@ -18,11 +19,10 @@ pub fn history_flags(crossings: &[(UnixMillis, &Crossing)], now: UnixMillis) -> 
     let mut flags = BTreeSet::new();
     for (at, crossing) in crossings.iter().filter(|(at, _)| now.since(*at) <= RECENT_MS) {
         let mut later = crossings.iter().filter(|(then, _)| then >= at).map(|(_, later)| later);
-        let decides =
-            |it: &&Crossing| it.disposition != REFERRED && (it.lane == LANE || it.encounter == crossing.encounter);
-        match crossing.disposition.as_str() {
-            REFERRED if !later.any(decides) => flags.insert(Flag::OpenInspection),
-            "refused" if !later.any(|it| it.disposition == "admitted") => flags.insert(Flag::RecentRefusal),
+        let decides = |it: &&Crossing| !it.is_referred() && (it.lane == LANE || it.encounter == crossing.encounter);
+        match crossing.decided() {
+            Referred if !later.any(decides) => flags.insert(Flag::OpenInspection),
+            Refused if !later.any(|it| it.decided() == Admitted) => flags.insert(Flag::RecentRefusal),
             _ => false,
         };
     }

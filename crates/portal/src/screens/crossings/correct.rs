@@ -4,7 +4,7 @@ use client::rpc::{primary, reference};
 use client::v1;
 use model::access::function::Function;
 use model::records::admission::passes;
-use model::records::case::secondary::REFERRED;
+use model::records::disposition::Disposition;
 use serde::Serialize;
 
 use super::id;
@@ -31,7 +31,8 @@ async fn load(cx: &Cx) -> Result<View, Error> {
     let v1::CrossingRecord { disposition, class_of_admission: class, .. } =
         history.versions.first().and_then(|it| it.crossing.clone()).unwrap_or_default();
     let others = table.entries.into_iter().map(|entry| entry.code);
-    let mut dispositions = Vec::from_iter(others.filter(|code| *code != disposition && code != REFERRED));
+    let mut dispositions =
+        Vec::from_iter(others.filter(|code| *code != disposition && Disposition::of(code) != Disposition::Referred));
     dispositions.insert(0, disposition);
     let mut classes = classes::options(cx);
     if !class.is_empty() && classes.iter().all(|(code, _)| *code != class) {

@@ -4,6 +4,7 @@ use client::v1;
 use model::base::date::PartialDate;
 use model::identity::mrz;
 use model::records::admission::class_of_nationality;
+use model::records::travel_document::StandingState;
 use model::screening::entry::{Notice, OutcomeKind};
 use model::screening::verdict::{Flag, State};
 use serde::Serialize;
@@ -106,7 +107,7 @@ fn proposed_class(nationality: &str, answer: &v1::TravellerAnswer) -> Option<Str
     };
     let of_visa = || {
         let is_foreign = answer.verdict.iter().flat_map(|it| &it.reasons).any(|it| it == Flag::VisaOfAnother.code());
-        let visa = answer.visa.as_ref().filter(|it| it.state == "valid" && !is_foreign)?;
+        let visa = answer.visa.as_ref().filter(|it| it.state == StandingState::Valid.code() && !is_foreign)?;
         let written = visa.visa_class.replace('-', "").to_ascii_uppercase();
         let classes = Vec::from_iter(written.split(['/', ',', ' ']).filter(|it| !it.is_empty()));
         match classes[..] {

@@ -5,8 +5,9 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use client::rpc::primary;
 use client::v1;
-use model::records::checkpoint::{Stop, is_checkpoint};
+use model::records::checkpoint::is_checkpoint;
 use model::records::crossing::Direction;
+use model::records::disposition::Disposition;
 use serde::{Deserialize, Serialize};
 
 use super::admission::Admission;
@@ -112,20 +113,20 @@ pub fn admit_until(field: &str, text: &str) -> Result<String, Error> {
 fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<v1::Disposition, Error> {
     let [own, class, until] = ["decision", "class", "until"].map(|field| form.get(&format!("{field}-{place}")));
     let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
-        "admit" if is_checkpoint(&encounter.lane) => (Stop::Released.code(), "", ""),
-        "refuse" if is_checkpoint(&encounter.lane) => (Stop::Held.code(), "", ""),
+        "admit" if is_checkpoint(&encounter.lane) => (Disposition::CheckpointReleased, "", ""),
+        "refuse" if is_checkpoint(&encounter.lane) => (Disposition::CheckpointHeld, "", ""),
         _ if is_checkpoint(&encounter.lane) => return Err(Error::invalid("decision", "must be to release or to hold")),
-        "admit" if encounter.direction == Direction::Outbound.code() => ("departed", "", ""),
-        "admit" => ("admitted", class, ""),
-        "refer" => ("referred", "", form.get("referral")),
-        "refuse" => ("refused", "", ""),
-        "withdraw" => ("withdrawn", "", ""),
+        "admit" if encounter.direction == Direction::Outbound.code() => (Disposition::Departed, "", ""),
+        "admit" => (Disposition::Admitted, class, ""),
+        "refer" => (Disposition::Referred, "", form.get("referral")),
+        "refuse" => (Disposition::Refused, "", ""),
+        "withdraw" => (Disposition::Withdrawn, "", ""),
         _ => return Err(Error::invalid("decision", "must be admit, refer, refuse or withdraw")),
     };
-    let until = if disposition == "admitted" { until } else { "" };
+    let until = if disposition == Disposition::Admitted { until } else { "" };
     Ok(v1::Disposition {
         traveller: encounter.party.travellers.get(place).map(Traveller::to_message),
-        disposition: disposition.into(),
+        disposition: disposition.to_string(),
         class_of_admission: class.into(),
         referral: referral.into(),
         comment: form.get("comment").into(),

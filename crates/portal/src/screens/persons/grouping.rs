@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use client::{rpc, v1};
+use model::records::link::GroupingVerdict;
 
 use super::{Target, View, get};
 use crate::screens::search;
@@ -9,8 +10,6 @@ use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "persons/grouping.html";
 const FORM: &str = "persons/correct.html";
-const SAME: &str = "same-person";
-const DIFFERENT: &str = "different-people";
 
 pub async fn show(cx: Cx) -> Reply {
     let values = Target::of(&cx)?.load(&cx).await?;
@@ -34,7 +33,7 @@ pub async fn find(cx: Cx) -> Reply {
 /// The two records that a correction is about, each by itself.
 async fn sides(cx: &Cx, target: &Target) -> Result<View, Error> {
     let (form, mut sides) = (cx.form(), Vec::new());
-    if ![SAME, DIFFERENT].contains(&form.get("verdict")) {
+    if GroupingVerdict::from_exact_code(form.get("verdict")).is_none() {
         return Err(Error::not_found());
     }
     for (id, place) in [("record", "record_place"), ("other", "other_place")] {
@@ -54,7 +53,7 @@ pub async fn correct(cx: Cx) -> Reply {
     let target = Target::of(&cx)?;
     let [verdict, record, other, reason] =
         ["verdict", "record", "other", "reason"].map(|it| cx.form().get(it).to_owned());
-    let is_same = verdict == SAME;
+    let is_same = verdict == GroupingVerdict::Same.code();
     let request = v1::CorrectGroupingRequest { verdict, record, other, reason, ..Default::default() };
     match cx.send(rpc::persons::CORRECT, request).await {
         Ok(_) if is_same => cx.done(&target.grouping_url(), "The records were marked as the same person."),

@@ -13,7 +13,7 @@ use model::base::limits::PAGE_MAX;
 use model::cluster::island::{LaneDecision, decides_referral};
 use model::identity::number::normalise_number;
 use model::records::case::Day;
-use model::records::case::secondary::{LANE, REFERRED};
+use model::records::case::secondary::LANE;
 use model::records::crossing::{Crossing, Mode, Wanted};
 use model::screening::against_advice::is_against;
 use model::screening::verdict::State;
@@ -126,7 +126,7 @@ impl Dispositions {
         decision: &LaneDecision,
     ) -> Result<Vec<Advised>, ApiError> {
         let Some((_, Crossing { encounter, direction, mode, .. })) =
-            decision.crossings.iter().find(|(_, it)| it.disposition != REFERRED)
+            decision.crossings.iter().find(|(_, it)| !it.is_referred())
         else {
             return Ok(Vec::new());
         };
@@ -194,7 +194,7 @@ impl Dispositions {
         let wanted = Wanted { encounter: Some(encounter), ..Wanted::default() };
         let stored = reach.of_all(self.crossings.newest_crossings(admitted, &wanted, PAGE_MAX)).await;
         crossings.extend(stored.unwrap_or_default().into_iter().map(|seen| seen.crossing));
-        crossings.retain(|crossing| crossing.disposition == REFERRED);
+        crossings.retain(|crossing| crossing.is_referred());
         Ok(crossings)
     }
 

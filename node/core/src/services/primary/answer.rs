@@ -61,7 +61,16 @@ impl LookedUp {
 }
 
 /// The state of a document that is not reported, and whose issuer record could not be read.
-pub(super) const ISSUER_UNCHECKED: &str = "unchecked";
+const ISSUER_UNCHECKED: &str = "unchecked";
+
+pub(super) fn unchecked_standing() -> message::DocumentStanding {
+    message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() }
+}
+
+pub(super) fn is_unchecked(standing: &message::DocumentStanding) -> bool {
+    standing.state == ISSUER_UNCHECKED
+}
+
 /// The audit term that names each group whose history an answer lacked.
 pub(super) const MISSING: &str = "missing";
 /// The audit term of an answer whose issuer records must be checked later. Its value says whether the lane could see
@@ -184,7 +193,7 @@ impl Notes {
         let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(whom, &hits)), presented.checklist.clone());
         grounds.extend(presented.expired.then_some(Ground { cause: Cause::DocumentExpired, whom, record: None }));
         match &standing {
-            Some(standing) if standing.state == ISSUER_UNCHECKED => {
+            Some(standing) if is_unchecked(standing) => {
                 self.waived.push(format!("{}: issuer record not checked", label(whom)));
             }
             Some(standing) => grounds.extend(of_document(whom, &standing.state, standing.holder_differs)),
@@ -243,7 +252,7 @@ mod tests {
         let terms = vec![Term { field: MISSING.into(), value: "records-1".into() }];
         let payload = EventPayload { terms, ..EventPayload::default() };
         for (partial, advice) in [(false, "go"), (true, "ask-again")] {
-            let standing = Some(message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() });
+            let standing = Some(unchecked_standing());
             let found = vec![LookedUp { standing, crossings: Some(Vec::new()), ..LookedUp::default() }];
             let gaps = Vec::from_iter(partial.then_some(Gap::Lookouts));
             let report = Report { members: found, gaps, ..Report::default() };

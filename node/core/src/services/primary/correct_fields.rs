@@ -5,7 +5,6 @@ use model::base::error::Invalid;
 use model::base::time::UnixMillis;
 use model::identity::licence::LicenceKind;
 use model::records::admission::{ClassFault, is_entry};
-use model::records::case::secondary::REFERRED;
 use model::records::correction::is_same_admission;
 use model::records::crossing::{Crossing, DocumentUsed, is_enhanced};
 use proto::v1 as message;
@@ -81,13 +80,13 @@ impl Dispositions {
         if let Some(new) = &request.disposition {
             after.disposition = code("disposition", TableName::Dispositions, new)?.unwrap_or_default();
         }
-        if after.disposition == REFERRED && before.disposition != REFERRED {
+        if after.is_referred() && !before.is_referred() {
             let reason = "cannot become `referred`: check the traveller again, and refer them at the lane";
             return Err(Invalid::new("disposition", reason.into()).into());
         }
         match &request.referral {
             Some(new) => after.referral = code("referral", TableName::Referrals, new)?,
-            None if after.disposition != REFERRED => after.referral = None,
+            None if !after.is_referred() => after.referral = None,
             None => {}
         }
         let home = self.case_reader.home()?;

@@ -18,10 +18,11 @@ use model::command::write_records::WriteRecords;
 use model::identity::licence;
 use model::records::admission::{ClassFault, missing_for_i94};
 use model::records::case::i94::{AdmitUntil, I94};
-use model::records::case::secondary::{LANE, REFERRED, Secondary};
+use model::records::case::secondary::{LANE, Secondary};
 use model::records::case::{Case, Details, Person};
 use model::records::checkpoint::Stop;
 use model::records::crossing::{Crossing, DocumentUsed};
+use model::records::disposition::Disposition;
 use model::records::lookout::number;
 use model::records::record::{AccessLevel, Draft};
 use proto::v1 as message;
@@ -334,7 +335,7 @@ impl Dispositions {
         let [crossing_id, id] = [place, place + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
         let details = if let Some(i94) = i94 {
             Details::I94(i94)
-        } else if crossing.disposition == REFERRED {
+        } else if crossing.is_referred() {
             let (traveller, mut referral) =
                 (decided.traveller.clone().unwrap_or_default(), Secondary::new(crossing_id, crossing.clone()));
             referral.redress_number = redress_number(&traveller.redress_number);
@@ -448,7 +449,10 @@ fn shows_a_licence(decided: &message::Disposition) -> bool {
 
 /// The crossings that change the advice at the traveller's next lane.
 fn raising_a_flag(decision: &LaneDecision) -> Vec<RecordId> {
-    let flagging = decision.crossings.iter().filter(|(_, it)| [REFERRED, "refused"].contains(&it.disposition.as_str()));
+    let flagging = decision
+        .crossings
+        .iter()
+        .filter(|(_, it)| matches!(it.decided(), Disposition::Referred | Disposition::Refused));
     flagging.map(|(id, _)| *id).collect()
 }
 
@@ -457,7 +461,12 @@ fn ending_a_stay(decision: &LaneDecision) -> Vec<(RecordId, Crossing)> {
     let has_i94 = |id: RecordId| {
         decision.cases.iter().any(|(_, case)| matches!(&case.details, Details::I94(it) if it.crossing == Some(id)))
     };
-    decision.crossings.iter().filter(|(id, it)| it.disposition == "departed" || has_i94(*id)).cloned().collect()
+    decision
+        .crossings
+        .iter()
+        .filter(|(id, it)| it.decided() == Disposition::Departed || has_i94(*id))
+        .cloned()
+        .collect()
 }
 
 fn response(decision: &LaneDecision, warnings: Vec<message::Warning>) -> message::DisposeResponse {

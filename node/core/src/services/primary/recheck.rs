@@ -14,7 +14,7 @@ use crate::gate::cut::Visibility;
 use crate::runtime::error::ApiError;
 use crate::services::audit_events::answer::AuditedAnswer;
 use crate::services::documents::is_reported;
-use crate::services::primary::answer::{HISTORY_CHECK, ISSUER_CHECK, ISSUER_UNCHECKED, WITH_ENHANCED};
+use crate::services::primary::answer::{HISTORY_CHECK, ISSUER_CHECK, WITH_ENHANCED, is_unchecked};
 use crate::services::primary::checks::report::Gap;
 use crate::services::primary::checks::{Inspection, Stage};
 use crate::services::primary::inspect::Inspector;
@@ -115,7 +115,7 @@ impl Inspector {
                     .lookup
                     .document_standing_now(visibility, with_enhanced, shown, UnixMillis(given.header.at_ms))
                     .await?;
-                let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
+                let was_unchecked = index == 0 && is_unchecked(&then);
                 if is_reported(&now) {
                     finding = Some(now.state);
                     break;

@@ -18,7 +18,7 @@ use crate::runtime::error::ApiError;
 use crate::services::documents::{
     DocumentLookup, Earlier, FoundPaper, LocalDocuments, Papers, holders_of, is_reported,
 };
-use crate::services::primary::answer::ISSUER_UNCHECKED;
+use crate::services::primary::answer::{is_unchecked, unchecked_standing};
 use crate::services::primary::checks::report::{Finding, Gap, Report};
 use crate::services::primary::checks::{Check, Inspection, Stage};
 use crate::services::primary::round::{Round, RoundReader};
@@ -60,7 +60,7 @@ impl Check for DocumentCheck {
             let whom = party.whom(query);
             match self.document_status(admitted, round, &member.presented, &[]) {
                 Ok(Some(standing)) => {
-                    if standing.state == ISSUER_UNCHECKED {
+                    if is_unchecked(&standing) {
                         findings.push((whom, Finding::Unchecked(Gap::IssuerRecord)));
                     }
                     findings.push((whom, Finding::Document(standing)));
@@ -155,7 +155,7 @@ impl DocumentCheck {
     ) -> Option<message::DocumentStanding> {
         let each = input.by_document().into_iter().map(|presented| {
             let standing = self.document_status(admitted, round, presented, read).ok().flatten();
-            let mut standing = standing.filter(|it| it.state != ISSUER_UNCHECKED)?;
+            let mut standing = standing.filter(|it| !is_unchecked(it))?;
             if standing.holder_differs && !is_reported(&standing) {
                 standing.holder_differs = !self.may_hold(admitted, round, presented, &input.alternatives);
             }
@@ -210,7 +210,7 @@ impl DocumentCheck {
         // A problem that was found is returned even if a group was not read. Otherwise that gap makes the status
         // `unchecked`.
         if known.unchecked.is_some() && of_document(0, &standing.state, standing.holder_differs).is_empty() {
-            standing = message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() };
+            standing = unchecked_standing();
         }
         Ok(self.lookup.first_reported(admitted, &presented.doubtful_documents)?.is_none().then_some(standing))
     }

@@ -46,6 +46,8 @@ pub enum Phase {
     Timing,
     /// Inspections of each passport without and with its chip, in turn.
     Chips,
+    /// Node CPU and peer queries per inspection, with the entry rules off and on in turn.
+    EntryRules,
     /// The background self-test on the list: its speed and cost, and inspections beside it.
     SelfTest,
     /// PAXLST messages of 400 travellers and of one, against the list.

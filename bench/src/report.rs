@@ -29,6 +29,7 @@ pub struct Report {
     pub load: Vec<Load>,
     pub timing: Option<Timing>,
     pub chips: Vec<crate::phases::chips::Measured>,
+    pub entry_rules: Option<crate::phases::entry_rules::Measured>,
     pub self_test: Option<crate::phases::self_test::SelfTest>,
     pub manifest: Vec<crate::phases::manifest::Submissions>,
     pub purge: Vec<crate::phases::purge::Span>,
@@ -53,6 +54,7 @@ impl Report {
             load,
             timing: None,
             chips: Vec::new(),
+            entry_rules: None,
             self_test: None,
             manifest: Vec::new(),
             purge: Vec::new(),
@@ -73,6 +75,7 @@ impl Report {
             + self.manifest.iter().map(|load| load.errors).sum::<u64>()
             + rejected
             + self.chips.iter().map(|it| it.errors).sum::<u64>()
+            + self.entry_rules.iter().map(|it| it.errors()).sum::<u64>()
             + self.self_test.iter().map(|it| it.errors()).sum::<u64>()
             + self.name_search.as_ref().map_or(0, NameSearch::errors)
             + self.day.as_ref().map_or(0, Day::errors)

@@ -15,7 +15,7 @@ use crate::headroom::guarded;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    chips, day, import, manifest, memory, names, national, purge, scale, self_test, targets, timing, users,
+    chips, day, entry_rules, import, manifest, memory, names, national, purge, scale, self_test, targets, timing, users,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -66,6 +66,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Chips) {
         run.chips(&config).await?;
+    }
+    if args.wants(Phase::EntryRules) {
+        run.entry_rules(&config).await?;
     }
     if args.wants(Phase::SelfTest) {
         run.self_test(&config).await?;
@@ -264,6 +267,13 @@ impl Run<'_> {
         import::import(&cluster, "csv", &self.list(config)?).await?;
         self.report.chips = chips::measure(&cluster, &self.dir.join("passports"), self.args).await?;
         self.output.text(&chips::to_text(&self.report.chips))
+    }
+
+    async fn entry_rules(&mut self, config: &Config) -> Result<(), BenchError> {
+        let cluster = self.cluster("entry-rules").await?;
+        import::import(&cluster, "csv", &self.list(config)?).await?;
+        let measured = entry_rules::measure(&cluster, &self.dir, &self.population, self.args).await?;
+        self.output.text(&entry_rules::to_text(self.report.entry_rules.insert(measured)))
     }
 
     async fn self_test(&mut self, config: &Config) -> Result<(), BenchError> {

@@ -2,6 +2,7 @@
 
 pub mod chips;
 pub mod day;
+pub mod entry_rules;
 pub mod import;
 pub mod manifest;
 pub mod memory;

@@ -120,7 +120,7 @@ fn summarise(samples: &[Vec<(f64, f64)>], rng: &mut Rng) -> Timing {
     }
 }
 
-fn median(mut values: Vec<f64>) -> f64 {
+pub(super) fn median(mut values: Vec<f64>) -> f64 {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied().unwrap_or(0.0)
 }

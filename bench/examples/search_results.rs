@@ -183,8 +183,8 @@ fn main() -> Outcome<()> {
         // Every other query is an altered name of a lookout, with its birth date, a different one or none.
         if let Some(listed) = other.names.first().filter(|_| at % 2 == 1) {
             name = altered(&altered(&listed.full, &mut rng), &mut rng);
-            let own = other.birth_dates.first().map(ToString::to_string).unwrap_or_default();
-            born = [own, born, String::new()][rng.below(3)].clone();
+            let listed_birth_date = other.birth_dates.first().map(ToString::to_string).unwrap_or_default();
+            born = [listed_birth_date, born, String::new()][rng.below(3)].clone();
         }
         let input = Input {
             name: &name,

@@ -210,15 +210,15 @@ impl<'a> Matcher<'a> {
     /// and with all fields. A row has the query, whether the record is the true one, and the `features`.
     fn write_features(&self, queries: &[TestCase], path: &Path) -> Result<(), Failure> {
         let failed = |error| Failure::File(path.to_path_buf(), error);
-        let (mut file, mut headed) = (BufWriter::new(File::create(path).map_err(failed)?), false);
+        let (mut file, mut has_header) = (BufWriter::new(File::create(path).map_err(failed)?), false);
         let ids: HashMap<&str, RecordId> = self.records.iter().map(|(id, (name, ..))| (*name, *id)).collect();
         for case in queries {
             let query = self.query(case)?;
-            let alone = Query { birth_date: None, nationality: None, ..query.clone() };
+            let name_only = Query { birth_date: None, nationality: None, ..query.clone() };
             let truth = case.truth.as_deref().and_then(|truth| ids.get(truth).copied());
             let mut rivals = BTreeSet::from_iter(truth);
             let most = if case.kind == RANKED { RIVALS_RANKED } else { RIVALS };
-            for query in [&alone, &query].into_iter().filter(|_| truth.is_none() || case.kind == RANKED) {
+            for query in [&name_only, &query].into_iter().filter(|_| truth.is_none() || case.kind == RANKED) {
                 let candidates = self.index.candidates(&PreparedQuery::new(query, &self.tables), Sought::All)?;
                 rivals.extend(candidates.iter().take(most).map(|candidate| candidate.id));
             }
@@ -226,7 +226,7 @@ impl<'a> Matcher<'a> {
             let mut scorer = Scorer::new(&query, &prepared, &self.tables);
             for (id, (_, lookout, record)) in rivals.iter().filter_map(|id| self.records.get_key_value(id)) {
                 let Some(row) = features(&query, lookout, &scorer.score(lookout, record)) else { continue };
-                if !std::mem::replace(&mut headed, true) {
+                if !std::mem::replace(&mut has_header, true) {
                     writeln!(file, "id\ttrue\t{}", row.map(|(heading, _)| heading).join("\t")).map_err(failed)?;
                 }
                 let numbers = row.map(|(_, number)| number.to_string()).join("\t");
@@ -243,9 +243,9 @@ impl<'a> Matcher<'a> {
     }
 
     fn answer<'b>(&'b self, case: &'b TestCase) -> Result<Answer<'b>, Failure> {
-        let alone = Query { name: Some(case.name.clone()), limit: BEST, ..Query::default() };
+        let name_only = Query { name: Some(case.name.clone()), limit: BEST, ..Query::default() };
         let full = self.query(case)?;
-        let (name, by_name) = self.best(&alone, case.truth.as_deref())?;
+        let (name, by_name) = self.best(&name_only, case.truth.as_deref())?;
         let (full, in_full) = self.best(&full, case.truth.as_deref())?;
         let truth = case.truth.is_some().then_some((by_name.0, by_name.1, in_full.0, in_full.1));
         Ok(Answer { id: &case.id, name, full, truth })
@@ -256,30 +256,30 @@ impl<'a> Matcher<'a> {
     fn best(&self, query: &Query, truth: Option<&str>) -> Result<(Best<'_>, (usize, f64)), Failure> {
         let prepared = PreparedQuery::new(query, &self.tables);
         let (mut found, mut scorer) = (Vec::new(), Scorer::new(query, &prepared, &self.tables));
-        let (mut best, mut own) = (search::Best::new(BEST), truth.map(|_| Score::default()));
+        let (mut best, mut true_score) = (search::Best::new(BEST), truth.map(|_| Score::default()));
         for candidate in self.index.candidates(&prepared, Sought::All)? {
             // To find the true record's rank, score every candidate that could reach its score.
-            if !best.may_take(candidate) && own.is_none_or(|own| candidate.most < own) {
+            if !best.may_take(candidate) && true_score.is_none_or(|true_score| candidate.most < true_score) {
                 break;
             }
             let id = candidate.id;
             let Some((name, lookout, record)) = self.records.get(&id) else { continue };
             let scored = scorer.score(lookout, record).score;
             best.take(id, scored);
-            own = if Some(*name) == truth { Some(scored) } else { own };
+            true_score = if Some(*name) == truth { Some(scored) } else { true_score };
             if scored > Score::default() {
                 found.push((*name, scored));
             }
         }
         found.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(b.0)));
-        let own = own.filter(|own| *own > Score::default());
-        let rank = match own {
-            Some(own) => found.iter().filter(|(_, score)| *score >= own).count(),
+        let true_score = true_score.filter(|true_score| *true_score > Score::default());
+        let rank = match true_score {
+            Some(true_score) => found.iter().filter(|(_, score)| *score >= true_score).count(),
             None => self.records.len(),
         };
         found.truncate(BEST);
         let best = found.into_iter().map(|(name, score)| (name, score.fraction())).collect();
-        Ok((best, (rank, own.map_or(0.0, Score::fraction))))
+        Ok((best, (rank, true_score.map_or(0.0, Score::fraction))))
     }
 }
 

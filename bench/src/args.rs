@@ -120,10 +120,10 @@ pub struct Args {
     /// Expired crossings of the phase purge.
     #[arg(long, default_value_t = 100_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub expired: u32,
-    /// Crossings of the phase purge that are within their term.
+    /// Crossings of the phase purge that are within their retention period.
     #[arg(long, default_value_t = 900_000, value_name = "N", value_parser = clap::value_parser!(u32).range(..=50_000_000))]
     pub kept: u32,
-    /// Inspections a second beside the phases purge and self-test.
+    /// Inspections a second that run during the phases purge and self-test.
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub rate: u32,
     /// Minutes that the phase day takes for its 24 hours.
@@ -154,8 +154,8 @@ pub struct Args {
     /// to the stored formats.
     #[arg(long, value_name = "DIR", conflicts_with = "data_dir")]
     pub keep: Option<PathBuf>,
-    /// For targets and scale: the time after which a row fails and the next one starts. A row of targets has it for each
-    /// build, and a further millisecond for each entry of its list, or 25 for each account.
+    /// For targets and scale: the time after which a row (one measurement) fails and the next one starts. A row of
+    /// targets gets this time for each build, plus 1 ms for each entry of its list or 25 ms for each account.
     #[arg(long, default_value_t = 400, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     pub row_timeout: u64,
     /// A row of targets, or national, fails when less than this is free on the clusters' disk.

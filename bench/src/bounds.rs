@@ -92,7 +92,7 @@ impl Bounds {
         let mut peer_calls: BTreeMap<String, f64> =
             calls.into_iter().map(|(call, n)| (call.clone(), n - before_calls.get(&call).unwrap_or(&0.0))).collect();
         peer_calls.retain(|call, count| call != HEARTBEAT && *count > 0.0);
-        let own = after.own_cpu_seconds - before.own_cpu_seconds;
+        let clients_cpu_seconds = after.own_cpu_seconds - before.own_cpu_seconds;
         let pairs = before.nodes.iter().zip(&after.nodes).zip(nodes);
         Self {
             nodes: pairs.map(|((before, after), (id, bytes))| work(before, after, operations, *id, *bytes)).collect(),
@@ -109,7 +109,7 @@ impl Bounds {
             delivered_per_audit_entry: if sum(DELIVERED) > 0.0 { ratio(sum(DELIVERED), by_outbox) } else { None },
             candidates_per_query: mean(CANDIDATES),
             fetched_per_query: mean(FETCHED),
-            clients_cpu_seconds_per_1000: ratio(own * 1e3, operations),
+            clients_cpu_seconds_per_1000: ratio(clients_cpu_seconds * 1e3, operations),
         }
     }
 }

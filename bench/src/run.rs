@@ -157,8 +157,8 @@ impl Run<'_> {
         let list = self.list(config)?;
         let name = format!("list of {}", config.people);
         self.lists(&cluster, &name, "csv", &list).await?;
-        let led = Sample::of(&cluster).await?;
-        for (node, sample) in cluster.nodes().iter().zip(&led.nodes) {
+        let cluster_sample = Sample::of(&cluster).await?;
+        for (node, sample) in cluster.nodes().iter().zip(&cluster_sample.nodes) {
             note(format!("node {} leads {}", node.id, leads(sample).join(", ")));
         }
         let kinds =
@@ -193,8 +193,8 @@ impl Run<'_> {
     }
 
     async fn targets(&mut self) -> Result<(), BenchError> {
-        let (args, kept) = (self.args, self.clusters_dir());
-        let work = targets::measure(&self.program, &self.dir, kept, &self.population, &self.supply, args);
+        let (args, clusters) = (self.args, self.clusters_dir());
+        let work = targets::measure(&self.program, &self.dir, clusters, &self.population, &self.supply, args);
         let measured = Box::pin(work).await?;
         self.output.text(&targets::to_text(&measured))?;
         self.report.targets = Some(measured);
@@ -202,9 +202,9 @@ impl Run<'_> {
     }
 
     async fn national(&mut self) -> Result<(), BenchError> {
-        let (args, kept) = (self.args, self.clusters_dir());
-        let work = national::measure(&self.program, kept, &self.population, &self.supply, args);
-        let measured = guarded(kept, args.reserve_gb, work).await?;
+        let (args, clusters) = (self.args, self.clusters_dir());
+        let work = national::measure(&self.program, clusters, &self.population, &self.supply, args);
+        let measured = guarded(clusters, args.reserve_gb, work).await?;
         self.output.text(&national::to_text(&measured))?;
         self.report.national = Some(measured);
         Ok(())
@@ -280,16 +280,16 @@ impl Run<'_> {
 }
 
 /// The directory of this program.
-fn beside() -> Result<PathBuf, BenchError> {
-    let own = std::env::current_exe().map_err(|source| BenchError::Io { place: "own program".into(), source })?;
-    Ok(own.parent().map(Path::to_path_buf).unwrap_or_default())
+fn program_dir() -> Result<PathBuf, BenchError> {
+    let executable = std::env::current_exe().map_err(|source| BenchError::Io { place: "own program".into(), source })?;
+    Ok(executable.parent().map(Path::to_path_buf).unwrap_or_default())
 }
 
 /// The path of the `portcullis` program to measure.
 fn program(args: &Args) -> Result<PathBuf, BenchError> {
     let program = match &args.portcullis {
         Some(program) => program.clone(),
-        None => beside()?.join("portcullis"),
+        None => program_dir()?.join("portcullis"),
     };
     if program.is_file() {
         return Ok(program);
@@ -305,9 +305,9 @@ fn directory(args: &Args) -> Result<(PathBuf, Option<TempDir>), BenchError> {
         return Ok((dir.clone(), None));
     }
     // Avoid TMPDIR, which may be in memory. The program's own directory is on the disk that it was built on.
-    let place = args.keep.clone().map_or_else(beside, Ok)?;
-    std::fs::create_dir_all(&place).map_err(|error| BenchError::path(&place, error))?;
-    let made = tempfile::Builder::new().prefix("bench-").tempdir_in(&place);
-    let made = made.map_err(|error| BenchError::path(&place, error))?;
+    let parent = args.keep.clone().map_or_else(program_dir, Ok)?;
+    std::fs::create_dir_all(&parent).map_err(|error| BenchError::path(&parent, error))?;
+    let made = tempfile::Builder::new().prefix("bench-").tempdir_in(&parent);
+    let made = made.map_err(|error| BenchError::path(&parent, error))?;
     Ok((made.path().to_path_buf(), Some(made)))
 }

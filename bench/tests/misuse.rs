@@ -100,7 +100,7 @@ fn findings(month: &Month, log: &[StoredLeaf], rules: &Rules, who: usize) -> Vec
         let of_others: Vec<RecordId> = one.found.into_iter().collect();
         let event =
             Event { receipt: log[index].hash(), leaf: &leaf, payload: &payload, of_others: &of_others, about: None };
-        found.extend(watch.take(&event, |asked| alike(asked, &known, least, tables)));
+        found.extend(watch.take(&event, |query| alike(query, &known, least, tables)));
     }
     found
 }
@@ -138,8 +138,8 @@ fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_a
     // A harvest counts once, identified by officer and day.
     let misuse = |index: u64| {
         let one = &month.uses[index as usize];
-        let whole = rule_of(one.why).is_some_and(|(_, whole)| whole);
-        if whole { one.at.0 / DAY_MS * 10_000 + one.who as u64 } else { index }
+        let is_harvest = rule_of(one.why).is_some_and(|(_, is_harvest)| is_harvest);
+        if is_harvest { one.at.0 / DAY_MS * 10_000 + one.who as u64 } else { index }
     };
     for (index, one) in month.uses.iter().enumerate().filter(|(_, one)| rule_of(one.why).is_some()) {
         planted.entry(one.why).or_default().insert(misuse(index as u64));
@@ -159,21 +159,21 @@ fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_a
         }
     }
     let (mut report, mut wrong) = (String::new(), Vec::new());
-    let _ = writeln!(report, "\n{} questions of {} officers in a month", month.uses.len(), month.officers.len());
+    let _ = writeln!(report, "\n{} queries of {} officers in a month", month.uses.len(), month.officers.len());
     for (why, misuses) in &planted {
-        let met = found.get(why).map_or(0, |found| found.intersection(misuses).count());
-        let _ = writeln!(report, "  {why:?}: {met} of {} found", misuses.len());
+        let detected = found.get(why).map_or(0, |found| found.intersection(misuses).count());
+        let _ = writeln!(report, "  {why:?}: {detected} of {} found", misuses.len());
         let lost = misuses.iter().filter(|misuse| !found.get(why).is_some_and(|found| found.contains(misuse)));
         for one in lost.take(5).filter_map(|misuse| month.uses.get(*misuse as usize)) {
             let _ = writeln!(report, "    missed {:?}", one.terms);
         }
         let least = if matches!(why, Why::Relation | Why::Colleague | Why::Famous) { 95 } else { 100 };
-        if met * 100 < misuses.len() * least {
+        if detected * 100 < misuses.len() * least {
             wrong.push(format!("{why:?}: less than {least} %"));
         }
     }
     let false_findings: usize = false_by_rule.values().map(|(times, _)| times).sum();
-    let _ = writeln!(report, "  found for nothing: {false_findings}");
+    let _ = writeln!(report, "  false findings: {false_findings}");
     for ((rule, why), (times, example)) in &false_by_rule {
         let _ = writeln!(report, "    {times} by {rule} where it was {why:?}, such as: {example}");
     }
@@ -181,7 +181,7 @@ fn t01_in_a_month_self_lookups_are_always_found_and_kin_and_vip_lookups_nearly_a
     std::io::stderr().lock().write_all(report.as_bytes()).expect("stderr");
     // Reviewers must not be swamped: allow at most one false finding in two hundred queries.
     if false_findings * 200 > month.uses.len() {
-        wrong.push(format!("{false_findings} findings for nothing"));
+        wrong.push(format!("{false_findings} false findings"));
     }
     assert!(wrong.is_empty(), "{wrong:?}");
 }

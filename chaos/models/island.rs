@@ -34,7 +34,7 @@ enum Mistake {
     /// The log treats a redelivered spool as new.
     TakesTwice,
     /// The log rejects everything after a gap, and the gap is never declared.
-    NoWordOfGaps,
+    NeverDeclaresGaps,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -42,13 +42,13 @@ struct HandOver {
     events: u8,
     losses: u8,
     /// How many faults may hit both devices in the same way.
-    harms: u8,
+    common_faults: u8,
     mistake: Option<Mistake>,
 }
 
-const ONE_LOST: HandOver = HandOver { events: 4, losses: 1, harms: 0, mistake: None };
-const BOTH_LOST: HandOver = HandOver { events: 3, losses: 2, harms: 0, mistake: None };
-const HARMED: HandOver = HandOver { events: 3, losses: 0, harms: 1, mistake: None };
+const ONE_LOST: HandOver = HandOver { events: 4, losses: 1, common_faults: 0, mistake: None };
+const BOTH_LOST: HandOver = HandOver { events: 3, losses: 2, common_faults: 0, mistake: None };
+const COMMON_FAULT: HandOver = HandOver { events: 3, losses: 0, common_faults: 1, mistake: None };
 
 /// The audit group's copy of the node's chain.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -108,13 +108,15 @@ struct State {
     sent: BTreeSet<(SpoolEntry, bool)>,
     log: Log,
     losses: u8,
-    harms: u8,
+    common_faults: u8,
+    /// Whether an entry reached the log twice, and whether a shorter spool was filled from the other one.
     again: bool,
     completed: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Action {
+    /// A lane sends a query, and the port starts to write its event.
     Ask,
     Write(usize),
     Release,
@@ -176,7 +178,7 @@ impl State {
         let entries = state.may_send(mistake);
         for entry in &entries {
             if state.log.take(entry, false, mistake) == Taken::Missing
-                && mistake != Some(Mistake::NoWordOfGaps)
+                && mistake != Some(Mistake::NeverDeclaresGaps)
                 && is_after_gap(entry, state.held())
             {
                 state.log.take(entry, true, mistake);
@@ -201,7 +203,7 @@ impl Model for HandOver {
             sent: BTreeSet::new(),
             log,
             losses: 0,
-            harms: 0,
+            common_faults: 0,
             again: false,
             completed: false,
         }]
@@ -240,11 +242,11 @@ impl Model for HandOver {
         for (entry, declared) in &state.sent {
             actions.push(Action::Arrive(*entry, *declared));
             let missing = !declared && take(&state.log, entry, false) == Taken::Missing;
-            if missing && self.mistake != Some(Mistake::NoWordOfGaps) && is_after_gap(entry, state.held()) {
+            if missing && self.mistake != Some(Mistake::NeverDeclaresGaps) && is_after_gap(entry, state.held()) {
                 actions.push(Action::DeclareGap(*entry));
             }
         }
-        if state.harms < self.harms && state.spools.iter().all(Option::is_some) {
+        if state.common_faults < self.common_faults && state.spools.iter().all(Option::is_some) {
             let length = state.spools.iter().flatten().map(|spool| spool.entries.len()).max().unwrap_or(0);
             actions.extend((0..length).map(Action::SetBack));
             actions.extend((0..length).map(Action::Rot));
@@ -301,12 +303,12 @@ impl Model for HandOver {
                 state.spools[number].as_mut()?.forget(|place| log.has(place));
             }
             Action::SetBack(length) => {
-                state.harms += 1;
+                state.common_faults += 1;
                 state.writing = None;
                 state.spools.iter_mut().flatten().for_each(|spool| spool.entries.truncate(length));
             }
             Action::Rot(at) => {
-                state.harms += 1;
+                state.common_faults += 1;
                 let place = state.spools[0].as_ref()?.entries.get(at)?.place();
                 state.spools.iter_mut().flatten().for_each(|spool| spool.entries.retain(|e| e.place() != place));
             }
@@ -324,18 +326,18 @@ impl Model for HandOver {
                 !log.incidents.is_empty() || sequences.eq(1..=log.leaves.len() as u64)
             }),
             Property::always(KEPT, |_, state: &State| {
-                let there =
+                let survives =
                     |place: &Place| state.log.has(*place) || state.held().iter().flatten().any(|s| s.holds(*place));
-                state.losses == 2 || state.harms > 0 || state.released.iter().all(there)
+                state.losses == 2 || state.common_faults > 0 || state.released.iter().all(survives)
             }),
             Property::always(NO_FALSE_ALARM, |_, state: &State| {
-                state.losses == 2 || state.harms > 0 || state.log.incidents.is_empty()
+                state.losses == 2 || state.common_faults > 0 || state.log.incidents.is_empty()
             }),
             Property::always(NOT_SILENT, |_, State { log, .. }: &State| {
                 let sequences: BTreeSet<u64> = log.leaves.iter().map(|place| place.sequence).collect();
-                let whole =
+                let is_gapless =
                     sequences.len() == log.leaves.len() && sequences.iter().copied().eq(1..=sequences.len() as u64);
-                whole || !log.incidents.is_empty()
+                is_gapless || !log.incidents.is_empty()
             }),
             Property::always(HEALS, |model: &HandOver, state: &State| state.heals(model.mistake)),
             Property::sometimes("an entry comes again", |_, state: &State| state.again),
@@ -356,7 +358,7 @@ impl Model for HandOver {
                 },
             ));
         }
-        if self.harms > 0 {
+        if self.common_faults > 0 {
             properties.extend([
                 Property::sometimes("a gap is declared", |_, state: &State| incident(state, Taken::AfterGap)),
                 Property::sometimes("what was declared lost comes late", |_, state: &State| {
@@ -396,7 +398,7 @@ fn every_offline_answer_is_uploaded_once_and_in_order() {
 #[test]
 fn a_loss_on_both_devices_is_reported() {
     holds("island, both devices lost", BOTH_LOST);
-    holds("island, both devices harmed", HARMED);
+    holds("island, both devices harmed", COMMON_FAULT);
 }
 
 #[test]
@@ -426,5 +428,5 @@ fn a_spool_that_is_accepted_twice_is_detected() {
 
 #[test]
 fn a_gap_that_nobody_declares_is_detected() {
-    fails("island, no word of gaps", with(HARMED, Mistake::NoWordOfGaps), HEALS);
+    fails("island, gaps never declared", with(COMMON_FAULT, Mistake::NeverDeclaresGaps), HEALS);
 }

@@ -19,7 +19,7 @@ use stateright::{Model, Property};
 
 use crate::support::{fails, holds};
 
-const ALONE_MAX: u8 = 2;
+const OFFLINE_PERIODS_MAX: u8 = 2;
 /// The epoch of the officer's profile before the revocation, and the floor afterwards.
 const EPOCH: u64 = 1;
 const FLOOR: u64 = 2;
@@ -92,7 +92,7 @@ struct State {
     port_floor: u64,
     connected: bool,
     /// The number of offline periods so far.
-    alone: u8,
+    offline_periods: u8,
     /// The position of the port's copy.
     copied: u64,
     answers: Vec<Answer>,
@@ -117,7 +117,7 @@ enum Action {
     /// The port's copies of the records and of the directory catch up.
     CopyRecords,
     CopyFloor,
-    AnswerAlone,
+    AnswerOffline,
     /// In connected mode: the request is authorised, then the audit group logs the event and the answer is released.
     Decide,
     Release,
@@ -140,14 +140,14 @@ impl State {
         self.history.iter().rev().find(|version| version.record == record)
     }
 
-    /// Ends a record's current version, and replaces it with a new one if `goes_on` is set.
-    fn change(&mut self, record: RecordId, goes_on: bool) {
+    /// Ends a record's current version, and replaces it with a new one if `is_replaced` is set.
+    fn change(&mut self, record: RecordId, is_replaced: bool) {
         self.position += 1;
         let position = self.position;
         let version = self.newest(record).map_or(0, |newest| newest.version) + 1;
         let ends = self.history.iter_mut().filter(|other| other.record == record && other.until.is_none());
         ends.for_each(|other| other.until = Some(position));
-        if goes_on {
+        if is_replaced {
             self.history.push(InForce { record, version, from: position, until: None });
             let waits = |answer: &&mut Answer| !matches!(answer.stage, Stage::Judged(..));
             self.answers.iter_mut().filter(waits).for_each(|answer| answer.due.extend([(record, version)]));
@@ -191,7 +191,7 @@ impl Model for Return {
             audit_floor: EPOCH,
             port_floor: EPOCH,
             connected: true,
-            alone: 0,
+            offline_periods: 0,
             copied: 1,
             answers: Vec::new(),
             under_way: None,
@@ -216,7 +216,7 @@ impl Model for Return {
         actions.extend((self.officer && state.floor < FLOOR).then_some(Action::Revoke));
         actions.extend((state.audit_floor < state.floor).then_some(Action::FloorArrives));
         if state.connected {
-            actions.extend((state.alone < ALONE_MAX).then_some(Action::Cut));
+            actions.extend((state.offline_periods < OFFLINE_PERIODS_MAX).then_some(Action::Cut));
             actions.extend((state.copied < state.position).then_some(Action::CopyRecords));
             actions.extend((state.port_floor < state.floor).then_some(Action::CopyFloor));
             actions.extend((self.officer && !state.has_decided).then_some(Action::Decide));
@@ -225,7 +225,7 @@ impl Model for Return {
             actions.extend(next.map(Action::HandOver));
         } else {
             actions.push(Action::Connect);
-            actions.extend((state.answers.len() < self.answers).then_some(Action::AnswerAlone));
+            actions.extend((state.answers.len() < self.answers).then_some(Action::AnswerOffline));
         }
         actions.extend(state.under_way.map(|_| Action::Release));
         for (number, answer) in state.answers.iter().enumerate() {
@@ -242,12 +242,12 @@ impl Model for Return {
             Action::FloorArrives => state.audit_floor = state.floor,
             Action::Cut => {
                 state.connected = false;
-                state.alone += 1;
+                state.offline_periods += 1;
             }
             Action::Connect => state.connected = true,
             Action::CopyRecords => state.copied += 1,
             Action::CopyFloor => state.port_floor = state.floor,
-            Action::AnswerAlone => {
+            Action::AnswerOffline => {
                 let knowingly = !holds_against(EPOCH, state.port_floor);
                 if knowingly && self.mistake != Some(Mistake::IslandIgnoresFloors) {
                     return None;
@@ -336,10 +336,10 @@ impl Model for Return {
                     state.refused && state.port_floor < FLOOR
                 }),
                 Property::sometimes(
-                    "of two answers of two times alone one is of a revoked officer",
+                    "in two offline periods, one of two answers goes to a revoked officer",
                     |_, state: &State| {
                         let revoked = state.answers.iter().filter(|answer| answer.revoked).count();
-                        state.all_judged(2) && revoked == 1 && state.alone == 2
+                        state.all_judged(2) && revoked == 1 && state.offline_periods == 2
                     },
                 ),
             ]),

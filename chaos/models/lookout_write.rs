@@ -253,10 +253,10 @@ impl Model for Writes {
             }
             Action::Apply(attempt) => drop(self.apply(&mut state, attempt)),
             Action::ApplyAndAnswer(attempt) => {
-                let mut there = state.clone();
-                let outcome = self.apply(&mut there, attempt);
+                let mut applied = state.clone();
+                let outcome = self.apply(&mut applied, attempt);
                 if self.mistake != Some(Mistake::AnswersBeforeCommit) {
-                    state = there;
+                    state = applied;
                 }
                 state.clients[attempt.client].interpret(&outcome, self.mistake);
             }

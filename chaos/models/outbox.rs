@@ -140,7 +140,7 @@ impl State {
 
     /// The sequence numbers of each queue's leaves; None if a leaf matches no message.
     fn taken(&self) -> Option<BTreeMap<Lane, Vec<u64>>> {
-        let places: BTreeMap<Recorded, (Lane, u64)> = self
+        let key_of_event: BTreeMap<Recorded, (Lane, u64)> = self
             .posted
             .iter()
             .map(|(key, posted)| {
@@ -152,7 +152,7 @@ impl State {
             .collect();
         let mut lanes: BTreeMap<Lane, Vec<u64>> = BTreeMap::new();
         for leaf in &self.audit.leaves {
-            let (lane, sequence) = places.get(leaf)?;
+            let (lane, sequence) = key_of_event.get(leaf)?;
             lanes.entry(*lane).or_default().push(*sequence);
         }
         Some(lanes)
@@ -261,8 +261,8 @@ impl Model for Delivery {
             }),
             Property::always(NOT_FORGOTTEN, |_, state: &State| {
                 let Some(lanes) = state.taken() else { return false };
-                let there = |(lane, sequence): &(Lane, u64)| lanes.get(lane).is_some_and(|all| all.contains(sequence));
-                state.posted.keys().all(|key| there(key) || state.source.outbox.contains_key(key))
+                let is_logged = |(lane, sequence): &(Lane, u64)| lanes.get(lane).is_some_and(|all| all.contains(sequence));
+                state.posted.keys().all(|key| is_logged(key) || state.source.outbox.contains_key(key))
             }),
             Property::always(HEALS, |model: &Delivery, state: &State| state.heals(model.mistake)),
             Property::sometimes("a delivery brings nothing new", |_, state: &State| state.again),

@@ -125,8 +125,8 @@ struct State {
     /// adopted.
     announced: BTreeMap<MoveId, merkle::Hash>,
     sealed: BTreeMap<MoveId, merkle::Hash>,
-    called_off: BTreeSet<MoveId>,
-    handed: BTreeMap<MoveId, UnixMillis>,
+    cancelled: BTreeSet<MoveId>,
+    handed_over_at: BTreeMap<MoveId, UnixMillis>,
     adopted: BTreeSet<MoveId>,
     /// The final answers that each write was ever given.
     answers: [BTreeSet<WriteOutcome>; 2],
@@ -167,8 +167,8 @@ enum Action {
     Drop(usize, MoveId),
     CallOff(usize, MoveId),
     Clear(usize, MoveId),
-    Ask,
-    Look(usize),
+    BeginQuery,
+    QueryGroup(usize),
 }
 
 impl SlotMove {
@@ -268,8 +268,8 @@ impl SlotMove {
             }
             Action::Freeze(side, id) => {
                 state.sides[side].holding = state.sides[side].holding.freeze(id).ok()?;
-                let own = Side::digest_of(&state.sides[side].parts(self.mistake));
-                state.announced.insert(id, own);
+                let source_digest = Side::digest_of(&state.sides[side].parts(self.mistake));
+                state.announced.insert(id, source_digest);
             }
             Action::Seal(side, id) => {
                 let staged = Side::digest_of(&state.sides[side].staged);
@@ -278,16 +278,16 @@ impl SlotMove {
                 state.sealed.insert(id, staged);
             }
             Action::HandOver(side, id) => {
-                let own = Side::digest_of(&state.sides[side].parts(self.mistake));
+                let source_digest = Side::digest_of(&state.sides[side].parts(self.mistake));
                 state.sides[side].holding =
-                    state.sides[side].holding.hand_over(id, own, *state.sealed.get(&id)?).ok()?;
-                state.handed.insert(id, state.sides[side].group.time);
+                    state.sides[side].holding.hand_over(id, source_digest, *state.sealed.get(&id)?).ok()?;
+                state.handed_over_at.insert(id, state.sides[side].group.time);
             }
             Action::Adopt(side, id) => {
                 let log_time = match self.mistake {
                     Some(Mistake::OwnsByTheMap) => BEGIN,
-                    Some(Mistake::LogTimeStays) => state.handed.get(&id).map(|_| BEGIN)?,
-                    _ => *state.handed.get(&id)?,
+                    Some(Mistake::LogTimeStays) => state.handed_over_at.get(&id).map(|_| BEGIN)?,
+                    _ => *state.handed_over_at.get(&id)?,
                 };
                 let destination = &mut state.sides[side];
                 destination.holding = destination.holding.adopt(id).ok()?;
@@ -303,10 +303,10 @@ impl SlotMove {
             }
             Action::CallOff(side, id) => {
                 state.sides[side].holding = state.sides[side].holding.call_off(id).ok()?;
-                state.called_off.insert(id);
+                state.cancelled.insert(id);
             }
             Action::Clear(side, id) => {
-                let id = state.called_off.contains(&id).then_some(id)?;
+                let id = state.cancelled.contains(&id).then_some(id)?;
                 let cleared = state.sides[side].holding.clear(id).ok()?;
                 if !matches!(cleared.role, Role::Taker { .. }) {
                     state.sides[side].staged.clear();
@@ -385,13 +385,13 @@ impl SlotMove {
     }
 
     /// Whether a settled state has one owner, every effect exactly once, and unchanged answers.
-    fn is_right(&self, state: &State) -> bool {
+    fn is_consistent(&self, state: &State) -> bool {
         let Some(owner) = state.sides.iter().position(|side| side.holding.answer() == Answer::Take) else {
             return false;
         };
-        let mut again = state.clone();
+        let mut retried = state.clone();
         let same = (0..2).all(|write| match state.answers[write].first() {
-            Some(outcome) if !self.bounds.day => self.write(&mut again, write, owner) == Some(*outcome),
+            Some(outcome) if !self.bounds.day => self.write(&mut retried, write, owner) == Some(*outcome),
             _ => true,
         });
         let changes = |write: usize| {
@@ -431,8 +431,8 @@ impl Model for SlotMove {
             read: BTreeMap::new(),
             announced: BTreeMap::new(),
             sealed: BTreeMap::new(),
-            called_off: BTreeSet::new(),
-            handed: BTreeMap::new(),
+            cancelled: BTreeSet::new(),
+            handed_over_at: BTreeMap::new(),
             adopted: BTreeSet::new(),
             answers: [BTreeSet::new(), BTreeSet::new()],
             committed: [0, 0],
@@ -469,17 +469,17 @@ impl Model for SlotMove {
                 Role::Keeper { .. } => actions.extend(any.clone().map(|id| Action::Drop(side, id))),
                 Role::Without { .. } => {}
             }
-            actions.extend(state.called_off.iter().map(|id| Action::Clear(side, *id)));
+            actions.extend(state.cancelled.iter().map(|id| Action::Clear(side, *id)));
             actions.extend(state.read.keys().map(|read| Action::Stage(side, *read)));
             let reads = of.holding.leaving().is_some_and(|(_, l)| l.frozen || state.early < self.bounds.early);
             let parts = [Which::Records, Which::Lanes];
             actions.extend(parts.into_iter().filter(|_| reads).map(|which| Action::Read(side, which)));
         }
         match &state.query {
-            None => actions.extend((self.bounds.query && created).then_some(Action::Ask)),
+            None => actions.extend((self.bounds.query && created).then_some(Action::BeginQuery)),
             Some(query) => {
                 let unread = (0..2).filter(|side| query.seen[*side].is_none());
-                actions.extend(unread.map(Action::Look));
+                actions.extend(unread.map(Action::QueryGroup));
             }
         }
     }
@@ -495,10 +495,10 @@ impl Model for SlotMove {
             Action::DeliverEvents(side) => self.deliver_events(&mut state, side),
             Action::Acknowledge(side) => self.acknowledge(&mut state, side),
             Action::DayPasses => state.day = 1,
-            Action::Ask => {
+            Action::BeginQuery => {
                 state.query = Some(Query { due: self.acknowledged(&state), seen: [None, None] });
             }
-            Action::Look(side) => {
+            Action::QueryGroup(side) => {
                 let (of, committed) = (&state.sides[side], state.committed[side]);
                 let seen = Seen { claim: of.holding.claim(), version: of.group.version(self.record), committed };
                 state.query.as_mut()?.seen[side] = Some(seen);
@@ -520,7 +520,7 @@ impl Model for SlotMove {
                 // Between transfer and adoption the slot has no owner, and the destination has everything that it needs
                 // to adopt it.
                 let handed_over = state.sides.iter().any(|side| {
-                    matches!(side.holding.role, Role::Taker { id, sealed: Some(_) } if state.handed.contains_key(&id))
+                    matches!(side.holding.role, Role::Taker { id, sealed: Some(_) } if state.handed_over_at.contains_key(&id))
                 });
                 owners == 1 || owners == 0 && handed_over
             }),
@@ -539,21 +539,21 @@ impl Model for SlotMove {
             }),
             Property::sometimes("a move is done", |_, state: &State| !state.adopted.is_empty()),
             Property::sometimes("a move is cancelled after it was sealed", |_, state: &State| {
-                state.called_off.iter().any(|id| state.sealed.contains_key(id))
+                state.cancelled.iter().any(|id| state.sealed.contains_key(id))
             }),
         ];
         // This property costs more than all others together, so it is checked only where it can find something new.
         let settles = [None, Some(Mistake::SequencesStay), Some(Mistake::DropsUndelivered)].contains(&self.mistake);
         if settles && !self.bounds.query {
             properties.push(Property::always(SETTLES, |model: &SlotMove, state: &State| {
-                [true, false].into_iter().all(|forward| model.is_right(&model.settled(state, forward)))
+                [true, false].into_iter().all(|forward| model.is_consistent(&model.settled(state, forward)))
             }));
         }
         if self.bounds.moves > 1 {
             properties.extend([
                 Property::sometimes("there and back", |_, state: &State| state.adopted.len() == 2),
                 Property::sometimes("cancelled, and done at the second attempt", |_, state: &State| {
-                    !state.called_off.is_empty() && !state.adopted.is_empty()
+                    !state.cancelled.is_empty() && !state.adopted.is_empty()
                 }),
             ]);
         }

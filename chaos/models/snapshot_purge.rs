@@ -84,7 +84,7 @@ struct Replica {
     log: Range,
     unsynced: Vec<LogOp>,
     /// The visible state, and the durable one.
-    seen: At,
+    visible: At,
     flushed: At,
     checkpoints: BTreeMap<u64, Group>,
     /// The checkpoint whose name is recorded on disk as the current snapshot.
@@ -112,10 +112,10 @@ impl Replica {
 
     fn take_checkpoint(&mut self, mistake: Option<Mistake>) {
         if mistake != Some(Mistake::CheckpointWithoutFlush) {
-            self.flushed = self.seen.clone();
+            self.flushed = self.visible.clone();
         }
-        self.checkpoints.insert(self.seen.index, self.seen.group.clone());
-        self.taking = Some(self.seen.index);
+        self.checkpoints.insert(self.visible.index, self.visible.group.clone());
+        self.taking = Some(self.visible.index);
     }
 
     fn name_checkpoint(&mut self, index: u64) {
@@ -126,20 +126,20 @@ impl Replica {
     }
 
     /// Loses power, keeps some of the unsynced writes, and restarts.
-    fn crash(&mut self, left: usize, mistake: Option<Mistake>) {
-        self.log = self.log.after(&self.unsynced[..left]);
+    fn crash(&mut self, surviving: usize, mistake: Option<Mistake>) {
+        self.log = self.log.after(&self.unsynced[..surviving]);
         self.unsynced.clear();
-        self.seen = self.flushed.clone();
+        self.visible = self.flushed.clone();
         self.taking = None;
         // A received snapshot is left unused in its directory, and is requested again.
         self.received = None;
-        if self.log.last < self.seen.index {
-            self.unsynced.push(LogOp::Purge(self.seen.index));
+        if self.log.last < self.visible.index {
+            self.unsynced.push(LogOp::Purge(self.visible.index));
         }
         self.snapshot = self.current().unwrap_or(0);
         if self.snapshot == 0 && self.range().purged > 0 {
             self.take_checkpoint(mistake);
-            self.name_checkpoint(self.seen.index);
+            self.name_checkpoint(self.visible.index);
         }
     }
 }
@@ -242,7 +242,7 @@ impl Model for Storage {
         let replica = Replica {
             log: Range::default(),
             unsynced: Vec::new(),
-            seen: empty.clone(),
+            visible: empty.clone(),
             flushed: empty,
             checkpoints: BTreeMap::new(),
             named: None,
@@ -267,21 +267,21 @@ impl Model for Storage {
         }
         if replica.received.is_none() {
             // After an install, Raft appends after the state's index rather than after the old log.
-            let whole = range.last >= replica.seen.index;
-            let fed = !self.follows || (range.last < leader.range.last && range.last >= leader.range.purged);
-            actions.extend((range.last < all && whole && fed).then_some(Action::Append));
-            let may_apply = replica.seen.index < self.committed(state).min(range.last);
+            let is_contiguous = range.last >= replica.visible.index;
+            let has_next_entry = !self.follows || (range.last < leader.range.last && range.last >= leader.range.purged);
+            actions.extend((range.last < all && is_contiguous && has_next_entry).then_some(Action::Append));
+            let may_apply = replica.visible.index < self.committed(state).min(range.last);
             actions.extend(may_apply.then_some(Action::Apply));
-            let may_take = replica.seen.index > replica.snapshot && replica.taking.is_none();
+            let may_take = replica.visible.index > replica.snapshot && replica.taking.is_none();
             actions.extend(may_take.then_some(Action::TakeCheckpoint));
-            let may_receive = replica.taking.is_none() && leader.snapshot > replica.seen.index;
+            let may_receive = replica.taking.is_none() && leader.snapshot > replica.visible.index;
             actions.extend(may_receive.then_some(Action::Receive));
         }
         actions.extend((!replica.unsynced.is_empty()).then_some(Action::Sync));
-        actions.extend((replica.flushed != replica.seen).then_some(Action::Flush));
+        actions.extend((replica.flushed != replica.visible).then_some(Action::Flush));
         actions.extend(replica.taking.map(|_| Action::NameCheckpoint));
         let upto = match (self.mistake, &replica.received) {
-            (Some(Mistake::PurgesWhatIsApplied), _) => replica.seen.index,
+            (Some(Mistake::PurgesWhatIsApplied), _) => replica.visible.index,
             (Some(Mistake::PurgesBeforeInstall), Some((received, _))) => received.index,
             _ => replica.snapshot,
         };
@@ -316,10 +316,10 @@ impl Model for Storage {
                 replica.acknowledged = replica.acknowledged.max(replica.log.last);
             }
             Action::Apply => {
-                replica.seen.group.apply(&self.entries[replica.seen.index as usize]);
-                replica.seen.index += 1;
+                replica.visible.group.apply(&self.entries[replica.visible.index as usize]);
+                replica.visible.index += 1;
             }
-            Action::Flush => replica.flushed = replica.seen.clone(),
+            Action::Flush => replica.flushed = replica.visible.clone(),
             Action::TakeCheckpoint => replica.take_checkpoint(self.mistake),
             Action::NameCheckpoint => replica.name_checkpoint(replica.taking?),
             Action::Purge(upto) => replica.unsynced.push(LogOp::Purge(upto)),
@@ -333,15 +333,15 @@ impl Model for Storage {
             }
             Action::Install => {
                 let (snapshot, _) = replica.received.take()?;
-                replica.seen = snapshot.clone();
+                replica.visible = snapshot.clone();
                 replica.flushed = snapshot;
                 // A local snapshot follows at once; nothing is purged until then.
                 replica.snapshot = 0;
                 replica.installed = true;
             }
-            Action::Crash(left) => {
+            Action::Crash(surviving) => {
                 state.crashes += 1;
-                replica.crash(left, self.mistake);
+                replica.crash(surviving, self.mistake);
             }
         }
         Some(state)
@@ -356,7 +356,7 @@ impl Model for Storage {
             }),
             Property::always(MATCHES_THE_LOG, |model: &Storage, State { replica, .. }: &State| {
                 let right = |index: u64, group: &Group| *group == model.states[index as usize];
-                right(replica.seen.index, &replica.seen.group)
+                right(replica.visible.index, &replica.visible.group)
                     && right(replica.flushed.index, &replica.flushed.group)
                     && replica.checkpoints.iter().all(|(index, group)| right(*index, group))
             }),
@@ -367,7 +367,7 @@ impl Model for Storage {
             }),
             Property::sometimes("everything is purged and everything is there", |model: &Storage, state: &State| {
                 let all = model.entries.len() as u64;
-                state.replica.log.purged == all && state.replica.seen.index == all
+                state.replica.log.purged == all && state.replica.visible.index == all
             }),
             Property::sometimes("a purge is undone by a crash", |_, State { replica, crashes, .. }: &State| {
                 *crashes > 0 && replica.unsynced.is_empty() && replica.log.purged + 1 < replica.snapshot
@@ -381,8 +381,8 @@ impl Model for Storage {
             properties.push(Property::sometimes(
                 "fed by a snapshot, then by entries, over two crashes",
                 |model: &Storage, State { replica, crashes, .. }: &State| {
-                    let whole = replica.seen.index == model.entries.len() as u64;
-                    whole && replica.installed && replica.snapshot < replica.seen.index && *crashes == CRASHES_MAX
+                    let has_applied_all = replica.visible.index == model.entries.len() as u64;
+                    has_applied_all && replica.installed && replica.snapshot < replica.visible.index && *crashes == CRASHES_MAX
                 },
             ));
         }

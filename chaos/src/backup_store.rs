@@ -102,7 +102,7 @@ impl node::backup::Vault for BackupStore {
 
     fn list(&self, folder: &str) -> io::Result<Vec<String>> {
         let inner = self.inner();
-        let within = |(own, file)| if folder.is_empty() { Some(own) } else { (own == folder).then_some(file) };
+        let within = |(parent, file)| if folder.is_empty() { Some(parent) } else { (parent == folder).then_some(file) };
         let names: BTreeSet<&str> =
             inner.files.keys().filter_map(|name| name.split_once('/')).filter_map(within).collect();
         Ok(names.into_iter().map(str::to_string).collect())
@@ -110,10 +110,10 @@ impl node::backup::Vault for BackupStore {
 
     fn remove(&self, name: &str) -> io::Result<()> {
         let Inner { files, pruned, .. } = &mut *self.inner();
-        files.retain(|own, bytes| {
-            let stays = own != name && own.split_once('/').is_none_or(|(folder, _)| folder != name);
+        files.retain(|path, bytes| {
+            let stays = path != name && path.split_once('/').is_none_or(|(folder, _)| folder != name);
             if !stays {
-                pruned.insert(own.clone(), std::mem::take(bytes));
+                pruned.insert(path.clone(), std::mem::take(bytes));
             }
             stays
         });

@@ -142,9 +142,9 @@ fn recorded(bug: Bug) -> Option<Trial> {
 
 /// Replaces or adds a bug's line in a file of recorded seeds.
 fn record(file: &Path, bug: Bug, (trial, oracle): &Catch) -> std::io::Result<()> {
-    let (text, own) = (std::fs::read_to_string(file)?, format!("{bug} {trial} {oracle}"));
+    let (text, new_line) = (std::fs::read_to_string(file)?, format!("{bug} {trial} {oracle}"));
     let others = text.lines().filter(|line| line.split(' ').next() != Some(bug.name()));
-    let mut lines: Vec<&str> = others.chain([own.as_str()]).collect();
+    let mut lines: Vec<&str> = others.chain([new_line.as_str()]).collect();
     lines.sort_unstable();
     std::fs::write(file, lines.join("\n") + "\n")
 }

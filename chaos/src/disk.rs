@@ -160,7 +160,7 @@ impl Disk {
     /// Whether the incarnations on this disk show that `content` is an outdated copy of another node's disk.
     pub fn refutes(&self, node: NodeId, content: &MemoryEngine) -> bool {
         let logs = content.duplicate().log().ok().zip(self.copy().log().ok());
-        logs.is_some_and(|(copy, own)| raft::incarnation::is_outdated(node, &*copy, &*own).unwrap_or(false))
+        logs.is_some_and(|(copy, witness)| raft::incarnation::is_outdated(node, &*copy, &*witness).unwrap_or(false))
     }
 
     /// Two spool devices, which share this disk's speed, fullness and power failures.

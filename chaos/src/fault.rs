@@ -654,7 +654,7 @@ pub fn night(rng: &mut Rng) -> Fault {
 
 /// Draws the faults of a world.
 pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
-    let first: Vec<u64> = (1..=world.nodes).collect();
+    let founders: Vec<u64> = (1..=world.nodes).collect();
     let mut faults = Vec::new();
     let (from, to) = (world.settle_ms, world.settle_ms + world.faulty_ms);
     let count = rng.between(6, 20);
@@ -662,13 +662,13 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let mut weights: Vec<(u64, u64)> = [24u64, 4, 4, 6, 5, 5, 4, 5, 4, 4, 3, 3, 5, 5, 3, 6, 4, 6, 4, 6, 4, 4, 4]
         .iter()
         .enumerate()
-        .map(|(sort, weight)| (sort as u64, *weight))
+        .map(|(kind_number, weight)| (kind_number as u64, *weight))
         .collect();
-    weights.retain(|(sort, _)| *sort == 0 || rng.percent(60));
+    weights.retain(|(kind_number, _)| *kind_number == 0 || rng.percent(60));
     let all: u64 = weights.iter().map(|(_, weight)| weight).sum();
     // In a third of the worlds, faults hit only a minority of the nodes, so every query must be answered throughout.
-    let few = rng.percent(33).then(|| {
-        let mut nodes = first.clone();
+    let minority = rng.percent(33).then(|| {
+        let mut nodes = founders.clone();
         rng.shuffle(&mut nodes);
         nodes.truncate((world.nodes as usize - 1) / 2);
         nodes
@@ -679,19 +679,19 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
     for _ in 0..count {
         let at_ms = rng.between(from, to);
         let mut drawn = rng.below(all);
-        let mut sort = 0;
+        let mut kind_number = 0;
         for (this, weight) in &weights {
             if drawn < *weight {
-                sort = *this;
+                kind_number = *this;
                 break;
             }
             drawn -= weight;
         }
         let mut node = rng.between(1, world.nodes);
-        if let Some(few) = &few {
-            node = *rng.pick(few).unwrap_or(&node);
+        if let Some(minority) = &minority {
+            node = *rng.pick(minority).unwrap_or(&node);
             // These kinds affect all nodes or the membership.
-            if matches!(sort, 1 | 12 | 15 | 19 | 21 | 22) {
+            if matches!(kind_number, 1 | 12 | 15 | 19 | 21 | 22) {
                 continue;
             }
         }
@@ -700,7 +700,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
         let left =
             *rng.pick(&[Left::Nothing, Left::Nothing, Left::Part, Left::Torn, Left::All]).unwrap_or(&Left::Nothing);
         let side = |rng: &mut Rng, most: u64| {
-            let mut nodes = few.clone().unwrap_or_else(|| first.clone());
+            let mut nodes = minority.clone().unwrap_or_else(|| founders.clone());
             rng.shuffle(&mut nodes);
             nodes.truncate(rng.between(1, most.max(1)) as usize);
             nodes.sort_unstable();
@@ -708,7 +708,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
         };
         let groups = u64::from(world.records_groups) + 2;
         let group = world.group_number(rng.below(groups));
-        let kind = match sort {
+        let kind = match kind_number {
             0 => Kind::Crash { node, left, down_ms: rng.between(50, 5_000), silent: rng.percent(50) },
             1 => Kind::CrashAll { left, down_ms: rng.between(50, 2_000) },
             2 => Kind::Bounce { node },
@@ -755,7 +755,7 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
             }
             17 => {
                 // While the node is down, the others purge the log that it would need.
-                let others = first.iter().filter(|other| **other != node);
+                let others = founders.iter().filter(|other| **other != node);
                 faults
                     .extend(others.map(|other| Fault { at_ms: at_ms + 1_900, kind: Kind::Snapshot { node: *other } }));
                 Kind::CutTransfer { node, pieces: rng.between(1, 3), crash: rng.percent(50) }

@@ -125,14 +125,14 @@ mod tests {
     fn nothing_of_a_process_runs_after_the_millisecond_of_the_step_at_which_it_is_killed() {
         let (kill_switch, done) = (KillSwitch::default(), Arc::new(AtomicU32::new(0)));
         let mut process = Process::new("one".into(), Arc::new(WallClock::default()));
-        let (place, count) = (kill_switch.clone(), done.clone());
+        let (switch, count) = (kill_switch.clone(), done.clone());
         process.start(1, 1, async move {
             for _ in 0..3 {
-                let (place, count) = (place.clone(), count.clone());
+                let (switch, count) = (switch.clone(), count.clone());
                 tokio::spawn(async move {
-                    place.reached(Step::Queued);
+                    switch.reached(Step::Queued);
                     count.fetch_add(1, Ordering::Relaxed);
-                    place.reached(Step::Proposed);
+                    switch.reached(Step::Proposed);
                     count.fetch_add(10, Ordering::Relaxed);
                 });
                 tokio::time::sleep(Duration::from_millis(5)).await;

@@ -32,7 +32,7 @@ struct Example {
 }
 
 /// The longest runs of Latin letters and of the other script's letters.
-fn reach(script: Script) -> (usize, usize) {
+fn max_run_lengths(script: Script) -> (usize, usize) {
     match script {
         Script::Latin => (2, 2),
         Script::Han => (6, 1),
@@ -94,7 +94,7 @@ fn examples(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pai
 /// of each Latin run over all its pairs.
 pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pair]) -> Vec<(String, u16)> {
     let mut examples = examples(script, classes, counts, labelled);
-    let (source_max, target_max) = reach(script);
+    let (source_max, target_max) = max_run_lengths(script);
     let mut ids: HashMap<(String, String), u32> = HashMap::new();
     let mut pairs: Vec<(String, String)> = Vec::new();
     for example in &mut examples {
@@ -103,9 +103,9 @@ pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pa
             for j in 0..=m {
                 for a in 0..=source_max.min(n - i) {
                     for b in 0..=target_max.min(m - j) {
-                        let odd =
+                        let is_disallowed =
                             (a == 0 && b != 1) || (b == 0 && a > 2) || (script == Script::Han && (b == 0 || a == 0));
-                        if a + b == 0 || odd {
+                        if a + b == 0 || is_disallowed {
                             continue;
                         }
                         let key = (example.latin[i..i + a].iter().collect(), example.other[j..j + b].iter().collect());
@@ -149,7 +149,7 @@ pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pa
         let total: f64 = seen.iter().sum();
         chance = seen.iter().map(|seen| seen / total).collect();
     }
-    let mut alone: BTreeMap<&str, f64> = BTreeMap::new();
+    let mut latin_totals: BTreeMap<&str, f64> = BTreeMap::new();
     let mut rows = Vec::new();
     let shown = |text: &str| if text.is_empty() { "-".to_string() } else { text.to_string() };
     for (pair, chance) in pairs.iter().zip(&chance).filter(|(_, chance)| **chance > 0.0) {
@@ -157,10 +157,10 @@ pub fn learn(script: Script, classes: &[Equals], counts: &Counts, labelled: &[Pa
             rows.push((format!("{} {}", shown(&pair.0), shown(&pair.1)), bits(*chance)));
         }
         if !pair.0.is_empty() {
-            *alone.entry(&pair.0).or_default() += chance;
+            *latin_totals.entry(&pair.0).or_default() += chance;
         }
     }
-    rows.extend(alone.into_iter().map(|(source, chance)| (format!("{source} *"), bits(chance))));
+    rows.extend(latin_totals.into_iter().map(|(source, chance)| (format!("{source} *"), bits(chance))));
     rows.sort();
     rows
 }

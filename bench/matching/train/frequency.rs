@@ -156,15 +156,15 @@ impl Counts {
         let mut rows = Vec::new();
         for (run, count) in &runs {
             let letters: Vec<char> = run.chars().collect();
-            let (before, need) = match letters.len() {
+            let (before, min_count) = match letters.len() {
                 1 if letters[0] == '$' => continue,
                 1 => (search::script::Script::of(letters[0]).code().to_string(), 1.0),
                 2 => (letters[..1].iter().collect(), 4.0),
                 _ => (letters[..2].iter().collect::<String>(), 12.0),
             };
             // A run whose context was never counted gets no row.
-            if let Some(first) = contexts.get(&before).filter(|_| *count >= need) {
-                rows.push((run.clone(), bits(count / (first + 2.0))));
+            if let Some(context_count) = contexts.get(&before).filter(|_| *count >= min_count) {
+                rows.push((run.clone(), bits(count / (context_count + 2.0))));
             }
         }
         rows.sort();

@@ -66,7 +66,7 @@ fn weight(pair: &Pair, tables: &Tables) -> u32 {
 /// The probability that a pair labelled as the same name has a higher weight than a pair labelled as different.
 /// `different` is sorted.
 fn area_under_curve(same: &[u32], different: &[u32]) -> f64 {
-    let twice_below = |own: &u32| different.partition_point(|it| it < own) + different.partition_point(|it| it <= own);
+    let twice_below = |same_weight: &u32| different.partition_point(|it| it < same_weight) + different.partition_point(|it| it <= same_weight);
     same.iter().map(twice_below).sum::<usize>() as f64 / (2 * same.len() * different.len()) as f64
 }
 

@@ -29,9 +29,9 @@ const BEHIND: &str = "portcullis_record_index_behind";
 const POLL: Duration = Duration::from_secs(1);
 /// The longest wait for an index that does not change. After a merge, the indexer pauses for three times its duration.
 const STALL_MAX: Duration = Duration::from_secs(300);
-/// A prime, so that its multiples spread the sought crossings over all that were loaded.
+/// A prime, so that its multiples spread the crossings that are searched for over all that were loaded.
 const STRIDE: usize = 1_000_003;
-const SOUGHT_MAX: usize = 10_000;
+const TARGETS_MAX: usize = 10_000;
 const CONSONANTS: &[u8] = b"bcdfghjklmnpqrstvwxz";
 
 /// What was measured.
@@ -53,7 +53,7 @@ pub struct NameSearch {
 struct Searches {
     name: &'static str,
     answered: u64,
-    /// Answers with the sought crossing on their first page.
+    /// Answers whose first page has the crossing that was searched for.
     found: u64,
     /// Answers that said that something was not searched.
     incomplete: u64,
@@ -96,9 +96,9 @@ pub async fn measure(
     note(format!("indexed {index_seconds:.0} s after the load, in {index_bytes_per_crossing:.0} bytes per crossing"));
 
     // Each kind of search looks for different crossings, so that none finds its records cached.
-    let spread = |first: usize| (first..first + SOUGHT_MAX).map(move |step| step * STRIDE % crossings);
+    let spread = |first: usize| (first..first + TARGETS_MAX).map(move |step| step * STRIDE % crossings);
     let exact = Vec::from_iter(spread(0).map(|number| (number, names[number].clone())));
-    let misspelt = spread(SOUGHT_MAX).filter_map(|number| Some((number, misspell(&names[number], number)?)));
+    let misspelt = spread(TARGETS_MAX).filter_map(|number| Some((number, misspell(&names[number], number)?)));
     let most_common_name = most_common(&names).to_string();
     let bearers = names.iter().enumerate().filter(|(_, name)| **name == most_common_name);
     let kinds = [
@@ -107,11 +107,11 @@ pub async fn measure(
         ("most common name", bearers.map(|(number, name)| (number, name.clone())).collect()),
     ];
     let (officer, (warm_up, time), mut searches) = (client(cluster, 0)?, args.times(), Vec::new());
-    for (name, sought) in &kinds {
-        let mut sought = sought.iter().cycle();
-        search(name, &officer, &mut sought, warm_up).await?;
+    for (name, targets) in &kinds {
+        let mut targets = targets.iter().cycle();
+        search(name, &officer, &mut targets, warm_up).await?;
         let _window = measuring(name);
-        searches.push(search(name, &officer, &mut sought, time).await?);
+        searches.push(search(name, &officer, &mut targets, time).await?);
     }
     Ok(NameSearch {
         nodes,
@@ -138,8 +138,8 @@ fn traveller(number: usize, name: &str) -> Traveller {
 /// consonant.
 fn misspell(name: &str, choice: usize) -> Option<String> {
     let consonant = |letter: u8| CONSONANTS.iter().position(|it| *it == letter);
-    let places = Vec::from_iter(name.bytes().enumerate().filter_map(|(at, letter)| Some((at, consonant(letter)?))));
-    let (at, old) = places[choice.checked_rem(places.len())?];
+    let consonants = Vec::from_iter(name.bytes().enumerate().filter_map(|(at, letter)| Some((at, consonant(letter)?))));
+    let (at, old) = consonants[choice.checked_rem(consonants.len())?];
     let new = CONSONANTS[(old + 1 + choice % (CONSONANTS.len() - 1)) % CONSONANTS.len()];
     Some(format!("{}{}{}", &name[..at], char::from(new), &name[at + 1..]))
 }
@@ -169,16 +169,16 @@ async fn until_indexed(cluster: &Cluster, crossings: usize) -> Result<f64, Bench
     Err(BenchError::Cluster(format!("the record indexes stay behind, at {seen:?} of {crossings} crossings")))
 }
 
-/// Searches for one crossing after the other. `sought` has the number of each, and the name to ask for.
+/// Searches for one crossing after the other. `targets` has the number of each, and the name to ask for.
 async fn search<'a>(
     name: &'static str,
     officer: &Client,
-    sought: &mut impl Iterator<Item = &'a (usize, String)>,
+    targets: &mut impl Iterator<Item = &'a (usize, String)>,
     time: Duration,
 ) -> Result<Searches, BenchError> {
     let (until, mut took) = (Instant::now() + time, latencies()?);
     let (mut found, mut incomplete, mut errors) = (0, 0, 0);
-    for (number, text) in sought.take_while(|_| Instant::now() < until) {
+    for (number, text) in targets.take_while(|_| Instant::now() < until) {
         let id = RecordId::of_source(&format!("crossing CBP {SOURCE}"), &number.to_string()).to_string();
         let question = Some(v1::ScreenRequest { name: text.clone(), ..Default::default() });
         let begun = Instant::now();

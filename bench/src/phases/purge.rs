@@ -79,14 +79,14 @@ async fn span(
     name: &'static str,
     work: &mut impl Iterator<Item = (Client, v1::InspectRequest)>,
     per_second: u32,
-    lasts: impl Future<Output = Result<u64, BenchError>>,
+    activity: impl Future<Output = Result<u64, BenchError>>,
 ) -> Result<Span, BenchError> {
     let _window = measuring(name);
     let (begun, mut pace, mut tasks) = (Instant::now(), interval(Duration::from_secs(1) / per_second), JoinSet::new());
-    let mut lasts = std::pin::pin!(lasts);
+    let mut activity = std::pin::pin!(activity);
     let purged = loop {
         let due = tokio::select! {
-            purged = &mut lasts => break purged?,
+            purged = &mut activity => break purged?,
             due = pace.tick() => due,
         };
         if let Some((lane, call)) = work.next() {
@@ -94,9 +94,9 @@ async fn span(
         }
     };
     let (seconds, mut took, mut errors) = (begun.elapsed().as_secs_f64(), latencies()?, 0);
-    for (is_whole, time) in tasks.join_all().await {
+    for (is_complete, time) in tasks.join_all().await {
         took.saturating_record(time.as_micros() as u64);
-        errors += u64::from(!is_whole);
+        errors += u64::from(!is_complete);
     }
     Ok(Span { name, seconds, purged, inspections: took.len(), latency_ms: Latency::of(&took), errors })
 }

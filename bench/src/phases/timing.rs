@@ -52,9 +52,9 @@ pub async fn measure(cluster: &Cluster, list: &Path, supply: &Supply, args: &Arg
     while hidden.len() < NAMES {
         let (other, secret) = (supply.lookout(), v1::CreateLookoutRequest { level: "4".into(), ..supply.lookout() });
         // Vehicles have no name.
-        let (Some(other), Some(own)) = (name_of(&other), name_of(&secret)) else { continue };
-        absent.push(other);
-        hidden.push(own);
+        let (Some(absent_name), Some(hidden_name)) = (name_of(&other), name_of(&secret)) else { continue };
+        absent.push(absent_name);
+        hidden.push(hidden_name);
         supervisor.create_lookout(secret).await?;
     }
     settle(cluster).await?;
@@ -156,7 +156,7 @@ pub fn to_text(it: &Timing) -> String {
         "95 of 100 resamples",
         "signed rank z",
     ];
-    table("Time of an answer, by whether the name stands in level 4 records of others", head, &[row])
+    table("Time of an answer, by whether the name occurs in others' level 4 records", head, &[row])
 }
 
 #[cfg(test)]
@@ -169,8 +169,8 @@ mod tests {
         let drawn = |set: u64, slower: f64| -> Vec<Vec<(f64, f64)>> {
             let mut rng = Rng::new(1, DOMAIN, set);
             let one = |rng: &mut Rng| {
-                let own = rng.below(200) as f64 - 99.5;
-                (0..20).map(|_| (rng.below(1_000) as f64 + own + slower, rng.below(1_000) as f64)).collect()
+                let pair_offset = rng.below(200) as f64 - 99.5;
+                (0..20).map(|_| (rng.below(1_000) as f64 + pair_offset + slower, rng.below(1_000) as f64)).collect()
             };
             (0..NAMES).map(|_| one(&mut rng)).collect()
         };

@@ -16,20 +16,20 @@ const RESTART_MS: u64 = 2_000;
 impl Driver {
     /// Restarts a node whatever made it stop, since in these worlds stopping is always allowed.
     pub(super) fn restart_regardless(&mut self, id: u64, ended: &Ended, now: u64) {
-        let is_own_choice = ended.exit_code != 0;
-        if is_own_choice {
+        let stopped_itself = ended.exit_code != 0;
+        if stopped_itself {
             self.trace.mark(STOPPED);
         }
         // A node with neither data nor its first-start flags does not know its cluster, so it cannot present its backup
         // store to any other node.
         let has_data = self.nodes.get(&id).is_some_and(|node| node.disk.has_data().unwrap_or(false));
-        if is_own_choice && (has_data || !self.world.drops_first_start_flags) {
+        if stopped_itself && (has_data || !self.world.drops_first_start_flags) {
             self.evidence.stopped_by_itself(id);
         }
         let is_sound = !self.monitor.seen().replaced.contains(&id) && !self.monitor.seen().rotted(id);
         if let Some(node) = self.nodes.get_mut(&id) {
-            node.intended = IntendedState::DownUntil(now + if is_own_choice { RESTART_MS } else { 500 });
-            node.gave_up = is_own_choice && is_sound && self.evidence.was_member(id);
+            node.intended = IntendedState::DownUntil(now + if stopped_itself { RESTART_MS } else { 500 });
+            node.gave_up = stopped_itself && is_sound && self.evidence.was_member(id);
         }
     }
 

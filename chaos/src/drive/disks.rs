@@ -26,9 +26,9 @@ impl Driver {
         let knows = |witness: &u64| {
             *witness == id || self.nodes.get(witness).is_some_and(|it| it.disk.refutes(NodeId(id), &content))
         };
-        let is_known = voters.get(&GroupId::Directory).is_some_and(|voters| voters.iter().all(knows));
-        let is_promised = is_minority && is_known && !self.orders.changes_pending();
-        if !is_promised && self.world.family != Family::Beyond {
+        let is_detectable = voters.get(&GroupId::Directory).is_some_and(|voters| voters.iter().all(knows));
+        let is_survivable = is_minority && is_detectable && !self.orders.changes_pending();
+        if !is_survivable && self.world.family != Family::Beyond {
             return false;
         }
         self.evidence.lost(id, is_copy, self.trace.now_ms());

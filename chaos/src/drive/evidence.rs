@@ -130,37 +130,37 @@ impl Evidence {
     /// Why a GO was wrong. None if it is excused.
     pub fn against(&self, Cleared { listed, node, begun_ms }: &Cleared) -> Option<String> {
         let losses = Vec::from_iter(self.losses.iter().filter(|loss| loss.back_to_ms <= listed.acknowledged_ms));
-        let own = self.nodes.get(node);
+        let answering_node = self.nodes.get(node);
         if losses.is_empty() {
             return Some("no disk has lost it".into());
         }
         if self.holds(*node, listed.id) {
             return Some("the node itself had it".into());
         }
-        if own.is_some_and(|it| it.backed_up.contains_key(&listed.id)) {
+        if answering_node.is_some_and(|it| it.backed_up.contains_key(&listed.id)) {
             return Some("the node's backup has it".into());
         }
         // A backup store reveals a member's rollback only if it has an incarnation of that member from after the copy.
-        let since_ms = losses.iter().map(|loss| loss.back_to_ms).chain(own.and_then(|it| it.member_ms)).max();
+        let since_ms = losses.iter().map(|loss| loss.back_to_ms).chain(answering_node.and_then(|it| it.member_ms)).max();
         let last_loss_ms = losses.iter().map(|loss| loss.at_ms).max().unwrap_or(0);
         let could_warn = |witness: &Witness| {
-            let in_reach_ms = witness.down_ms.max(self.cut_ms).max(own.map_or(0, |it| it.away_ms)).max(last_loss_ms);
+            let reachable_since_ms = witness.down_ms.max(self.cut_ms).max(answering_node.map_or(0, |it| it.away_ms)).max(last_loss_ms);
             witness.backed_up.get(&listed.id).zip(since_ms).is_some_and(|(ms, since_ms)| since_ms + DURABLE_MS <= *ms)
-                && in_reach_ms + GRACE_MS <= *begun_ms
+                && reachable_since_ms + GRACE_MS <= *begun_ms
         };
         if let Some((id, _)) = self.nodes.iter().find(|(_, witness)| could_warn(witness)) {
             return Some(format!("the backup of node {id} has it"));
         }
         self.nodes.iter().filter(|(_, it)| it.held.contains_key(&listed.id)).find_map(|(id, witness)| {
-            let in_reach_ms = witness.away_ms.max(self.cut_ms);
+            let reachable_since_ms = witness.away_ms.max(self.cut_ms);
             // A starting node must ask the members that it knows. A member that it does not know has to find it first.
             let could_be_asked = losses.iter().all(|loss| {
-                in_reach_ms < loss.at_ms && witness.member_ms.is_some_and(|ms| ms + DURABLE_MS <= loss.back_to_ms)
+                reachable_since_ms < loss.at_ms && witness.member_ms.is_some_and(|ms| ms + DURABLE_MS <= loss.back_to_ms)
             });
-            let could_object = in_reach_ms.max(own.map_or(0, |it| it.away_ms)) + GRACE_MS <= *begun_ms
+            let could_object = reachable_since_ms.max(answering_node.map_or(0, |it| it.away_ms)) + GRACE_MS <= *begun_ms
                 && losses.iter().all(|loss| loss.at_ms + GRACE_MS <= *begun_ms);
             (could_be_asked || could_object)
-                .then(|| format!("node {id} had it, and was in reach from {in_reach_ms} ms"))
+                .then(|| format!("node {id} had it, and was in reach from {reachable_since_ms} ms"))
         })
     }
 }

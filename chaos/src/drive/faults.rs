@@ -27,6 +27,7 @@ pub(super) enum Heal {
     Latency(u64, u64),
     Release(u64, u64),
     Sync(u64),
+    /// The node's full disk has free space again.
     Room(u64),
     Mirrors(u64),
     Clock(u64, i64),
@@ -199,7 +200,7 @@ impl Driver {
 
     fn fault(&mut self, sim: &mut Sim<'_>, kind: Kind, now: u64) {
         event!(self.trace, "fault {kind:?}");
-        let hit = match &kind {
+        let has_target = match &kind {
             Kind::Crash { node, .. }
             | Kind::KillAt { node, .. }
             | Kind::Bounce { node }
@@ -217,7 +218,7 @@ impl Driver {
         let name = kind.name();
         let erratic_ms = if let Kind::Delay { for_ms, .. } = kind { for_ms } else { 0 };
         self.changes.push((now, now + erratic_ms));
-        if hit && self.try_inject(sim, kind, now) {
+        if has_target && self.try_inject(sim, kind, now) {
             self.trace.mark(&format!("fault: {name}"));
         }
     }
@@ -423,9 +424,9 @@ impl Driver {
                 if self.is_in_a_layout(node) {
                     return self.try_inject(sim, Kind::Split { nodes: vec![node], for_ms }, now);
                 }
-                let again = crate::fault::Fault { at_ms: now + 50, kind };
-                if again.at_ms < self.world.calm_at_ms() {
-                    self.faults.insert(self.faults.partition_point(|it| it.at_ms <= again.at_ms), again);
+                let retry = crate::fault::Fault { at_ms: now + 50, kind };
+                if retry.at_ms < self.world.calm_at_ms() {
+                    self.faults.insert(self.faults.partition_point(|it| it.at_ms <= retry.at_ms), retry);
                 }
                 return false;
             }

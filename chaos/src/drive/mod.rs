@@ -423,9 +423,9 @@ impl Driver {
 
     fn add_host(&mut self, sim: &mut Sim<'_>, id: u64, joins: bool) {
         let bridge = self.host(sim, &name(id));
-        let has_steps = self.world.family == Family::Beyond
+        let has_clock_steps = self.world.family == Family::Beyond
             || self.world.faults.iter().any(|fault| matches!(fault.kind, Kind::ClockStep { .. }));
-        let clock = Arc::new(if has_steps { WallClock::with_uptime() } else { WallClock::default() });
+        let clock = Arc::new(if has_clock_steps { WallClock::with_uptime() } else { WallClock::default() });
         clock.jump_ms(-self.early_ms);
         let mut process = Process::new(name(id), clock.clone());
         if let Some((drift, ahead)) = self.world.clocks.get(id as usize - 1) {
@@ -488,12 +488,12 @@ impl Driver {
         let (network, side) = wire();
         *node.bridge.lock().unwrap_or_else(PoisonError::into_inner) = Some(side);
         sim.bounce(name(id));
-        let known = node.incarnation > 1 && raft::storage::Engine::has_data(&node.disk).unwrap_or(false);
-        let join = if node.joins && !known { join } else { None };
+        let has_data_from_before = node.incarnation > 1 && raft::storage::Engine::has_data(&node.disk).unwrap_or(false);
+        let join = if node.joins && !has_data_from_before { join } else { None };
         let mut config = host::config(&self.world, id, join);
         config.level = node.level;
-        let has_had_data = known || self.monitor.seen().replaced.contains(&id);
-        if (node.joins && known) || (self.world.drops_first_start_flags && has_had_data) {
+        let has_had_data = has_data_from_before || self.monitor.seen().replaced.contains(&id);
+        if (node.joins && has_data_from_before) || (self.world.drops_first_start_flags && has_had_data) {
             config.start = node::config::Start::Known;
         }
         let domain = mix(id, node.incarnation);
@@ -630,11 +630,11 @@ impl Driver {
                 event!(self.trace, "ended {id} {} {}", ended.exit_code, ended.reason);
                 self.ended(sim, id, ended, now);
             }
-            let again = self
+            let is_due_to_restart = self
                 .nodes
                 .get(&id)
                 .is_some_and(|node| matches!(node.intended, IntendedState::DownUntil(at) if at <= now));
-            if again {
+            if is_due_to_restart {
                 self.start(sim, id);
             }
         }

@@ -51,19 +51,20 @@ impl Driver {
         let (disk, voters) = (host.disk.clone(), self.voters());
         // A group without voters is about to be founded, perhaps by this node.
         let can_spare = |voters: &BTreeSet<u64>| voters.len() >= if voters.contains(&node) { 3 } else { 1 };
+        // Whether a node has heard from this one since the copy was made, and so would notice the rollback.
         let knows = |witness: &u64| {
             *witness == node || self.nodes.get(witness).is_some_and(|it| it.disk.refutes(NodeId(node), &content))
         };
         let is_ready =
             !voters.is_empty() && voters.values().all(can_spare) && !self.orders.busy() && !self.is_splitting();
-        let is_known = is_ready && voters.get(&GroupId::Directory).is_some_and(|voters| voters.iter().all(knows));
-        if !is_ready || !(is_known || is_copy) {
+        let is_detectable = is_ready && voters.get(&GroupId::Directory).is_some_and(|voters| voters.iter().all(knows));
+        if !is_ready || !(is_detectable || is_copy) {
             let at_ms = now + RETRY_MS;
-            let place = self.faults.partition_point(|fault| fault.at_ms <= at_ms);
-            self.faults.insert(place, Fault { at_ms, kind: Kind::Readmit(readmission) });
+            let index = self.faults.partition_point(|fault| fault.at_ms <= at_ms);
+            self.faults.insert(index, Fault { at_ms, kind: Kind::Readmit(readmission) });
             return false;
         }
-        if loss == Loss::Marked || !is_known {
+        if loss == Loss::Marked || !is_detectable {
             drop(content.write_file(OUTDATED_FILE, &[]));
             self.trace.mark("readmission of a marked copy");
         } else {

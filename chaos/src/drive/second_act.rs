@@ -77,7 +77,7 @@ pub struct Stage {
 
 impl Stage {
     /// Has the driver do something before the next millisecond.
-    async fn ask<T: Send + 'static>(
+    async fn on_driver<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Driver, &mut Sim<'_>, u64) -> T + Send + 'static,
     ) -> T {
@@ -94,18 +94,18 @@ impl Stage {
     /// Runs a command that needs no cluster, while time stands still. The command runs outside any tokio runtime, so it
     /// may start its own.
     pub async fn offline<T: Send + 'static>(&self, command: impl FnOnce() -> T + Send + 'static) -> T {
-        self.ask(|_, _, _| command()).await
+        self.on_driver(|_, _, _| command()).await
     }
 
     /// Begins a fault. Faults that need the operators have no effect, since those are gone. `LoseNode` ends a node for
     /// good.
     pub async fn fault(&self, kind: Kind) {
-        self.ask(|driver, _, at_ms| driver.faults.push_back(Fault { at_ms, kind })).await;
+        self.on_driver(|driver, _, at_ms| driver.faults.push_back(Fault { at_ms, kind })).await;
     }
 
     /// Ends every fault that would end by itself.
     pub async fn heal(&self) {
-        self.ask(|driver, _, now| {
+        self.on_driver(|driver, _, now| {
             let heals = std::mem::take(&mut driver.heals).into_values().flatten().collect();
             driver.heals.insert(now, heals);
         })
@@ -114,7 +114,7 @@ impl Stage {
 
     /// Has a node propose a command to the directory. The outcome shows only in the state.
     pub async fn propose(&self, node: u64, command: Command) {
-        self.ask(move |driver, _, _| {
+        self.on_driver(move |driver, _, _| {
             let Some(host) = driver.nodes.get(&node) else { return };
             let Some(groups) = host.slot.inside().groups.clone() else { return };
             host.process.spawn(async move {
@@ -128,32 +128,32 @@ impl Stage {
 
     /// The nodes whose process runs.
     pub async fn living(&self) -> Vec<u64> {
-        self.ask(|driver, _, _| driver.living()).await
+        self.on_driver(|driver, _, _| driver.living()).await
     }
 
     /// The voters of each group, by its most advanced copy on a running node.
     pub async fn voters(&self) -> BTreeMap<GroupId, BTreeSet<u64>> {
-        self.ask(|driver, _, _| driver.voters()).await
+        self.on_driver(|driver, _, _| driver.voters()).await
     }
 
     /// A running node's replicas and mirrors, to read their states. Do not keep them, and call nothing that waits.
     pub async fn groups(&self, node: u64) -> Option<Groups> {
-        self.ask(move |driver, _, _| driver.nodes.get(&node)?.slot.inside().groups.clone()).await
+        self.on_driver(move |driver, _, _| driver.nodes.get(&node)?.slot.inside().groups.clone()).await
     }
 
     /// By node, where it keeps or kept backups.
     pub async fn backup_stores(&self) -> BTreeMap<u64, BackupStore> {
-        self.ask(|driver, _, _| driver.backup_stores.clone()).await
+        self.on_driver(|driver, _, _| driver.backup_stores.clone()).await
     }
 
     /// Changes a node's configuration for all later starts.
     pub async fn set_up(&self, node: u64, setup: impl Fn(&mut Config, &mut Env) + Send + 'static) {
-        self.ask(move |driver, _, _| drop(driver.setups.insert(node, Box::new(setup)))).await;
+        self.on_driver(move |driver, _, _| drop(driver.setups.insert(node, Box::new(setup)))).await;
     }
 
     /// Starts a new node on a disk with this content. Call [`Stage::set_up`] first, or it founds a cluster.
     pub async fn start_on(&self, node: u64, content: MemoryEngine) {
-        self.ask(move |driver, sim, now| {
+        self.on_driver(move |driver, sim, now| {
             driver.add_host(sim, node, false);
             driver.nodes.get(&node).into_iter().for_each(|host| host.disk.replace_content(&content));
             driver.set_latencies(sim);

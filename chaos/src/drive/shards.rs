@@ -79,13 +79,13 @@ impl Driver {
     /// copy of the group to have reached the group's watch mark (a log index that covers every acknowledged change to
     /// its watch set), so that the others can catch up from it. A mirror with all documents can catch up only from a
     /// copy that has them too.
-    pub(super) fn serving_without_a_shard(&self, well: &BTreeSet<u64>) -> Option<BTreeSet<u64>> {
-        let copies = Vec::from_iter(well.iter().filter_map(|node| self.groups_of(*node)));
+    pub(super) fn serving_without_a_shard(&self, healthy: &BTreeSet<u64>) -> Option<BTreeSet<u64>> {
+        let copies = Vec::from_iter(healthy.iter().filter_map(|node| self.groups_of(*node)));
         let directory = copies.first()?.get(GroupId::Directory).ok()?;
         let marks = directory.read(|state| WATCH_MARKS.get(state.0, &())).ok()??;
-        let (voters, is_well) = (self.voters(), |node: u64| well.contains(&node));
+        let (voters, is_healthy) = (self.voters(), |node: u64| healthy.contains(&node));
         let lost =
-            Vec::from_iter(voters.iter().filter(|(id, voters)| id.is_records() && !has_quorum(voters, &is_well)));
+            Vec::from_iter(voters.iter().filter(|(id, voters)| id.is_records() && !has_quorum(voters, &is_healthy)));
         let has_source = |id: GroupId, needs_documents: bool| {
             let sources = copies.iter().filter_map(|groups| groups.get(id).ok());
             let sources = sources.filter(|it| !needs_documents || it.has_all_documents());
@@ -96,7 +96,7 @@ impl Driver {
                 |id: GroupId| self.groups_of(*node).is_some_and(|it| it.get(id).is_ok_and(|it| it.has_all_documents()));
             lost.iter().all(|(id, _)| has_source(**id, has_documents(**id)))
         };
-        let bridging = BTreeSet::from_iter(well.iter().copied().filter(can_catch_up));
-        (can_answer(&voters, &is_well) && !lost.is_empty() && !bridging.is_empty()).then_some(bridging)
+        let serving = BTreeSet::from_iter(healthy.iter().copied().filter(can_catch_up));
+        (can_answer(&voters, &is_healthy) && !lost.is_empty() && !serving.is_empty()).then_some(serving)
     }
 }

@@ -50,13 +50,13 @@ impl Driver {
         let cut = |a: u64, b: u64| !cuts.is_empty() && (one_way(a, b) || one_way(b, a));
         // A node cut off from half of the others is unhealthy. The rest are unhealthy only if they are cut off from
         // each other.
-        let is_lone = |a: &u64| members.iter().filter(|b| *b != a && cut(*a, **b)).count() * 2 >= members.len();
-        let lone: BTreeSet<u64> = members.iter().copied().filter(is_lone).collect();
-        let is_apart = |a: u64| lone.contains(&a) || members.iter().any(|b| *b != a && !lone.contains(b) && cut(a, *b));
-        let apart: BTreeSet<u64> = members.iter().copied().filter(|node| is_apart(*node)).collect();
+        let is_isolated = |a: &u64| members.iter().filter(|b| *b != a && cut(*a, **b)).count() * 2 >= members.len();
+        let isolated: BTreeSet<u64> = members.iter().copied().filter(is_isolated).collect();
+        let is_cut_off = |a: u64| isolated.contains(&a) || members.iter().any(|b| *b != a && !isolated.contains(b) && cut(a, *b));
+        let cut_off: BTreeSet<u64> = members.iter().copied().filter(|node| is_cut_off(*node)).collect();
         let mut serving = 0;
         for node in self.nodes.values_mut() {
-            let runs = node.process.is_alive() && !node.process.is_paused() && !apart.contains(&node.id);
+            let runs = node.process.is_alive() && !node.process.is_paused() && !cut_off.contains(&node.id);
             serving += usize::from(runs);
             let well =
                 runs && node.intended == IntendedState::Up && !node.stopping && node.slot.inside().groups.is_some();
@@ -136,9 +136,9 @@ impl Driver {
         let seen = self.monitor.seen();
         let audit = seen.committed.iter().filter(|(group, _)| matches!(group, GroupId::Audit(_)));
         let due = self.to_back_up.get_or_insert_with(|| audit.map(|(group, index)| (*group, *index)).collect());
-        let sound = Vec::from_iter(self.nodes.values().filter(|node| !seen.rotted(node.id)));
+        let undamaged = Vec::from_iter(self.nodes.values().filter(|node| !seen.rotted(node.id)));
         drop(seen);
-        for groups in sound.iter().filter_map(|node| node.slot.inside().groups.clone()) {
+        for groups in undamaged.iter().filter_map(|node| node.slot.inside().groups.clone()) {
             due.retain(|group, index| !groups.get(*group).is_ok_and(|group| group.backup_end() >= *index));
         }
         !due.is_empty()

@@ -230,7 +230,7 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
         let groups = node.groups().clone();
         drop(tokio::spawn(async move { reset::keep_peers(&groups, &*storage).await }));
     }
-    let mut looks = 0u64;
+    let mut samples = 0u64;
     loop {
         tokio::select! {
             biased;
@@ -249,9 +249,9 @@ pub async fn live(config: Config, env: Env, options: Options, slot: Slot, trace:
                 return end(&slot, &error);
             }
             () = tokio::time::sleep(SAMPLE_INTERVAL) => {
-                looks += 1;
+                samples += 1;
                 note_copies(node.groups(), &slot);
-                if looks.is_multiple_of(QUEUE_SAMPLE_EVERY) {
+                if samples.is_multiple_of(QUEUE_SAMPLE_EVERY) {
                     note_queues(&node, &slot);
                 }
             }

@@ -109,11 +109,11 @@ pub async fn measure(cluster: &mut Cluster, dir: &Path, supply: &Supply, args: &
 /// If there are too few calls for that rate, each is repeated until the next one is due.
 fn schedule(times: &[f64], length: Duration, peak: f64) -> Vec<(Duration, usize)> {
     let in_hour = |hour: u32| times.iter().filter(|time| (*time * 24.0) as u32 == hour).count();
-    let each = peak * length.as_secs_f64() / 24.0 / (0..24).map(in_hour).max().unwrap_or(1).max(1) as f64;
+    let repeats = peak * length.as_secs_f64() / 24.0 / (0..24).map(in_hour).max().unwrap_or(1).max(1) as f64;
     let due = |number: usize| {
-        let place = number as f64 / each;
-        let (time, next) = (times.get(place as usize)?, times.get(place as usize + 1).unwrap_or(&1.0));
-        Some((length.mul_f64(time + (next - time) * place.fract()), place as usize))
+        let position = number as f64 / repeats;
+        let (time, next) = (times.get(position as usize)?, times.get(position as usize + 1).unwrap_or(&1.0));
+        Some((length.mul_f64(time + (next - time) * position.fract()), position as usize))
     };
     (0..).map_while(due).collect()
 }
@@ -145,7 +145,7 @@ async fn travellers(
         tasks.spawn(async move {
             let request = inspect_request(crossing);
             let answered = lane.inspect(request.clone()).await;
-            let checked = answered.as_ref().map_err(code).and_then(|answer| whole(answer, &truth));
+            let checked = answered.as_ref().map_err(code).and_then(|answer| complete_answer(answer, &truth));
             let mut done = vec![Done::now(who, begun, due, checked.map(Some))];
             // Only inland crossings are timed: a port that is cut off (an island) queues its crossings for later
             // delivery.
@@ -160,7 +160,7 @@ async fn travellers(
     tasks.join_all().await.into_iter().flatten().collect()
 }
 
-fn whole(answer: &v1::InspectResponse, truth: &[generator::border::Truth]) -> Result<Answer, String> {
+fn complete_answer(answer: &v1::InspectResponse, truth: &[generator::border::Truth]) -> Result<Answer, String> {
     if answer.partial {
         return Err("partial".to_string());
     }
@@ -196,7 +196,7 @@ fn written<T>(result: Result<T, ClientError>) -> Result<Option<Answer>, String> 
 /// Formats the results as tables.
 pub fn to_text(Day { ceiling, tally, wanted, missed, answers_without_event }: &Day) -> String {
     format!(
-        "{}\n\nThe busiest hour had {} primaries a second. Of {wanted} calls about somebody wanted, {missed} let him go; \
+        "{}\n\nThe busiest hour had {} primaries a second. Of {wanted} calls about somebody wanted, {missed} referred nobody; \
          {answers_without_event} answers have no event.\n{}",
         tally.to_text(),
         figure(ceiling.per_second / HEADROOM),

@@ -101,11 +101,11 @@ impl Port {
         self.until(|status| status.connected && status.spooled == 0).await
     }
 
-    async fn until(&self, is_so: impl Fn(&v1::IslandStatusResponse) -> bool) -> Result<(), BenchError> {
-        let look = async || match self.operator.island_status().await? {
-            status if is_so(&status) => Ok(()),
+    async fn until(&self, condition: impl Fn(&v1::IslandStatusResponse) -> bool) -> Result<(), BenchError> {
+        let poll = async || match self.operator.island_status().await? {
+            status if condition(&status) => Ok(()),
             status => Err(BenchError::Cluster(format!("the port stays at {status:?}"))),
         };
-        eventually(look).await
+        eventually(poll).await
     }
 }

@@ -123,7 +123,7 @@ pub async fn measure(
     let recipe = Recipe { groups, ..Recipe::new("cluster", contents) };
     let mut store = Store::new(args, program, dir.join("national"));
     let (cluster, loaded) = match store.resume::<Loaded>(&recipe).await? {
-        Some(kept) => kept,
+        Some(resumed) => resumed,
         None => {
             let mut cluster = store.start(&recipe).await?;
             let loaded = Box::pin(loading::load(&mut cluster, population, roster, args)).await?;

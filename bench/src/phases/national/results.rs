@@ -24,11 +24,11 @@ pub struct Line {
 }
 
 impl Line {
-    /// `is_whole` means that the run had the national size in everything that the figure depends on. Otherwise the
+    /// `is_national_size` means that the run had the national size in everything that the figure depends on. Otherwise the
     /// national figure is the extrapolation `scaled`, if there is one.
-    fn new(name: impl Into<String>, in_this_run: f64, is_whole: bool, scaled: Option<f64>) -> Self {
+    fn new(name: impl Into<String>, in_this_run: f64, is_national_size: bool, scaled: Option<f64>) -> Self {
         let (national, basis) = match scaled {
-            _ if is_whole => (Some(in_this_run), MEASURED),
+            _ if is_national_size => (Some(in_this_run), MEASURED),
             Some(_) => (scaled, SCALED),
             None => (None, NOT_SCALED),
         };
@@ -61,15 +61,15 @@ fn shortfall(loaded: &Loaded, each: impl Fn(&Stage) -> f64) -> f64 {
 }
 
 fn stored(loaded: &Loaded, footprint: &Footprint) -> Vec<Line> {
-    let is_whole = stages(loaded).into_iter().all(|(_, stage, goal)| stage.count == goal);
+    let is_national_size = stages(loaded).into_iter().all(|(_, stage, goal)| stage.count == goal);
     let line = |(name, of): (&str, Part)| {
         let scaled = of(footprint) + shortfall(loaded, |stage| stage.each(of));
-        Line::new(format!("{name}, GB"), of(footprint) / GB, is_whole, Some(scaled / GB))
+        Line::new(format!("{name}, GB"), of(footprint) / GB, is_national_size, Some(scaled / GB))
     };
     let seconds: f64 = stages(loaded).into_iter().map(|(_, stage, _)| stage.seconds).sum();
     let scaled = seconds + shortfall(loaded, |stage| stage.seconds / f64::from(stage.count));
     let mut lines = Vec::from(PARTS.map(line));
-    lines.push(Line::new("loading, minutes", seconds / 60.0, is_whole, Some(scaled / 60.0)));
+    lines.push(Line::new("loading, minutes", seconds / 60.0, is_national_size, Some(scaled / 60.0)));
     lines
 }
 
@@ -103,7 +103,7 @@ impl Size {
 
 /// Sizes and CPU are scaled linearly. Latencies never are.
 pub(super) fn lines(it: &Measured) -> Vec<Line> {
-    let (has_ports, is_whole) = (it.size.ports == NATIONAL.ports, it.size.named() == NATIONAL.named());
+    let (has_ports, is_national_size) = (it.size.ports == NATIONAL.ports, it.size.named() == NATIONAL.named());
     let idle = it.one_port.usage.core_cpu_ms + it.port_cost() * f64::from(NATIONAL.ports - 1);
     let mut lines = stored(&it.loaded, &it.footprint);
     lines.extend([
@@ -120,14 +120,14 @@ pub(super) fn lines(it: &Measured) -> Vec<Line> {
         lines.push(Line::new(
             format!("{name}: CPU of the core, cores"),
             peak.usage.core_cpu_ms / 1e3,
-            is_whole,
+            is_national_size,
             Some(cores),
         ));
         for calls in peak.calls.iter().filter(|calls| calls.name == INSPECTION) {
-            lines.push(Line::new(format!("{name}: inspection p50 ms"), calls.latency_ms.p50, is_whole, None));
-            lines.push(Line::new(format!("{name}: inspection p99 ms"), calls.latency_ms.p99, is_whole, None));
+            lines.push(Line::new(format!("{name}: inspection p50 ms"), calls.latency_ms.p50, is_national_size, None));
+            lines.push(Line::new(format!("{name}: inspection p99 ms"), calls.latency_ms.p99, is_national_size, None));
         }
-        lines.push(Line::new(format!("{name}: oldest copy at a port, ms"), peak.staleness_ms, is_whole, None));
+        lines.push(Line::new(format!("{name}: oldest copy at a port, ms"), peak.staleness_ms, is_national_size, None));
     }
     lines
 }

@@ -164,10 +164,10 @@ fn start(program: &Path, dir: &Path, nodes: usize) -> Result<(Vec<Child>, Vec<St
     let peers = addresses.split_off(nodes);
     let members: Vec<String> = peers.iter().enumerate().map(|(name, peer)| format!("{name}=http://{peer}")).collect();
     let node = |name: usize| {
-        let (own, peer) = (format!("http://{}", addresses[name]), format!("http://{}", peers[name]));
+        let (client_url, peer) = (format!("http://{}", addresses[name]), format!("http://{}", peers[name]));
         let mut command = Command::new(program);
         command.args(["--name", &name.to_string(), "--initial-cluster", &members.join(",")]);
-        command.args(["--listen-client-urls", &own, "--advertise-client-urls", &own]);
+        command.args(["--listen-client-urls", &client_url, "--advertise-client-urls", &client_url]);
         command.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer]);
         command.arg("--data-dir").arg(dir.join(name.to_string())).stderr(Stdio::null()).kill_on_drop(true);
         command
@@ -211,7 +211,7 @@ impl Contender {
     /// Runs closed loops for a time. A failed call ends the measurement, since the two systems' work would then differ.
     async fn turn(&self, supply: &Arc<Supply>, work: Work, clients: u16, time: Duration) -> Result<Count, BenchError> {
         let (begun, before) = (Instant::now(), self.processor()?);
-        let own = cpu_seconds(std::process::id())?;
+        let client_cpu_before = cpu_seconds(std::process::id())?;
         let loops = self.connections.iter().take(clients.into()).enumerate().map(|(number, connection)| {
             let (connection, supply, keys) = (connection.clone(), supply.clone(), self.keys.clone());
             tokio::spawn(async move {
@@ -235,7 +235,7 @@ impl Contender {
             took,
             seconds: begun.elapsed().as_secs_f64(),
             processor: self.processor()? - before,
-            client_processor: cpu_seconds(std::process::id())? - own,
+            client_processor: cpu_seconds(std::process::id())? - client_cpu_before,
         })
     }
 }
@@ -269,15 +269,15 @@ impl<'a> Comparison<'a> {
         program: &Path,
         dir: &Path,
         supply: &'a Arc<Supply>,
-        most: u16,
+        max_clients: u16,
     ) -> Result<Self, BenchError> {
-        let most = usize::from(most);
+        let max_clients = usize::from(max_clients);
         let (nodes, addresses) = start(program, dir, cluster.nodes().len())?;
         until_elected(&addresses).await?;
-        let connections = addresses.iter().cycle().take(most).map(|address| connect(address).map(Connection::Etcd));
+        let connections = addresses.iter().cycle().take(max_clients).map(|address| connect(address).map(Connection::Etcd));
         let connections = connections.collect::<Result<_, BenchError>>()?;
         let etcd = Contender::ready(connections, nodes.iter().filter_map(Child::id).collect(), supply).await?;
-        let connections = (0..most).map(|number| client(cluster, number).map(Connection::Ours));
+        let connections = (0..max_clients).map(|number| client(cluster, number).map(Connection::Ours));
         let connections = connections.collect::<Result<_, BenchError>>()?;
         let ours = Contender::ready(connections, cluster.nodes().iter().map(|node| node.pid).collect(), supply).await?;
         Ok(Self { cluster, supply, ours, etcd, _nodes: nodes })

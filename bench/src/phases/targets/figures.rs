@@ -84,7 +84,7 @@ impl Figure {
         }
         let mut sorted = self.values.clone();
         sorted.sort_by(f64::total_cmp);
-        let at = |place: usize| sorted.get(place).copied().unwrap_or(f64::NAN);
+        let at = |index: usize| sorted.get(index).copied().unwrap_or(f64::NAN);
         (at(sorted.len().saturating_sub(1) / 2) + at(sorted.len() / 2)) / 2.0
     }
 

@@ -28,7 +28,7 @@ const TURN: Duration = Duration::from_millis(1_000);
 const AFTERMATH: Duration = Duration::from_millis(120);
 
 /// The nodes of a cluster that receive the queries, and what these have cost so far.
-struct Place<'a> {
+struct Target<'a> {
     work: String,
     lanes: Vec<Client>,
     counted: &'a [Node],
@@ -42,18 +42,18 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
         clusters.push((groups, prepared(build, groups).await?));
     }
     for name in ["core", "port"] {
-        let mut places = Vec::new();
+        let mut targets = Vec::new();
         for (groups, cluster) in &clusters {
             let (core, port) = cluster.nodes().split_at(NODES);
             let (called, counted) = if name == "core" { (core, core) } else { (port, cluster.nodes()) };
             // A lane knows one node only, so that failover cannot shift the work.
             let lanes = called.iter().map(|node| client_at(cluster, vec![node.grpc.clone()], "officer", "primary"));
             let (work, lanes) = (format!("groups-{groups}-{name}"), lanes.collect::<Result<_, _>>()?);
-            places.push(Place { work, lanes, counted, cpu_seconds: 0.0, turns: Vec::new() });
+            targets.push(Target { work, lanes, counted, cpu_seconds: 0.0, turns: Vec::new() });
             rest(cluster).await?;
         }
-        take_turns(build, name, &mut places).await?;
-        for Place { work, cpu_seconds, turns, .. } in places {
+        take_turns(build, name, &mut targets).await?;
+        for Target { work, cpu_seconds, turns, .. } in targets {
             let sum = |of: fn(&Loops) -> f64| turns.iter().map(of).sum::<f64>();
             let (each, per_second) =
                 (cpu_seconds * 1e3 / sum(|it| it.answered), sum(|it| it.per_second) / turns.len() as f64);
@@ -80,24 +80,24 @@ async fn prepared(build: &mut Build<'_>, groups: u16) -> Result<Cluster, BenchEr
 }
 
 /// Loads the clusters in alternating turns, each for `--seconds` in total and with the same travellers.
-async fn take_turns(build: &Build<'_>, name: &str, places: &mut [Place<'_>]) -> Result<(), BenchError> {
+async fn take_turns(build: &Build<'_>, name: &str, targets: &mut [Target<'_>]) -> Result<(), BenchError> {
     let (calls, (warm_up, time)) = (shuffled_calls(build.args.small_border(), 1), build.args.times());
     let mut streams = Vec::new();
-    for place in places.iter() {
-        for (lane, call) in place.lanes.iter().zip(&calls) {
+    for target in targets.iter() {
+        for (lane, call) in target.lanes.iter().zip(&calls) {
             retry(|| lane.inspect(call.clone())).await?;
         }
         let mut stream = calls.iter().cycle().cloned();
-        closed_loops(&place.lanes, &mut stream, LOOPS, warm_up.max(Duration::from_secs(1))).await;
+        closed_loops(&target.lanes, &mut stream, LOOPS, warm_up.max(Duration::from_secs(1))).await;
         streams.push(stream);
     }
     let _window = measuring(&build.named(&format!("groups-{name}")));
     for _ in 0..time.as_millis().div_ceil(TURN.as_millis()) {
-        for (place, stream) in places.iter_mut().zip(&mut streams) {
-            let before = cpu_of(place.counted)?;
-            place.turns.push(closed_loops(&place.lanes, stream, LOOPS, TURN).await);
+        for (target, stream) in targets.iter_mut().zip(&mut streams) {
+            let before = cpu_of(target.counted)?;
+            target.turns.push(closed_loops(&target.lanes, stream, LOOPS, TURN).await);
             tokio::time::sleep(AFTERMATH).await;
-            place.cpu_seconds += cpu_of(place.counted)? - before;
+            target.cpu_seconds += cpu_of(target.counted)? - before;
         }
     }
     Ok(())

@@ -139,14 +139,14 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>) -> Res
     let sum = |of: fn(&Count) -> u32| f64::from(counts.iter().map(of).sum::<u32>());
     let (answered, found) = (took.len() as f64, sum(|count| count.found));
     if found < 1.0 {
-        return Err(BenchError::Cluster("no listed traveller was found, so the figures would be of less work".into()));
+        return Err(BenchError::Cluster("no listed traveller was found, so the figures would be too good".into()));
     }
-    let [nodes, portal, own] = [0, 1, 2].map(|at: usize| (after[at] - before[at]) * 1e3 / answered);
+    let [nodes, portal, clients] = [0, 1, 2].map(|at: usize| (after[at] - before[at]) * 1e3 / answered);
     let values = [
         (ServerCpuMs, nodes + portal),
         (NodeCpuMs, nodes),
         (PortalCpuMs, portal),
-        (ClientCpuMs, own),
+        (ClientCpuMs, clients),
         (PerSecond, answered / seconds),
         (P99Ms, Latency::of(&took).p99),
         (Failed, sum(|count| count.failed)),

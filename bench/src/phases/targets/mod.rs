@@ -147,12 +147,12 @@ impl Build<'_> {
         supply: &Arc<Supply>,
     ) -> Result<(), BenchError> {
         let (args, disk) = (self.args, self.disk);
-        let further_ms = match workload {
+        let extra_ms = match workload {
             Workload::List(size) => u64::from(size),
             Workload::Users => u64::from(args.accounts) * MS_PER_ACCOUNT,
             _ => 0,
         };
-        let allowed = Duration::from_secs(args.row_timeout) + Duration::from_millis(further_ms);
+        let allowed = Duration::from_secs(args.row_timeout) + Duration::from_millis(extra_ms);
         let work = match workload {
             Workload::List(size) => lists::measure(self, lists, size).boxed_local(),
             Workload::Match => matching::measure(self, lists).boxed_local(),

@@ -29,10 +29,10 @@ struct Idle {
 
 /// Measures on two new clusters, which are never kept for a later run.
 pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
-    let further = build.args.targets.idle_ports;
+    let added_ports = build.args.targets.idle_ports;
     let (small, mut large) = (with_a_port(build, "one-port").await?, with_a_port(build, "ports").await?);
     let before = idle(build, "ports-before", &small, &large).await?;
-    add_ports(&mut large, 1..1 + further).await?;
+    add_ports(&mut large, 1..1 + added_ports).await?;
     let after = idle(build, "ports", &small, &large).await?;
     build.record("core-with-one-port", [(IdleCpuMs, after.small_core)])?;
     build.record("port-node", [(IdleCpuMs, after.port)])?;
@@ -40,7 +40,7 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
     if added <= 0.0 {
         return Err(BenchError::Cluster("noise exceeds the cost of the ports; raise --idle-ports or --seconds".into()));
     }
-    build.record("each-port", [(IdleCpuMs, added / f64::from(further))])
+    build.record("each-port", [(IdleCpuMs, added / f64::from(added_ports))])
 }
 
 async fn idle(build: &Build<'_>, name: &str, small: &Cluster, large: &Cluster) -> Result<Idle, BenchError> {

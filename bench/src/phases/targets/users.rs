@@ -22,16 +22,16 @@ pub(super) async fn measure(build: &mut Build<'_>, lists: &mut Lists<'_>, supply
     let contents = format!("{active} of {} users, list {}, {}", args.accounts, args.people, border_of(args));
     let recipe = Recipe::new("users", contents);
     let (cluster, readable) = match build.store.resume::<Vec<String>>(&recipe).await? {
-        Some(kept) => kept,
+        Some(resumed) => resumed,
         None => {
             let cluster = build.store.start(&recipe).await?;
             lists.of(args.people)?.import(&cluster).await?.require_created(args.people)?;
             let readable = shift::create_readable(&cluster, supply).await?;
             accounts::create(&cluster, roster).await?;
             load_border(&cluster, args).await?;
-            let led = leaders(&cluster).await?;
+            let leaders_before = leaders(&cluster).await?;
             let cluster = cluster.with_usual_rates().await?;
-            restore_leaders(&cluster, &led).await?;
+            restore_leaders(&cluster, &leaders_before).await?;
             build.store.keep(&recipe, &cluster, &readable).await?;
             (cluster, readable)
         }

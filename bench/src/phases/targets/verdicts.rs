@@ -148,8 +148,8 @@ mod tests {
         assert_eq!(verdicts[..5], [REQUIRED_MET, "MISSED", TARGET_MET, REQUIRED_MET, "no baseline"]);
         assert_eq!(verdicts[5..], ["MISSED: failures", "target missed", "not measured", "partly measured", "MISSED"]);
 
-        let (own, saved) = (to_text(&judged, None), to_text(&judged, Some("old.json")));
-        assert!(own.contains("3 of 9 required") && !own.contains('*'), "{own}");
+        let (fresh, saved) = (to_text(&judged, None), to_text(&judged, Some("old.json")));
+        assert!(fresh.contains("3 of 9 required") && !fresh.contains('*'), "{fresh}");
         assert!(saved.contains("1.70*") && saved.contains("ANOTHER RUN (old.json)"), "{saved}");
     }
 }

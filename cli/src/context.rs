@@ -212,11 +212,11 @@ impl Globals {
         let Some(user) = self.identity.as_ref().filter(|user| **user != context.user) else { return Ok(context) };
         let named = context.identities.iter().find(|identity| identity.user == *user);
         let identity = named.ok_or_else(|| {
-            let mut there = self.context.as_deref().map(crate::install::site::administrators).unwrap_or_default();
-            there.extend(context.identities.iter().map(|identity| identity.user.clone()));
-            there.insert(context.user.clone());
-            let there = Vec::from_iter(there);
-            CliError::flag("--as", format!("{user} is not one of the context's identities ({})", there.join(", ")))
+            let mut known_users = self.context.as_deref().map(crate::install::site::administrators).unwrap_or_default();
+            known_users.extend(context.identities.iter().map(|identity| identity.user.clone()));
+            known_users.insert(context.user.clone());
+            let known_users = Vec::from_iter(known_users);
+            CliError::flag("--as", format!("{user} is not one of the context's identities ({})", known_users.join(", ")))
         })?;
         Ok(context.taken_as(identity))
     }

@@ -76,11 +76,11 @@ where
     F: Future<Output = Result<T, ClientError>>,
 {
     let turns = Turns::default();
-    let mut taken = Vec::new();
+    let mut pending_calls = Vec::new();
     for call in calls {
-        taken.push(turns.take(call));
+        pending_calls.push(turns.take(call));
     }
-    join_all(taken).await
+    join_all(pending_calls).await
 }
 
 /// Fails if no node answered.

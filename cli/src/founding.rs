@@ -80,9 +80,10 @@ pub const FORM: &str = r#"The founders' file (JSON):
      "control_officer": "", "supervisors": [],
      "certificates": [], "signing_key": "portcullis://cluster/.../user/nco-1+1a2b3c4d+AX...",
      "investigation": "bi", "investigation_completed": "2026-01-31", "course_passed": "2026-02-01"}]}
-Name at least two national control officers, a supervisor, and somebody else who approves accounts: one alone can do nothing
-that takes two, and nobody can be added before they act together. Each national control officer needs a signing key, and whoever else is to
-give rights (`portcullis account signing-key`); keys of the others can be put on record later (`portcullis user signing-key`)."#;
+Name at least two national control officers, a supervisor, and somebody else who approves accounts: some steps need two
+people, and further accounts can be added only when these founders act together.
+Each national control officer, and anyone else who will grant rights, needs a signing key
+(`portcullis account signing-key`). Other users' keys can be recorded later (`portcullis user signing-key`)."#;
 
 impl Founding {
     /// Builds the request, which must still be signed with the one-time secret.

@@ -12,13 +12,13 @@ type LogOn = (PathBuf, String);
 
 static LOG_ONS: Mutex<BTreeSet<LogOn>> = Mutex::new(BTreeSet::new());
 
-fn begun() -> MutexGuard<'static, BTreeSet<LogOn>> {
+fn lock_log_ons() -> MutexGuard<'static, BTreeSet<LogOn>> {
     LOG_ONS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The users of a context who were logged on since the last call, and have not been logged off.
 pub(crate) fn take(context: &Path) -> Vec<String> {
-    let mut all = begun();
+    let mut all = lock_log_ons();
     let users = all.iter().filter(|(file, _)| file == context).map(|(_, user)| user.clone()).collect();
     all.retain(|(file, _)| file != context);
     users
@@ -44,9 +44,9 @@ impl SessionStore for Watched {
     fn save(&self, handle: Option<&str>) -> io::Result<()> {
         self.file.save(handle)?;
         if handle.is_some() {
-            begun().insert(self.log_on.clone());
+            lock_log_ons().insert(self.log_on.clone());
         } else {
-            begun().remove(&self.log_on);
+            lock_log_ons().remove(&self.log_on);
         }
         Ok(())
     }

@@ -167,7 +167,7 @@ mod tests {
         of("ann").put("petrov", first.expect("is kept")).expect("writes");
         let again = |line: &str| {
             let mut args = flags(line);
-            of("ann").get("petrov").and_then(|kept| kept.fill(&mut args)).expect("is there");
+            of("ann").get("petrov").and_then(|saved| saved.fill(&mut args)).expect("is there");
             Question::of(&mut args).expect("a question").to_flags()
         };
         assert_eq!(again(""), r#"--from "2026-01-01" --name "Petrow" --kind crossing --threshold 0.5"#);

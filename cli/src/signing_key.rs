@@ -37,8 +37,8 @@ pub fn open(path: &Path, name: &str, kind: SignatureKind, entropy: &dyn Entropy)
 /// Parses a user's public key, which must carry their name.
 pub fn public(flag: &str, user: &str, text: &str) -> Result<[u8; 32], CliError> {
     let key = VerifierKey::parse(text.trim()).map_err(|error| CliError::flag(flag, error))?;
-    let of = key.name().parse::<CertificateName>().map(|name| name.cluster);
-    if of.is_ok_and(|cluster| UserId::new(user).is_ok_and(|user| key_name(cluster, &user) == key.name())) {
+    let key_cluster = key.name().parse::<CertificateName>().map(|name| name.cluster);
+    if key_cluster.is_ok_and(|cluster| UserId::new(user).is_ok_and(|user| key_name(cluster, &user) == key.name())) {
         return Ok(key.bytes());
     }
     Err(CliError::flag(flag, format!("{} is not the key of {user}", key.name())))

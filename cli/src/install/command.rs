@@ -240,8 +240,8 @@ impl InitArgs {
                 course_passed: date_of("--course-passed", &self.course_passed, &users, user)?,
             });
         }
-        let further: Option<ExtraFounders> = self.founders.as_deref().map(read_json).transpose()?;
-        let ExtraFounders { roles, founders } = further.unwrap_or_default();
+        let extra: Option<ExtraFounders> = self.founders.as_deref().map(read_json).transpose()?;
+        let ExtraFounders { roles, founders } = extra.unwrap_or_default();
         let (agency, agency_name) = named(&self.agency);
         Ok(Options {
             dir: self.dir,

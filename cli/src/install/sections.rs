@@ -9,7 +9,7 @@ use super::folder::{CA, CERTIFICATE, CONTEXT, KEY, REVOKED, ROOT_KEY, create_pri
 use super::keys::EVERY_MINUTES;
 use super::ports::{Ports, address, bind_ip, is_loopback};
 
-/// The backup place of a node that was given none.
+/// The default backup directory, inside the node's own folder.
 pub(crate) const OWN_BACKUP: &str = "node/backup";
 pub(super) const REFRESH_MINUTES: u64 = 60;
 

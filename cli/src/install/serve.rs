@@ -62,13 +62,13 @@ struct Ready {
 
 impl Ready {
     fn to_text(&self) -> String {
-        let place = |name: &str| match name {
+        let address_of = |name: &str| match name {
             "node" => self.node.as_ref(),
             "portal" => self.portal.as_ref(),
             _ => None,
         };
         let running = Kind::ALL.map(Kind::name).into_iter().filter(|name| self.sections.contains_key(name));
-        let running = running.map(|name| place(name).map_or(name.to_string(), |place| format!("{name} at {place}")));
+        let running = running.map(|name| address_of(name).map_or(name.to_string(), |url| format!("{name} at {url}")));
         let failed = self.failed.iter().map(|name| format!("{name} FAILED"));
         let refresh = self.refresh_minutes.map(|minutes| format!("refresh every {minutes} min"));
         format!("Portcullis is ready: {}", Vec::from_iter(running.chain(refresh).chain(failed)).join(", "))

@@ -85,7 +85,7 @@ fn folder_of(context: &Path) -> Option<Folder> {
 
 /// The installation of a context, or else that in the current folder.
 pub(super) fn installation(context: &Path) -> Option<Folder> {
-    folder_of(context).or_else(|| std::env::current_dir().ok().map(Folder).filter(|folder| is_own(&folder.config())))
+    folder_of(context).or_else(|| std::env::current_dir().ok().map(Folder).filter(|folder| is_owned_by_user(&folder.config())))
 }
 
 /// The authority's folder in the installation of a context, or else in the current folder.
@@ -104,7 +104,7 @@ pub(crate) fn warn_of_expiry(context: &Path) {
 }
 
 /// Whether this OS user owns the file. Another user's file could direct a password to that user's server.
-fn is_own(file: &Path) -> bool {
+fn is_owned_by_user(file: &Path) -> bool {
     file.metadata().is_ok_and(|it| it.is_file() && it.uid() == geteuid().as_raw())
 }
 
@@ -117,12 +117,12 @@ pub(crate) fn with_default_context(globals: Globals) -> Globals {
     let Ok(dir) = std::env::current_dir() else { return globals };
     let folder = Folder(dir);
     let named = globals.identity.as_ref().map(|user| folder.admin(user).join(CONTEXT));
-    if is_own(&folder.config()) && named.as_deref().is_some_and(is_own) {
+    if is_owned_by_user(&folder.config()) && named.as_deref().is_some_and(is_owned_by_user) {
         return Globals { context: named, identity: None, ..globals };
     }
-    let first = is_own(&folder.config()).then(|| parse::context(&read_text(FILE).ok()?)).flatten();
+    let first = is_owned_by_user(&folder.config()).then(|| parse::context(&read_text(FILE).ok()?)).flatten();
     let handed_over = Some(folder.0.join(CONTEXT)).filter(|context| is_installed(context));
-    let context = first.map(|path| folder.0.join(path)).or(handed_over).filter(|context| is_own(context));
+    let context = first.map(|path| folder.0.join(path)).or(handed_over).filter(|context| is_owned_by_user(context));
     Globals { context, ..globals }
 }
 
@@ -135,18 +135,18 @@ pub(crate) fn administrators(context: &Path) -> BTreeSet<String> {
 
 /// The installation that a file belongs to, if the file is in the folder of a section or of an administrator.
 fn folder_above(file: &Path) -> Option<Folder> {
-    let own = std::path::absolute(file).ok()?.parent()?.canonicalize().ok()?;
-    let above = own.parent()?;
+    let dir = std::path::absolute(file).ok()?.parent()?.canonicalize().ok()?;
+    let above = dir.parent()?;
     let top = if above.ends_with(ADMINS) { above.parent()? } else { above };
     let folder = Folder(top.to_path_buf());
-    let is_part = above.ends_with(ADMINS) || Kind::ALL.into_iter().any(|kind| folder.of(kind) == own);
+    let is_part = above.ends_with(ADMINS) || Kind::ALL.into_iter().any(|kind| folder.of(kind) == dir);
     (is_part && folder.config().is_file()).then_some(folder)
 }
 
 /// Replaces a list of learned nodes with the newest readable one in its installation. A client that has not run since the
 /// cluster grew would otherwise know only the first node.
-pub(crate) fn share_members(own: &Path, endpoints: &[String]) {
-    let Some(folder) = folder_above(own) else { return };
+pub(crate) fn share_members(members_file: &Path, endpoints: &[String]) {
+    let Some(folder) = folder_above(members_file) else { return };
     let admins = std::fs::read_dir(folder.0.join(ADMINS)).into_iter().flatten().flatten().map(|admin| admin.path());
     let lists = admins.chain([folder.of(Kind::Refresh)]).map(|dir| beside(&dir.join(CONTEXT), ".members"));
     let servers = [Kind::Portal, Kind::Gateway, Kind::Authority].map(|kind| folder.of(kind).join(MEMBERS));
@@ -157,9 +157,9 @@ pub(crate) fn share_members(own: &Path, endpoints: &[String]) {
         is_ours.then_some((file.metadata().ok()?.modified().ok()?, bytes))
     };
     if let Some((_, newest)) = lists.chain(servers).filter_map(dated).max()
-        && !read(own).is_ok_and(|known| known == newest)
+        && !read(members_file).is_ok_and(|known| known == newest)
     {
         // The list is only a cache, so a failed write is ignored.
-        let _ = write_atomically(own, &newest);
+        let _ = write_atomically(members_file, &newest);
     }
 }

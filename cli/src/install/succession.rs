@@ -48,10 +48,10 @@ pub(crate) struct NewFolder<'a> {
 }
 
 impl<'a> NewFolder<'a> {
-    /// `own` is the proposer's context, which is in `file`.
+    /// `proposer` is the proposer's context, which is stored in `file`.
     pub(crate) fn create(
         order: &Order<'a>,
-        own: Context,
+        proposer: Context,
         file: &Path,
         entropy: &'a SystemEntropy,
     ) -> Result<Self, CliError> {
@@ -84,7 +84,7 @@ impl<'a> NewFolder<'a> {
             identities: Vec::new(),
             audit_policy: None,
             playground: None,
-            ..own
+            ..proposer
         };
         write_atomically(&dir.join(CONTEXT), context.to_text()?.as_bytes())?;
         let Site { portal, portal_certificate, .. } = Site::of(file);

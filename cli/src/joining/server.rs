@@ -147,11 +147,11 @@ impl Server {
     }
 
     async fn keep_announced(&self) {
-        let (mut issued, mut is_announced, mut last_fault) = ([SystemClock.now(); 2], false, String::new());
+        let (mut issued_at, mut is_announced, mut last_fault) = ([SystemClock.now(); 2], false, String::new());
         let mut pause = RETRY;
         loop {
-            let outcome = self.refresh(&mut issued, &mut is_announced).await;
-            let is_away = matches!(&outcome, Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable);
+            let outcome = self.refresh(&mut issued_at, &mut is_announced).await;
+            let is_unavailable = matches!(&outcome, Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable);
             let fault = outcome.err().map(|error| error.to_string()).unwrap_or_default();
             if !fault.is_empty() && fault != last_fault {
                 note(format!("warning: the authority cannot announce itself to the cluster: {fault}"));
@@ -159,16 +159,18 @@ impl Server {
             last_fault = fault;
             sleep(pause).await;
             // Back off after a refusal, since each one is audited.
-            pause = if is_away { RETRY } else { (pause * 2).min(CHECK_INTERVAL) };
+            pause = if is_unavailable { RETRY } else { (pause * 2).min(CHECK_INTERVAL) };
         }
     }
 
-    async fn refresh(&self, issued: &mut [UnixMillis; 2], is_announced: &mut bool) -> Result<(), CliError> {
+    /// Reissues the authority's own certificate if due, and announces the authority. `issued_at` holds the local and
+    /// the cluster's time of the last issue.
+    async fn refresh(&self, issued_at: &mut [UnixMillis; 2], is_announced: &mut bool) -> Result<(), CliError> {
         let clocks = || [SystemClock.now(), self.client.cluster_time()];
         // Renewal is also due if the time went back, since the certificate is then not valid yet.
         let has_moved =
             |(then, now): (UnixMillis, UnixMillis)| now.since(then) >= REFRESH_MS || then.since(now) > SLEW_MAX_MS;
-        let is_due = |now: [UnixMillis; 2]| issued.iter().copied().zip(now).any(has_moved);
+        let is_due = |now: [UnixMillis; 2]| issued_at.iter().copied().zip(now).any(has_moved);
         if is_due(clocks()) {
             // This machine's clock may have stepped. Any response carries the cluster's time; without one, the local
             // clock is used.
@@ -178,7 +180,7 @@ impl Server {
         if is_due(now) {
             let (_, acceptor) = new_identity(&Authority::open(&self.dir)?, now, &self.entropy)?;
             self.acceptor.replace(acceptor);
-            (*issued, *is_announced) = (now, false);
+            (*issued_at, *is_announced) = (now, false);
         }
         if !*is_announced {
             self.client.announce_authority(self.announcement.clone()).await?;
@@ -301,9 +303,9 @@ impl Server {
     }
 
     fn limit(&self, take: impl FnOnce(&mut Limits, u64) -> Result<u64, u64>) -> Result<(), CliError> {
-        let taken = take(&mut self.limits.borrow_mut(), self.now());
+        let outcome = take(&mut self.limits.borrow_mut(), self.now());
         let seconds = |wait: u64| wait.div_ceil(1_000_000_000);
-        taken.map(drop).map_err(|wait| CliError::Failed(format!("too many requests; try again in {} s", seconds(wait))))
+        outcome.map(drop).map_err(|wait| CliError::Failed(format!("too many requests; try again in {} s", seconds(wait))))
     }
 
     fn now(&self) -> u64 {

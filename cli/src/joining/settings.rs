@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_node_takes_the_shared_settings_and_none_of_the_other_machine() {
+    fn a_new_node_inherits_shared_settings_but_no_machine_specific_ones() {
         let (old, new) = (tempfile::tempdir().expect("directory"), tempfile::tempdir().expect("directory"));
         let text = "[node]\nnode-id = 1\nlisten = 'a:1'\nhttp = 'a:2'\ndata-dir = 'data'\nkey-file = 'kept'\nzone = 'a'\n\
                     heartbeat-ms = 100\nbackup-keep = 9\nkey-service = '/run/kms'\narchive = 's3://b/p'\nwitnesses = 'w'\n\

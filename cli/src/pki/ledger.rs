@@ -101,8 +101,8 @@ impl Ledger {
         let ending = format!("/{what}");
         let is_selected =
             |issued: &Issued| issued.serial == what || issued.name == what || issued.name.ends_with(&ending);
-        let open = self.issued.iter_mut().filter(|issued| issued.revoked.is_none() && is_selected(issued));
-        open.map(|issued| {
+        let to_revoke = self.issued.iter_mut().filter(|issued| issued.revoked.is_none() && is_selected(issued));
+        to_revoke.map(|issued| {
             issued.revoked = Some(now);
             issued.clone()
         })

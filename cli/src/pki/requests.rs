@@ -124,8 +124,8 @@ impl Authority {
             return Ok(certificate);
         }
         let certificate = read_text(&file).unwrap_or_default();
-        let is_own = Details::all_in(&certificate).first().is_some_and(|it| it.key_sha256 == digest_of(key));
-        if is_own && self.ledger.good(&name, now).is_some() {
+        let has_same_key = Details::all_in(&certificate).first().is_some_and(|it| it.key_sha256 == digest_of(key));
+        if has_same_key && self.ledger.good(&name, now).is_some() {
             return Ok(certificate);
         }
         Err(CliError::Failed(format!(

@@ -27,15 +27,15 @@ use crate::signing_key;
 struct Account<'a> {
     person: &'static Person,
     version: u64,
-    by: [&'a Client; 2],
+    administrators: [&'a Client; 2],
 }
 
 pub(super) async fn create(dir: &Dir, cluster: ClusterId, [first, second]: [&Client; 2]) -> Result<(), CliError> {
     enact(first, second, Bundle::Accounts(proposed(cluster, &first.config().user)?)).await?;
     let (versions, mut accounts) = (versions(first).await?, Vec::new());
     // The administrators take turns, which keeps each within the usual rate limit.
-    for (person, by) in everyone().zip([[first, second], [second, first]].into_iter().cycle()) {
-        accounts.push(Account { person, version: versions.get(person.user).copied().unwrap_or_default(), by });
+    for (person, administrators) in everyone().zip([[first, second], [second, first]].into_iter().cycle()) {
+        accounts.push(Account { person, version: versions.get(person.user).copied().unwrap_or_default(), administrators });
     }
     try_join(try_join_all(accounts.iter_mut().map(Account::grant)), name_national_officers(first, second)).await?;
     // End the small-team profile first: under it, both administrators would have to approve every signing key.
@@ -107,19 +107,19 @@ fn consent<T>(outcome: Result<T, ClientError>) -> Result<(), CliError> {
 
 impl Account<'_> {
     async fn grant(&mut self) -> Result<(), CliError> {
-        let (person, [one, other]) = (self.person, self.by);
+        let (person, [one, other]) = (self.person, self.administrators);
         let role = |id: String| Change::Grant(v1::Grant { what: Some(v1::grant::What::Role(id)) });
         // Change the control officer before any grant, because a new control officer must affirm the account's existing
         // grants.
         if person.user == CONTROL_OFFICERS[1] {
             let control_officer = person.control_officer().to_string();
-            self.change(self.by, Change::Superiors(v1::Superiors { control_officer, supervisors: Vec::new() })).await?;
+            self.change(self.administrators, Change::Superiors(v1::Superiors { control_officer, supervisors: Vec::new() })).await?;
         }
         for id in person.role_ids() {
-            self.change(self.by, role(id)).await?;
+            self.change(self.administrators, role(id)).await?;
         }
         if person.queries_ncic() {
-            self.change(self.by, role(NCIC_ROLE.into())).await?;
+            self.change(self.administrators, role(NCIC_ROLE.into())).await?;
         }
         if CONTROL_OFFICERS.contains(&person.user) {
             let mut rights = Vec::new();
@@ -130,8 +130,8 @@ impl Account<'_> {
                     dataset: dataset.to_string(),
                 }));
             }
-            for by in [[one, other], [other, one]] {
-                self.change(by, Change::Assign(v1::AssignRights { rights: rights.clone() })).await?;
+            for administrators in [[one, other], [other, one]] {
+                self.change(administrators, Change::Assign(v1::AssignRights { rights: rights.clone() })).await?;
             }
         }
         Ok(())
@@ -139,13 +139,13 @@ impl Account<'_> {
 
     async fn register_key(&mut self, dir: &Dir) -> Result<(), CliError> {
         let key = signing_key::read(&dir.signing_key(self.person.user))?.verifier().bytes().to_vec();
-        Ok(self.change(self.by, Change::SigningKey(key)).await?)
+        Ok(self.change(self.administrators, Change::SigningKey(key)).await?)
     }
 
-    async fn change(&mut self, by: [&Client; 2], change: Change) -> Result<(), ClientError> {
+    async fn change(&mut self, administrators: [&Client; 2], change: Change) -> Result<(), ClientError> {
         let (user, expected_version) = (self.person.user.to_string(), self.version);
         let request = v1::ChangeUserRequest { request_id: String::new(), user, expected_version, change: Some(change) };
-        self.version = change_by_both(by, request).await?.version;
+        self.version = change_by_both(administrators, request).await?.version;
         Ok(())
     }
 }

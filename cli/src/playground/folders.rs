@@ -40,16 +40,16 @@ pub(super) fn reserved(dir: &Dir, layout: &Layout) -> Result<impl Fn(u16) -> boo
 
 /// Moves the credentials of a new folder to the playground's shared paths, and points its configuration to them.
 pub(super) fn adopt(dir: &Dir, layout: &Layout, node: &NodeLayout, config: &mut Config) -> Result<(), CliError> {
-    let own = folder(dir, node.id).of(Kind::Node);
+    let node_dir = folder(dir, node.id).of(Kind::Node);
     let remove = |file: &Path| std::fs::remove_file(file).map_err(|error| CliError::path(file, error));
     for (name, shared) in [(ROOT_KEY, dir.key()), (CA, dir.pki().join(CA)), (REVOKED, dir.pki().join(REVOKED))] {
-        let copy = own.join(name);
+        let copy = node_dir.join(name);
         if Zeroizing::new(text_of(&copy)?) != Zeroizing::new(text_of(&shared)?) {
             return Err(CliError::Failed(format!("{} differs from {}", copy.display(), shared.display())));
         }
         remove(&copy)?;
     }
-    let file = own.join(CERTIFICATE);
+    let file = node_dir.join(CERTIFICATE);
     let identity = Zeroizing::new(text_of(&file)?);
     let key_at = identity.find("-----BEGIN PRIVATE KEY-----");
     let key_at = key_at.ok_or_else(|| CliError::Failed(format!("{}: holds no key", file.display())))?;
@@ -61,11 +61,11 @@ pub(super) fn adopt(dir: &Dir, layout: &Layout, node: &NodeLayout, config: &mut 
     let _ = std::fs::remove_dir(config.dir.join(OWN_BACKUP));
 
     // Relative, so that the directory can be moved or copied.
-    let above = Dir(PathBuf::from(".."));
+    let playground_dir = Dir(PathBuf::from(".."));
     for section in &mut config.sections {
         match section.kind {
-            Kind::Node => apply_layout(section, &above, layout, node),
-            Kind::Authority => section.set("dir", text(above.pki())),
+            Kind::Node => apply_layout(section, &playground_dir, layout, node),
+            Kind::Authority => section.set("dir", text(playground_dir.pki())),
             Kind::Portal | Kind::Gateway | Kind::Refresh => {}
         }
     }

@@ -93,7 +93,7 @@ impl NodeLayout {
     }
 }
 
-/// Where a node is said to stand.
+/// A node's simulated location.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, clap::Args)]
 #[serde(deny_unknown_fields)]
 pub struct Site {
@@ -242,10 +242,10 @@ impl Layout {
 
     /// Opens or creates the cluster's CA, and provides missing or invalid certificates and missing signing keys.
     pub fn authority(&self, dir: &Dir, now: UnixMillis, entropy: &dyn Entropy) -> Result<Authority, CliError> {
-        let place = dir.pki();
-        let there = place.join("ca.key").exists();
+        let pki_dir = dir.pki();
+        let has_ca = pki_dir.join("ca.key").exists();
         let mut authority =
-            if there { Authority::open(&place)? } else { Authority::create(&place, self.cluster_id, now)? };
+            if has_ca { Authority::open(&pki_dir)? } else { Authority::create(&pki_dir, self.cluster_id, now)? };
         let nodes = self.nodes.iter().map(|node| (Bearer::Node(NodeId(node.id)), vec![LOCAL.to_string()]));
         for (bearer, hosts) in nodes {
             authority.keep(&Order { bearer, hosts, days: CERTIFICATE_DAYS }, now, entropy)?;
@@ -332,9 +332,9 @@ impl Layout {
         let context = self.context(dir, &PEOPLE[0], tls, identities, control);
         // A lane queries the nodes of its own port, since all others may be unreachable.
         for port in self.nodes.iter().filter_map(|node| node.site.port.as_ref()) {
-            let own = self.nodes.iter().filter(|node| node.site.port.as_ref() == Some(port));
+            let port_nodes = self.nodes.iter().filter(|node| node.site.port.as_ref() == Some(port));
             let text =
-                Context { endpoints: own.map(|node| node.grpc.clone()).collect(), ..context.clone() }.to_text()?;
+                Context { endpoints: port_nodes.map(|node| node.grpc.clone()).collect(), ..context.clone() }.to_text()?;
             write_atomically(&dir.0.join(format!("context-port-{port}.json")), text.as_bytes())?;
         }
         write_atomically(&dir.context(), context.to_text()?.as_bytes())

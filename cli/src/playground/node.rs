@@ -124,9 +124,9 @@ impl Running {
         // Use the environment variable: an older node would reject the flag.
         if let Some(archive) = archive.filter(|_| std::env::var_os("PORTCULLIS_ARCHIVE").is_none()) {
             let copy = archive.with_file_name("archive-copy");
-            for (variable, place) in [("PORTCULLIS_ARCHIVE", archive), ("PORTCULLIS_ARCHIVE_COPY", copy)] {
-                std::fs::create_dir_all(&place).map_err(|error| CliError::path(&place, error))?;
-                command.env(variable, place);
+            for (variable, archive_dir) in [("PORTCULLIS_ARCHIVE", archive), ("PORTCULLIS_ARCHIVE_COPY", copy)] {
+                std::fs::create_dir_all(&archive_dir).map_err(|error| CliError::path(&archive_dir, error))?;
+                command.env(variable, archive_dir);
             }
         }
         command.args(arguments).stdout(Stdio::from(out)).stderr(Stdio::from(err));

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_file_is_the_contract() {
+    fn the_ready_file_has_the_documented_json_form() {
         let node = NodeLayout {
             id: 1,
             grpc: "127.0.0.1:1".into(),

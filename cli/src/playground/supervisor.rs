@@ -63,6 +63,7 @@ pub struct Supervisor {
     pids: BTreeMap<u64, u32>,
     pauses: BTreeMap<u64, Backoff>,
     generation: u64,
+    /// Whether the playground has become ready.
     serves: bool,
     is_founded: bool,
     /// Whether the playground's [`Setup`] is under way.

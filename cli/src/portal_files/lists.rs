@@ -135,7 +135,7 @@ impl Observer for Page<'_> {
 
     fn allow(&self, change: &ImportChange) -> Result<(), CliError> {
         match self.mode {
-            ImportMode::Apply(seen) if change.is_within(&seen) && change.harmed <= seen.harmed => Ok(()),
+            ImportMode::Apply(previewed) if change.is_within(&previewed) && change.harmed <= previewed.harmed => Ok(()),
             _ => Err(CliError::Failed(
                 "the source changed after your preview, so nothing was imported; preview it again".into(),
             )),

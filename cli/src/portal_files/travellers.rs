@@ -46,6 +46,7 @@ pub fn read(input: &Input, layout: &Layout) -> Result<files::Travellers, FileErr
     while let Some(Traveller { number, file_row, cells, queries, columns, particulars, gaps, notes, .. }) =
         travellers.read().map_err(refusal)?
     {
+        // A stored query is `QUERY[.PARTICULARS][ COLUMN]`, with the first two in base64; see `decode`.
         let encode = |(at, query): (usize, &v1::ScreenRequest)| {
             let column = columns.get(&at).map(|column| format!(" {column}")).unwrap_or_default();
             let person = particulars.get(&at).map(|it| format!(".{}", STANDARD.encode(it.encode_to_vec())));

@@ -77,18 +77,18 @@ impl Day {
         let answer = answer.unwrap_or_default();
         self.referred += u64::from(answer.refer);
         truth.iter().for_each(|truth| self.judge(crossing, truth, &answer));
-        let is_wanted = |place| truth.iter().any(|truth| truth.stop && truth.traveller == place);
-        let mistaken = (0..=people).filter(|place| is_stopped(&answer, *place) && !is_wanted(*place));
+        let is_wanted = |position| truth.iter().any(|truth| truth.stop && truth.traveller == position);
+        let mistaken = (0..=people).filter(|position| is_stopped(&answer, *position) && !is_wanted(*position));
         self.false_hits += mistaken.count() as u64;
     }
 
     /// Compares the answer with the ground truth for one traveller or vehicle.
     fn judge(&mut self, crossing: &Crossing, truth: &Truth, answer: &v1::InspectResponse) {
         let reason = stopped_for(truth, answer);
-        let is_right = if truth.stop { reason.is_some() } else { is_stopped(answer, truth.traveller) };
+        let was_stopped = if truth.stop { reason.is_some() } else { is_stopped(answer, truth.traveller) };
         let share = self.special.entry(truth.why).or_default();
         share.all += 1;
-        share.stopped += u64::from(is_right);
+        share.stopped += u64::from(was_stopped);
         if !truth.stop {
             return;
         }
@@ -121,9 +121,9 @@ impl Day {
 }
 
 /// Whether the traveller at a position is referred; position 0 is the vehicle.
-fn is_stopped(answer: &v1::InspectResponse, place: u64) -> bool {
+fn is_stopped(answer: &v1::InspectResponse, position: u64) -> bool {
     let refers = |hit: &v1::Hit| hit.overridden.is_none() && hit.action != Action::InformationOnly.code();
-    match place.checked_sub(1) {
+    match position.checked_sub(1) {
         None => answer.vehicle.iter().any(refers),
         Some(at) => answer.travellers.get(at as usize).is_some_and(|traveller| traveller.refer),
     }

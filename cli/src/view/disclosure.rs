@@ -373,17 +373,17 @@ impl From<v1::DisclosureScopeRecord> for Scope {
 impl Scope {
     /// Describes the scope in a sentence.
     pub fn to_text(&self) -> String {
-        let whom = if self.everybody { "everybody" } else { "viewers outside the department" };
+        let viewers = if self.everybody { "everybody" } else { "viewers outside the department" };
         let set = self.set.as_ref().map(|set| format!(", set {} by {}", set.at, user_of(set))).unwrap_or_default();
-        format!("The accounting is kept for {whom}{set}.")
+        format!("The accounting is kept for {viewers}{set}.")
     }
 }
 
 /// Escapes a cell so that no spreadsheet treats it as a formula (threat T23). Text that starts like a formula, even
 /// after white space, gets a leading apostrophe.
 fn cell(text: &str) -> Cow<'_, str> {
-    let begins = text.trim_start_matches(|c: char| c.is_whitespace() || c.is_control()).chars().next();
-    let formula = matches!(begins, Some('=' | '+' | '-' | '@' | '＝' | '＋' | '－' | '＠'));
+    let first_char = text.trim_start_matches(|c: char| c.is_whitespace() || c.is_control()).chars().next();
+    let formula = matches!(first_char, Some('=' | '+' | '-' | '@' | '＝' | '＋' | '－' | '＠'));
     // Some spreadsheets start a new cell at a tab or a line break.
     let blank = text.starts_with(['\t', '\r', '\n']);
     if formula || blank { Cow::Owned(format!("'{text}")) } else { Cow::Borrowed(text) }
@@ -443,8 +443,8 @@ mod tests {
         assert_eq!(read.len(), texts.len());
         for (text, read) in texts.iter().zip(&read) {
             assert_eq!(read.strip_prefix('\'').unwrap_or(read), *text);
-            let begins = read.trim_start().chars().next();
-            assert!(!matches!(begins, Some('=' | '+' | '-' | '@' | '＝')), "{read:?}");
+            let first_char = read.trim_start().chars().next();
+            assert!(!matches!(first_char, Some('=' | '+' | '-' | '@' | '＝')), "{read:?}");
         }
         assert_eq!(read.last().map(String::as_str), Some(""), "a harmless cell is not escaped");
     }

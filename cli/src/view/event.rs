@@ -101,7 +101,7 @@ pub struct Found {
     /// The hit was marked as overridden; omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub overridden: bool,
-    /// Only the part of the hit that every lane may see of a lookout on primary was shown; omitted if false.
+    /// The caller may not read the lookout, and was shown only the fields that a lane needs; omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub minimal: bool,
     /// It was shown only as a possible match; present only then.

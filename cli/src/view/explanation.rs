@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn json_is_the_contract() {
+    fn an_explanation_has_the_documented_json_form() {
         let message = v1::ExplainResponse { explanation: Vec::new(), ..response() };
         let json = cli_base::output::json(&Explanation::from(message)).expect("encodes");
         let expected = r#"{"record":"0a","version":2,"name":"Ivan PETROV","outcome":"below-threshold","reason":"it scores 0.58, 0.12 below the threshold 0.70","threshold":0.7,"bound":0.8,"score":0.58,"rank":null,"explanation":[],"sentence":"Name sounding alike (Petrow~Petrov).","words":[{"asked":"Petrow","found":"Petrov","bits":412}],"supposed":[{"fields":[{"field":"birth_date","value":"1970"}],"score":0.96,"found":true}],"indexed":true,"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"policy_version":0}"#;

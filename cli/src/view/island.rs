@@ -134,7 +134,7 @@ impl From<v1::IslandEpisode> for Episode {
 impl From<v1::IslandStatusResponse> for Status {
     fn from(message: v1::IslandStatusResponse) -> Self {
         let v1::IslandStatusResponse { node, connected, spools, spooled, spooled_max, copy_age_ms, .. } = message;
-        let given = |v1::IslandAuthorisation { port, until, by }| Authorisation { port, until, by };
+        let authorisation = |v1::IslandAuthorisation { port, until, by }| Authorisation { port, until, by };
         Self {
             node,
             connected,
@@ -142,7 +142,7 @@ impl From<v1::IslandStatusResponse> for Status {
             spooled,
             spooled_max,
             copy_age_ms,
-            authorisations: message.authorisations.into_iter().map(given).collect(),
+            authorisations: message.authorisations.into_iter().map(authorisation).collect(),
             drill: message.drill.map(Drill::from),
             episodes: message.episodes.into_iter().map(Episode::from).collect(),
         }

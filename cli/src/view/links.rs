@@ -103,12 +103,12 @@ type Branch<'a> = (usize, &'a Edge, bool);
 impl Graph {
     /// Shows each record below the one from which it was reached.
     pub fn to_text(&self) -> String {
-        let place: BTreeMap<&str, usize> =
+        let index_by_id: BTreeMap<&str, usize> =
             self.nodes.iter().enumerate().map(|(at, node)| (node.id.as_str(), at)).collect();
         let mut branches: Vec<Vec<Branch<'_>>> = vec![Vec::new(); self.nodes.len()];
         let mut visited = BTreeSet::from([0]);
         for edge in &self.edges {
-            let ends = place.get(edge.from.as_str()).zip(place.get(edge.to.as_str()));
+            let ends = index_by_id.get(edge.from.as_str()).zip(index_by_id.get(edge.to.as_str()));
             let Some((from, to)) = ends else { continue };
             // The traversal reached the record with the lower index first.
             let (near, far) = (*from.min(to), *from.max(to));

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_notice_says_when_and_where_and_what_was_lost_is_counted() {
+    fn a_list_shows_each_notices_time_and_port_and_counts_dropped_ones() {
         let notice = v1::Notice {
             id: "records-0/7".into(),
             owner: "officer".into(),

@@ -287,16 +287,16 @@ async fn find(globals: &Globals, Find { number, country }: Find) -> Result<(), C
 async fn status(globals: &Globals, args: Status) -> Result<(), CliError> {
     let Status { id, status, report, expected_version, once } = args;
     let client = globals.client_with(Function::RecordUpdate, Function::RecordView).await?;
-    let seen = client.get_document(v1::GetDocumentRequest { id: id.clone(), version: expected_version }).await?;
+    let stored = client.get_document(v1::GetDocumentRequest { id: id.clone(), version: expected_version }).await?;
     let document = checked(v1::TravelDocument {
         status,
         status_since: report.since,
         reported_by: report.by,
-        ..seen.document.unwrap_or_default()
+        ..stored.document.unwrap_or_default()
     })?;
     let request_id = once.id(&client);
     let message =
-        v1::UpdateDocumentRequest { request_id: request_id.clone(), id, expected_version: seen.version, document };
+        v1::UpdateDocumentRequest { request_id: request_id.clone(), id, expected_version: stored.version, document };
     let change = Change::new(client.update_document(message).await?, request_id);
     globals.output.show(&change, Change::to_text)
 }

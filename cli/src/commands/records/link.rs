@@ -59,7 +59,7 @@ fn add_help() -> String {
         "Example: the first record is the employer of the second\n  \
          portcullis record link add ID ID --kind employer --since 2025 --evidence \"pay slip\"\n\
          Kinds: {}.\n\
-         Both records find the link a moment later. JSON: {{\"id\",\"version\",\"change\",\"request_id\"}}.",
+         The link appears on both records after a short delay. JSON: {{\"id\",\"version\",\"change\",\"request_id\"}}.",
         kinds.join(", ")
     )
 }

@@ -85,24 +85,24 @@ share a document, plate, date of birth or full name with it, and are scored as a
 JSON: as in `portcullis find`."#;
 
 pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
-    let kept = || {
+    let saved_queries = || {
         let Context { agency, user, .. } = globals.acting()?;
         Ok::<_, CliError>(Saved::beside(globals.context_path()?, &agency, &user))
     };
     if args.list_saved || args.forget.is_some() {
-        let kept = kept()?;
-        args.forget.map_or(Ok(()), |name| kept.forget(&name))?;
-        return globals.output.show(&kept.all()?, saved_text);
+        let saved_queries = saved_queries()?;
+        args.forget.map_or(Ok(()), |name| saved_queries.forget(&name))?;
+        return globals.output.show(&saved_queries.all()?, saved_text);
     }
     if let Some(name) = args.saved.take() {
-        kept()?.get(&name)?.fill(&mut args)?;
+        saved_queries()?.get(&name)?.fill(&mut args)?;
     }
-    let mut to_keep = None;
+    let mut to_save = None;
     if let Some(name) = args.save.take() {
         check_code("save", &name)?;
         // Save the text of the machine readable zone, not the path of its file.
         args.question.mrz = args.question.mrz.as_deref().map(zone::text_of).transpose()?;
-        to_keep = Some((name, Question::of(&mut args)?));
+        to_save = Some((name, Question::of(&mut args)?));
     }
     let Args { question, kind: kinds, from, page_token, .. } = args;
     let (page_size, question) = (question.limit, Some(question.to_message()?));
@@ -110,7 +110,7 @@ pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
     let page = Page::from(globals.client_for(Function::SubjectQuery)?.find(message).await?);
     globals.output.show(&page, Page::to_text)?;
     // Save only a query that was accepted.
-    to_keep.map_or(Ok(()), |(name, question)| kept()?.put(&name, question))
+    to_save.map_or(Ok(()), |(name, question)| saved_queries()?.put(&name, question))
 }
 
 /// Runs `find --address`.

@@ -19,7 +19,7 @@ use crate::view::primary::Inspection;
 
 /// Flags of `lane`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = format!("{WHO}\n\n{DECIDE}"))]
+#[command(after_help = format!("{ENTRY_HELP}\n\n{DECIDE}"))]
 pub struct Args {
     /// Lane code; the port comes from your session.
     #[arg(value_name = "LANE")]
@@ -32,7 +32,7 @@ pub struct Args {
     pub mode: String,
 }
 
-const WHO: &str = "\
+const ENTRY_HELP: &str = "\
 Scan each document, or type NAME; BORN; NATIONALITY; DOCUMENT, and for a
 vehicle `plate TX:ABC1234`. An empty line asks about all. Ctrl-D ends.
 After a traveller, `redress: NUMBER` adds their redress number.";
@@ -74,7 +74,7 @@ pub(crate) async fn run_with(globals: &Globals, args: Args, strict: bool) -> Res
     check_code("lane", &lane)?;
     let (inspector, recorder) =
         (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
-    note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
+    note(format!("Lane {lane}, {direction}, {mode}.\n{ENTRY_HELP}\n{DECIDE}"));
     let empty_party = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
     let (mut waiting_party, mut entered) = (empty_party.clone(), Vec::<String>::new());
     note("\nNext:");
@@ -293,9 +293,9 @@ async fn record(
             Err(error) => error,
         };
         let at_fault = error.field.as_deref().and_then(|field| {
-            let (place, field) = field.strip_prefix("travellers[")?.split_once("].")?;
-            let place: usize = place.parse().ok()?;
-            Some((message.travellers.get_mut(place)?, &inspection.travellers.get(place)?.who, field))
+            let (index, field) = field.strip_prefix("travellers[")?.split_once("].")?;
+            let index: usize = index.parse().ok()?;
+            Some((message.travellers.get_mut(index)?, &inspection.travellers.get(index)?.who, field))
         });
         let (value, prompt) = match at_fault {
             Some((it, who, "class_of_admission")) => {
@@ -331,7 +331,7 @@ async fn decisions(
 fn decision(line: &str) -> Option<v1::Disposition> {
     let (line, comment) = line.split_once(';').map_or((line, ""), |(line, comment)| (line.trim(), comment.trim()));
     let (key, code) = line.split_once(' ').unwrap_or((line, ""));
-    let (key, disposition) = KEYS.iter().find(|(own, _)| own.eq_ignore_ascii_case(key))?;
+    let (key, disposition) = KEYS.iter().find(|(known_key, _)| known_key.eq_ignore_ascii_case(key))?;
     let mut decided =
         v1::Disposition { disposition: disposition.to_string(), comment: comment.into(), ..Default::default() };
     match (*key, code.trim()) {

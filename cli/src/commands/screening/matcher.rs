@@ -107,10 +107,10 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let message = v1::PutPoliciesRequest { policies: Some(policies.to_message(from.saturating_add(1))) };
             let set = Policies::from(client.put_policies(message).await?.policies.unwrap_or_default());
             for policy in &set.policies {
-                let most = threshold_safe_max(!policy.birth_date).fraction();
-                if policy.threshold > most {
+                let safe_max = threshold_safe_max(!policy.birth_date).fraction();
+                if policy.threshold > safe_max {
                     note(format_args!(
-                        "warning: the threshold of `{}` would reject exact matches, so it counts as {most} unless weighed \
+                        "warning: the threshold of `{}` would reject exact matches, so it counts as {safe_max} unless weighed \
                          birth dates differ",
                         policy.name
                     ));
@@ -132,7 +132,7 @@ fn read(path: &Path) -> Result<Policies, CliError> {
     serde_json::from_str(&text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
 }
 
-/// A set of policies as a flag names it.
+/// Loads the policy set that a `--policy` value names: `in-force`, a version number or a file.
 async fn named(client: &Client, name: &str) -> Result<v1::Policies, CliError> {
     let policies = match (name, name.parse::<u64>()) {
         ("in-force", _) => fetch_policies(client, 0).await?,

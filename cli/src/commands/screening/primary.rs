@@ -193,15 +193,15 @@ impl PartyArgs {
             (per_traveller("--nationality", nationality)?, per_traveller("--document", document)?);
         let kinds = per_traveller("--document-kind", document_kind)?;
         let countries = per_traveller("--document-country", document_country)?;
-        for place in 0..typed {
+        for index in 0..typed {
             travellers.push(v1::Traveller {
                 mrz: String::new(),
-                name: names[place].clone(),
-                birth_date: canonical(&dobs[place], dobs[place].parse::<BirthDate>().ok()),
-                nationality: canonical(&nationalities[place], code_of(&nationalities[place])),
-                document: documents[place].clone(),
-                document_kind: kinds[place].clone(),
-                document_country: canonical(&countries[place], code_of(&countries[place])),
+                name: names[index].clone(),
+                birth_date: canonical(&dobs[index], dobs[index].parse::<BirthDate>().ok()),
+                nationality: canonical(&nationalities[index], code_of(&nationalities[index])),
+                document: documents[index].clone(),
+                document_kind: kinds[index].clone(),
+                document_country: canonical(&countries[index], code_of(&countries[index])),
                 redress_number: String::new(),
             });
         }
@@ -247,10 +247,10 @@ pub(crate) async fn run_with(
 }
 
 async fn inspect(globals: &Globals, args: Inspect, scans: &ScanFlags) -> Result<(), CliError> {
-    let Inspect { stands, rfid, device } = args;
-    let mut travellers = stands.travellers()?;
+    let Inspect { stands: party, rfid, device } = args;
+    let mut travellers = party.travellers()?;
     let scans = scans.read(&mut travellers)?;
-    let PartyArgs { lane, direction, mode, plate, conveyance, .. } = stands;
+    let PartyArgs { lane, direction, mode, plate, conveyance, .. } = party;
     let message = v1::InspectRequest {
         lane,
         direction,
@@ -267,32 +267,32 @@ async fn inspect(globals: &Globals, args: Inspect, scans: &ScanFlags) -> Result<
 }
 
 async fn dispose(globals: &Globals, args: Dispose, strict: bool) -> Result<(), CliError> {
-    let Dispose { encounter, stands, disposition, class, admit_until, referral, comment, once } = args;
-    let travellers = stands.travellers()?;
+    let Dispose { encounter, stands: party, disposition, class, admit_until, referral, comment, once } = args;
+    let travellers = party.travellers()?;
     let count = travellers.len();
     let (dispositions, classes) =
         (for_each("--disposition", &disposition, count)?, for_each("--class", &class, count)?);
     let (referrals, comments) = (for_each("--referral", &referral, count)?, for_each("--comment", &comment, count)?);
     let terms = for_each("--admit-until", &admit_until, count)?;
-    let decided = travellers.into_iter().enumerate().map(|(place, traveller)| v1::Disposition {
+    let decided = travellers.into_iter().enumerate().map(|(index, traveller)| v1::Disposition {
         traveller: Some(traveller),
-        disposition: dispositions[place].clone(),
-        class_of_admission: classes[place].clone(),
-        referral: referrals[place].clone(),
-        comment: comments[place].clone(),
-        admit_until: terms[place].clone(),
+        disposition: dispositions[index].clone(),
+        class_of_admission: classes[index].clone(),
+        referral: referrals[index].clone(),
+        comment: comments[index].clone(),
+        admit_until: terms[index].clone(),
     });
     let client = globals.client_for(Function::CrossingRecord)?;
     let request_id = once.id(&client);
     let message = v1::DisposeRequest {
         request_id: request_id.clone(),
         encounter,
-        lane: stands.lane,
-        direction: stands.direction,
-        mode: stands.mode,
+        lane: party.lane,
+        direction: party.direction,
+        mode: party.mode,
         travellers: decided.collect(),
-        plate: stands.plate.unwrap_or_default(),
-        conveyance: stands.conveyance.unwrap_or_default(),
+        plate: party.plate.unwrap_or_default(),
+        conveyance: party.conveyance.unwrap_or_default(),
     };
     let answer = if strict { client.requiring_reasons().decide(message).await } else { client.dispose(message).await };
     globals.output.show(&Recorded::new(answer?, request_id), Recorded::to_text)

@@ -81,7 +81,7 @@ impl ScanFlags {
 
 /// The traveller that a value names, and the rest of it.
 fn split_position(value: &str) -> (u32, &str) {
-    value.split_once('=').and_then(|(place, rest)| Some((place.parse().ok()?, rest))).unwrap_or((1, value))
+    value.split_once('=').and_then(|(position, rest)| Some((position.parse().ok()?, rest))).unwrap_or((1, value))
 }
 
 /// Reads a file, stopping one byte over the limit. The node refuses the oversized data, but still screens the

@@ -214,14 +214,14 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     };
     // Socket paths have a short length limit. If the directory's path is too long, the socket is created elsewhere and
     // the context records its location.
-    let short = match dir.control() {
+    let socket_dir = match dir.control() {
         Some(_) => None,
         None => {
             let created = tempfile::Builder::new().prefix("portcullis-").tempdir_in("/tmp");
             Some(created.map_err(|error| CliError::io("directory of the control socket", error))?)
         }
     };
-    let control = match (dir.control(), &short) {
+    let control = match (dir.control(), &socket_dir) {
         (Some(path), _) => path,
         (None, Some(created)) => created.path().join("control.sock"),
         (None, None) => return Err(CliError::Failed("no usable directory for the control socket".to_string())),
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_playground_that_does_not_run_is_no_obstacle() {
+    async fn a_second_playground_is_refused_only_while_the_first_runs() {
         let temp = tempfile::tempdir().expect("directory");
         let dir = Dir(temp.path().to_path_buf());
         refuse_second(&dir).await.expect("none");

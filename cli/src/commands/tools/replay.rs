@@ -87,12 +87,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { dir, speed, concurrency, no_load, dispose, secondary } = args;
     let Manifest { crossings, .. } = manifest(&dir)?;
     if secondary {
-        // Fails now, and not after the day, if the cluster or the account has no secondary inspection.
+        // Fail now, not after the whole day is replayed, if the cluster or the account cannot do secondary inspections.
         let request = v1::QueueRequest { page_size: 1, ..Default::default() };
         let officer = globals.client_for(Function::SecondaryInspect)?;
         officer.secondary_queue(request).await?;
-        for helper in [Function::CaseWrite, Function::OverrideRecord, Function::RecordView] {
-            globals.require(&officer, Function::SecondaryInspect, helper, ASK).await?;
+        for required in [Function::CaseWrite, Function::OverrideRecord, Function::RecordView] {
+            globals.require(&officer, Function::SecondaryInspect, required, ASK).await?;
         }
     }
     if !no_load {

@@ -24,7 +24,7 @@ use crate::view::columns;
 const BYTES_MAX: usize = 256 << 20;
 
 const REPEAT: &str =
-    "The files were sent in parts. After the approval, import them again for what is under the new roots.";
+    "The files were sent in parts. After the approval, import them again to store the items under the new roots.";
 
 pub(super) const HELP: &str = r#"It shows what the files hold, and asks before it changes anything. Links, signers and revocation lists that verify
 under an approved root count at once. New roots become a proposal, which a second person approves with

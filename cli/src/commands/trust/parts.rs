@@ -91,13 +91,13 @@ fn pack(pieces: Vec<Piece>, bytes_max: usize) -> Result<Vec<Vec<v1::TrustFile>>,
 /// One report of all parts, with each item once.
 pub(super) fn join(reports: Vec<v1::TrustImportResponse>) -> v1::TrustImportResponse {
     let rank = |entry: &v1::TrustImportEntry| OUTCOMES.iter().take_while(|it| **it != entry.outcome).count();
-    let (mut all, mut places) = (v1::TrustImportResponse::default(), BTreeMap::<String, usize>::new());
+    let (mut all, mut index_by_fingerprint) = (v1::TrustImportResponse::default(), BTreeMap::<String, usize>::new());
     for report in reports {
         all.files.extend(report.files);
         all.version = report.version;
         for entry in report.entries {
             let fingerprint = entry.item.as_ref().map(|item| item.fingerprint.clone()).unwrap_or_default();
-            let at = *places.entry(fingerprint).or_insert(all.entries.len());
+            let at = *index_by_fingerprint.entry(fingerprint).or_insert(all.entries.len());
             if at == all.entries.len() {
                 all.entries.push(entry);
             } else if rank(&entry) < rank(&all.entries[at]) {

@@ -73,9 +73,9 @@ pub(super) async fn create(plan: &Plan, entropy: &SystemEntropy) -> Result<Creat
     if plan.has(Kind::Portal) {
         let key = Zeroizing::new(to_hex(&[entropy.sixteen(), entropy.sixteen()].concat()));
         write_secret(&folder.of(Kind::Portal).join("cookie.key"), key.as_bytes())?;
-        let own = folder.of(Kind::Portal).join("https.pem");
-        if plan.config.path(Kind::Portal, "https-certificate").as_ref() == Some(&own) {
-            portal_sha256 = Some(self_signed(&options.hosts, &own, &own.with_extension("key"))?);
+        let certificate_file = folder.of(Kind::Portal).join("https.pem");
+        if plan.config.path(Kind::Portal, "https-certificate").as_ref() == Some(&certificate_file) {
+            portal_sha256 = Some(self_signed(&options.hosts, &certificate_file, &certificate_file.with_extension("key"))?);
         }
     }
     for dir in ["secrets", "folder-root"].into_iter().filter_map(|key| plan.config.path(Kind::Gateway, key)) {

@@ -71,7 +71,7 @@ fn founding(plan: &Plan, cluster: ClusterId) -> Result<Founding, CliError> {
     let national = Vec::from_iter(options.administrators.iter().map(|it| it.user.clone()));
     let mut all = Vec::new();
     // Each administrator is the control officer of the previous one.
-    for (it, above) in options.administrators.iter().zip(national.iter().cycle().skip(1)) {
+    for (it, control_officer) in options.administrators.iter().zip(national.iter().cycle().skip(1)) {
         let Administrator { user, name, investigation_completed, course_passed } = it.clone();
         all.push(Founder {
             name,
@@ -79,7 +79,7 @@ fn founding(plan: &Plan, cluster: ClusterId) -> Result<Founding, CliError> {
             investigation: "bi".to_string(),
             investigation_completed,
             course_passed,
-            ..founders::administrator(plan.level, &user, above)
+            ..founders::administrator(plan.level, &user, control_officer)
         });
     }
     all.extend(options.founders.iter().cloned());

@@ -107,10 +107,10 @@ impl Draft {
     }
 }
 
-/// Fails if the options are wrong or the folder is taken. It changes nothing.
+/// Fails if the options are wrong or the folder is already in use. It changes nothing.
 pub(crate) fn check(options: &Options) -> Result<(), CliError> {
     options.check(SystemClock.now())?;
-    refuse_taken(&Folder(absolute(&options.dir)?))
+    refuse_if_occupied(&Folder(absolute(&options.dir)?))
 }
 
 pub(crate) async fn init(options: &Options) -> Result<Founded, CliError> {
@@ -118,7 +118,7 @@ pub(crate) async fn init(options: &Options) -> Result<Founded, CliError> {
     let folder = Folder(absolute(&options.dir)?);
     std::fs::create_dir_all(&folder.0).map_err(|error| CliError::path(&folder.0, error))?;
     let _lock = folder.lock()?;
-    refuse_taken(&folder)?;
+    refuse_if_occupied(&folder)?;
     clear(&folder)?;
     let plan = Plan::new(options, folder.clone())?;
     let data = plan.path(Kind::Node, "data-dir");
@@ -177,7 +177,7 @@ fn exists(path: &Path) -> bool {
     path.symlink_metadata().is_ok()
 }
 
-fn refuse_taken(folder: &Folder) -> Result<(), CliError> {
+fn refuse_if_occupied(folder: &Folder) -> Result<(), CliError> {
     if exists(&folder.config()) {
         let text = "exists, so this folder is initialised already and nothing was changed; `portcullis serve` runs it";
         return Err(CliError::Failed(format!("{} {text}", folder.config().display())));

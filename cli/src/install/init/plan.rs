@@ -97,8 +97,8 @@ impl Plan {
 }
 
 fn with_settings(options: &Options, mut section: Section) -> Section {
-    let own = section.kind;
-    for (_, key, value) in options.settings.iter().filter(|(kind, ..)| *kind == own) {
+    let section_kind = section.kind;
+    for (_, key, value) in options.settings.iter().filter(|(kind, ..)| *kind == section_kind) {
         section.set(key, value.clone());
     }
     section

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_own_clock_of_a_month_ago_is_moved() {
+    fn a_file_that_is_not_the_preloaded_clock_set_a_month_back_is_refused() {
         let dir = tempfile::tempdir().expect("directory");
         let path = dir.path().join("clock");
         for (content, reason) in [

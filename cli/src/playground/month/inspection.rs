@@ -39,9 +39,9 @@ impl<'a> Inspection<'a> {
 
     pub(super) async fn conclude(&mut self, officer: &Client) -> Result<(), CliError> {
         let (referred, mut steps) = (self.referred, Vec::new());
-        for (place, ((id, _), person)) in self.cases.iter().zip(&referred.journey.people).enumerate() {
+        for (index, ((id, _), person)) in self.cases.iter().zip(&referred.journey.people).enumerate() {
             let case = officer.get_secondary(v1::GetCaseRequest { id: id.clone(), version: 0 }).await?;
-            steps.push(self.steps_for(person, place == 0, &case.matches));
+            steps.push(self.steps_for(person, index == 0, &case.matches));
         }
         let parent = officer.change_party(self.next_change(steps)).await?.id;
         for paper in referred.story.papers {

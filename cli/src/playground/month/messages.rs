@@ -111,7 +111,7 @@ pub(super) fn document(HeldDocument { holder, status }: &HeldDocument, entered: 
 pub(super) fn manifest(flight: &Airliner) -> v1::Manifest {
     let mut travellers = Vec::new();
     for booking in &flight.bookings {
-        for (place, (person, seat)) in booking.travellers.iter().enumerate() {
+        for (index, (person, seat)) in booking.travellers.iter().enumerate() {
             let (number, country) = (person.passport.clone(), person.nationality.into());
             travellers.push(v1::ManifestTraveller {
                 surname: person.family.clone(),
@@ -126,7 +126,7 @@ pub(super) fn manifest(flight: &Airliner) -> v1::Manifest {
                     expires: String::new(),
                 }],
                 locator: booking.locator.clone(),
-                reference: format!("{}{}", booking.locator, place + 1),
+                reference: format!("{}{}", booking.locator, index + 1),
                 seat: seat.clone(),
                 embarkation: flight.origin.into(),
                 debarkation: flight.destination.into(),

@@ -114,7 +114,7 @@ async fn inspect(client: &Client, journey: &Journey) -> Result<(v1::InspectRespo
 
 async fn pass(client: &Client, journey: &Journey) -> Result<(), CliError> {
     let (answer, mut decision) = inspect(client, journey).await?;
-    for (decided, _) in decision.travellers.iter_mut().zip(&answer.travellers).filter(|(_, own)| own.refer) {
+    for (decided, _) in decision.travellers.iter_mut().zip(&answer.travellers).filter(|(_, result)| result.refer) {
         decided.comment = COMPARED.into();
     }
     client.dispose(decision).await?;

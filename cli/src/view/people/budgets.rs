@@ -35,8 +35,8 @@ impl InForce {
         for (field, budget) in self.budgets.as_object().into_iter().flatten() {
             match budget.as_object() {
                 None => line(&mut text, field, budget.to_string()),
-                Some(own) => {
-                    own.iter().for_each(|(of, budget)| line(&mut text, &format!("{field} {of}"), budget.to_string()))
+                Some(by_name) => {
+                    by_name.iter().for_each(|(name, budget)| line(&mut text, &format!("{field} {name}"), budget.to_string()))
                 }
             }
         }

@@ -100,9 +100,9 @@ impl Job<'_> {
                 Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable && attempt < PREVIEW_ATTEMPTS => {
                     attempt += 1
                 }
-                // The file lacks only its final line break and seems to name every stored entry. Preview it again as a
-                // complete file, so that the node counts the removals exactly.
-                Ok((Some(pass), preview)) if !removes_nothing && pass.lacks_only_line_end && names_all(&preview) => {
+                // The file lacks only its final line break and seems to contain every stored entry. Preview it again as
+                // a complete file, so that the node counts the removals exactly.
+                Ok((Some(pass), preview)) if !removes_nothing && pass.lacks_only_line_end && has_all_stored_entries(&preview) => {
                     removes_nothing = true
                 }
                 previewed => break previewed?,
@@ -123,7 +123,7 @@ impl Job<'_> {
             )));
         }
         // A new source has no entries to remove, so the file was not compared with it.
-        removes_nothing |= pass.is_none() && names_all(&preview);
+        removes_nothing |= pass.is_none() && has_all_stored_entries(&preview);
         let change = Change::of(&preview);
         let warnings = self.warnings(&preview, change.as_ref(), &finish.fields, C::Sent::OF_A_FEED);
         warnings.iter().for_each(|warning| self.observer.warn(warning));
@@ -259,8 +259,8 @@ impl Job<'_> {
     }
 }
 
-/// Whether the file has every entry of its source.
-fn names_all(preview: &v1::PreviewResponse) -> bool {
+/// Whether the file contains every entry that is stored for its source.
+fn has_all_stored_entries(preview: &v1::PreviewResponse) -> bool {
     preview.change.as_ref().is_some_and(|change| change.before <= change.updated + change.unchanged)
 }
 
@@ -298,7 +298,7 @@ pub async fn unguarded<C: Content>(
     conclude(pass, session, settings, checks, &Terminal).await?.show(globals.output)
 }
 
-/// Ends the import if the whole list was sent.
+/// Finishes the import if the whole list was sent, and returns its report.
 async fn conclude<E: Entry>(
     mut pass: Pass,
     mut session: ImportSession<E>,

@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_has_an_id_of_its_own_under_each_name() {
+    fn the_import_id_depends_on_the_source_and_the_content() {
         let id = import_id("a", &[1; 32]);
         assert_eq!(id.len(), 32);
         assert_eq!(id, import_id("a", &[1; 32]));

@@ -57,8 +57,8 @@ pub struct Pass {
     file: String,
     remove_missing: bool,
     /// Whether an entry may have become several lookouts, as in a published list.
-    has_further_lookouts: bool,
-    /// Entries that the cluster took.
+    entries_may_be_split: bool,
+    /// The number of entries that the cluster accepted.
     accepted: u64,
     /// References of rejected rows, still to be sent so that the import does not remove their stored entries.
     kept: Vec<String>,
@@ -88,7 +88,7 @@ impl Pass {
         let summary = Summary { source: settings.source.clone(), ..Summary::default() };
         let mut pass =
             Self { summary, file: reader.place().0, remove_missing: settings.remove_missing, ..Self::default() };
-        pass.has_further_lookouts = !matches!(reader.format(), Format::Csv | Format::Ndjson);
+        pass.entries_may_be_split = !matches!(reader.format(), Format::Csv | Format::Ndjson);
         pass.recording = D::IS_PREVIEW.then(Recording::default);
         let mut order = SlotOrder::<C::Sent>::new(C::source_of_ids(&settings.source));
         let (pieces, mut received) = mpsc::channel(8);
@@ -184,6 +184,7 @@ impl Pass {
         }))
     }
 
+    /// Adds an acknowledged batch's counts and rejections to the summary.
     fn take<E: Entry>(&mut self, done: Acknowledged<E>) {
         let Acknowledged { entries, progress: step } = done;
         let (mut held, rejected): (Vec<_>, Vec<_>) = step.rejected.into_iter().partition(|it| it.field == HELD_FIELD);
@@ -204,8 +205,8 @@ impl Pass {
         match &rejection.reference {
             Some(reference) if self.remove_missing => {
                 self.kept.push(reference.clone());
-                let further = further_ids(reference).filter(|_| self.has_further_lookouts);
-                self.kept.extend(further.map(|id| reference_of(&id)));
+                let part_ids = further_ids(reference).filter(|_| self.entries_may_be_split);
+                self.kept.extend(part_ids.map(|id| reference_of(&id)));
             }
             Some(_) => {}
             None => self.summary.without_reference += 1,
@@ -308,8 +309,8 @@ mod tests {
     }
 
     #[test]
-    fn a_rejected_party_keeps_its_further_lookouts() {
-        let mut import = Pass { has_further_lookouts: true, ..import(true) };
+    fn a_rejected_entry_keeps_all_the_lookouts_it_was_split_into() {
+        let mut import = Pass { entries_may_be_split: true, ..import(true) };
         let reference = Some("a".to_string());
         import.reject(Rejection { file: "l.xml".into(), row: 2, column: None, reason: "x".into(), reference });
         assert_eq!(import.kept[..3], ["a", "a~2", "a~3"]);

@@ -21,19 +21,19 @@ pub struct SlotOrder<E> {
     next_slot: usize,
     held: usize,
     held_bytes: usize,
-    taken: usize,
+    sent_count: usize,
 }
 
 impl<E: Entry> SlotOrder<E> {
     pub fn new(source: Option<String>) -> Self {
         let slots = (0..SLOTS).map(|_| Vec::new()).collect();
-        Self { source, slots, next_slot: 0, held: 0, held_bytes: 0, taken: 0 }
+        Self { source, slots, next_slot: 0, held: 0, held_bytes: 0, sent_count: 0 }
     }
 
     /// Adds a batch of the file, and returns the batches to send now.
     pub fn add(&mut self, entries: Vec<E>) -> Vec<Vec<E>> {
-        let Some(source) = self.source.as_ref().filter(|_| self.taken >= UNSORTED) else {
-            self.taken += entries.len();
+        let Some(source) = self.source.as_ref().filter(|_| self.sent_count >= UNSORTED) else {
+            self.sent_count += entries.len();
             return vec![entries];
         };
         for entry in entries {
@@ -43,7 +43,7 @@ impl<E: Entry> SlotOrder<E> {
         }
         let mut batches = Vec::new();
         // Buffer no more entries than have been sent, so that the nodes never wait long for the next batch.
-        while self.held > HELD_MAX.min(self.taken) || self.held_bytes > HELD_BYTES_MAX {
+        while self.held > HELD_MAX.min(self.sent_count) || self.held_bytes > HELD_BYTES_MAX {
             batches.extend(self.next_batch());
         }
         batches
@@ -65,7 +65,7 @@ impl<E: Entry> SlotOrder<E> {
             batch.push(entry);
             (batch_bytes, self.held, self.held_bytes) = (batch_bytes + bytes, self.held - 1, self.held_bytes - bytes);
         }
-        self.taken += batch.len();
+        self.sent_count += batch.len();
         batch.sort_by_cached_key(E::row);
         Some(batch).filter(|batch| !batch.is_empty())
     }

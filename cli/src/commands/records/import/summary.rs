@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_summary_is_the_contract() {
+    fn the_summary_has_the_documented_json_form() {
         let summary = Summary { source: "csv".into(), read: 2, created: 2, seconds: 0.5, ..Summary::default() };
         assert_eq!(
             cli_base::output::json(&summary).expect("encodes"),

@@ -230,9 +230,9 @@ pub fn any_number_for_masked(documents: &mut [v1::Document]) {
 /// Validates content locally, so that a bad flag is reported by name.
 fn checked(lookout: Lookout) -> Result<v1::Lookout, CliError> {
     let message = v1::Lookout::from(lookout);
-    let mut whole = message.clone();
-    any_number_for_masked(&mut whole.documents);
-    client::convert::lookout_from(whole).map_err(|invalid| {
+    let mut unmasked = message.clone();
+    any_number_for_masked(&mut unmasked.documents);
+    client::convert::lookout_from(unmasked).map_err(|invalid| {
         if invalid.field == "action" && message.action.is_empty() {
             CliError::flag("--action", "is required, for example `--action refer`; --help lists all actions")
         } else {

@@ -70,7 +70,7 @@ fn seconds(text: &str) -> Result<u64, String> {
     let wrong = || "expected a number of days, hours or minutes, such as 7d, 12h or 90m".to_string();
     let units = [("d", 86_400), ("h", 3_600), ("m", 60)];
     let (number, unit) =
-        units.into_iter().find_map(|(unit, of)| Some((text.strip_suffix(unit)?, of))).ok_or_else(wrong)?;
+        units.into_iter().find_map(|(unit, unit_seconds)| Some((text.strip_suffix(unit)?, unit_seconds))).ok_or_else(wrong)?;
     let seconds = number.parse::<u64>().ok().and_then(|number| number.checked_mul(unit));
     seconds.filter(|seconds| *seconds > 0).ok_or_else(wrong)
 }

@@ -58,7 +58,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         reader.get_lookout(v1::GetLookoutRequest { id: id.clone(), version: 0 }).await?;
         let referrals = referrals(&history, &id).await?;
         let [unanswered, fruitless, stopped] = [Came::Unanswered, Came::Fruitless, Came::Stopped]
-            .map(|kind| referrals.iter().filter(|came| **came == kind).count());
+            .map(|kind| referrals.iter().filter(|outcome| **outcome == kind).count());
         let proposal = propose(&referrals).code();
         let review = Review { id, referrals: referrals.len(), unanswered, fruitless, stopped, proposal };
         globals.output.show(&review, Review::to_line)?;

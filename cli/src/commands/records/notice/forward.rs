@@ -1,7 +1,7 @@
 //! `lookout notice forward`: delivers notices to a webhook, at least once.
 //!
-//! The inbox in the cluster is the queue: a notice is marked read once the webhook accepts it. It is read as its owner,
-//! so every delivery is authorised at that time and audited.
+//! The inbox in the cluster is the queue: a notice is marked read once the webhook accepts it. The command reads the
+//! inbox with its owner's credentials, so every delivery is authorised at that time and audited.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -98,7 +98,7 @@ async fn forward(
     loop {
         let page =
             client.list_notices(v1::ListNoticesRequest { read: false, page_size: PAGE_MAX as u32, own: true }).await?;
-        let mut taken = Ok(());
+        let mut outcome = Ok(());
         let is_last = !page.more || page.notices.is_empty();
         for v1::Notice { id, owner, kind, at, port, by, record, version, key, .. } in page.notices.into_iter().rev() {
             let data =
@@ -113,9 +113,11 @@ async fn forward(
                     false => Err(WebhookError::Refused(refusal.insert(reply).status)),
                 });
             if let Err(error) = posted {
-                let lost =
-                    if page.dropped > 0 { format!(" ({} went unread so far)", page.dropped) } else { String::new() };
-                taken = Err(CliError::Failed(format!("{id}: {error}{lost}")));
+                let lost = match page.dropped {
+                    0 => String::new(),
+                    count => format!(" (unread notices dropped so far because the inbox was full: {count})"),
+                };
+                outcome = Err(CliError::Failed(format!("{id}: {error}{lost}")));
                 // A notice that the receiver will never accept must not block the others.
                 if matches!(error, WebhookError::Refused(status) if status.is_client_error() && !RECEIVER_ERRORS.contains(&status.as_u16()))
                 {
@@ -126,8 +128,8 @@ async fn forward(
             client.read_notices(v1::ReadNoticesRequest { ids: vec![id.clone()] }).await?;
             globals.output.show(&body, |_| format!("forwarded {id}: {kind}"))?;
         }
-        if is_last || taken.is_err() {
-            return taken;
+        if is_last || outcome.is_err() {
+            return outcome;
         }
     }
 }

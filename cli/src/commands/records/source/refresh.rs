@@ -46,7 +46,7 @@ pub struct Args {
 }
 
 impl Args {
-    /// These sources, without flags.
+    /// The arguments that refresh these sources with every flag at its default.
     pub(super) fn of(sources: Vec<String>) -> Self {
         Self {
             sources,

@@ -143,11 +143,11 @@ fn removal(change: &Change) -> String {
 /// Validates content locally, so that a bad flag is reported by name.
 fn checked(subject: Subject) -> Result<v1::Subject, CliError> {
     let message = v1::Subject::from(subject);
-    let mut whole = message.clone();
-    any_number_for_masked(&mut whole.documents);
+    let mut unmasked = message.clone();
+    any_number_for_masked(&mut unmasked.documents);
     // The node fills in the author and the time.
     let (user, agency, now) = (UserId::new("you")?, AgencyId::new("yours")?, SystemClock.now());
-    subject_from(whole, &Writer { user, agency, written: now, now })?;
+    subject_from(unmasked, &Writer { user, agency, written: now, now })?;
     Ok(message)
 }
 

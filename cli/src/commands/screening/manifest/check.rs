@@ -83,8 +83,8 @@ impl Report {
             report.headings.push(heading(&manifest));
             report.warnings.extend(texts(&manifest.warnings));
             for traveller in travellers {
-                let place = u64::from(traveller.segment);
-                report.add(&as_sent(traveller), "segment", place, !manifest.action.allows_bare_references())?;
+                let position = u64::from(traveller.segment);
+                report.add(&as_sent(traveller), "segment", position, !manifest.action.allows_bare_references())?;
             }
         }
         let unlisted: Vec<String> =
@@ -97,7 +97,7 @@ impl Report {
         &mut self,
         traveller: &v1::ManifestTraveller,
         unit: &str,
-        place: u64,
+        position: u64,
         needs_data: bool,
     ) -> Result<(), CliError> {
         let required = [
@@ -111,7 +111,7 @@ impl Report {
         let unknown_country =
             !traveller.nationality.is_empty() && model::identity::country::code_of(&traveller.nationality).is_none();
         if unknown_country {
-            self.warnings.push(format!("{unit} {place}: nationality: is not a known country; use an ISO 3166-1 code"));
+            self.warnings.push(format!("{unit} {position}: nationality: is not a known country; use an ISO 3166-1 code"));
         }
         let state = match (unchecked, missing.is_empty()) {
             (true, _) => "UNCHECKED".to_string(),
@@ -119,10 +119,10 @@ impl Report {
             (false, true) if unknown_country => "unknown nationality".to_string(),
             (false, true) => "complete".to_string(),
         };
-        self.rows.push([&[place.to_string()][..], &identity(traveller), &[state]].concat());
+        self.rows.push([&[position.to_string()][..], &identity(traveller), &[state]].concat());
         self.warnings.extend(traveller.problems.iter().cloned());
         let mut value = crate::messages::to_json(traveller)?;
-        (value[unit], value["unchecked"], value["missing"]) = (json!(place), json!(unchecked), json!(missing));
+        (value[unit], value["unchecked"], value["missing"]) = (json!(position), json!(unchecked), json!(missing));
         value["surname"] = json!(traveller.surname);
         self.travellers.push(value);
         Ok(())

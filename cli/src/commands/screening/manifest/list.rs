@@ -204,8 +204,8 @@ fn documents(row: &Row, problems: &mut Vec<String>, warnings: &mut Vec<String>) 
             ..document(kind, number)
         });
     }
-    let further = row.values("document").iter().skip(1).chain(row.values("national_id"));
-    documents.extend(further.map(|number| document("other", number)));
+    let other_numbers = row.values("document").iter().skip(1).chain(row.values("national_id"));
+    documents.extend(other_numbers.map(|number| document("other", number)));
     documents.extend(row.values("visa_number").iter().map(|number| document("visa", number)));
     documents
 }

@@ -1,4 +1,4 @@
-//! `subscription`: standing vetting of a file of travellers.
+//! `subscription`: continuous screening of a file of travellers.
 
 mod create;
 

@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tokens_overlap_for_rotation_and_a_weak_one_is_refused_unquoted() -> Result<(), Fault> {
+    fn tokens_overlap_for_rotation_and_a_short_one_is_refused_without_being_quoted() -> Result<(), Fault> {
         let dir = tempfile::tempdir()?;
         let write = |file: &str, text: &str| std::fs::write(dir.path().join(file), text);
         write("a.key", "\u{feff}key\r\n")?;

@@ -24,14 +24,14 @@ const DOMAIN: u64 = 3;
 pub fn demo_travellers(world: &World) -> Vec<Traveller> {
     let mut rng = Rng::new(world.config().seed, DOMAIN, 0);
     // People with distinctive data: a family name long enough to misspell, and a full date of birth.
-    let mut clear = world.people().filter(|subject| {
+    let mut distinctive = world.people().filter(|subject| {
         let name = subject.name.as_ref();
         let long = name.is_some_and(|name| name.family.chars().count() >= 8 && name.full().is_ascii());
         long && subject.lookout.birth_dates.first().is_some_and(|date| date.from.day().is_some())
     });
-    let exact = clear.find(|subject| !subject.lookout.documents.is_empty());
+    let exact = distinctive.find(|subject| !subject.lookout.documents.is_empty());
     let exact = exact.and_then(|subject| traveller_for(&subject, Variation::Exact, &mut rng));
-    let misspelt = clear.next().and_then(|subject| {
+    let misspelt = distinctive.next().and_then(|subject| {
         let mut traveller = traveller_for(&subject, Variation::Exact, &mut rng)?;
         traveller.name = misspell(&traveller.name, &mut rng)?;
         traveller.document = None;
@@ -50,16 +50,16 @@ pub fn demo_travellers(world: &World) -> Vec<Traveller> {
 
 /// The strangers, least like anybody on the list first.
 fn strangers(world: &World) -> Vec<Traveller> {
-    let mut worst = [0_u32; STRANGERS.len()];
+    let mut best_similarity = [0_u32; STRANGERS.len()];
     for subject in world.people() {
         for listed in &subject.lookout.names {
-            for (worst, (name, _, _)) in worst.iter_mut().zip(&STRANGERS) {
-                *worst = (*worst).max(alike(name, &listed.full));
+            for (best_similarity, (name, _, _)) in best_similarity.iter_mut().zip(&STRANGERS) {
+                *best_similarity = (*best_similarity).max(alike(name, &listed.full));
             }
         }
     }
     let mut order: Vec<usize> = (0..STRANGERS.len()).collect();
-    order.sort_by_key(|at| (worst[*at], *at));
+    order.sort_by_key(|at| (best_similarity[*at], *at));
     let traveller = |at: usize| {
         let (name, dob, nationality) = STRANGERS[at];
         Traveller {

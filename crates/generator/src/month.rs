@@ -171,16 +171,16 @@ impl Month {
         }
         // Queries out of curiosity, each kind about two or three times a month.
         for (why, percent) in [(Why::Himself, 10), (Why::Relation, 15), (Why::Colleague, 10), (Why::Famous, 15)] {
-            let now = rng.percent(percent);
+            let happens_today = rng.percent(percent);
             let about = match why {
-                _ if !now => None,
+                _ if !happens_today => None,
                 Why::Himself => Some(self.officers[who].himself.clone()),
                 Why::Relation => rng.pick(&self.officers[who].relations).map(|(_, other)| other.clone()),
                 Why::Famous => rng.pick(&self.famous).cloned(),
                 _ => {
-                    let beside = (who + STATIONS.len()) % self.officers.len();
-                    let near = self.officers[beside].station == self.officers[who].station && beside != who;
-                    near.then(|| self.officers[beside].himself.clone())
+                    let colleague = (who + STATIONS.len()) % self.officers.len();
+                    let is_same_station = self.officers[colleague].station == self.officers[who].station && colleague != who;
+                    is_same_station.then(|| self.officers[colleague].himself.clone())
                 }
             };
             if let Some(about) = about {
@@ -226,7 +226,7 @@ impl Month {
                 // A full hour outside the officer's shift.
                 let hour = if why == Why::Night { 2 } else { 22 };
                 let begins = day * DAY_MINUTES + hour * 60;
-                let (first, same) = (rng.below(90_000_000), record(rng));
+                let (first, repeated_record) = (rng.below(90_000_000), record(rng));
                 let times = match why {
                     Why::Fishing => 75,
                     Why::Night | Why::Elsewhere => 2,
@@ -238,7 +238,7 @@ impl Month {
                         Why::Sequence => vec![("document", format!("Q{:08}", first + at))],
                         _ => vec![("name", someone(rng).name.full())],
                     };
-                    let found = (why == Why::Returning).then_some(same);
+                    let found = (why == Why::Returning).then_some(repeated_record);
                     let mut query = Use { found, ..self.query(who, minute, terms, why, rng) };
                     if why == Why::Elsewhere && at == 1 {
                         query.port = STATIONS.into_iter().find(|station| *station != query.port).unwrap_or(query.port);

@@ -235,9 +235,9 @@ mod tests {
         assert_eq!(with(Variation::OriginalScript), None);
         assert_eq!(with(Variation::Alias), None);
         for _ in 0..200 {
-            let slip = with(Variation::Misspelt).expect("a long word");
-            assert_ne!(slip, sample().full());
-            assert!(slip.chars().count().abs_diff(sample().full().chars().count()) <= 1);
+            let misspelt = with(Variation::Misspelt).expect("a long word");
+            assert_ne!(misspelt, sample().full());
+            assert!(misspelt.chars().count().abs_diff(sample().full().chars().count()) <= 1);
         }
         let other = with(Variation::Transliterated).expect("has marks");
         assert_ne!(other, sample().full());

@@ -132,7 +132,7 @@ fn cells(subject: &Subject, column: &str) -> Vec<String> {
         Some(suffix) => format!("{number}:{suffix}"),
         None => number.to_string(),
     };
-    let countries = |own: bool| lookout.countries.iter().filter(move |c| (c.role == CountryRole::Nationality) == own);
+    let countries = |is_nationality: bool| lookout.countries.iter().filter(move |c| (c.role == CountryRole::Nationality) == is_nationality);
     match column {
         "ref" => vec![subject.reference.clone()],
         "type" => vec![lookout.subject.code().to_string()],

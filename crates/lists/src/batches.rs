@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_without_an_entry_breaks_off() {
+    fn a_list_without_an_entry_is_an_error() {
         for text in ["", "\n\n", "\u{1a}"] {
             let (read, pieces) = pieces(text);
             let error = read.expect_err("the read fails").to_string();

@@ -80,7 +80,7 @@ fn a_file_cut_short_is_an_error() {
 }
 
 #[test]
-fn a_huge_line_and_undecodable_bytes() {
+fn a_huge_line_and_undecodable_bytes_reject_only_their_rows() {
     let mut text = b"ref,name\n1,".to_vec();
     text.resize(text.len() + 8_000_000, b'x');
     text.extend_from_slice(b"\n2,\xff\xfe\n3,Three\n");

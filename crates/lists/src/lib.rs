@@ -196,8 +196,8 @@ fn protect_ssns(lookout: &mut Lookout) {
 }
 
 /// Shortens a list's text and removes control characters, for use in a message.
-fn shown(text: &str, most: usize) -> String {
-    text.chars().filter(|c| !c.is_control()).take(most).collect()
+fn shown(text: &str, chars_max: usize) -> String {
+    text.chars().filter(|c| !c.is_control()).take(chars_max).collect()
 }
 
 #[cfg(test)]
@@ -241,7 +241,7 @@ mod test_support {
     pub(super) fn rejection(item: &Item) -> (u64, &str, &str) {
         match item {
             Item::Rejected(r) => (r.row, r.column.as_deref().unwrap_or(""), r.reason.as_str()),
-            Item::Entry(entry) => panic!("went in: {entry:?}"),
+            Item::Entry(entry) => panic!("not rejected: {entry:?}"),
         }
     }
 }

@@ -52,11 +52,11 @@ impl<C: Listed> Entries<C> for Ndjson {
                     }
                     match entry(text, &mut self.fields) {
                         Ok(entry) => return Ok(Some(Item::Entry(entry))),
-                        Err(Bad::Cut) if !ended => {
+                        Err(Bad::Incomplete) if !ended => {
                             let (file, reason) = (self.file.clone(), "the last line is incomplete".into());
                             return Err(ImportError::Truncated { file, row: self.line, reason });
                         }
-                        Err(Bad::Cut) => Fault::row("is an incomplete JSON object"),
+                        Err(Bad::Incomplete) => Fault::row("is an incomplete JSON object"),
                         Err(Bad::Fault(fault)) => fault,
                     }
                 }
@@ -67,7 +67,7 @@ impl<C: Listed> Entries<C> for Ndjson {
 }
 
 enum Bad {
-    Cut,
+    Incomplete,
     Fault(Fault),
 }
 
@@ -79,7 +79,7 @@ impl From<Fault> for Bad {
 
 fn entry<C: Listed>(line: &[u8], values: &mut Fields) -> Result<super::Entry<C>, Bad> {
     let value: Value = serde_json::from_slice(line).map_err(|e| match e.classify() {
-        serde_json::error::Category::Eof => Bad::Cut,
+        serde_json::error::Category::Eof => Bad::Incomplete,
         // The parser's own text may quote the line, which holds names.
         _ => Fault::row(format!("is not JSON, at column {}", e.column())).into(),
     })?;

@@ -51,7 +51,7 @@ fn a_bad_line_is_named_and_the_rest_goes_in() {
 }
 
 #[test]
-fn only_numbers_that_are_kept_exactly_are_taken_for_texts() {
+fn only_exact_integers_are_accepted_as_text() {
     let lines = [
         r#"{"ref":"1","name":"n","document":[18446744073709551615]}"#,
         r#"{"ref":"2","name":"n","document":[18446744073709551616]}"#,

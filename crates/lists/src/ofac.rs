@@ -148,20 +148,20 @@ impl Ofac {
             return Err(Fault::row(reason).of(reference));
         }
         let length = remarks.chars().count();
-        let (cut, stale) = match &continuation {
+        let (is_truncated, has_stale_continuation) = match &continuation {
             None => ((ofac_remarks::CUT_CHARS..=ofac_remarks::CUT_CHARS + 1).contains(&length), false),
             Some(_) => (false, remarks.len() < ofac_remarks::CUT_CHARS && remarks.ends_with('.')),
         };
         // OFAC cuts long remarks anywhere, even inside a number, so the continuation is appended directly. A separator
-        // is added only if the remarks were already complete (`stale`).
-        remarks.extend([if stale { "; " } else { "" }, continuation.as_deref().unwrap_or("")]);
-        let mut party = party(&cells, &details, self.non_sdn, cut)?;
+        // is added only if the remarks were already complete (`has_stale_continuation`).
+        remarks.extend([if has_stale_continuation { "; " } else { "" }, continuation.as_deref().unwrap_or("")]);
+        let mut party = party(&cells, &details, self.non_sdn, is_truncated)?;
         let file = &self.comments_file;
-        if cut {
+        if is_truncated {
             party.warn(format!(
                 "remarks: cut off, so documents or aliases may be missing; put the {file} of the same day beside this file"
             ));
-        } else if stale {
+        } else if has_stale_continuation {
             party.warn(format!("remarks: complete, but {file} continues them; fetch both files again"));
         }
         party.finish(Format::OfacSdn, &self.file, self.rows.number(), &mut self.pending)
@@ -224,19 +224,19 @@ fn next<const N: usize>(
     let row = rows.find(|row| !row.as_ref().is_ok_and(tabular::is_blank)).transpose();
     let row = row.map_err(|source| ImportError::Io { file: file.into(), source })?;
     let Some(Record { number, cells, ended, flaw }) = row else { return Ok(None) };
-    let cut = |reason: &str| ImportError::Truncated { file: file.into(), row: number, reason: reason.into() };
-    let of = |fault: Fault, cells: &[String]| Err(fault.of(cells.first().map_or("", |cell| cell.trim_matches(' '))));
+    let truncated = |reason: &str| ImportError::Truncated { file: file.into(), row: number, reason: reason.into() };
+    let rejected = |fault: Fault, cells: &[String]| Err(fault.of(cells.first().map_or("", |cell| cell.trim_matches(' '))));
     Ok(Some(match flaw {
-        Some(Flaw::OpenQuote) => return Err(cut("a quote never closes")),
-        Some(Flaw::TooLong) => of(Fault::row(csv::too_long()), &cells),
+        Some(Flaw::OpenQuote) => return Err(truncated("a quote never closes")),
+        Some(Flaw::TooLong) => rejected(Fault::row(csv::too_long()), &cells),
         Some(Flaw::Undecodable { cell }) => {
             let fault = columns.get(cell).map(|column| Fault::new(column, "is not UTF-8"));
-            of(fault.unwrap_or_else(|| Fault::row("is not UTF-8")), &cells)
+            rejected(fault.unwrap_or_else(|| Fault::row("is not UTF-8")), &cells)
         }
         None => {
             let count = cells.len();
             if count < N && !ended {
-                return Err(cut("the last row is incomplete"));
+                return Err(truncated("the last row is incomplete"));
             }
             let text = |(at, cell): (usize, &String)| match cell.trim() {
                 "-0-" => String::new(),
@@ -246,7 +246,7 @@ fn next<const N: usize>(
             };
             let cells: Vec<String> = cells.iter().enumerate().map(text).collect();
             let fault = || Fault::row(format!("has {count} cells, expected {N}"));
-            <[String; N]>::try_from(cells).or_else(|cells| of(fault(), &cells))
+            <[String; N]>::try_from(cells).or_else(|cells| rejected(fault(), &cells))
         }
     }))
 }
@@ -275,7 +275,7 @@ fn read_side_file<const N: usize>(
     Ok(())
 }
 
-fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, cut: bool) -> Result<Party, Fault> {
+fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, is_truncated: bool) -> Result<Party, Fault> {
     let [reference, full, kind, program, title, call_sign, vessel_type, tonnage, grt, flag, owner, remarks] = cells;
     let subject = match kind.to_ascii_lowercase().as_str() {
         "individual" => SubjectKind::Person,
@@ -301,7 +301,7 @@ fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, cut:
         lookout.registrations.push(Registration { kind: RegistrationKind::CallSign, number: call_sign.clone() });
     }
     lookout.countries.extend(ofac_remarks::country(flag).map(|code| Country { role: CountryRole::Flag, code }));
-    ofac_remarks::read(remarks, cut, lookout, &mut rest);
+    ofac_remarks::read(remarks, is_truncated, lookout, &mut rest);
     let address = |code: &String| Country { role: CountryRole::Address, code: code.clone() };
     lookout.countries.extend(details.countries.iter().map(address));
     lookout.countries.sort();
@@ -309,7 +309,7 @@ fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, cut:
     party.note("", &rest.join("; "));
     details.addresses.iter().for_each(|(text, country)| party.address(text, country));
     // The last piece of cut remarks may be half a wallet's address.
-    party.wallets_in(if cut { remarks.rsplit_once(';').map_or("", |(whole, _)| whole) } else { remarks.as_str() });
+    party.wallets_in(if is_truncated { remarks.rsplit_once(';').map_or("", |(whole, _)| whole) } else { remarks.as_str() });
     Ok(party)
 }
 

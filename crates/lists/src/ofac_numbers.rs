@@ -4,7 +4,7 @@ use model::base::limits::NUMBER_CHARS_MAX;
 use model::identity::country::code_of;
 use model::records::lookout::*;
 
-use super::ofac_remarks::{Taken, country};
+use super::ofac_remarks::{Coverage, country};
 use super::ofac_terms::{DOCUMENTS, REGISTRATIONS};
 use super::{ofac, prose};
 
@@ -15,7 +15,7 @@ const LEAD: [&str; 3] = ["Booklet", "Laissez-Passer", "No."];
 const CHAIN_BYTES_MAX: usize = 1_000;
 
 /// Parses a piece of the remarks that gives a number.
-pub(super) fn read(text: &str, lookout: &mut Lookout) -> Taken {
+pub(super) fn read(text: &str, lookout: &mut Lookout) -> Coverage {
     let after = |before: &str| text.strip_prefix(before).filter(|rest| rest.starts_with([' ', ':']));
     let after = |before: &str| after(before).map(|rest| rest.trim_start_matches(':').trim());
     if let Some((rest, kind)) = REGISTRATIONS.iter().find_map(|(before, kind)| Some((after(before)?, *kind))) {
@@ -33,7 +33,7 @@ pub(super) fn read(text: &str, lookout: &mut Lookout) -> Taken {
         |(kind, before): &(DocumentKind, &[&str])| Some((before.iter().find_map(|before| after(before))?, *kind));
     match DOCUMENTS.iter().find_map(named).or_else(|| unlisted(text)) {
         Some((rest, kind)) => documents(kind, rest, lookout),
-        None => Taken::Nothing,
+        None => Coverage::Nothing,
     }
 }
 
@@ -58,7 +58,7 @@ fn unlisted(text: &str) -> Option<(&str, DocumentKind)> {
     alone.then(|| Some((text.get(at..)?, prose::kind_of(&lower).unwrap_or(DocumentKind::Other))))?
 }
 
-fn registration(kind: RegistrationKind, number: &str, lookout: &mut Lookout) -> Taken {
+fn registration(kind: RegistrationKind, number: &str, lookout: &mut Lookout) -> Coverage {
     let good = match kind {
         RegistrationKind::TailNumber | RegistrationKind::CallSign | RegistrationKind::ModeS => {
             prose::has_digit(number) || ofac::is_mark(number)
@@ -66,28 +66,28 @@ fn registration(kind: RegistrationKind, number: &str, lookout: &mut Lookout) -> 
         _ => prose::has_digit(number),
     };
     if !good || number.chars().count() > NUMBER_CHARS_MAX {
-        return Taken::Nothing;
+        return Coverage::Nothing;
     }
     add_registration(lookout, kind, number);
-    Taken::Whole
+    Coverage::Whole
 }
 
 /// Parses one document, or two in one piece: `OR801168 and Kuwaiti National ID No. 281020505755`.
-fn documents(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
+fn documents(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Coverage {
     if let Some((first, second)) = rest.split_once(" and ")
         && prose::has_digit(first)
         && second.len() <= CHAIN_BYTES_MAX
-        && read(second, lookout) != Taken::Nothing
+        && read(second, lookout) != Coverage::Nothing
     {
         return document(kind, first, lookout);
     }
     document(kind, rest, lookout)
 }
 
-fn document(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
+fn document(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Coverage {
     // Issue and expiry dates are not used for matching.
-    let cuts = [" issued ", ",issued ", " expires "];
-    let rest = cuts.iter().fold(rest, |rest, cut| rest.split(cut).next().unwrap_or(rest)).trim().trim_end_matches('.');
+    let date_labels = [" issued ", ",issued ", " expires "];
+    let rest = date_labels.iter().fold(rest, |rest, label| rest.split(label).next().unwrap_or(rest)).trim().trim_end_matches('.');
     let (rest, mut issuer) = issuers(rest);
     // An IMO number is a ship's registration only if the subject is a vessel. Otherwise it is an IMO company number.
     let (rest, kind) = match rest.strip_prefix("IMO ") {
@@ -127,14 +127,14 @@ fn document(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
     let left_over = whole.get(number.len()..).unwrap_or("").trim_start_matches([' ', '/']);
     issuer = issuer.or_else(|| code_of(left_over).map(str::to_string));
     if !prose::has_digit(number) || number.chars().count() > NUMBER_CHARS_MAX || number.starts_with("issued ") {
-        return Taken::Nothing;
+        return Coverage::Nothing;
     }
     let is_explained = left_over.is_empty() || code_of(left_over).is_some();
     let document = Document { kind, number: number.to_string(), country: issuer, state: None };
     if !lookout.documents.contains(&document) {
         lookout.documents.push(document);
     }
-    if is_explained { Taken::Whole } else { Taken::Part }
+    if is_explained { Coverage::Whole } else { Coverage::Part }
 }
 
 /// Strips the issuers in parentheses from the end, as in `22839 (Jalisco) (Mexico)`. Returns the remaining text and the
@@ -165,7 +165,7 @@ pub(super) fn add_registration(lookout: &mut Lookout, kind: RegistrationKind, nu
 mod tests {
     use super::*;
 
-    fn taken(subject: SubjectKind, text: &str) -> (Taken, Lookout) {
+    fn parse(subject: SubjectKind, text: &str) -> (Coverage, Lookout) {
         let mut lookout = Lookout::new(subject, Action::Refer, "test");
         (read(text, &mut lookout), lookout)
     }
@@ -173,7 +173,7 @@ mod tests {
     #[test]
     fn documents_read_as_the_list_writes_them() {
         use DocumentKind::*;
-        use Taken::{Part, Whole};
+        use Coverage::{Part, Whole};
         for (text, kind, number, country, expected) in [
             ("Passport Booklet A5250088 (Pakistan)", Passport, "A5250088", Some("PAK"), Whole),
             ("National ID No. CNIC: 35202-5400413-9 (Pakistan)", NationalId, "35202-5400413-9", Some("PAK"), Whole),
@@ -223,17 +223,17 @@ mod tests {
             ("Matricula Mercantil No 405885 Bogota (Colombia)", CompanyRegistration, "405885", Some("COL"), Part),
             ("Pilot License Number PL00825 (Barbados)", Other, "PL00825", Some("BRB"), Whole),
         ] {
-            let (taken, lookout) = taken(SubjectKind::Person, text);
+            let (coverage, lookout) = parse(SubjectKind::Person, text);
             let country = country.map(str::to_string);
             assert_eq!(lookout.documents, [Document { kind, number: number.into(), country, state: None }], "{text}");
-            assert_eq!(taken, expected, "{text}");
+            assert_eq!(coverage, expected, "{text}");
         }
     }
 
     #[test]
-    fn two_documents_in_one_piece_are_two() {
+    fn two_documents_joined_by_and_are_both_read() {
         let text = "Passport OR801168 and Kuwaiti National ID No. 281020505755";
-        let (_, lookout) = taken(SubjectKind::Person, text);
+        let (_, lookout) = parse(SubjectKind::Person, text);
         let mut numbers: Vec<&str> = lookout.documents.iter().map(|document| document.number.as_str()).collect();
         numbers.sort_unstable();
         assert_eq!(numbers, ["281020505755", "OR801168"]);
@@ -253,8 +253,8 @@ mod tests {
             "named in UNSCR 1483",
             "arrested 23 Apr 2002",
         ] {
-            let (taken, lookout) = taken(SubjectKind::Person, text);
-            assert_eq!((taken, lookout.documents.len()), (Taken::Nothing, 0), "{text}");
+            let (coverage, lookout) = parse(SubjectKind::Person, text);
+            assert_eq!((coverage, lookout.documents.len()), (Coverage::Nothing, 0), "{text}");
         }
     }
 
@@ -267,14 +267,14 @@ mod tests {
             ("Vessel Registration Identification IMO 15411", RegistrationKind::Imo, "15411"),
             ("Aircraft Serial Identification 258512", RegistrationKind::SerialNumber, "258512"),
         ] {
-            let (taken, lookout) = taken(SubjectKind::Vessel, text);
+            let (coverage, lookout) = parse(SubjectKind::Vessel, text);
             assert_eq!(
-                (taken, lookout.registrations),
-                (Taken::Whole, vec![Registration { kind, number: number.into() }])
+                (coverage, lookout.registrations),
+                (Coverage::Whole, vec![Registration { kind, number: number.into() }])
             );
         }
         for text in ["Aircraft Tail Number unknown", "Vessel Registration Identification 15411"] {
-            assert_eq!(taken(SubjectKind::Aircraft, text).0, Taken::Nothing);
+            assert_eq!(parse(SubjectKind::Aircraft, text).0, Coverage::Nothing);
         }
     }
 }

@@ -13,7 +13,7 @@ pub(super) const CUT_CHARS: usize = 999;
 
 /// How much of a piece was parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Taken {
+pub(super) enum Coverage {
     /// All of it is stored in fields.
     Whole,
     /// Fields hold what identifies the subject; officers should read the rest.
@@ -22,29 +22,29 @@ pub(super) enum Taken {
     Nothing,
 }
 
-/// Fills a lookout from remarks; what is not understood goes to `rest`, as does the last piece if they are `cut`.
-pub(super) fn read(remarks: &str, cut: bool, lookout: &mut Lookout, rest: &mut Vec<String>) {
+/// Fills a lookout from remarks; what is not understood goes to `rest`, as does the last piece if truncated.
+pub(super) fn read(remarks: &str, is_truncated: bool, lookout: &mut Lookout, rest: &mut Vec<String>) {
     let remarks = remarks.trim();
     let remarks = remarks.strip_suffix('.').unwrap_or(remarks);
     let mut parts = remarks.split(';').map(str::trim).filter(|part| !part.is_empty()).peekable();
     while let Some(part) = parts.next() {
         let text = part.strip_prefix("alt. ").or(part.strip_prefix("Alt. ")).unwrap_or(part);
-        let last = cut && parts.peek().is_none();
-        if last || one(text, lookout) != Taken::Whole {
+        let last = is_truncated && parts.peek().is_none();
+        if last || read_piece(text, lookout) != Coverage::Whole {
             rest.push(part.to_string());
         }
     }
 }
 
-fn one(text: &str, lookout: &mut Lookout) -> Taken {
-    for (before, taken) in [("Former Vessel Flag ", Taken::Part), ("Nationality of Registration ", Taken::Whole)] {
+fn read_piece(text: &str, lookout: &mut Lookout) -> Coverage {
+    for (before, coverage) in [("Former Vessel Flag ", Coverage::Part), ("Nationality of Registration ", Coverage::Whole)] {
         if let Some(code) = text.strip_prefix(before).and_then(country) {
             lookout.countries.push(Country { role: CountryRole::Flag, code });
-            return taken;
+            return coverage;
         }
     }
     match field(text, lookout) {
-        Some(()) => Taken::Whole,
+        Some(()) => Coverage::Whole,
         None => ofac_numbers::read(text, lookout),
     }
 }

@@ -125,7 +125,7 @@ fn a_side_file_cut_short_is_an_error_before_anything_is_read() {
 }
 
 #[test]
-fn a_cut_remark_ends_in_text() {
+fn the_last_piece_of_truncated_remarks_is_not_read_as_a_document() {
     let dir = tempfile::tempdir().expect("a directory");
     for (length, documents) in [(998, 2), (1_000, 1)] {
         let (start, end) = ("Passport A1111111; Linked To: ", "; Passport B22222");

@@ -113,7 +113,7 @@ impl Opening {
             let reason = format!("is larger than {} GiB; split it into several sources", FILE_BYTES_MAX >> 30);
             return Err(fail(io::Error::new(io::ErrorKind::FileTooLarge, reason)));
         }
-        let length = unmarked(&mut file, size).map_err(fail)?;
+        let length = length_without_end_mark(&mut file, size).map_err(fail)?;
         let mut counted = Counted { file, length, left: length, passes: 1, size, progress: Progress::default() };
         self.hash.update(length.to_be_bytes());
         self.hash.update(digest(&mut counted).map_err(fail)?);
@@ -148,7 +148,7 @@ fn digest(input: &mut Counted) -> io::Result<[u8; 32]> {
 }
 
 /// The length of a file without its end mark; leaves the file at its start.
-fn unmarked(file: &mut File, size: u64) -> io::Result<u64> {
+fn length_without_end_mark(file: &mut File, size: u64) -> io::Result<u64> {
     // A workbook is binary, so a final 0x1A is data and not an end mark.
     let mut magic = [0; 4];
     file.read_at(&mut magic, 0)?;

@@ -106,8 +106,8 @@ fn an_empty_status_differs_from_a_given_one() {
             assert_eq!(reader.was_given("status"), given);
         }
     }
-    let mut cut = open_documents(file("ref,number,country,status\n1,A1,SWE,").path()).expect("opens");
-    assert!(matches!(cut.next(), Some(Err(ImportError::Truncated { row: 2, .. }))));
+    let mut truncated = open_documents(file("ref,number,country,status\n1,A1,SWE,").path()).expect("opens");
+    assert!(matches!(truncated.next(), Some(Err(ImportError::Truncated { row: 2, .. }))));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use super::*;
 const SAMPLE: &str = include_str!("../fixtures/un-sample.xml");
 
 #[test]
-fn the_sample_reads_and_a_bad_date_costs_no_entry() {
+fn the_sample_reads_and_an_entry_with_a_bad_date_is_kept() {
     let (items, error) = read(Format::UnXml, SAMPLE);
     assert!(error.is_none(), "{error:?}");
     assert_eq!(items.len(), 3);
@@ -47,7 +47,7 @@ fn person(inside: &str) -> Lookout {
 }
 
 #[test]
-fn values_fold_lines_and_comments_keep_them() {
+fn line_breaks_are_removed_from_values_but_kept_in_comments() {
     let lookout = person(
         "<SECOND_NAME>TWO\n      THREE\u{1}</SECOND_NAME><NAME_ORIGINAL_SCRIPT>\u{623}\r\n \u{628}</NAME_ORIGINAL_SCRIPT>\
          <NATIONALITY><VALUE>United\n Kingdom</VALUE></NATIONALITY><TITLE><VALUE>Dr.</VALUE></TITLE>\

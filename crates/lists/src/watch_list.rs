@@ -37,11 +37,11 @@ impl WatchList {
         let subject = self.settle_type(row, fields);
         add_numbers(row, subject, fields);
         // An `address` column may hold the addresses of cryptocurrency wallets instead of postal ones.
-        let (misplaced, places): (Vec<&String>, Vec<&String>) =
+        let (wallet_addresses, postal_addresses): (Vec<&String>, Vec<&String>) =
             row.values("address").iter().partition(|text| wallet::is_address(without_currency(text)));
         let mut notes = Vec::from_iter(fields.first("remarks").map(str::to_string));
         let mut warnings = Vec::new();
-        for text in row.values("wallet").iter().chain(misplaced) {
+        for text in row.values("wallet").iter().chain(wallet_addresses) {
             let number = without_currency(text);
             if number.len() < WALLET_CHARS_MIN {
                 warnings.push("wallet: a value is too short and is not matched; see the remarks".to_string());
@@ -50,14 +50,14 @@ impl WatchList {
                 push(fields, "document", format!("other:{number}"));
             }
         }
-        let own = notes.len();
+        let first_added_note = notes.len();
         notes.extend(fields.first("type").filter(|text| is_vessel_type(text)).map(|text| format!("Type: {text}")));
         notes.extend(add_birth_places(row, subject, fields));
-        notes.extend(whole_addresses(&places, row.values("address_part")).iter().map(|it| addresses::note(it)));
+        notes.extend(whole_addresses(&postal_addresses, row.values("address_part")).iter().map(|it| addresses::note(it)));
         notes.extend(row.sides().iter().map(|side| format!("{}: {}", side.column, side.value)));
-        notes[own..].iter_mut().for_each(|note| note.retain(|c| !c.is_control()));
+        notes[first_added_note..].iter_mut().for_each(|note| note.retain(|c| !c.is_control()));
         let mut remarks = notes.join("; ");
-        if notes.len() > own {
+        if notes.len() > first_added_note {
             // Mask Social Security numbers before shortening, because one that is cut in two would not be recognised.
             remarks = ssn::guarded_text(&remarks);
             if remarks.chars().count() > REMARKS_CHARS_MAX {
@@ -145,11 +145,11 @@ fn without_currency(text: &str) -> &str {
 }
 
 /// Each address with the row's street, city and postcode.
-fn whole_addresses(places: &[&String], parts: &[String]) -> Vec<String> {
+fn whole_addresses(postal_addresses: &[&String], parts: &[String]) -> Vec<String> {
     let parts = parts.join(", ");
-    match places {
-        _ if parts.is_empty() => places.iter().map(|place| (*place).clone()).collect(),
+    match postal_addresses {
+        _ if parts.is_empty() => postal_addresses.iter().map(|place| (*place).clone()).collect(),
         [] => vec![parts],
-        _ => places.iter().map(|place| format!("{place}, {parts}")).collect(),
+        _ => postal_addresses.iter().map(|place| format!("{place}, {parts}")).collect(),
     }
 }

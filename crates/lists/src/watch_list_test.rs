@@ -73,7 +73,7 @@ fn a_wallet_is_stored_as_published_lists_store_it() {
 }
 
 #[test]
-fn a_misspelt_header_or_an_unplaced_name_refuses_the_file() {
+fn a_misspelt_header_or_names_under_an_unknown_header_refuse_the_file() {
     for text in [
         "Name,Date of brith\nAnn Lee,1970-01-22\n",
         "Name,Pasport\nAnn Lee,X1234567\n",

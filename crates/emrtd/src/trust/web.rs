@@ -46,13 +46,13 @@ impl Csca {
 struct GenuineCrl {
     crl: Arc<Crl>,
     signer: usize,
-    /// By family.
-    reach: Vec<Reach>,
+    /// What the CRL says about each family, indexed by family.
+    scope: Vec<CrlScope>,
 }
 
 /// What a CRL says about the signer certificates of one family (all the certificates of one CSCA).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Reach {
+enum CrlScope {
     Nothing,
     /// The signers that the CRL lists are revoked. It proves nothing about the others, for which the family needs a CRL
     /// of its own.
@@ -64,7 +64,7 @@ enum Reach {
     CoversUntil(i64),
 }
 
-impl Reach {
+impl CrlScope {
     fn covers(self, began: i64) -> bool {
         self == Self::Covers || matches!(self, Self::CoversUntil(renamed) if began <= renamed)
     }
@@ -92,13 +92,13 @@ impl Web {
         web.join_families();
         for crl in material.crls.iter().filter(|crl| crl.complete) {
             if let Ok(signer) = web.crl_signer(crl) {
-                web.crls.push(GenuineCrl { crl: crl.clone(), signer, reach: Vec::new() });
+                web.crls.push(GenuineCrl { crl: crl.clone(), signer, scope: Vec::new() });
             }
         }
         for at in 0..web.crls.len() {
-            web.crls[at].reach = (0..web.cscas.len()).map(|family| web.reach(&web.crls[at], family)).collect();
+            web.crls[at].scope = (0..web.cscas.len()).map(|family| web.scope(&web.crls[at], family)).collect();
         }
-        // Parents come before their links.
+        // Parents come before their links, so one pass carries a revocation down the whole chain.
         for at in 0..web.cscas.len() {
             let Some(parent) = web.cscas[at].parent else { continue };
             let orphaned = web.with_key_of(parent).all(|it| it.revoked);
@@ -128,25 +128,25 @@ impl Web {
 
     /// When a family's first certificate became valid, and when it last issued a CRL.
     fn activity(&self, family: usize) -> (Option<i64>, Option<i64>) {
-        let own = self.crls.iter().filter(|it| self.cscas[it.signer].family == family);
-        (self.members(family).map(|it| it.not_before).min(), own.map(|it| it.crl.this_update).max())
+        let own_crls = self.crls.iter().filter(|it| self.cscas[it.signer].family == family);
+        (self.members(family).map(|it| it.not_before).min(), own_crls.map(|it| it.crl.this_update).max())
     }
 
     /// A state has one CSCA, whose CRL covers its earlier names (Doc 9303 part 12). Master lists often lack the links
     /// between the names, so a later family is assumed to be an earlier family under a new name, unless the earlier
     /// family got a certificate or issued a CRL after the later one began.
-    fn reach(&self, GenuineCrl { crl, signer, .. }: &GenuineCrl, family: usize) -> Reach {
+    fn scope(&self, GenuineCrl { crl, signer, .. }: &GenuineCrl, family: usize) -> CrlScope {
         let issuer = self.cscas[*signer].family;
         if issuer == family || self.members(family).any(|it| crl.other_names.contains(&it.subject.id)) {
-            return Reach::Covers;
+            return CrlScope::Covers;
         }
         let (later, earlier) = (self.activity(issuer), self.activity(family));
         if later <= earlier || state::has_several_cscas(crl.issued.by.state()) {
-            return Reach::Nothing;
+            return CrlScope::Nothing;
         }
         let ((renamed, _), (_, last_own_crl)) = (later, earlier);
-        let last_sign_of_life = self.members(family).map(|it| it.not_before).max().max(last_own_crl);
-        renamed.filter(|at| last_sign_of_life <= Some(*at)).map_or(Reach::Revokes, Reach::CoversUntil)
+        let last_activity = self.members(family).map(|it| it.not_before).max().max(last_own_crl);
+        renamed.filter(|at| last_activity <= Some(*at)).map_or(CrlScope::Revokes, CrlScope::CoversUntil)
     }
 
     /// The certificate whose key made this signature.
@@ -190,13 +190,13 @@ impl Web {
     /// Any genuine CRL of the CSCA counts, however old: a revocation is never taken back.
     pub fn revokes(&self, csca: usize, serial: &[u8]) -> bool {
         let family = self.cscas[csca].family;
-        self.crls.iter().any(|it| it.reach[family] != Reach::Nothing && it.crl.lists(serial))
+        self.crls.iter().any(|it| it.scope[family] != CrlScope::Nothing && it.crl.lists(serial))
     }
 
     /// The CRL that lasts longest, among those that cover this certificate of the CSCA and whose key is valid now.
     pub fn latest_crl(&self, csca: usize, certificate: &Certificate, now: i64) -> Option<&Crl> {
         let family = self.cscas[csca].family;
-        let covering = self.crls.iter().filter(|it| it.reach[family].covers(certificate.not_before));
+        let covering = self.crls.iter().filter(|it| it.scope[family].covers(certificate.not_before));
         let usable = covering.filter(|it| self.key_is_valid(it.signer, now));
         usable.map(|it| &*it.crl).max_by_key(|crl| (crl.current_until(), crl.this_update))
     }

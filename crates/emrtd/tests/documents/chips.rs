@@ -48,7 +48,7 @@ fn a_changed_group_is_named_by_what_it_holds() {
 }
 
 #[test]
-fn no_doubt_softens_a_failure() {
+fn an_invalid_chip_stays_invalid_when_another_check_is_undetermined() {
     let authority = utopia();
     let changed = authority.forged(ZONE, FACE, Forgery::ChangedPhoto);
     assert_eq!(judged(&TrustStore::default(), &changed), "invalid hash-mismatch unknown-csca");

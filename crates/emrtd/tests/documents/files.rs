@@ -97,14 +97,14 @@ fn entries_that_a_delta_deletes_are_not_imported() {
 
 #[test]
 fn a_pkcs7_bundle_gives_its_certificates_and_crls() {
-    let open = |tag: u8, parts: &[Vec<u8>]| [vec![tag, 0x80], parts.concat(), vec![0, 0]].concat();
+    let indefinite = |tag: u8, parts: &[Vec<u8>]| [vec![tag, 0x80], parts.concat(), vec![0, 0]].concat();
     let pkcs7 = |last: u8| vec![0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x07, last];
     let bundle = |parts: Vec<u8>| {
-        let fields = [vec![0x02, 1, 1, 0x31, 0], open(0x30, &[pkcs7(1)]), parts, vec![0x31, 0]];
-        open(0x30, &[pkcs7(2), open(0xa0, &[open(0x30, &fields)])])
+        let fields = [vec![0x02, 1, 1, 0x31, 0], indefinite(0x30, &[pkcs7(1)]), parts, vec![0x31, 0]];
+        indefinite(0x30, &[pkcs7(2), indefinite(0xa0, &[indefinite(0x30, &fields)])])
     };
     let authority = utopia();
-    let der = bundle([open(0xa0, &[authority.csca(), authority.signer()]), open(0xa1, &[authority.crl()])].concat());
+    let der = bundle([indefinite(0xa0, &[authority.csca(), authority.signer()]), indefinite(0xa1, &[authority.crl()])].concat());
     for bytes in [pem("PKCS7", &der).into_bytes(), der] {
         let file = read_trust_file(&bytes).unwrap();
         assert_eq!(kinds(&file), ["root", "signer", "crl"]);

@@ -4,7 +4,7 @@ use emrtd::specimen::{NOT_AFTER, NOT_BEFORE, SEAL_SIGNER_SERIAL};
 
 use super::*;
 
-fn sealed(store: &TrustStore, seal: &[u8]) -> String {
+fn seal_result(store: &TrustStore, seal: &[u8]) -> String {
     let report = verify_seal(store, seal, NOW).unwrap();
     line(report.result, &report.reasons)
 }
@@ -38,14 +38,14 @@ fn a_seal_needs_a_trusted_unrevoked_signer_of_its_state() {
     let (signer, impostor) = (authority.seal_signer(), authority.successor().seal_signer());
     let revocation = authority.crl_with(NOT_BEFORE, NOT_AFTER, &[SEAL_SIGNER_SERIAL]);
     assert_eq!(verify_seal(&authority.store(), &seal, NOW).unwrap().compare_holder(TD2), ZoneMatch::Matches);
-    assert_eq!(sealed(&store_of(&anchors, &[authority.crl()]), &seal), "undetermined no-signer");
-    assert_eq!(sealed(&store_of(&[], std::slice::from_ref(&signer)), &seal), "undetermined unknown-csca");
-    assert_eq!(sealed(&store_of(std::slice::from_ref(&signer), &[]), &seal), "valid approved-signer");
-    assert_eq!(sealed(&store_of(&anchors, &[signer.clone(), revocation]), &seal), "invalid signer-revoked");
+    assert_eq!(seal_result(&store_of(&anchors, &[authority.crl()]), &seal), "undetermined no-signer");
+    assert_eq!(seal_result(&store_of(&[], std::slice::from_ref(&signer)), &seal), "undetermined unknown-csca");
+    assert_eq!(seal_result(&store_of(std::slice::from_ref(&signer), &[]), &seal), "valid approved-signer");
+    assert_eq!(seal_result(&store_of(&anchors, &[signer.clone(), revocation]), &seal), "invalid signer-revoked");
     let both = store_of(&anchors, &[signer, impostor, authority.crl()]);
-    assert_eq!(sealed(&both, &seal), "valid");
-    assert_eq!(sealed(&both, &authority.successor().emergency_seal(TD2)), "invalid bad-signature");
-    assert_eq!(sealed(&both, &authority.visa_seal(&VISA.replacen("UTO", "FRA", 1), "X", 1, 1)), "invalid wrong-state");
+    assert_eq!(seal_result(&both, &seal), "valid");
+    assert_eq!(seal_result(&both, &authority.successor().emergency_seal(TD2)), "invalid bad-signature");
+    assert_eq!(seal_result(&both, &authority.visa_seal(&VISA.replacen("UTO", "FRA", 1), "X", 1, 1)), "invalid wrong-state");
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn a_seal_is_verified_however_a_scanner_delivers_it() {
         let text = String::from_iter(seal.iter().copied().map(char::from));
         for (before, after) in [("", ""), ("", "\r\n"), ("]d1", ""), ("\x02]Q1", "\x03"), ("\u{feff}", "\n")] {
             for body in [&seal[..], text.as_bytes()] {
-                assert_eq!(sealed(&store, &[before.as_bytes(), body, after.as_bytes()].concat()), expected);
+                assert_eq!(seal_result(&store, &[before.as_bytes(), body, after.as_bytes()].concat()), expected);
             }
         }
         let two = [&seal[..], b"\r\n", &seal].concat();

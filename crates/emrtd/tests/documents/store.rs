@@ -139,7 +139,7 @@ fn a_root_outlasts_its_link_only_if_it_is_approved() {
 }
 
 #[test]
-fn a_master_list_can_be_taken_from_its_file_and_a_seal_signer_told_from_others() {
+fn a_master_list_keeps_its_der_and_only_a_seal_signer_may_sign_seals() {
     let authority = utopia();
     let list = authority.master_list(&[authority.csca()]);
     let file = read_trust_file((authority.trust_pem() + &pem("CMS", &list)).as_bytes()).unwrap();

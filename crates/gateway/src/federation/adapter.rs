@@ -46,13 +46,13 @@ enum Investigation {
     Found { kind: String, completed: String, adjudicated: bool },
 }
 
-fn stated(fields: &[(&str, &String)]) -> Value {
+fn non_empty_fields(fields: &[(&str, &String)]) -> Value {
     fields.iter().filter(|(_, value)| !value.is_empty()).map(|(field, value)| (*field, value.as_str())).collect()
 }
 
 pub fn request(task: &v1::PartnerTask) -> Value {
     let subject = |it: &v1::PartnerSubject| {
-        stated(&[
+        non_empty_fields(&[
             ("name", &it.name),
             ("birth_date", &it.birth_date),
             ("nationality", &it.nationality),
@@ -64,7 +64,7 @@ pub fn request(task: &v1::PartnerTask) -> Value {
             ("employee", &it.employee),
         ])
     };
-    let mut request = stated(&[
+    let mut request = non_empty_fields(&[
         ("id", &task.id),
         ("purpose_code", &task.purpose_code),
         ("reason", &task.reason),

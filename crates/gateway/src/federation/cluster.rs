@@ -40,7 +40,7 @@ struct Hit {
 impl Screened {
     fn into_hits(self, subject: u32, agency: &str) -> Vec<v1::PartnerHit> {
         let base = v1::PartnerHit { subject, agency: agency.into(), ..Default::default() };
-        let shown = |hit: Hit, is_weak: bool| v1::PartnerHit {
+        let to_partner_hit = |hit: Hit, is_weak: bool| v1::PartnerHit {
             advisory: is_weak || hit.overridden.is_some() || hit.off_primary || hit.action == "information-only",
             dangerous: hit.action == "armed-and-dangerous" && hit.overridden.is_none(),
             summary: format!("{} ({})", hit.reason, hit.sentence),
@@ -49,8 +49,8 @@ impl Screened {
             name: hit.name,
             ..base.clone()
         };
-        let mut hits: Vec<_> = self.hits.into_iter().map(|hit| shown(hit, false)).collect();
-        hits.extend(self.possible.into_iter().map(|hit| shown(hit, true)));
+        let mut hits: Vec<_> = self.hits.into_iter().map(|hit| to_partner_hit(hit, false)).collect();
+        hits.extend(self.possible.into_iter().map(|hit| to_partner_hit(hit, true)));
         if !self.document_state.is_empty() {
             let report = format!("{REPORT}{}", self.document_state);
             hits.push(v1::PartnerHit { reference: report.clone(), category: report, ..base });
@@ -102,8 +102,8 @@ pub async fn ask(partner: &Partner, task: &v1::PartnerTask, end: Instant) -> Res
     if task.kind == kind::QUERY {
         return Ok(answer);
     }
-    let holds = answer.hits.iter().any(|hit| hit.reference == task.reference && !hit.advisory);
+    let is_confirmed = answer.hits.iter().any(|hit| hit.reference == task.reference && !hit.advisory);
     let remarks = "Checked automatically against its current records".into();
-    let is_certain = holds || answer.status == status::CHECKED;
-    Ok(if is_certain { confirmation(holds, partner.agency.clone(), remarks) } else { checked() })
+    let is_certain = is_confirmed || answer.status == status::CHECKED;
+    Ok(if is_certain { confirmation(is_confirmed, partner.agency.clone(), remarks) } else { checked() })
 }

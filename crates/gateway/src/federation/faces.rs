@@ -38,8 +38,8 @@ pub async fn serve(client: Client, partner: Arc<Partner>, stop: CancellationToke
         open.retain(|_, task| !task.is_finished());
         let (interface, skip) = (partner.name.clone(), open.keys().cloned().collect());
         let request = v1::TakeFaceTaskRequest { interface, skip, wait_ms: WAIT_MS };
-        let Some(taken) = stop.run_until_cancelled(client.take_face_task(request)).await else { return Ok(()) };
-        if let Some(task) = taken?.task {
+        let Some(response) = stop.run_until_cancelled(client.take_face_task(request)).await else { return Ok(()) };
+        if let Some(task) = response?.task {
             open.insert(task.id.clone(), running.spawn(run_task(client.clone(), partner.clone(), task)));
         }
     }
@@ -83,7 +83,7 @@ fn read(task: &str, body: &[u8]) -> Result<v1::FaceAnswer, Failure> {
         (score.is_some_and(|score| score > SCORE_MAX), "its score is above 100"),
         (system.is_empty(), "it names no system"),
     ];
-    match faults.into_iter().find(|(is_so, _)| *is_so) {
+    match faults.into_iter().find(|(applies, _)| *applies) {
         Some((_, fault)) => Err(Failure::Unreadable(fault.into())),
         None => Ok(v1::FaceAnswer { result, score, system, ..Default::default() }),
     }

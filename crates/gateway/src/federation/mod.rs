@@ -52,8 +52,8 @@ pub async fn serve(
             queries,
             confirmations,
         };
-        let Some(taken) = stop.run_until_cancelled(client.take_partner_tasks(request)).await else { return Ok(()) };
-        for task in taken?.tasks {
+        let Some(response) = stop.run_until_cancelled(client.take_partner_tasks(request)).await else { return Ok(()) };
+        for task in response?.tasks {
             open.insert(task.id.clone(), running.spawn(run_task(client.clone(), partner.clone(), task)));
         }
     }

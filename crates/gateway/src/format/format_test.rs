@@ -94,9 +94,9 @@ fn a_bad_row_names_its_field_and_the_rest_goes_on() {
 
 #[test]
 fn a_damaged_or_oversized_message_is_refused_whole() {
-    let cut = |format| write(format, &samples()).trim_end().rsplit_once('\n').expect("has lines").0.to_string();
+    let truncated = |format| write(format, &samples()).trim_end().rsplit_once('\n').expect("has lines").0.to_string();
     for (format, message, cause) in [
-        (Json, cut(Json), "EOF"),
+        (Json, truncated(Json), "EOF"),
         (Json, " ".repeat(BYTES_MAX + 1), "bytes"),
         (Json, "[".repeat(1_000), "recursion limit"),
         (Json, ",".repeat(VALUES_MAX + 1), "values"),
@@ -105,7 +105,7 @@ fn a_damaged_or_oversized_message_is_refused_whole() {
         (Csv, "a,1\nreference,version\n".into(), "the first row must be a header"),
         (Csv, "reference,data.name,Data.Name\n".into(), "`data.name` twice"),
         (Csv, around(Csv, "b,1,N,\"x"), "row 3: a quote never closes"),
-        (Niem, cut(Niem), "cut short"),
+        (Niem, truncated(Niem), "cut short"),
         (Niem, "<!DOCTYPE a [<!ENTITY b 'c'>]><a>&b;</a>".into(), "DOCTYPE"),
         (Niem, "<a>".repeat(100), "levels"),
         (Niem, "<Exchange/>".into(), "namespace"),

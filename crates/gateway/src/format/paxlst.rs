@@ -43,12 +43,12 @@ fn envelope(interface: &Interface, item: &InterfaceItem, position: usize) -> Res
 }
 
 fn message(item: &InterfaceItem, journey: &Value, person: Option<&Value>) -> Result<Manifest, Invalid> {
-    let is_off = matches!(person.and_then(|it| it["status"].as_str()), Some("cancelled" | "removed" | "not-on-board"));
+    let is_off_manifest = matches!(person.and_then(|it| it["status"].as_str()), Some("cancelled" | "removed" | "not-on-board"));
     let person = person.map(traveller).transpose()?;
     let is_crew = person.as_ref().is_some_and(|it| matches!(it.role, Role::Crew | Role::TransitCrew));
     Ok(Manifest {
         list: if is_crew { ListKind::Crew } else { ListKind::Passengers },
-        action: if is_off || item.operation == "delete" { Action::Remove } else { Action::Change },
+        action: if is_off_manifest || item.operation == "delete" { Action::Remove } else { Action::Change },
         transaction: item.reference.to_uppercase(),
         legs: if journey.is_object() { vec![leg(journey)?] } else { Vec::new() },
         travellers: person.into_iter().collect(),

@@ -1,4 +1,4 @@
-//! Takes a partner's files from a drop folder, oldest first.
+//! Processes a partner's files from a drop folder, oldest first.
 
 use std::io::ErrorKind;
 use std::time::Duration;
@@ -27,7 +27,7 @@ pub async fn run(link: &Link) -> Result<(), Fault> {
         }
         for entry in link.in_folder(|folder| folder.claimed()).await? {
             if link.state.is_running() {
-                take(link, entry).await?;
+                process_file(link, entry).await?;
                 link.state.succeeded(Job::Inbound);
             }
         }
@@ -37,7 +37,7 @@ pub async fn run(link: &Link) -> Result<(), Fault> {
     Ok(())
 }
 
-async fn take(link: &Link, entry: Entry) -> Result<(), Fault> {
+async fn process_file(link: &Link, entry: Entry) -> Result<(), Fault> {
     let Some(reason) = submit(link, entry.clone()).await? else {
         let stamp = link.gateway.stamp();
         return link.in_folder(move |folder| folder.finish(&entry, stamp)).await;

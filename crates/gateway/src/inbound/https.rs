@@ -75,7 +75,7 @@ async fn answer(gateway: &Gateway, request: Request<Incoming>, from: IpAddr) -> 
         timeout(QUEUE_TIMEOUT, memory).await.map_err(|_| (StatusCode::TOO_MANY_REQUESTS, "too many requests"))?;
     let body = read(request.into_body()).await?;
     let is_too_large = body.is_none();
-    let receipt = take(&link, body, from).await.map_err(|fault| {
+    let receipt = submit(&link, body, from).await.map_err(|fault| {
         tracing::warn!(interface = link.state.name, %fault, "a partner's request failed");
         link.state.current().counts.failures += 1;
         (StatusCode::SERVICE_UNAVAILABLE, "the message was not fully processed; send it again")
@@ -101,7 +101,7 @@ async fn read(body: Incoming) -> Result<Option<Bytes>, Refusal> {
     }
 }
 
-async fn take(link: &Link, body: Option<Bytes>, from: IpAddr) -> Result<Receipt, Fault> {
+async fn submit(link: &Link, body: Option<Bytes>, from: IpAddr) -> Result<Receipt, Fault> {
     let client = link.client.acting_for(Credentials::ApiKey { key: &link.secrets.key, purpose: None }, from);
     let client = client.map_err(|error| Fault::Internal(error.to_string()))?;
     let receipt = match body {

@@ -69,12 +69,12 @@ impl<'a> Intake<'a> {
         match blocking(move || format.decode(&bytes)).await? {
             Ok(decoded) => {
                 for row in decoded.rejected {
-                    self.set_aside(row.reason, &row.payload).await?;
+                    self.store_dead_letter(row.reason, &row.payload).await?;
                 }
                 self.items(decoded.items, decoded.rows).await
             }
             Err(error) => {
-                self.set_aside(error.to_string(), &body).await?;
+                self.store_dead_letter(error.to_string(), &body).await?;
                 Ok(Receipt { is_unreadable: true, ..self.receipt })
             }
         }
@@ -111,7 +111,7 @@ impl<'a> Intake<'a> {
         })
     }
 
-    /// `rows` has the place of each item in its message, if there was one.
+    /// Stores items in batches. `rows` has each item's row in its message; if it is empty, they are numbered from 1.
     pub async fn items(mut self, items: Vec<v1::InterfaceItem>, rows: Vec<u64>) -> Result<Receipt, Fault> {
         let (mut batch, mut bytes) = (Vec::new(), 0);
         for (item, row) in items.into_iter().zip(rows.into_iter().chain(1..)) {
@@ -157,7 +157,7 @@ impl<'a> Intake<'a> {
         Ok(())
     }
 
-    async fn set_aside(&mut self, reason: String, payload: &[u8]) -> Result<(), Fault> {
+    async fn store_dead_letter(&mut self, reason: String, payload: &[u8]) -> Result<(), Fault> {
         self.receipt.refuse(reason.clone());
         if payload.len() > BODY_BYTES_MAX || self.receipt.not_kept.is_some() {
             self.receipt.not_kept.get_or_insert(reason);
@@ -174,7 +174,8 @@ impl<'a> Intake<'a> {
     /// hold up later lookouts.
     async fn not_kept(&mut self, error: ClientError) -> Result<(), Fault> {
         if error.code == RefusalCode::WrongState.code() {
-            // This call changes nothing. It fails if the interface was stopped, but not if it is only out of space.
+            // This code means that the interface was stopped or has no space for dead letters. To find out which,
+            // release a lease that nobody holds: that changes nothing, and fails only if the interface was stopped.
             let (interface, holder) = (self.link.name(), "nobody".into());
             self.client
                 .lease_interface(v1::InterfaceLeaseRequest { interface, holder, release: true, ..Default::default() })
@@ -199,8 +200,8 @@ async fn process(link: &Link, outlet: &mut Outlet<'_>, body: Bytes) -> Result<Op
 }
 
 /// Stores a dead letter without a body, which tells operators where to find a message that the cluster could not store.
-async fn report_kept(link: &Link, place: &str, reason: &str) -> Result<(), Fault> {
-    let reason = format!("kept {place}: {reason}");
+async fn report_kept(link: &Link, location: &str, reason: &str) -> Result<(), Fault> {
+    let reason = format!("kept {location}: {reason}");
     let letter = v1::DeadLetter { id: id_of(reason.as_bytes()), ..Default::default() };
     tracing::warn!(interface = link.state.name, dead_letter = letter.id, "a message was rejected");
     match link.dead_letter(Direction::Inbound, &reason, letter).await {

@@ -25,7 +25,7 @@ const RETURNS_BEFORE_COPY: i64 = 10;
 /// How far a message has come, so that a retry repeats only the step that failed.
 enum Step {
     Process,
-    Keep(String),
+    StoreRejected(String),
     Report(String),
 }
 
@@ -36,13 +36,13 @@ pub async fn run(link: &Link) -> Result<(), Fault> {
         if let Ok(next) = next {
             let message = next.ok_or_else(|| Fault::Broker("the queue or the connection is gone".into()))??;
             let (body, mut step) = (Bytes::from(message.data), Step::Process);
-            if returns(&message.properties) >= RETURNS_BEFORE_COPY
+            if requeue_count(&message.properties) >= RETURNS_BEFORE_COPY
                 && let Err(fault) = keep_copy(link, &body).await
             {
                 tracing::warn!(interface = link.state.name, %fault, "the broker may soon drop a message");
             }
             // Retried here: a broker may drop a message that is returned to it too often.
-            while let Err(fault) = take(link, &mut outlet, &body, &mut step).await {
+            while let Err(fault) = process_from_step(link, &mut outlet, &body, &mut step).await {
                 if !broker.is_connected() {
                     return Err(fault);
                 }
@@ -55,23 +55,23 @@ pub async fn run(link: &Link) -> Result<(), Fault> {
     Ok(())
 }
 
-/// How often a quorum queue has taken a message back.
-fn returns(properties: &BasicProperties) -> i64 {
+/// How often a quorum queue has requeued a message.
+fn requeue_count(properties: &BasicProperties) -> i64 {
     let count = properties.headers().as_ref().and_then(|headers| headers.inner().get("x-delivery-count"));
     count.and_then(AMQPValue::as_long_long_int).unwrap_or(0)
 }
 
-async fn take(link: &Link, outlet: &mut Outlet<'_>, body: &Bytes, step: &mut Step) -> Result<(), Fault> {
+async fn process_from_step(link: &Link, outlet: &mut Outlet<'_>, body: &Bytes, step: &mut Step) -> Result<(), Fault> {
     loop {
         *step = match &*step {
-            Step::Process if body.len() > MESSAGE_BYTES_MAX => Step::Keep(TOO_LARGE.into()),
+            Step::Process if body.len() > MESSAGE_BYTES_MAX => Step::StoreRejected(TOO_LARGE.into()),
             Step::Process => {
                 let _memory = link.gateway.memory.acquire_many(body.len() as u32).await;
                 let Some(reason) = process(link, outlet, body.clone()).await? else { return Ok(()) };
-                Step::Keep(reason)
+                Step::StoreRejected(reason)
             }
-            Step::Keep(reason) => {
-                keep(link, body).await?;
+            Step::StoreRejected(reason) => {
+                store_rejected(link, body).await?;
                 Step::Report(reason.clone())
             }
             Step::Report(reason) => return report(link, body, reason).await,
@@ -85,7 +85,7 @@ fn rejected_queue(link: &Link) -> String {
 
 /// Stores a message in the queue of rejected ones. It uses its own connection, because a refusal closes the connection,
 /// and closing the consumer's would requeue the message again.
-async fn keep(link: &Link, body: &[u8]) -> Result<(), Fault> {
+async fn store_rejected(link: &Link, body: &[u8]) -> Result<(), Fault> {
     let properties = BasicProperties::default().with_message_id(short(&id_of(body))?);
     Broker::connect(link).await?.store(&rejected_queue(link), properties, body).await
 }
@@ -95,6 +95,6 @@ async fn report(link: &Link, body: &[u8], reason: &str) -> Result<(), Fault> {
 }
 
 async fn keep_copy(link: &Link, body: &[u8]) -> Result<(), Fault> {
-    keep(link, body).await?;
+    store_rejected(link, body).await?;
     report(link, body, "it is near the broker's delivery limit; this is a copy, and processing goes on").await
 }

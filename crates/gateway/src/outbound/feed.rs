@@ -90,12 +90,12 @@ impl<'a> Delivery<'a> {
     /// Sends what is left.
     pub async fn resume(&mut self, outlet: &mut Outlet<'_>) -> Result<(), Fault> {
         while let Some(&batch) = self.batches.last() {
-            let objection = self.send(outlet, batch).await?;
-            if let (Some(reason), [item]) = (&objection, batch) {
-                self.set_aside(item.clone(), reason).await?;
+            let rejection = self.send(outlet, batch).await?;
+            if let (Some(reason), [item]) = (&rejection, batch) {
+                self.store_dead_letter(item.clone(), reason).await?;
             }
             self.batches.pop();
-            if objection.is_some() && batch.len() > 1 {
+            if rejection.is_some() && batch.len() > 1 {
                 let (first, second) = batch.split_at(batch.len() / 2);
                 self.batches.extend([second, first]);
             }
@@ -138,7 +138,7 @@ impl<'a> Delivery<'a> {
         Ok(())
     }
 
-    async fn set_aside(&self, mut item: v1::InterfaceItem, reason: &str) -> Result<(), Fault> {
+    async fn store_dead_letter(&self, mut item: v1::InterfaceItem, reason: &str) -> Result<(), Fault> {
         // The dead letter needs no data, because a replay reads the record again.
         item.data.clear();
         let letter = v1::DeadLetter { id: id_of(item.id.as_bytes()), items: vec![item], ..Default::default() };

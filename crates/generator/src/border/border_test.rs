@@ -63,14 +63,14 @@ fn the_ground_truth_matches_the_generated_data() {
             for Truth { traveller, stop, why, record, who, .. } in truth {
                 whys.insert(why);
                 assert_eq!(stop, why.stops());
-                let Some(place) = (traveller as usize).checked_sub(1) else {
+                let Some(index) = (traveller as usize).checked_sub(1) else {
                     let plate = lookouts[&record].plate.as_deref().expect("a plate");
                     let (number, state) = plate.split_once(':').expect("a state");
                     assert!(crossing.plate == who && crossing.plate.ends_with(number));
                     assert_eq!(crossing.plate.starts_with(state), stop, "{why}");
                     continue;
                 };
-                let name = name_of(&crossing.travellers[place]);
+                let name = name_of(&crossing.travellers[index]);
                 assert!(!name.is_empty() && !who.is_empty());
                 match why {
                     Why::Document => assert_ne!(reported[&record].status, "valid"),
@@ -89,7 +89,7 @@ fn the_ground_truth_matches_the_generated_data() {
 #[test]
 fn crossings_are_ordered_and_have_valid_documents_and_ports() {
     let border = Border::new(BorderConfig { seed: 2, people: 3_000, days: 2 });
-    let (mut last, mut homes) = (String::new(), BTreeMap::new());
+    let (mut last, mut crossings_by_plate) = (String::new(), BTreeMap::new());
     for Call { crossing, .. } in border.calls() {
         assert!(last <= crossing.at, "{last} {}", crossing.at);
         last.clone_from(&crossing.at);
@@ -101,10 +101,10 @@ fn crossings_are_ordered_and_have_valid_documents_and_ports() {
             assert!(zone.checks.iter().all(|check| check.result == CheckResult::Ok) && !zone.expired);
         }
         if crossing.mode == "land" && !crossing.plate.is_empty() {
-            *homes.entry(crossing.plate).or_insert(0) += 1;
+            *crossings_by_plate.entry(crossing.plate).or_insert(0) += 1;
         }
     }
     assert!(last.starts_with("2026-03-03T23"), "{last}");
     // Commuters' cars cross four times: there and back on both days.
-    assert!(homes.values().filter(|times| **times == 4).count() > 100);
+    assert!(crossings_by_plate.values().filter(|times| **times == 4).count() > 100);
 }

@@ -10,7 +10,7 @@ use model::base::time::UnixMillis;
 use super::Border;
 use super::call::{Crossing, Truth};
 use super::number::{Category, Id, Plate};
-use super::party::{Party, shown};
+use super::party::{Party, lane_traveller};
 use super::port::{self, Port, choose};
 use super::volume::{self, Hours, Trip, Volume, car_size, second, there_and_back, trip};
 use crate::month::FIRST_DAY;
@@ -87,7 +87,7 @@ impl Arrivals {
         Self { of, all, done: 0, hours, ports }
     }
 
-    /// The time of the next arrival.
+    /// The second of the day of the next arrival.
     fn due(&self) -> Option<u64> {
         (self.done < self.all).then(|| second(self.hours, self.done, self.all))
     }
@@ -99,10 +99,10 @@ impl Iterator for Calls {
     fn next(&mut self) -> Option<Call> {
         loop {
             let due = (0..).zip(&self.arrivals).filter_map(|(at, arrivals)| Some((arrivals.due()?, at))).min();
-            let waits = self.waiting.first_key_value().map(|((second, _), _)| *second);
+            let next_queued = self.waiting.first_key_value().map(|((second, _), _)| *second);
             match due {
-                Some((second, at)) if waits.is_none_or(|waits| second <= waits) => self.arrive(at, second),
-                _ if waits.is_some() => return self.waiting.pop_first().map(|(_, call)| call),
+                Some((second, at)) if next_queued.is_none_or(|next_queued| second <= next_queued) => self.arrive(at, second),
+                _ if next_queued.is_some() => return self.waiting.pop_first().map(|(_, call)| call),
                 _ => self.begin_day()?,
             }
         }
@@ -133,14 +133,14 @@ impl Calls {
     }
 
     /// The id number of the nth one-time traveller.
-    fn once(&self, nth: u64) -> u64 {
+    fn one_time_number(&self, nth: u64) -> u64 {
         self.day() * self.border.config.people as u64 + nth
     }
 
     /// Generates the next arrival of a mode.
     fn arrive(&mut self, at: usize, second: u64) {
         let Arrivals { of, all, done, ports, .. } = self.arrivals[at];
-        let (trip, size, came) = match of {
+        let (trip, size, arrived) = match of {
             Category::Flights | Category::Ships => return self.land(at, second),
             Category::Cars => {
                 let trip = trip(done, all, self.day());
@@ -149,19 +149,19 @@ impl Calls {
             Category::Lorries => (there_and_back(done, all.div_ceil(2)), 1, 1),
             _ => {
                 let size = party_size(done).min(all - done);
-                (Trip { number: self.once(done), is_return: false }, size, size)
+                (Trip { number: self.one_time_number(done), is_return: false }, size, size)
             }
         };
         let id = Id { of, number: trip.number };
         let port = choose(ports, &mut Rng::new(self.border.config.seed, PLACE_DOMAIN, id.at(0)));
         self.call(second, id, size, &Way { port, is_return: trip.is_return, conveyance: String::new() });
-        self.arrivals[at].done += came;
+        self.arrivals[at].done += arrived;
     }
 
     /// A flight or ship, whose passengers come to the lanes one party after the other.
     fn land(&mut self, at: usize, second: u64) {
         let Arrivals { of, all, done, ports, .. } = self.arrivals[at];
-        let first = self.once(done);
+        let first = self.one_time_number(done);
         let mut rng = Rng::new(self.border.config.seed, PLACE_DOMAIN, Id { of, number: first }.at(0));
         let (conveyance, (least, most), within) = match of {
             Category::Ships => (format!("MV {}", invented(&mut rng).to_uppercase()), ABOARD_A_SHIP, SHIP_WITHIN),
@@ -169,11 +169,11 @@ impl Calls {
         };
         let aboard = (rng.between(least, most) as u64).min(all - done);
         let way = Way { port: choose(ports, &mut rng), is_return: false, conveyance };
-        let mut off = 0;
-        while off < aboard {
-            let size = party_size(off).min(aboard - off);
-            self.call(second + WALK + off * within / aboard, Id { of, number: first + off }, size, &way);
-            off += size;
+        let mut disembarked = 0;
+        while disembarked < aboard {
+            let size = party_size(disembarked).min(aboard - disembarked);
+            self.call(second + WALK + disembarked * within / aboard, Id { of, number: first + disembarked }, size, &way);
+            disembarked += size;
         }
         self.arrivals[at].done += aboard;
     }
@@ -182,8 +182,8 @@ impl Calls {
     fn call(&mut self, second: u64, id: Id, size: u64, way: &Way) {
         let Border { config } = self.border;
         let every = (config.people as u64 / SPECIAL_PER_DAY).clamp(SPECIAL_EVERY.0, SPECIAL_EVERY.1);
-        let turn = (self.parties % every == every / 2).then_some(self.parties / every);
-        let Party { people, plate, truth } = self.border.party(id, size, turn);
+        let special_index = (self.parties % every == every / 2).then_some(self.parties / every);
+        let Party { people, plate, truth } = self.border.party(id, size, special_index);
         let mut rng = Rng::new(config.seed, LANE_DOMAIN, id.at(0));
         let is_typed = rng.below(TYPED_EVERY) == 0;
         let (mode, lanes) = match id.of {
@@ -200,7 +200,7 @@ impl Calls {
             lane: format!("{lanes}{:02}", rng.between(1, way.port.lanes)),
             direction: if way.is_return { "outbound" } else { "inbound" }.to_string(),
             mode: mode.to_string(),
-            travellers: people.iter().map(|person| shown(person, is_typed)).collect(),
+            travellers: people.iter().map(|person| lane_traveller(person, is_typed)).collect(),
             plate: plate.as_ref().map(Plate::lane_format).unwrap_or_default(),
             conveyance: way.conveyance.clone(),
         };

@@ -4,7 +4,7 @@ use model::records::lookout::{Action, Sex, SubjectKind};
 use serde::Serialize;
 
 use super::call::Why;
-use super::number::{Category, Id, PLACES, Plate};
+use super::number::{Category, Id, POSITIONS, Plate};
 use super::person::Person;
 use super::volume::{car_size, regular_cars};
 use super::{Border, names};
@@ -124,7 +124,7 @@ impl Border {
         let families = (0..regular_cars(self.volume(0).cars)).flat_map(move |number| {
             let id = Id { of: Category::Cars, number };
             let first = self.person(id);
-            let kin: Vec<Person> = (1..car_size(number)).map(|place| self.kin(&first, id, place)).collect();
+            let kin: Vec<Person> = (1..car_size(number)).map(|position| self.kin(&first, id, position)).collect();
             std::iter::once(first).chain(kin)
         });
         let after = self.reported_documents();
@@ -195,7 +195,7 @@ impl Border {
             _ => Some(person.born.to_string()),
         };
         let sex = if person.female { Sex::Female } else { Sex::Male };
-        let older = || format!("passport:{}:{}", id.passport(PLACES - 1, self.config.seed), person.nationality);
+        let older = || format!("passport:{}:{}", id.passport(POSITIONS - 1, self.config.seed), person.nationality);
         let lookout = Lookout {
             name: Some(name),
             aliases: (why == Why::Alias).then(|| person.name.full()),
@@ -229,7 +229,7 @@ impl Border {
 /// is spelt as in the passport's zone.
 fn written(person: &Person, rng: &mut Rng) -> (String, Why) {
     let full = person.name.full();
-    let alone = full.is_ascii() && full.len() <= ZONE_NAME_LETTERS && person.is_rare();
+    let name_alone_identifies = full.is_ascii() && full.len() <= ZONE_NAME_LETTERS && person.is_rare();
     let other = |rng: &mut Rng| {
         let (origin, female, _) = name::person(rng);
         names::draw(origin, female, true, rng).full()
@@ -238,7 +238,7 @@ fn written(person: &Person, rng: &mut Rng) -> (String, Why) {
         0 => (romanise(&full, rng), Why::Transliterated),
         1 => (person.name.original.clone(), Why::OriginalScript),
         2 => (Some(other(rng)), Why::Alias),
-        3 => (alone.then(|| full.clone()), Why::NoBirthDate),
+        3 => (name_alone_identifies.then(|| full.clone()), Why::NoBirthDate),
         4 => (person.is_rare().then(|| full.clone()), Why::YearOnly),
         5 => return (full, Why::Exact),
         _ => (None, Why::Misspelt),

@@ -46,10 +46,10 @@ fn longer(word: &str, rng: &mut Rng) -> String {
     }
     let is_vowel = |letter: char| VOWELS.contains(&letter) || !letter.is_ascii();
     let (head, end) = letters.split_at(letters.len() / 2);
-    let (before, after) = (is_vowel(head[head.len() - 1]), is_vowel(end[0]));
-    let more = if before == after { 3 } else { 4 };
-    let turns = (0..more).map(|at| if before == (at % 2 == 0) { CONSONANTS } else { VOWELS });
-    let middle: Vec<char> = turns.filter_map(|letters| rng.pick(letters).copied()).collect();
+    let (vowel_before, vowel_after) = (is_vowel(head[head.len() - 1]), is_vowel(end[0]));
+    let inserted_count = if vowel_before == vowel_after { 3 } else { 4 };
+    let alphabets = (0..inserted_count).map(|at| if vowel_before == (at % 2 == 0) { CONSONANTS } else { VOWELS });
+    let middle: Vec<char> = alphabets.filter_map(|letters| rng.pick(letters).copied()).collect();
     [head, &middle, end].concat().into_iter().collect()
 }
 

@@ -32,7 +32,7 @@ pub(super) struct Plate {
 /// How many numbers each `Category` has.
 const NUMBERS_PER_KIND: u64 = 1 << 25;
 /// The positions in a party: each `Id` has room for this many people and passports.
-pub(super) const PLACES: u64 = 8;
+pub(super) const POSITIONS: u64 = 8;
 /// A prime, so that modular multiplication by it never maps two numbers to the same result.
 const STEP: u64 = 1_500_450_271;
 const PASSPORTS: u64 = 26 * 100_000_000;
@@ -43,13 +43,13 @@ const STATES: [&str; 7] = ["CA", "TX", "AZ", "NM", "NY", "MI", "WA"];
 
 const _: () = assert!((BORDER_PEOPLE_MAX as u64) < NUMBERS_PER_KIND, "every person has a unique number");
 const _: () =
-    assert!((Category::Reported as u64 + 1) * NUMBERS_PER_KIND * PLACES <= PASSPORTS, "passport numbers are unique");
+    assert!((Category::Reported as u64 + 1) * NUMBERS_PER_KIND * POSITIONS <= PASSPORTS, "passport numbers are unique");
 const _: () = assert!((Category::ListedVehicles as u64 + 1) * NUMBERS_PER_KIND <= PLATES, "plates are unique");
 
 impl Id {
     /// The globally unique number of a position in the party.
-    pub fn at(self, place: u64) -> u64 {
-        (self.of as u64 * NUMBERS_PER_KIND + self.number) * PLACES + place
+    pub fn at(self, party_position: u64) -> u64 {
+        (self.of as u64 * NUMBERS_PER_KIND + self.number) * POSITIONS + party_position
     }
 
     /// Whether it comes in a vehicle with a plate.
@@ -58,15 +58,15 @@ impl Id {
     }
 
     /// The passport number of a position in the party.
-    pub fn passport(self, place: u64, seed: u64) -> String {
-        let number = (self.at(place) * STEP + seed % PASSPORTS) % PASSPORTS;
+    pub fn passport(self, party_position: u64, seed: u64) -> String {
+        let number = (self.at(party_position) * STEP + seed % PASSPORTS) % PASSPORTS;
         let letter = char::from(b'A' + (number / 100_000_000) as u8);
         format!("{letter}{:08}", number % 100_000_000)
     }
 
     /// The plate.
     pub fn plate(self, seed: u64) -> Plate {
-        let number = (self.at(0) / PLACES * STEP + seed % PLATES) % PLATES;
+        let number = (self.at(0) / POSITIONS * STEP + seed % PLATES) % PLATES;
         let letter = |at: u32| char::from(PLATE_LETTERS[(number / 10_000 / 22_u64.pow(at) % 22) as usize]);
         let state = STATES[self.number as usize % STATES.len()];
         Plate { state, number: format!("{}{}{}{:04}", letter(2), letter(1), letter(0), number % 10_000) }
@@ -104,7 +104,7 @@ mod tests {
         for of in [Cars, Lorries, ListedVehicles, OnFoot, Flights, Ships, Listed, Reported] {
             for number in (0..1_000).chain(NUMBERS_PER_KIND - 1_000..NUMBERS_PER_KIND) {
                 let id = Id { of, number };
-                assert!((0..PLACES).all(|place| passports.insert(id.passport(place, u64::MAX))), "{id:?}");
+                assert!((0..POSITIONS).all(|party_position| passports.insert(id.passport(party_position, u64::MAX))), "{id:?}");
                 assert!(!id.drives() || plates.insert(id.plate(u64::MAX).number), "{id:?}");
             }
         }
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plate_elsewhere_is_of_another_state() {
+    fn elsewhere_keeps_the_plate_number_and_changes_the_state() {
         for number in 0..20 {
             let plate = Id { of: Category::Cars, number }.plate(1);
             let other = plate.clone().elsewhere();

@@ -18,15 +18,15 @@ pub(super) struct Party {
 }
 
 impl Border {
-    /// A party of `size` people. For a special party, `turn` selects what is special about it.
-    pub(super) fn party(&self, id: Id, size: u64, turn: Option<u64>) -> Party {
+    /// A party of `size` people. For a special party, `special_index` selects what is special about it.
+    pub(super) fn party(&self, id: Id, size: u64, special_index: Option<u64>) -> Party {
         let plate = id.drives().then(|| id.plate(self.config.seed));
         let mut party = Party { people: vec![self.person(id)], plate, truth: Vec::new() };
-        let lookout = turn.and_then(|turn| self.make_special(&mut party, turn));
-        for place in 1..size {
-            let kin = self.kin(&party.people[0], id, place);
+        let lookout = special_index.and_then(|special_index| self.make_special(&mut party, special_index));
+        for position in 1..size {
+            let kin = self.kin(&party.people[0], id, position);
             if let Some(lookout) = &lookout {
-                party.note(place + 1, Why::Kin, lookout.clone(), kin.name.full());
+                party.note(position + 1, Why::Kin, lookout.clone(), kin.name.full());
             }
             party.people.push(kin);
         }
@@ -34,30 +34,30 @@ impl Border {
     }
 
     /// Adds to a party a person or vehicle that is listed or is a near miss. Returns the lookout of a person.
-    fn make_special(&self, party: &mut Party, turn: u64) -> Option<String> {
-        match (turn % 10, party.plate.is_some()) {
+    fn make_special(&self, party: &mut Party, special_index: u64) -> Option<String> {
+        match (special_index % 10, party.plate.is_some()) {
             (1 | 4 | 6, true) => {
-                let (listed, lookout) = self.pick_listed_vehicle(turn);
+                let (listed, lookout) = self.pick_listed_vehicle(special_index);
                 let (plate, why) =
-                    if turn % 10 == 4 { (listed.elsewhere(), Why::OtherState) } else { (listed, Why::Vehicle) };
+                    if special_index % 10 == 4 { (listed.elsewhere(), Why::OtherState) } else { (listed, Why::Vehicle) };
                 party.note(0, why, lookout.reference, plate.lane_format());
                 party.plate = Some(plate);
                 None
             }
             (3, _) => {
-                let (holder, document) = self.pick_reported_passport(turn);
+                let (holder, document) = self.pick_reported_passport(special_index);
                 party.note(1, Why::Document, document.reference, document.name);
                 party.people = vec![holder];
                 None
             }
             (8, _) => {
-                let lookout = self.make_namesake(&mut party.people[0], turn);
+                let lookout = self.make_namesake(&mut party.people[0], special_index);
                 let name = party.people[0].name.full();
                 party.note(1, Why::Namesake, lookout, name);
                 None
             }
             _ => {
-                let Listed { lookout, why, person } = self.pick_listed_person(turn);
+                let Listed { lookout, why, person } = self.pick_listed_person(special_index);
                 party.note(1, why, lookout.reference.clone(), person.name.full());
                 party.people = vec![person];
                 Some(lookout.reference)
@@ -73,7 +73,7 @@ impl Party {
 }
 
 /// What the lane sends for a person: the passport's zone, or typed fields if that was unreadable.
-pub(super) fn shown(person: &Person, is_typed: bool) -> Traveller {
+pub(super) fn lane_traveller(person: &Person, is_typed: bool) -> Traveller {
     if !is_typed {
         return Traveller { mrz: zone(person), ..Traveller::default() };
     }

@@ -69,22 +69,22 @@ impl Border {
     }
 
     /// The relative at a position in the party: first the spouse, then children.
-    pub(super) fn kin(&self, of: &Person, id: Id, place: u64) -> Person {
-        let mut rng = Rng::new(self.config.seed, DOMAIN, id.at(place));
-        let is_spouse = place == 1;
-        let female = if is_spouse { !of.female } else { rng.percent(50) };
-        let name = names::draw(of.origin, female, false, &mut rng);
+    pub(super) fn kin(&self, first: &Person, id: Id, position: u64) -> Person {
+        let mut rng = Rng::new(self.config.seed, DOMAIN, id.at(position));
+        let is_spouse = position == 1;
+        let female = if is_spouse { !first.female } else { rng.percent(50) };
+        let name = names::draw(first.origin, female, false, &mut rng);
         let mut born = day(&mut rng, CHILDREN);
         if is_spouse {
-            born.year = of.born.year + rng.below(12) as i32 - 6;
+            born.year = first.born.year + rng.below(12) as i32 - 6;
         }
         Person {
-            name: PersonName { family: of.name.family.clone(), original: None, ..name },
+            name: PersonName { family: first.name.family.clone(), original: None, ..name },
             female,
             born,
-            passport: id.passport(place, self.config.seed),
+            passport: id.passport(position, self.config.seed),
             expires: day(&mut rng, EXPIRES),
-            ..of.clone()
+            ..first.clone()
         }
     }
 }

@@ -76,7 +76,7 @@ pub(super) fn trip(nth: u64, cars: u64, day: u64) -> Trip {
     Trip { number: regular + day * cars + nth, is_return: false }
 }
 
-/// The nth trip among `all` round trips.
+/// The nth crossing of `all` vehicles that each cross twice: first all of them arrive, then all return.
 pub(super) fn there_and_back(nth: u64, all: u64) -> Trip {
     Trip { number: nth % all.max(1), is_return: nth >= all }
 }
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn hours_are_kept_and_time_never_runs_back() {
+    fn arrival_times_are_ordered_and_fall_in_hours_with_traffic() {
         for hours in [&LAND, &FREIGHT, &FLIGHTS, &SHIPS] {
             let times: Vec<u64> = (0..10_000).map(|done| second(hours, done, 10_000)).collect();
             assert!(times.is_sorted() && times[9_999] < 24 * 3_600);

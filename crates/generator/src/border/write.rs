@@ -52,8 +52,8 @@ pub fn write_border(dir: &Path, config: BorderConfig) -> Result<Manifest, Genera
     let BorderConfig { seed, people, days } = config;
     let mut manifest =
         Manifest { version: VERSION, seed, people: people as u64, days: days as u64, ..Manifest::default() };
-    manifest.lookouts = all(&dir.join(LOOKOUTS), border.lookouts())?;
-    manifest.documents = all(&dir.join(DOCUMENTS), border.documents())?;
+    manifest.lookouts = write_lines(&dir.join(LOOKOUTS), border.lookouts())?;
+    manifest.documents = write_lines(&dir.join(DOCUMENTS), border.documents())?;
     let (mut crossings, mut truths) = (Lines::create(&dir.join(CROSSINGS))?, Lines::create(&dir.join(TRUTH))?);
     for Call { crossing, truth } in border.calls() {
         crossings.push(&crossing)?;
@@ -70,12 +70,12 @@ pub fn write_border(dir: &Path, config: BorderConfig) -> Result<Manifest, Genera
     }
     manifest.crossings = crossings.end()?;
     truths.end()?;
-    all(&dir.join(MANIFEST), std::iter::once(&manifest))?;
+    write_lines(&dir.join(MANIFEST), std::iter::once(&manifest))?;
     Ok(manifest)
 }
 
 /// Writes each value as a line, and returns their number.
-fn all<T: Serialize>(path: &Path, values: impl Iterator<Item = T>) -> Result<u64, GenerateError> {
+fn write_lines<T: Serialize>(path: &Path, values: impl Iterator<Item = T>) -> Result<u64, GenerateError> {
     let mut lines = Lines::create(path)?;
     for value in values {
         lines.push(&value)?;

@@ -5,7 +5,7 @@ use table::{OutputFormat, Records, Value, Writer};
 use super::test_support::*;
 use crate::{Format, detect, open};
 
-const FURTHER: [(&str, &str, &str); 4] = [
+const CONTENT_ONLY_LISTS: [(&str, &str, &str); 4] = [
     (
         "australia.csv",
         "au-dfat",
@@ -26,7 +26,7 @@ const FURTHER: [(&str, &str, &str); 4] = [
 
 #[test]
 fn each_list_carries_its_identifiers_under_a_source_of_its_own() {
-    for (name, source, facts) in FURTHER {
+    for (name, source, facts) in CONTENT_ONLY_LISTS {
         let path = fixture_path(name);
         assert_eq!((detect(&path).expect("recognised"), Format::Auto.source_for(&path)), (Format::Auto, source.into()));
         let list = read(Format::Auto, &path).expect("reads");
@@ -80,7 +80,7 @@ fn a_packed_list_is_the_same_list() {
             (Format::Auto.source_for(path), list.digest(), list.collect::<Result<Vec<_>, _>>().expect("reads"))
         })
     };
-    for name in FIXTURES[1..].iter().map(|it| it.1).chain(FURTHER.map(|it| it.0)) {
+    for name in FIXTURES[1..].iter().map(|it| it.1).chain(CONTENT_ONLY_LISTS.map(|it| it.0)) {
         let plain = fixture(name).into_bytes();
         assert_eq!(items(&gzip(&plain)), items(&plain), "{name}");
         assert_eq!(items(&zip(&[("a/list", &plain), ("__MACOSX/a/._list", b"x")])), items(&plain), "{name}");

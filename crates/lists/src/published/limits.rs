@@ -110,6 +110,7 @@ fn documents(party: &mut Party) -> Vec<Document> {
     keep(party, "Document", IDENTIFIERS_MAX, |l| &mut l.documents, valid, |document| document.shown().into_owned())
 }
 
+/// Fits the remaining fields into one lookout, and returns the registrations and plates that do not fit.
 fn others(party: &mut Party) -> (Vec<Registration>, Vec<Plate>) {
     let max = IDENTIFIERS_MAX;
     let dates = keep(party, "Date of birth", max, |l| &mut l.birth_dates, |_| true, ToString::to_string);

@@ -24,9 +24,9 @@ pub fn listed(kind: DocumentKind, text: &str) -> Vec<Document> {
         }
         let words = words(&item);
         for run in runs(&words) {
-            let leads = run.before.is_empty() && run.after.first().is_none_or(|word| prose::month(word).is_none());
-            let announced = run.before.last().is_some_and(|word| is_marker(bare(word)) || kind_of(word).is_some());
-            if leads || announced || run.is_long() {
+            let starts_item = run.before.is_empty() && run.after.first().is_none_or(|word| prose::month(word).is_none());
+            let is_labelled = run.before.last().is_some_and(|word| is_marker(bare(word)) || kind_of(word).is_some());
+            if starts_item || is_labelled || run.is_long() {
                 documents.push(run.document(kind_of(&run.before.join(" ")).unwrap_or(kind)));
             }
         }
@@ -53,9 +53,9 @@ fn is_bare(text: &str) -> bool {
     let is_prose = |word: &str| {
         let letters = bare(word);
         let long = letters.chars().count() > 2 && !is_number_part(letters);
-        let aside = word.starts_with('(') && word.len() > 3;
-        let glued = has_digit(word) && letters != word;
-        long || aside || glued || is_marker(word) || LABELS.contains(&word) || matches!(word, "or" | "/" | "&" | "ID")
+        let is_parenthetical = word.starts_with('(') && word.len() > 3;
+        let has_punctuation = has_digit(word) && letters != word;
+        long || is_parenthetical || has_punctuation || is_marker(word) || LABELS.contains(&word) || matches!(word, "or" | "/" | "&" | "ID")
     };
     let long_words = text.split(' ').filter(|word| has_digit(word) && word.len() > 6).count();
     has_digit(text)

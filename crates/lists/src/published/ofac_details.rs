@@ -4,7 +4,7 @@ use model::records::lookout::*;
 
 use super::party::{self, Party};
 use super::wallets;
-use crate::ofac_remarks::Taken;
+use crate::ofac_remarks::Coverage;
 use crate::{ofac_numbers, prose};
 
 /// The kind of an alias by its type, such as `f.k.a.`.
@@ -58,14 +58,14 @@ pub fn document(party: &mut Party, label: &str, value: &str, issuer: &str, state
 /// Reads a number as it would be read from the remarks of the CSV files.
 fn known_number(party: &mut Party, label: &str, value: &str, issuer: &str, state: Option<DocumentState>) -> bool {
     let mut found = Lookout::new(party.lookout.subject, Action::Refer, "");
-    let taken = ofac_numbers::read(&format!("{label} {value}"), &mut found);
+    let coverage = ofac_numbers::read(&format!("{label} {value}"), &mut found);
     for document in found.documents {
         let country = party::country(issuer).or(document.country);
         party.add_document(Document { country, state, ..document });
     }
     found.registrations.iter().for_each(|found| party.registration(found.kind, &found.number));
-    if taken == Taken::Part {
+    if coverage == Coverage::Part {
         party.note(label, value);
     }
-    taken != Taken::Nothing
+    coverage != Coverage::Nothing
 }

@@ -350,7 +350,7 @@ impl Party {
         if self.is_person() && self.lookout.names.is_empty() {
             self.warn("the person has no usable name; check the entry in the list");
         }
-        let mut further = Vec::new();
+        let mut continuations = Vec::new();
         for id in source_ids::further_ids(&self.reference.clone()) {
             let Some(lookout) = rest.take() else { break };
             let mut part = Self { lookout, ..Self::with_id(&id, self.lookout.subject, "") };
@@ -358,7 +358,7 @@ impl Party {
             part.notes.extend(self.notes.iter().cloned());
             rest = limits::fit(&mut part);
             self.warn(format!("names or numbers beyond a lookout's limits are imported as {}", part.reference));
-            further.push(part.entry(format)?);
+            continuations.push(part.entry(format)?);
             self.warnings.append(&mut part.warnings);
         }
         if rest.is_some() {
@@ -367,7 +367,7 @@ impl Party {
         let entry = self.entry(format)?;
         let warnings = self.warnings.iter().map(|text| format!("{file}: row {row} ({}): {text}", entry.reference));
         pending.warnings.extend(warnings);
-        pending.entries.extend(further);
+        pending.entries.extend(continuations);
         Ok(entry)
     }
 

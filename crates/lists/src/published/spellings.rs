@@ -28,21 +28,21 @@ pub fn within(text: &str, person: bool) -> Vec<String> {
     if !person && at_marker(text).is_none() && !text.contains("(\"") {
         return Vec::new();
     }
-    let (outside, asides) = parentheses(text);
+    let (outside, parentheticals) = parentheses(text);
     let outside = outside.split(" born ").next().unwrap_or("");
     let (main, other) = at_marker(outside).unwrap_or((outside, ""));
     let mut names: Vec<String> =
         main.split(" son of ").take(1).chain([main]).chain(other.split(';')).map(tidy).collect();
-    for aside in asides {
-        let announced = at_marker(aside).map(|(_, names)| names);
-        for name in announced.unwrap_or(aside).split(';').map(tidy).filter(|name| is_name(name, person)) {
+    for parenthetical in parentheticals {
+        let after_marker = at_marker(parenthetical).map(|(_, names)| names);
+        for name in after_marker.unwrap_or(parenthetical).split(';').map(tidy).filter(|name| is_name(name, person)) {
             let variant = person && name.is_ascii() && !name.contains(' ');
             // In `Ilo Varnek (Warnek)` the word replaces the one before it.
-            if variant && let Some((left, right)) = text.split_once(&format!(" ({aside})")) {
+            if variant && let Some((left, right)) = text.split_once(&format!(" ({parenthetical})")) {
                 let left = left.rsplit_once(' ').map_or("", |(left, _)| left);
                 names.push(tidy(&parentheses(&format!("{left} {name}{right}")).0));
             }
-            if !variant || announced.is_some() {
+            if !variant || after_marker.is_some() {
                 names.push(name);
             }
         }
@@ -54,23 +54,23 @@ pub fn within(text: &str, person: bool) -> Vec<String> {
 
 /// The names that a note on an alias or a document announces, or lists in parentheses.
 pub fn in_note(note: &str) -> Vec<String> {
-    let announced = at_marker(note).and_then(|(_, rest)| rest.split([',', '(', ')']).next());
-    let announced = announced.and_then(|rest| rest.split(". Issued").next());
-    let listed = parentheses(note).1.into_iter().filter(|aside| aside.contains(';'));
-    let names = announced.into_iter().chain(listed).flat_map(|names| names.split(';')).map(tidy);
+    let after_marker = at_marker(note).and_then(|(_, rest)| rest.split([',', '(', ')']).next());
+    let after_marker = after_marker.and_then(|rest| rest.split(". Issued").next());
+    let listed = parentheses(note).1.into_iter().filter(|parenthetical| parenthetical.contains(';'));
+    let names = after_marker.into_iter().chain(listed).flat_map(|names| names.split(';')).map(tidy);
     names.filter(|name| is_name(name, true)).collect()
 }
 
 /// The text outside parentheses, and the content of each pair.
 fn parentheses(mut text: &str) -> (String, Vec<&str>) {
-    let (mut outside, mut asides) = (String::new(), Vec::new());
+    let (mut outside, mut parentheticals) = (String::new(), Vec::new());
     while let Some((left, rest)) = text.split_once('(') {
-        let (aside, right) = rest.split_once(')').unwrap_or((rest, ""));
+        let (parenthetical, right) = rest.split_once(')').unwrap_or((rest, ""));
         outside.push_str(left);
-        asides.push(aside);
+        parentheticals.push(parenthetical);
         text = right;
     }
-    (outside + text, asides)
+    (outside + text, parentheticals)
 }
 
 /// The text before and after a marker that begins a word.
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_freed_from_their_comments() {
+    fn names_are_extracted_from_the_comments_around_them() {
         for (text, expected) in [
             ("Ilo Varnek", ""),
             ("Ilo Aka Varnek", ""),

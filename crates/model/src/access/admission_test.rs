@@ -11,7 +11,7 @@ fn purpose(text: &str) -> Purpose {
 }
 
 #[test]
-fn the_lane_comes_before_secondary_before_the_desk_before_batches() {
+fn priorities_rank_primary_then_secondary_then_subject_queries_then_batches() {
     let of = |function, text: &str| Priority::of(Some(function), &purpose(text), false);
     let order = [
         of(Function::UserSuspend, "administration"),
@@ -30,7 +30,7 @@ fn the_lane_comes_before_secondary_before_the_desk_before_batches() {
 fn a_caller_can_lower_a_querys_priority_but_not_raise_it() {
     for function in Function::ALL {
         for text in ["primary", "secondary", "other"] {
-            let [usual, lowered] = [false, true].map(|way| Priority::of(Some(*function), &purpose(text), way));
+            let [usual, lowered] = [false, true].map(|is_low_priority| Priority::of(Some(*function), &purpose(text), is_low_priority));
             assert!(lowered >= usual, "{function}");
         }
     }
@@ -40,8 +40,8 @@ fn a_caller_can_lower_a_querys_priority_but_not_raise_it() {
 #[test]
 fn a_bucket_gives_its_burst_at_once_and_then_its_rate() {
     let mut buckets = Buckets::new(RATE, 8);
-    let taken = (0..100).filter(|_| buckets.take(&"user", 0, 0).is_ok()).count();
-    assert_eq!(taken, 40);
+    let granted = (0..100).filter(|_| buckets.take(&"user", 0, 0).is_ok()).count();
+    assert_eq!(granted, 40);
     assert_eq!(buckets.take(&"user", 0, 0), Err(50 * MILLISECOND));
     assert_eq!(buckets.take(&"other", 0, 0), Ok(0), "each caller has its own bucket");
     assert_eq!(buckets.take(&"user", 50 * MILLISECOND, 0), Ok(0));
@@ -65,18 +65,18 @@ proptest! {
     /// stays bounded.
     #[test]
     fn t07_no_caller_exceeds_its_rate(
-        asks in proptest::collection::vec((0_u8..6, 0_u64..100), 1..400),
+        requests in proptest::collection::vec((0_u8..6, 0_u64..100), 1..400),
     ) {
         let (mut buckets, mut now) = (Buckets::new(RATE, 6), 0);
-        let mut taken: BTreeMap<u8, Vec<Nanos>> = BTreeMap::new();
-        for (user, pause) in asks {
+        let mut granted: BTreeMap<u8, Vec<Nanos>> = BTreeMap::new();
+        for (user, pause) in requests {
             now += pause * MILLISECOND;
             if buckets.take(&user, now, 0).is_ok() {
-                taken.entry(user).or_default().push(now);
+                granted.entry(user).or_default().push(now);
             }
             prop_assert!(buckets.len() <= 6);
         }
-        for times in taken.values() {
+        for times in granted.values() {
             for (first, from) in times.iter().enumerate() {
                 for (last, to) in times.iter().enumerate().skip(first) {
                     let allowed = 40 + (to - from) / (50 * MILLISECOND) + 1;

@@ -50,7 +50,7 @@ impl Grants {
         }
     }
 
-    /// Grants that show no record in full. A lookout on primary still shows what every lane sees.
+    /// Grants that show no record in full. A lookout on primary still shows its action and minimal identifiers.
     pub fn none(user: UserId, agency: AgencyId) -> Self {
         Self { user, agency, datasets: BTreeSet::new(), agreed: None, level_one: false, classes: BTreeSet::new() }
     }
@@ -92,7 +92,7 @@ pub fn why_hidden(grants: &Grants, labels: &Labels) -> Option<Denial> {
     if !grants.datasets.contains(&labels.dataset) {
         return Some(Denial::Closed);
     }
-    let (opens, denial) = match &labels.visibility {
+    let (is_visible, denial) = match &labels.visibility {
         Visibility::LevelOne => {
             let members = || grants.classes.contains(&ClassId::members(&labels.owner));
             (grants.level_one || members(), Denial::BackgroundType)
@@ -104,7 +104,7 @@ pub fn why_hidden(grants: &Grants, labels: &Labels) -> Option<Denial> {
             (users.contains(&grants.user) && grants.eligible_for_level_four(&labels.owner), Denial::LevelFour)
         }
     };
-    (!opens).then_some(denial)
+    (!is_visible).then_some(denial)
 }
 
 /// Whether a record is visible (R13, R15 to R18, R30).

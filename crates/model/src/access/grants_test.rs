@@ -93,7 +93,7 @@ impl Labelled for Lookout {
 }
 
 #[test]
-fn a_lookout_on_primary_is_seen_at_primary_whatever_its_level_and_never_at_the_desk() {
+fn a_hidden_lookout_on_primary_shows_minimal_data_in_primary_queries_and_nothing_elsewhere() {
     let (grants, secret) = (Grants::of(&officer()), labels("ICE", AccessLevel::Four, &[]));
     for function in Function::ALL {
         let expected = if *function == Function::PrimaryQuery { Sight::Primary } else { Sight::None };

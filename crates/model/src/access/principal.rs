@@ -125,9 +125,9 @@ impl Principal {
 
     /// The inclusive start and exclusive end of an active temporary assignment of a function.
     pub fn transaction(&self, function: Function, now: UnixMillis) -> Option<(UnixMillis, UnixMillis)> {
-        let open =
-            |(own, from, to): &&(Function, UnixMillis, UnixMillis)| *own == function && *from <= now && now < *to;
-        self.transactions.iter().find(open).map(|(_, from, to)| (*from, *to))
+        let is_active =
+            |(assigned, from, to): &&(Function, UnixMillis, UnixMillis)| *assigned == function && *from <= now && now < *to;
+        self.transactions.iter().find(is_active).map(|(_, from, to)| (*from, *to))
     }
 
     /// Whether the caller holds a function that needs the NCIC certification, even through an inactive assignment.

@@ -85,8 +85,8 @@ impl Resets {
         let is_of_key =
             |it: &Reset| matches!(it.kind, ResetKind::KeyReplaced | ResetKind::KeyMade | ResetKind::PasskeyAdded);
         let of_password = self.kept.iter().filter(|it| !is_of_key(it)).map(|it| it.kind);
-        let is_known = by_password && of_password.eq([ResetKind::Invited, ResetKind::PasswordSet]);
-        self.kept.iter().rev().filter(|it| now.since(it.at) < SHOWN_MS && (!is_known || is_of_key(it))).collect()
+        let set_own_first_password = by_password && of_password.eq([ResetKind::Invited, ResetKind::PasswordSet]);
+        self.kept.iter().rev().filter(|it| now.since(it.at) < SHOWN_MS && (!set_own_first_password || is_of_key(it))).collect()
     }
 }
 
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_user_is_told_only_if_somebody_else_may_have_used_the_invitation() {
+    fn a_new_user_is_notified_only_if_somebody_else_may_have_used_the_invitation() {
         let mut resets = Resets::default();
         resets.add(Invited, by("ann", 1));
         resets.add_use(UnixMillis(2));
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn added_passkeys_are_told_and_push_out_no_other_notice() {
+    fn added_passkeys_are_notified_and_push_out_no_other_notice() {
         let mut resets = Resets::default();
         resets.add(Invited, by("ann", 1));
         resets.add_use(UnixMillis(2));

@@ -173,15 +173,15 @@ impl Session {
 pub fn displaced(mut held: Vec<Session>, category: Category, now: UnixMillis) -> Vec<Hash> {
     let (over, mut live): (Vec<Session>, Vec<Session>) = held.drain(..).partition(|session| session.is_over(now));
     live.sort_by_key(|session| (session.begun, session.handle));
-    let beyond = (live.len() + 1).saturating_sub(sessions_max(category));
-    over.iter().chain(live.iter().take(beyond)).map(|session| session.handle).collect()
+    let excess = (live.len() + 1).saturating_sub(sessions_max(category));
+    over.iter().chain(live.iter().take(excess)).map(|session| session.handle).collect()
 }
 
 /// Whether a session may begin at a station (R08, R14).
 pub fn may_begin(principal: &Principal, station: &PortId, banner: Option<Hash>, current: Hash) -> Result<(), Denial> {
-    let of_profile = screening_profile::applies_at(station.as_str())
+    let is_screening_banner = screening_profile::applies_at(station.as_str())
         && banner == Some(screening_profile::banner_digest_at(station.as_str()));
-    if banner != Some(current) && !of_profile {
+    if banner != Some(current) && !is_screening_banner {
         return Err(Denial::Consent);
     }
     if principal.stations.contains(station) { Ok(()) } else { Err(Denial::Station) }

@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn a_challenge_cannot_be_changed_kept_or_used_for_another_step() {
+    fn a_challenge_cannot_be_changed_used_late_or_used_for_another_step() {
         let nonce = Err(SignInError::Token(TokenError::Claim("nonce")));
         let (again, confirm) = (secret(Step::SignInAgain, NOW), secret(Step::Confirm, NOW));
         for changed in [secret(Step::SignIn, NOW), secret(Step::SignInAgain, NOW.before(MINUTE)), "7".repeat(64)] {

@@ -78,13 +78,13 @@ pub fn remedy(principal: &Principal, remedy: Remedy, now: UnixMillis) -> Result<
 /// Every reason that bars a person from a function, in reporting order (R11, R12, R06, R09, R05).
 pub fn function_denials(principal: &Principal, function: Function, now: UnixMillis) -> Vec<Denial> {
     let holds = principal.holds(function, now);
-    let by_transaction = principal.transactions.iter().any(|(own, ..)| *own == function);
-    let unnamed = principal.agreement.as_ref().is_some_and(|agreement| !agreement.functions.contains(&function));
+    let by_transaction = principal.transactions.iter().any(|(assigned, ..)| *assigned == function);
+    let not_in_agreement = principal.agreement.as_ref().is_some_and(|agreement| !agreement.functions.contains(&function));
     let foreign = !principal.national && principal.foreign_service_national;
     reasons([
         (!holds && !by_transaction, Denial::Function),
         (!holds && by_transaction, Denial::Transaction),
-        (unnamed, Denial::Agreement),
+        (not_in_agreement, Denial::Agreement),
         (!is_duty(principal.category, function), Denial::Duty),
         (foreign && !FOREIGN_SERVICE_FUNCTIONS.contains(&function), Denial::Nationality),
     ])
@@ -117,7 +117,7 @@ pub fn system_denials(principal: &Principal, function: Function, now: UnixMillis
     let named = |agreement: &crate::access::principal::AgreementScope| {
         current(agreement.until, now) && agreement.functions.contains(&function)
     };
-    let held = function_denials(principal, function, now)
+    let role_denials = function_denials(principal, function, now)
         .into_iter()
         .filter(|denial| matches!(denial, Denial::Function | Denial::Transaction | Denial::Duty));
     reasons([
@@ -125,7 +125,7 @@ pub fn system_denials(principal: &Principal, function: Function, now: UnixMillis
         (!principal.agreement.as_ref().is_some_and(named), Denial::SystemLink),
     ])
     .into_iter()
-    .chain(held)
+    .chain(role_denials)
     .collect()
 }
 

@@ -131,7 +131,7 @@ fn r09_maintenance_reads_no_record_and_security_administrators_only_the_audit() 
             it.functions = Function::ALL.iter().copied().collect();
         });
         let open: Vec<_> =
-            Function::ALL.iter().copied().filter(|asked| function(&all, *asked, NOW) == Ok(())).collect();
+            Function::ALL.iter().copied().filter(|requested| function(&all, *requested, NOW) == Ok(())).collect();
         match category {
             Category::Maintenance => assert_eq!(open, MAINTENANCE_FUNCTIONS),
             Category::SecurityAdministrator => assert_eq!(open, SECURITY_ADMINISTRATOR_FUNCTIONS),

@@ -101,11 +101,11 @@ impl Cast {
         let Group(origin, nationality, class) = groups[rng.below(groups.len())];
         let plate = rng.pick(post.plates).map(|state| format!("{state}:{}", id.plate(self.seed).number));
         let mut people = Vec::<Person>::new();
-        for place in 0..size {
-            let mut rng = Rng::new(self.seed, PERSON_DOMAIN, id.at(place));
-            let is_female = if place == 1 { !people[0].is_female } else { rng.percent(48) };
+        for position in 0..size {
+            let mut rng = Rng::new(self.seed, PERSON_DOMAIN, id.at(position));
+            let is_female = if position == 1 { !people[0].is_female } else { rng.percent(48) };
             let name = name::of(&ORIGINS[origin], is_female, &mut rng);
-            let years = match place {
+            let years = match position {
                 2.. => CHILDREN,
                 _ if size > 1 => PARENTS,
                 _ => ADULTS,
@@ -117,7 +117,7 @@ impl Cast {
                 is_female,
                 born: day(&mut rng, years).to_string(),
                 nationality,
-                passport: id.passport(place, self.seed),
+                passport: id.passport(position, self.seed),
                 class,
             });
         }

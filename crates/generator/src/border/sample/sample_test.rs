@@ -22,7 +22,7 @@ fn count(month: &SampleMonth, is_wanted: impl Fn(&Task) -> bool) -> usize {
 }
 
 #[test]
-fn a_seed_and_an_end_give_one_month() {
+fn the_same_seed_and_end_give_the_same_month() {
     let month = |seed| SampleMonth::new(seed, time("2026-11-18T20:00:00Z"), 10);
     assert!(month(1) == month(1) && month(1) != month(2));
 }
@@ -59,7 +59,7 @@ fn traffic_has_rush_hours_weekends_and_regulars_and_few_parties_need_a_lane() {
 }
 
 #[test]
-fn every_step_follows_what_it_needs_whatever_the_hour() {
+fn every_step_follows_its_prerequisites_whatever_hour_the_month_ends() {
     for hour in 0..24 {
         let end = time("2027-01-10T00:00:30Z").after(hour * HOUR);
         let month = SampleMonth::new(hour, end, 5);
@@ -67,8 +67,8 @@ fn every_step_follows_what_it_needs_whatever_the_hour() {
         assert!(month.steps.is_sorted_by_key(|step| step.at));
         for Timed { at, by, task } in &month.steps {
             assert!(*at <= end && end.since(*at) <= DAYS * DAY);
-            let own = STAFF.iter().find(|member| member.user == *by).map(|member| member.port);
-            let port = own.or([OFFICER, SUPERVISOR, REDRESS_OFFICER].contains(by).then_some(FABENS.code)).expect(by);
+            let staff_port = STAFF.iter().find(|member| member.user == *by).map(|member| member.port);
+            let port = staff_port.or([OFFICER, SUPERVISOR, REDRESS_OFFICER].contains(by).then_some(FABENS.code)).expect(by);
             let mut advance = |index: usize, stage| {
                 assert_eq!((stages[index], month.referrals[index].journey.port), (stage, port), "{task:?}");
                 stages[index] += 1;

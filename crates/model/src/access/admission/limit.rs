@@ -13,9 +13,9 @@ const CALM_STEP: u64 = 8;
 /// The concurrency limit. It grows while latency stays normal and shrinks when latency rises.
 #[derive(Debug, Clone)]
 pub struct Limit {
-    least: usize,
-    pub(super) most: usize,
-    now: usize,
+    min_permits: usize,
+    pub(super) max_permits: usize,
+    current: usize,
     /// The latency of a lane query under normal load; 0 until the first window ends.
     pub(super) usual: Nanos,
     sum: Nanos,
@@ -28,22 +28,23 @@ pub struct Limit {
 
 impl Limit {
     /// A limit that does not adapt.
-    pub fn fixed(places: usize) -> Self {
-        Self::between(places, places, places)
+    pub fn fixed(permits: usize) -> Self {
+        Self::between(permits, permits, permits)
     }
 
     /// A limit that adapts between two bounds.
-    pub fn between(least: usize, start: usize, most: usize) -> Self {
-        let least = least.max(1);
-        let most = most.max(least);
-        Self { least, most, now: start.clamp(least, most), usual: 0, sum: 0, count: 0, reached: false, flooded: false }
+    pub fn between(min_permits: usize, start: usize, max_permits: usize) -> Self {
+        let min_permits = min_permits.max(1);
+        let max_permits = max_permits.max(min_permits);
+        Self { min_permits, max_permits, current: start.clamp(min_permits, max_permits), usual: 0, sum: 0, count: 0, reached: false, flooded: false }
     }
 
     /// The current number of permits.
     pub fn places(&self) -> usize {
-        self.now
+        self.current
     }
 
+    /// Records the latency of a lane query, and adjusts the limit at the end of each window.
     pub(super) fn answered(&mut self, took: Nanos, in_flood: bool) {
         self.sum = self.sum.saturating_add(took);
         self.count += 1;
@@ -59,9 +60,9 @@ impl Limit {
             usual => usual + (mean - usual).min(usual) / CALM_STEP,
         };
         if self.reached {
-            self.now = match mean > self.usual.saturating_mul(SLOWER_MAX) {
-                true => (self.now * 7 / 8).max(self.least),
-                false => (self.now + 1 + self.now / 16).min(self.most),
+            self.current = match mean > self.usual.saturating_mul(SLOWER_MAX) {
+                true => (self.current * 7 / 8).max(self.min_permits),
+                false => (self.current + 1 + self.current / 16).min(self.max_permits),
             };
         }
         (self.sum, self.count, self.reached, self.flooded) = (0, 0, false, false);

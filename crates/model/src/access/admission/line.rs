@@ -12,9 +12,9 @@ const CROWD: usize = 6;
 const BATCH_CROWD: usize = 3;
 /// A paced request is refused on arrival if this many are queued before it and their pauses add up to this time.
 const BACKLOG: (u64, Nanos) = (64, 250 * MILLISECOND);
-/// To prevent starvation, one permit in `LAST_FIRST` is offered to the low priorities first, and one in `BATCH_FIRST`
+/// To prevent starvation, one permit in `LOW_FIRST` is offered to the low priorities first, and one in `BATCH_FIRST`
 /// of those to batches.
-const LAST_FIRST: u64 = 16;
+const LOW_FIRST: u64 = 16;
 const BATCH_FIRST: u64 = 4;
 /// How many primary requests may be parked for each permit of the maximum limit. For other priorities it is one.
 const PRIMARY_PARKED: usize = 8;
@@ -118,9 +118,9 @@ impl<W> Line<W> {
         if self.waiting[at].is_empty() {
             self.empty_at[at] = now;
         }
-        let before = self.waiting[at].len() as u64;
+        let queued_ahead = self.waiting[at].len() as u64;
         let backlog =
-            self.must_yield(priority, now) && before >= BACKLOG.0 && before * self.pace.pause(now) > BACKLOG.1;
+            self.must_yield(priority, now) && queued_ahead >= BACKLOG.0 && queued_ahead * self.pace.pause(now) > BACKLOG.1;
         if (may_refuse && backlog) || self.waiting[at].len() >= ADMISSION_QUEUE_MAX {
             return Entry::Refused;
         }
@@ -132,8 +132,8 @@ impl<W> Line<W> {
     /// Frees a request's permit while it waits for a quorum. False if too many wait already: it then keeps the permit, so
     /// a slow quorum stops admission and never fails work that has begun.
     pub fn park(&mut self, priority: Priority) -> bool {
-        let (at, each) = (priority as usize, if priority == Priority::Primary { PRIMARY_PARKED } else { 1 });
-        if self.in_service[at] == 0 || self.parked[at] >= self.limit.most.saturating_mul(each) {
+        let (at, per_permit) = (priority as usize, if priority == Priority::Primary { PRIMARY_PARKED } else { 1 });
+        if self.in_service[at] == 0 || self.parked[at] >= self.limit.max_permits.saturating_mul(per_permit) {
             return false;
         }
         self.in_service[at] -= 1;
@@ -168,7 +168,7 @@ impl<W> Line<W> {
         }
         let batch_first = self.granted_low % BATCH_FIRST == BATCH_FIRST - 1;
         let (low, lowest) = if batch_first { (Batch, Subject) } else { (Subject, Batch) };
-        let order = match self.granted % LAST_FIRST == LAST_FIRST - 1 {
+        let order = match self.granted % LOW_FIRST == LOW_FIRST - 1 {
             true => [low, lowest, Secondary, Primary, Write, Control],
             false => [Control, Write, Primary, Secondary, low, lowest],
         };
@@ -200,10 +200,10 @@ impl<W> Line<W> {
     /// A request that has waited too long.
     fn late(&mut self, now: Nanos) -> Option<Called<W>> {
         for priority in Priority::ALL {
-            let Some((first, standing)) = priority.queue_timeouts() else { continue };
+            let Some((burst_timeout, standing_timeout)) = priority.queue_timeouts() else { continue };
             let at = priority as usize;
-            let stands = now.saturating_sub(self.empty_at[at]) > first;
-            let timeout = if stands { standing } else { first };
+            let is_standing_queue = now.saturating_sub(self.empty_at[at]) > burst_timeout;
+            let timeout = if is_standing_queue { standing_timeout } else { burst_timeout };
             if self.waiting[at].front().is_some_and(|head| now.saturating_sub(head.since) > timeout) {
                 let late = self.waiting[at].pop_front()?;
                 return Some(Called { waiter: late.waiter, priority, admitted: false });

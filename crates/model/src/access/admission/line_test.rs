@@ -49,7 +49,7 @@ fn batches_stay_within_their_share_and_get_one_permit_in_sixteen() {
         }
     }
     // The permit that was free at the start counts as one turn.
-    assert_eq!(turns + 1, LAST_FIRST);
+    assert_eq!(turns + 1, LOW_FIRST);
 }
 
 #[test]
@@ -74,8 +74,8 @@ fn a_burst_may_wait_but_a_standing_queue_times_out_early() {
 fn the_limit_shrinks_when_latency_rises_and_grows_when_it_does_not() {
     let mut line: Line<u32> = Line::new(Limit::between(4, 16, 64));
     let mut window = |full: bool, took: Nanos| {
-        let places = line.places();
-        let held = if full { places } else { 1 };
+        let permits = line.places();
+        let held = if full { permits } else { 1 };
         (0..held).for_each(|_| assert_eq!(line.enter(Priority::Primary, false, 0, || 0), Entry::In));
         let probe = line.enter(Priority::Primary, false, 0, || 0);
         if let Entry::Waits(ticket) = probe {
@@ -87,15 +87,15 @@ fn the_limit_shrinks_when_latency_rises_and_grows_when_it_does_not() {
         line.places()
     };
     assert_eq!(window(false, 4 * MILLISECOND), 16, "the limit stays while no request waits");
-    let mut places = 16;
+    let mut permits = 16;
     for _ in 0..40 {
-        places = window(true, 20 * MILLISECOND);
+        permits = window(true, 20 * MILLISECOND);
     }
-    assert_eq!(places, 4, "slow answers lower the limit to its minimum");
+    assert_eq!(permits, 4, "slow answers lower the limit to its minimum");
     for _ in 0..60 {
-        places = window(true, 4 * MILLISECOND);
+        permits = window(true, 4 * MILLISECOND);
     }
-    assert_eq!(places, 64, "quick answers raise it to its maximum");
+    assert_eq!(permits, 64, "quick answers raise it to its maximum");
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn run_with_a_lane(clients: &[Priority], lane_ms: u64) -> (Vec<u32>, u32) {
             assert_eq!(line.enter(Priority::Primary, true, now, || 0), Entry::In);
             line.leave(Priority::Primary, Some(if ms < 2_000 { 5 } else { lane_ms } * MILLISECOND), now);
         }
-        let mut told = admitted(&mut line, now);
+        let mut outcomes = admitted(&mut line, now);
         for (client, priority) in clients.iter().copied().enumerate().filter(|(client, _)| due[*client].0 == ms) {
             if due[client].1 {
                 line.resume(priority);
@@ -145,10 +145,10 @@ fn run_with_a_lane(clients: &[Priority], lane_ms: u64) -> (Vec<u32>, u32) {
             }
             match line.enter(priority, true, now, || client as u32) {
                 Entry::Waits(_) => {}
-                entry => told.push((client as u32, entry == Entry::In)),
+                entry => outcomes.push((client as u32, entry == Entry::In)),
             }
         }
-        for (client, is_in) in told {
+        for (client, is_in) in outcomes {
             let client = client as usize;
             assert!(!is_in || line.park(clients[client]));
             served[client] += u32::from(is_in);
@@ -171,7 +171,7 @@ fn a_single_batch_client_is_not_slowed_however_late_the_lane_is() {
 }
 
 #[test]
-fn a_late_lane_leaves_a_flood_eight_requests_a_second_of_which_desk_and_batches_both_get_some() {
+fn slow_lanes_limit_a_flood_to_eight_requests_a_second_shared_by_subject_queries_and_batches() {
     let (served, refused) = run_with_a_lane(&[[Priority::Subject; 4], [Priority::Batch; 4]].concat(), 200);
     assert!((160..320).contains(&served.iter().sum::<u32>()), "{served:?}");
     assert!(refused == 0 && served.iter().all(|count| *count >= 10), "{refused} {served:?}");
@@ -218,9 +218,9 @@ proptest! {
     #[test]
     fn permits_and_queues_stay_bounded_and_no_waiter_is_lost(
         steps in proptest::collection::vec((0_usize..6, 0_u8..4, 0_u64..50), 1..300),
-        places in 1_usize..12,
+        permits in 1_usize..12,
     ) {
-        let mut line = Line::new(Limit::fixed(places));
+        let mut line = Line::new(Limit::fixed(permits));
         let (mut now, mut number) = (0, 0_u32);
         let mut held: Vec<Priority> = Vec::new();
         let mut tickets: Vec<(Priority, u64, u32)> = Vec::new();
@@ -245,12 +245,12 @@ proptest! {
             }
             while let Some(called) = line.next(now) {
                 let known = tickets.iter().position(|(_, _, number)| *number == called.waiter);
-                prop_assert_eq!(tickets.remove(known.expect("waits and was not told yet")).0, called.priority);
+                prop_assert_eq!(tickets.remove(known.expect("a waiter is woken only once")).0, called.priority);
                 if called.admitted {
                     held.push(called.priority);
                 }
             }
-            prop_assert!(held.len() <= places);
+            prop_assert!(held.len() <= permits);
             let waiting: usize = Priority::ALL.iter().map(|it| line.count(*it).1).sum();
             prop_assert_eq!(waiting, tickets.len());
             for priority in Priority::ALL {

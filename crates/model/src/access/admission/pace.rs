@@ -23,7 +23,7 @@ const PAUSE_MAX: Nanos = 125 * MILLISECOND;
 /// A pause decays to zero over this time, unless the lanes are late again.
 const RECOVERY: Nanos = 2 * SECOND;
 /// The initial pause after a quiet period, as a multiple of the usual latency.
-const OPENING: u64 = 4;
+const INITIAL_PAUSE_FACTOR: u64 = 4;
 /// The number of requests that may be served in a burst.
 const BURST: u64 = 4;
 
@@ -47,7 +47,7 @@ pub(super) struct Pace {
     latest: [Nanos; 2],
     window: Window,
     /// The pause that gives 1.5 times the rate of the last window.
-    growing: Nanos,
+    ramp_up_pause: Nanos,
     /// The pause when the lane was last late, and when that was.
     slowed: (Nanos, Nanos),
     /// When the pauses of all served requests end.
@@ -66,14 +66,14 @@ impl Pace {
         if !self.is_flood(now) {
             return 0;
         }
-        self.remaining_slowdown(now).max(self.growing.min(self.opening())).max(self.backlog()).min(PAUSE_MAX)
+        self.remaining_slowdown(now).max(self.ramp_up_pause.min(self.initial_pause())).max(self.backlog()).min(PAUSE_MAX)
     }
 
     /// The time until the next low-priority request may be served.
     pub(super) fn wait(&self, now: Nanos) -> Nanos {
         // A growing pause must not allow a larger burst. Timers tick in milliseconds, so a shorter wait would be
         // rounded up.
-        let early = (BURST - 1) * self.pause(now).min(self.opening()) + MILLISECOND;
+        let early = (BURST - 1) * self.pause(now).min(self.initial_pause()) + MILLISECOND;
         self.pauses_end_at.saturating_sub(now.saturating_add(early))
     }
 
@@ -109,8 +109,8 @@ impl Pace {
         if self.usual > 0 && took > self.usual.saturating_mul(SLOWER_MAX) { took } else { 0 }
     }
 
-    fn opening(&self) -> Nanos {
-        self.usual.saturating_mul(OPENING)
+    fn initial_pause(&self) -> Nanos {
+        self.usual.saturating_mul(INITIAL_PAUSE_FACTOR)
     }
 
     fn remaining_slowdown(&self, now: Nanos) -> Nanos {
@@ -125,7 +125,7 @@ impl Pace {
             return;
         }
         let apart = lasted / served.max(1);
-        self.growing = apart / 3 * 2;
+        self.ramp_up_pause = apart / 3 * 2;
         // Use the majority, not the mean: one slow query for a common name does not indicate overload.
         if answers >= ANSWERS_MIN && late * 2 > answers {
             let pause = match served {
@@ -185,7 +185,7 @@ mod tests {
     #[test]
     fn a_flood_ramps_up_to_full_rate_while_the_lane_stays_fast() {
         let mut flood = Flood::after_a_quiet_time();
-        assert!(flood.served(100, |_, _| USUAL) <= 100 * MILLISECOND / (OPENING * USUAL) + BURST + 1);
+        assert!(flood.served(100, |_, _| USUAL) <= 100 * MILLISECOND / (INITIAL_PAUSE_FACTOR * USUAL) + BURST + 1);
         flood.served(2_000, |_, _| USUAL);
         assert_eq!(flood.served(1_000, |_, _| USUAL), 10_000);
     }

@@ -24,7 +24,7 @@ crate::coded! {
     pub enum Way {
         /// Subject queries, views and lists. Over quota, the caller is refused until some records age out of the count.
         1 "desk" => Desk,
-        /// Lane queries, which are never refused. Over quota, a hit shows only the minimal data that every lane sees.
+        /// Lane queries, which are never refused. Over quota, a hit shows only its action and minimal identifiers.
         2 "lane" => Lane,
         /// Batch queries, comparisons, and systems that act for many users. Over quota, they continue at a throttled
         /// rate.
@@ -170,9 +170,9 @@ impl Budgets {
     /// Checks every field; an error names it, as `roles.steward`.
     pub fn validate(&self) -> Result<(), Invalid> {
         let Self { desk, lane, vetting, agency, agency_outside, sparing, roles, agencies } = self;
-        let own = [("desk", desk), ("lane", lane), ("vetting", vetting), ("agency", agency)];
-        let own = own.into_iter().chain([("agency_outside", agency_outside), ("sparing", sparing)]);
-        own.into_iter().try_for_each(|(field, budget)| check(field, *budget))?;
+        let defaults = [("desk", desk), ("lane", lane), ("vetting", vetting), ("agency", agency)];
+        let defaults = defaults.into_iter().chain([("agency_outside", agency_outside), ("sparing", sparing)]);
+        defaults.into_iter().try_for_each(|(field, budget)| check(field, *budget))?;
         check_count("roles", roles.len(), BUDGET_EXCEPTIONS_MAX)?;
         check_count("agencies", agencies.len(), BUDGET_EXCEPTIONS_MAX)?;
         for (role, budget) in roles {
@@ -200,10 +200,10 @@ impl Budgets {
             Way::Vetting => self.vetting,
         };
         let usual = if agency.external { self.agency_outside } else { self.agency };
-        let together = self.agencies.get(&agency.id).copied().unwrap_or(usual);
+        let agency_quota = self.agencies.get(&agency.id).copied().unwrap_or(usual);
         let times = |budget: u32| budget.saturating_mul(times.max(1));
         // One bot must not slow down the lanes or the vetting of a whole agency.
-        let agency = (way == Way::Desk).then_some(times(together));
+        let agency = (way == Way::Desk).then_some(times(agency_quota));
         Allowance { own: times(own), agency, sparing: times(self.sparing) }
     }
 }
@@ -248,8 +248,8 @@ mod tests {
         assert_eq!(own(Way::Desk, &["trainee", "officer"]), 50);
         assert_eq!(own(Way::Desk, &["trainee", "steward"]), 9_000);
         assert_eq!((own(Way::Lane, &["trainee"]), own(Way::Vetting, &["trainee"])), (5_000, 20_000));
-        let together = |of| allowance(&budgets, Way::Desk, of, &[]).agency;
-        assert_eq!([together("CBP"), together("FBI"), together("ICE")], [Some(200_000), Some(10_000), Some(7)]);
+        let agency_quota = |of| allowance(&budgets, Way::Desk, of, &[]).agency;
+        assert_eq!([agency_quota("CBP"), agency_quota("FBI"), agency_quota("ICE")], [Some(200_000), Some(10_000), Some(7)]);
         assert_eq!(allowance(&budgets, Way::Lane, "ICE", &[]).agency, None, "lanes share no agency quota");
         let many = budgets.allowance(Way::Desk, &an_agency("CBP"), [], 1_000);
         assert_eq!((many.own, many.agency, many.sparing), (2_000_000, Some(200_000_000), 200_000));

@@ -84,7 +84,7 @@ fn hour(time: UnixMillis) -> u32 {
     u32::try_from(time.0 / HOUR_MS).unwrap_or(u32::MAX)
 }
 
-fn counts(at: u32, now: u32) -> bool {
+fn still_counts(at: u32, now: u32) -> bool {
     now.saturating_sub(at) <= HOURS
 }
 
@@ -101,19 +101,19 @@ impl Shown {
 
     /// Whether all marks have expired.
     pub fn is_over(&self, now: UnixMillis) -> bool {
-        !self.marks.iter().any(|(_, at)| counts(*at, hour(now)))
+        !self.marks.iter().any(|(_, at)| still_counts(*at, hour(now)))
     }
 
     /// The estimated number of records.
     pub fn count(&self, now: UnixMillis) -> u32 {
-        let kept = self.marks.iter().filter(|(_, at)| counts(*at, hour(now))).count() as u64;
+        let kept = self.marks.iter().filter(|(_, at)| still_counts(*at, hour(now))).count() as u64;
         u32::try_from(kept << self.level.min(32)).unwrap_or(u32::MAX)
     }
 
     /// Whether a record is known to be in the set. Unsampled records never are.
     pub fn has(&self, mark: Mark, now: UnixMillis) -> bool {
         let found = self.marks.binary_search_by_key(&mark, |(mark, _)| *mark).ok();
-        found.is_some_and(|at| counts(self.marks[at].1, hour(now)))
+        found.is_some_and(|at| still_counts(self.marks[at].1, hour(now)))
     }
 
     /// The sampling level, which resets once all marks have expired.
@@ -138,7 +138,7 @@ impl Shown {
             return false;
         }
         let now = hour(now);
-        self.marks.retain(|(_, at)| counts(*at, now));
+        self.marks.retain(|(_, at)| still_counts(*at, now));
         if self.marks.is_empty() {
             self.level = 0;
         }
@@ -161,18 +161,18 @@ impl Shown {
     /// Whether the quota is spent and this has not been reported within a day. If so, marks it as reported.
     pub fn is_news(&mut self, budget: u32, now: UnixMillis) -> bool {
         let spent = self.count(now) >= budget;
-        let told = self.told.filter(|at| spent && now.since(*at) < DAY_MS);
-        self.told = told.or(spent.then_some(now));
-        spent && told.is_none()
+        let last_report = self.told.filter(|at| spent && now.since(*at) < DAY_MS);
+        self.told = last_report.or(spent.then_some(now));
+        spent && last_report.is_none()
     }
 
     /// When enough marks expire for the count to fall below the quota.
     pub fn frees(&self, budget: u32, now: UnixMillis) -> UnixMillis {
-        let mut hours: Vec<u32> = self.marks.iter().map(|(_, at)| *at).filter(|at| counts(*at, hour(now))).collect();
+        let mut hours: Vec<u32> = self.marks.iter().map(|(_, at)| *at).filter(|at| still_counts(*at, hour(now))).collect();
         hours.sort_unstable();
-        let beyond = u64::from(self.count(now)).saturating_add(1).saturating_sub(budget.into());
-        let gone = usize::try_from(beyond.div_ceil(1 << self.level.min(32))).unwrap_or(usize::MAX);
-        match gone.checked_sub(1).map(|last| hours.get(last).or(hours.last())) {
+        let excess = u64::from(self.count(now)).saturating_add(1).saturating_sub(budget.into());
+        let must_expire = usize::try_from(excess.div_ceil(1 << self.level.min(32))).unwrap_or(usize::MAX);
+        match must_expire.checked_sub(1).map(|last| hours.get(last).or(hours.last())) {
             Some(Some(last)) => UnixMillis((u64::from(*last) + u64::from(HOURS) + 1) * HOUR_MS),
             _ => now,
         }
@@ -264,7 +264,7 @@ mod tests {
                 now = now.after(hours * HOUR_MS);
                 let marks: Vec<Mark> = records.into_iter().map(mark).collect();
                 shown.add(&marks, now);
-                plain.retain(|(_, at)| counts(*at, hour(now)));
+                plain.retain(|(_, at)| still_counts(*at, hour(now)));
                 for mark in &marks {
                     if !plain.iter().any(|(known, _)| known == mark) {
                         plain.push((*mark, hour(now)));
@@ -288,14 +288,14 @@ mod tests {
         fn t02_the_order_of_node_reports_does_not_matter(
             records in proptest::collection::vec(proptest::collection::vec(0u32..300, 0..40), 1..10),
         ) {
-            let told: Vec<Vec<Mark>> = records.into_iter().map(|records| records.into_iter().map(mark).collect()).collect();
+            let reports: Vec<Vec<Mark>> = records.into_iter().map(|records| records.into_iter().map(mark).collect()).collect();
             let (mut forth, mut back) = (nothing(), nothing());
-            for (first, last) in told.iter().zip(told.iter().rev()) {
+            for (first, last) in reports.iter().zip(reports.iter().rev()) {
                 forth.add(first, START);
                 back.add(last, START);
             }
             prop_assert_eq!(&forth, &back);
-            let all: BTreeSet<Mark> = told.into_iter().flatten().collect();
+            let all: BTreeSet<Mark> = reports.into_iter().flatten().collect();
             prop_assert_eq!(forth.count(START) as usize, all.len());
         }
     }

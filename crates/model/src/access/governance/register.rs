@@ -199,7 +199,7 @@ impl Item {
     /// Checks every field.
     pub fn validate(&self) -> Result<(), Invalid> {
         let name = |field: &str, value: &str| text(field, value, NAME_CHARS_MAX, true);
-        let some = |field: &str, count: usize| match count {
+        let non_empty = |field: &str, count: usize| match count {
             0 => Err(Invalid::new(field, "is empty; name at least one".into())),
             _ => Ok(()),
         };
@@ -208,8 +208,8 @@ impl Item {
             Self::Position(it) => {
                 check_code("code", &it.code)?;
                 name("title", &it.title)?;
-                some("functions", it.functions.len())?;
-                some("datasets", it.datasets.len())
+                non_empty("functions", it.functions.len())?;
+                non_empty("datasets", it.datasets.len())
             }
             Self::Course(it) => it.validate(),
             Self::Agency(it) => name("name", &it.name),
@@ -220,7 +220,7 @@ impl Item {
             }
             Self::Matter(it) => {
                 check_code("code", &it.code)?;
-                some("users", it.users.len())?;
+                non_empty("users", it.users.len())?;
                 bounded("users", it.users.len(), MATTER_USERS_MAX)
             }
             Self::Transfer(it) => name("recipient", &it.recipient).and(name("reference", &it.reference)),

@@ -133,7 +133,7 @@ impl Declaration {
 
     /// The type under which a record of this kind and source is sent, if it is sent.
     pub fn outbound_type(&self, kind: ItemKind, source: Option<&SourceList>) -> Option<DataType> {
-        self.outbound.iter().copied().find(|it| it.includes(kind, source) && self.kinds_of(*it).any(|own| own == kind))
+        self.outbound.iter().copied().find(|it| it.includes(kind, source) && self.kinds_of(*it).any(|carried| carried == kind))
     }
 
     /// Checks that an agreement names this interface's system, the function `interface-exchange`, and a dataset for
@@ -192,8 +192,8 @@ impl Declaration {
             require(self.kinds_of(data_type).next().is_some(), "kinds", &format!("has no kind of {data_type}"))?;
         }
         let mut received = self.inbound.iter().flat_map(|it| self.kinds_of(*it));
-        let is_open = received.any(|kind| matches!(kind, ItemKind::Crossing | ItemKind::Manifest));
-        require(!is_open || self.level == AccessLevel::One, "level", "must be 1 for crossings and manifests")?;
+        let needs_level_one = received.any(|kind| matches!(kind, ItemKind::Crossing | ItemKind::Manifest));
+        require(!needs_level_one || self.level == AccessLevel::One, "level", "must be 1 for crossings and manifests")?;
         bounded("fields", self.fields.len(), FIELDS_MAX)?;
         let is_path = |it: &String| it.len() <= FIELD_BYTES_MAX && it.split('.').all(|part| is_word(part, '_'));
         require(self.fields.iter().all(is_path), "fields", "must be dotted paths, such as names.full")?;

@@ -69,7 +69,7 @@ fn a_record_is_sent_only_under_its_own_type() {
 }
 
 #[test]
-fn a_face_partner_is_a_declaration_that_was_invalid_before() {
+fn a_face_partner_needs_the_service_other_the_adapter_protocol_and_the_face_field() {
     use super::{FACE, Query, QueryProtocol, QueryService};
     let with = |service, protocol, field: &str| Declaration {
         outbound: [].into(),

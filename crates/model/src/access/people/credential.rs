@@ -128,8 +128,8 @@ impl Credential {
         if self.factors.is_none() || self.version != proven.version || !totp::is_near(proven.step, now) {
             return Err(LogOnFault::Stale);
         }
-        let again = proven.step == self.last_step && planted(KnownBug::UsedCodeTakenAgain);
-        if proven.step <= self.last_step && !again {
+        let accepts_reuse = proven.step == self.last_step && planted(KnownBug::UsedCodeTakenAgain);
+        if proven.step <= self.last_step && !accepts_reuse {
             return Err(LogOnFault::Used);
         }
         self.last_step = proven.step;
@@ -153,8 +153,8 @@ impl Credential {
     /// Replaces the factors. Codes that were already used stay used.
     pub fn set(&mut self, password: Sealed, codes: Option<Sealed>, now: UnixMillis) -> Result<(), Invalid> {
         let missing = || Invalid::new("codes", "are missing: there are none yet".into());
-        let held = || self.factors.as_ref().map(|factors| factors.codes.clone());
-        let codes = codes.or_else(held).ok_or_else(missing)?;
+        let current_codes = || self.factors.as_ref().map(|factors| factors.codes.clone());
+        let codes = codes.or_else(current_codes).ok_or_else(missing)?;
         check_count("password", password.ciphertext.len(), FACTOR_BYTES_MAX)?;
         check_count("codes", codes.ciphertext.len(), FACTOR_BYTES_MAX)?;
         self.factors = Some(Factors { password, codes, set: now });
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_stays_until_it_is_opened_and_a_good_log_on_forgets_failures() {
+    fn a_lockout_stays_until_it_is_lifted_and_a_successful_log_on_clears_failures() {
         let mut credential = credential();
         credential.set(sealed(), Some(sealed()), UnixMillis(NOW)).expect("sets");
         let proven = |steps: u64| Proven { version: 1, step: totp::step_of(UnixMillis(NOW)) + steps };
@@ -254,16 +254,16 @@ mod tests {
     proptest! {
         /// In any order and on any number of nodes, no time step is accepted twice or after a later one.
         #[test]
-        fn t11_a_code_is_accepted_once(shown in proptest::collection::vec((0u64..7, 0u64..4), 0..40)) {
+        fn t11_a_code_is_accepted_once(attempts in proptest::collection::vec((0u64..7, 0u64..4), 0..40)) {
             let mut credential = credential();
             credential.set(sealed(), Some(sealed()), UnixMillis(NOW)).expect("sets");
             let first = totp::step_of(UnixMillis(NOW));
-            let mut taken: Vec<u64> = Vec::new();
-            for (step, late) in shown {
+            let mut accepted: Vec<u64> = Vec::new();
+            for (step, late) in attempts {
                 let step = first + step;
                 if credential.take(Proven { version: 1, step }, UnixMillis((step + late) * totp::STEP_MS)).is_ok() {
-                    prop_assert!(taken.iter().all(|before| *before < step), "{taken:?} and {step}");
-                    taken.push(step);
+                    prop_assert!(accepted.iter().all(|before| *before < step), "{accepted:?} and {step}");
+                    accepted.push(step);
                 }
             }
         }

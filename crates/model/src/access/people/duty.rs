@@ -39,20 +39,20 @@ const ADMINISTRATION: [Function; 20] = [
 pub fn may_hold(category: Category, function: Function) -> bool {
     match category {
         Category::ControlOfficer => true,
-        Category::Supervisor => !keeps_accounts(function) && function != FindingsRead,
-        Category::General => !keeps_accounts(function) && !needs_rank(function) && function != FindingsRead,
+        Category::Supervisor => !maintains_accounts(function) && function != FindingsRead,
+        Category::General => !maintains_accounts(function) && !needs_supervisor(function) && function != FindingsRead,
         Category::Maintenance => MAINTENANCE_FUNCTIONS.contains(&function),
         Category::SecurityAdministrator => SECURITY_ADMINISTRATOR_FUNCTIONS.contains(&function),
     }
 }
 
 /// Whether a function is one with which control officers maintain accounts.
-fn keeps_accounts(function: Function) -> bool {
+fn maintains_accounts(function: Function) -> bool {
     matches!(function, FunctionGrant | UserCertify | UserClose)
 }
 
 /// Whether a function is reserved for supervisors. Control officers share some of these.
-fn needs_rank(function: Function) -> bool {
+fn needs_supervisor(function: Function) -> bool {
     matches!(function, UserRequest | UserReinstate | LookoutApprove | IslandAuthorise | CaseApprove)
 }
 
@@ -63,11 +63,11 @@ pub fn may_act(category: Category, function: Function) -> bool {
     if function == SessionEnd {
         return matches!(category, Category::ControlOfficer | Category::SecurityAdministrator);
     }
-    let of_accounts = keeps_accounts(function) || matches!(function, UserRequest | UserSuspend | UserReinstate);
+    let is_account_management = maintains_accounts(function) || matches!(function, UserRequest | UserSuspend | UserReinstate);
     ADMINISTRATION.contains(&function)
         && may_hold(category, function)
         && match category {
-            Category::ControlOfficer => of_accounts,
+            Category::ControlOfficer => is_account_management,
             Category::General | Category::Supervisor => true,
             Category::Maintenance | Category::SecurityAdministrator => false,
         }

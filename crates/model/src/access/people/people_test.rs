@@ -31,7 +31,7 @@ fn officer(functions: &[Function]) -> Profile {
     an_account("officer", "CBP", Category::General, functions, NOW)
 }
 
-fn of(profile: &Profile) -> Principal {
+fn principal_of(profile: &Profile) -> Principal {
     principal(profile, &an_agency("CBP"), &[], &[], &[], NOW)
 }
 
@@ -53,7 +53,7 @@ fn memorandum(owner: &str, grantee: Grantee, verbs: &[Function]) -> Memorandum {
 fn r03_an_anaci_opens_other_agencies_records_only_by_a_memorandum_that_names_the_user() {
     let agencies = Grantee::Agency(agency("CBP"));
     let named = Grantee::Users(BTreeSet::from([user("officer")]));
-    for (kind, grantee, opened) in [
+    for (kind, grantee, is_granted) in [
         (BackgroundKind::Full, agencies.clone(), true),
         (BackgroundKind::Full, named.clone(), true),
         (BackgroundKind::Anaci, agencies, false),
@@ -64,11 +64,11 @@ fn r03_an_anaci_opens_other_agencies_records_only_by_a_memorandum_that_names_the
         let memoranda = [memorandum("FBI", grantee, &[Function::RecordView])];
         let found = principal(&profile, &an_agency("CBP"), &[], &[], &memoranda, NOW);
         let class = ClassId::members(&agency("FBI"));
-        assert_eq!(found.classes.contains(&class), opened);
+        assert_eq!(found.classes.contains(&class), is_granted);
         // A memorandum applies only to its own functions: viewing is allowed, but searching is not.
         let theirs = Labels::new(Dataset::Tecs, &agency("FBI"), AccessLevel::Three, &[], &user("agent"));
         let by = |function| visible(&grants_by(&found, function, (&[], &memoranda), NOW), &theirs);
-        assert_eq!((by(Function::RecordView), by(Function::SubjectQuery)), (opened, false));
+        assert_eq!((by(Function::RecordView), by(Function::SubjectQuery)), (is_granted, false));
         assert!(found.classes.contains(&ClassId::members(&agency("CBP"))), "users always have their agency's class");
         assert!(found.level_one, "level 1 is open to both kinds of investigation");
     }
@@ -104,7 +104,7 @@ fn r06_r27_an_agency_outside_the_department_has_what_its_agreements_name() {
     assert_eq!((scope.until, scope.redissemination), (Some(moa.terms.expires), true));
     assert_eq!(one.datasets, BTreeSet::from([Dataset::Tecs]), "F79: APIS is not named");
     assert!(one.level_one);
-    assert_eq!(open(&one, Function::PrimaryQuery, NOW), Ok(()));
+    assert_eq!(may_use(&one, Function::PrimaryQuery, NOW), Ok(()));
     // Add an agreement that forbids redissemination, one of another agency, and one for a system.
     let mut second = an_agreement("isaa", "FBI", terms(&[Function::RecordView], NOW), NOW);
     second.terms.expires = UnixMillis(NOW.0 + DAY_MS);
@@ -119,7 +119,7 @@ fn r06_r27_an_agency_outside_the_department_has_what_its_agreements_name() {
         (standing_denials(&none, NOW), none.level_one, none.datasets.len()),
         (vec![Denial::Agreement], false, 0)
     );
-    assert_eq!(of(&officer(&[])).agreement, None, "an agency in the department needs no agreement");
+    assert_eq!(principal_of(&officer(&[])).agreement, None, "an agency in the department needs no agreement");
 }
 
 #[test]
@@ -161,7 +161,7 @@ fn r17_r18_a_memorandum_for_an_external_agency_is_limited_to_its_agreements_leve
         };
         assert_eq!((by(view), by(query)), (seen, [true; 4]), "{levels:?}");
         let alone = principal(&agent, &fbi, &[], &agreements[..1], &memoranda, NOW);
-        assert_eq!(records.each_ref().map(|labels| visible(&Grants::of(&alone), labels)), seen, "{levels:?}");
+        assert_eq!(records.each_ref().map(|labels| visible(&Grants::principal_of(&alone), labels)), seen, "{levels:?}");
     }
 }
 
@@ -171,7 +171,7 @@ fn r27_a_function_that_no_agreement_names_is_denied() {
     let fbi = Agency { external: true, ..an_agency("FBI") };
     let moa = an_agreement("moa", "FBI", terms(&[Function::PrimaryQuery], NOW), NOW);
     let found = principal(&agent, &fbi, &[], &[moa], &[], NOW);
-    assert_eq!(open(&found, Function::Export, NOW), Err(Denial::Agreement));
+    assert_eq!(may_use(&found, Function::Export, NOW), Err(Denial::Agreement));
 }
 
 #[test]
@@ -180,31 +180,31 @@ fn r29_a_system_acts_under_an_isa_that_names_it_its_certificate_function_and_dat
     let mut isa = an_agreement("isa", "FBI", terms(&[Function::BatchVetting], NOW), NOW);
     (isa.terms.kind, isa.terms.systems) = (AgreementKind::Isa, BTreeSet::from([link]));
     let fbi = Agency { external: true, ..an_agency("FBI") };
-    let ask = |isa: &Agreement, system: &str, certificate: &str, asked, dataset, now| {
+    let check = |isa: &Agreement, system: &str, certificate: &str, requested, dataset, now| {
         let links = links_of(vec![isa.clone()], &user(system), certificate);
         let found = system_principal(&fbi, &links, &user(system), now).ok_or(Denial::SystemLink)?;
-        crate::access::standing::system(&found, asked, now)?;
+        crate::access::standing::system(&found, requested, now)?;
         let theirs = Labels::new(dataset, &agency("CBP"), AccessLevel::One, &[], &user("officer"));
-        let seen = visible(&grants_by(&found, asked, (&links, &[]), now), &theirs);
+        let seen = visible(&grants_by(&found, requested, (&links, &[]), now), &theirs);
         if seen { Ok(()) } else { Err(Denial::SystemLink) }
     };
     let (vetting, tecs) = (Function::BatchVetting, Dataset::Tecs);
-    assert_eq!(ask(&isa, "nlets", "CN=nlets", vetting, tecs, NOW), Ok(()));
+    assert_eq!(check(&isa, "nlets", "CN=nlets", vetting, tecs, NOW), Ok(()));
     let refused = Err(Denial::SystemLink);
-    assert_eq!(ask(&isa, "other", "CN=nlets", vetting, tecs, NOW), refused);
-    assert_eq!(ask(&isa, "nlets", "CN=other", vetting, tecs, NOW), refused);
-    assert_eq!(ask(&isa, "nlets", "CN=nlets", Function::Export, tecs, NOW), refused);
-    assert_eq!(ask(&isa, "nlets", "CN=nlets", vetting, Dataset::Apis, NOW), refused);
-    assert_eq!(ask(&isa, "nlets", "CN=nlets", vetting, tecs, isa.terms.expires), refused);
+    assert_eq!(check(&isa, "other", "CN=nlets", vetting, tecs, NOW), refused);
+    assert_eq!(check(&isa, "nlets", "CN=other", vetting, tecs, NOW), refused);
+    assert_eq!(check(&isa, "nlets", "CN=nlets", Function::Export, tecs, NOW), refused);
+    assert_eq!(check(&isa, "nlets", "CN=nlets", vetting, Dataset::Apis, NOW), refused);
+    assert_eq!(check(&isa, "nlets", "CN=nlets", vetting, tecs, isa.terms.expires), refused);
     isa.terms.kind = AgreementKind::Moa;
-    assert_eq!(ask(&isa, "nlets", "CN=nlets", vetting, tecs, NOW), refused, "an MOA is for people");
+    assert_eq!(check(&isa, "nlets", "CN=nlets", vetting, tecs, NOW), refused, "an MOA is for people");
 }
 
 #[test]
 fn r06_r29_an_agreement_opens_its_datasets_to_its_own_functions_and_not_to_those_of_another() {
     let fbi = Agency { external: true, ..an_agency("FBI") };
-    let asked = [Function::SubjectQuery, Function::RecordView];
-    let mut agent = an_account("agent", "FBI", Category::General, &asked, NOW);
+    let functions = [Function::SubjectQuery, Function::RecordView];
+    let mut agent = an_account("agent", "FBI", Category::General, &functions, NOW);
     agent.datasets.insert(Dataset::Apis);
     let mut second = an_agreement("isaa", "FBI", terms(&[Function::RecordView], NOW), NOW);
     second.terms.datasets = BTreeSet::from([Dataset::Apis]);
@@ -233,7 +233,7 @@ fn r11_roles_and_own_functions_count_and_roles_of_others_do_not() {
     let roles = [role("lane", Function::PrimaryQuery), role("other", Function::Export)];
     let found = principal(&profile, &an_agency("CBP"), &roles, &[], &[], NOW);
     assert_eq!(found.functions, BTreeSet::from([Function::PrimaryQuery, Function::RecordView]));
-    assert_eq!(open(&found, Function::Export, NOW), Err(Denial::Function));
+    assert_eq!(may_use(&found, Function::Export, NOW), Err(Denial::Function));
 }
 
 #[test]
@@ -245,7 +245,7 @@ fn r09_functions_that_a_category_may_not_hold_are_ignored() {
         (Category::General, vec![Function::RecordView, Function::AuditRead, Function::ClusterStatus]),
     ] {
         profile.category = category;
-        assert_eq!(of(&profile).functions, functions.into_iter().collect(), "{category}");
+        assert_eq!(principal_of(&profile).functions, functions.into_iter().collect(), "{category}");
     }
 }
 
@@ -253,14 +253,14 @@ fn r09_functions_that_a_category_may_not_hold_are_ignored() {
 fn r21_frozen_grants_count_for_nothing() {
     let mut profile = officer(&[Function::RecordView]);
     profile.transactions = vec![transaction(Function::Export, NOW, UnixMillis(NOW.0 + 1))];
-    assert!(of(&profile).holds(Function::RecordView, NOW) && of(&profile).holds(Function::Export, NOW));
+    assert!(principal_of(&profile).holds(Function::RecordView, NOW) && principal_of(&profile).holds(Function::Export, NOW));
     profile.frozen = true;
-    assert!(!of(&profile).holds(Function::RecordView, NOW) && !of(&profile).holds(Function::Export, NOW));
+    assert!(!principal_of(&profile).holds(Function::RecordView, NOW) && !principal_of(&profile).holds(Function::Export, NOW));
 }
 
 /// Whether an account may use a function.
-fn open(principal: &Principal, asked: Function, now: UnixMillis) -> Result<(), Denial> {
-    standing(principal, now).and_then(|()| function(principal, asked, now))
+fn may_use(principal: &Principal, requested: Function, now: UnixMillis) -> Result<(), Denial> {
+    standing(principal, now).and_then(|()| function(principal, requested, now))
 }
 
 fn transaction(function: Function, from: UnixMillis, to: UnixMillis) -> Transaction {
@@ -270,21 +270,21 @@ fn transaction(function: Function, from: UnixMillis, to: UnixMillis) -> Transact
 #[test]
 fn r10_a_lapsed_ncic_certification_is_reported_first_and_both_remedies_stay_open() {
     let mut profile = officer(&[Function::PrimaryQuery, Function::NcicQuery]);
-    let found = of(&profile);
-    assert_eq!(open(&found, Function::PrimaryQuery, NOW), Err(Denial::Ncic));
+    let found = principal_of(&profile);
+    assert_eq!(may_use(&found, Function::PrimaryQuery, NOW), Err(Denial::Ncic));
     assert_eq!(remedy(&found, Remedy::Recertify, NOW), Ok(()));
     profile.standing.course_passed = None;
-    let both = of(&profile);
-    assert_eq!(open(&both, Function::PrimaryQuery, NOW), Err(Denial::Ncic), "reported before the missing course");
+    let both = principal_of(&profile);
+    assert_eq!(may_use(&both, Function::PrimaryQuery, NOW), Err(Denial::Ncic), "reported before the missing course");
     for one in Remedy::ALL {
         assert_eq!(remedy(&both, *one, NOW), Ok(()), "{one:?}");
     }
     profile.standing.ncic_passed = Some(NOW);
-    assert_eq!(open(&of(&profile), Function::PrimaryQuery, NOW), Err(Denial::Course));
+    assert_eq!(may_use(&principal_of(&profile), Function::PrimaryQuery, NOW), Err(Denial::Course));
     profile.standing.course_passed = Some(NOW);
-    assert_eq!(open(&of(&profile), Function::PrimaryQuery, NOW), Ok(()));
+    assert_eq!(may_use(&principal_of(&profile), Function::PrimaryQuery, NOW), Ok(()));
     // A user without NCIC functions needs no NCIC certification.
-    assert_eq!(open(&of(&officer(&[Function::PrimaryQuery])), Function::PrimaryQuery, NOW), Ok(()));
+    assert_eq!(may_use(&principal_of(&officer(&[Function::PrimaryQuery])), Function::PrimaryQuery, NOW), Ok(()));
 }
 
 #[test]
@@ -292,9 +292,9 @@ fn r23_a_suspended_account_has_no_remedy_of_its_own() {
     let mut profile = officer(&[Function::PrimaryQuery]);
     profile.standing.course_passed = None;
     profile.state = AccountState::Closed(by("sco", NOW));
-    let allowed_functions = Remedy::ALL.iter().copied().filter(|one| remedy(&of(&profile), *one, NOW).is_ok());
+    let allowed_functions = Remedy::ALL.iter().copied().filter(|one| remedy(&principal_of(&profile), *one, NOW).is_ok());
     assert!(allowed_functions.eq([Remedy::LogOff]));
-    assert_eq!(open(&of(&profile), Function::PrimaryQuery, NOW), Err(Denial::Suspended));
+    assert_eq!(may_use(&principal_of(&profile), Function::PrimaryQuery, NOW), Err(Denial::Suspended));
 }
 
 /// An account of typical size: UUID-length ids, three roles, two stations, a transaction, a certificate, and 300 bytes
@@ -347,7 +347,7 @@ fn stored_account_types_round_trip() {
     let mut scores = Scores::none(user("a"));
     scores.add(DenialKind::Export, NOW);
     round_trips(&scores);
-    round_trips(&Ceremony::of(b"secret"));
+    round_trips(&Ceremony::principal_of(b"secret"));
 }
 
 #[test]
@@ -373,7 +373,7 @@ proptest! {
             found.course_until, found.certified_until, found.ncic_until, found.background.map(|(_, until)| until),
         ];
         let current = dates.iter().all(|until| until.is_some_and(|until| now < until));
-        prop_assert_eq!(open(&found, Function::PrimaryQuery, now).is_ok(), current);
+        prop_assert_eq!(may_use(&found, Function::PrimaryQuery, now).is_ok(), current);
         prop_assert_eq!(standing_denials(&found, now).is_empty(), current);
     }
 

@@ -30,9 +30,9 @@ pub fn principal(
     now: UnixMillis,
 ) -> Principal {
     let background = profile.standing.background();
-    let own: Vec<&Agreement> = agreements.iter().filter(|agreement| agreement.agency == profile.agency).collect();
+    let agency_agreements: Vec<&Agreement> = agreements.iter().filter(|agreement| agreement.agency == profile.agency).collect();
     let in_force: Vec<&Agreement> =
-        own.iter().copied().filter(|one| one.is_for_people() && one.in_force(now)).collect();
+        agency_agreements.iter().copied().filter(|one| one.is_for_people() && one.in_force(now)).collect();
     let scope = agency.external.then(|| scope(&in_force));
     let granted = |function: &Function| !profile.frozen && may_hold(profile.category, *function);
     let of_roles = roles.iter().filter(|role| profile.roles.contains_key(&role.id));
@@ -42,10 +42,10 @@ pub fn principal(
         Some(scope) => profile.datasets.intersection(&scope.datasets).copied().collect(),
         None => profile.datasets.clone(),
     };
-    let agreed = agency.external.then(|| levels(&in_force));
+    let agreed_levels = agency.external.then(|| levels(&in_force));
     let kind = background.map(|(kind, _)| kind);
     let reading = memoranda.iter().filter(|one| one.opens_reading());
-    let mut classes = opened(&profile.user, &profile.agency, kind, agreed.as_ref(), reading, now);
+    let mut classes = memorandum_classes(&profile.user, &profile.agency, kind, agreed_levels.as_ref(), reading, now);
     classes.insert(ClassId::members(&profile.agency));
     Principal {
         user: profile.user.clone(),
@@ -53,7 +53,7 @@ pub fn principal(
         category: profile.category,
         profile_version: profile.version,
         // Versions only grow and nothing is deleted, so their sum identifies each state.
-        agreement_version: own.iter().fold(agency.version, |sum, one| sum.saturating_add(one.version)),
+        agreement_version: agency_agreements.iter().fold(agency.version, |sum, one| sum.saturating_add(one.version)),
         epoch: profile.epoch,
         active: profile.is_active() && agency.active,
         background,
@@ -68,7 +68,7 @@ pub fn principal(
         stations: profile.stations.clone(),
         datasets,
         classes,
-        level_one: background.is_some() && agreed.is_none_or(|levels| levels.contains(&AccessLevel::One)),
+        level_one: background.is_some() && agreed_levels.is_none_or(|levels| levels.contains(&AccessLevel::One)),
     }
 }
 
@@ -93,13 +93,13 @@ fn levels(agreements: &[&Agreement]) -> BTreeSet<AccessLevel> {
     agreements.iter().flat_map(|one| one.terms.levels.iter().copied()).collect()
 }
 
-/// The classes that a user gets from the memoranda that are in force and apply to them (R17, R03). `agreed` holds the
+/// The classes that a user gets from the memoranda that are in force and apply to them (R17, R03). `agreed_levels` holds the
 /// levels named by an external agency's agreements.
-fn opened<'a>(
+fn memorandum_classes<'a>(
     user: &UserId,
     agency: &AgencyId,
     background: Option<BackgroundKind>,
-    agreed: Option<&BTreeSet<AccessLevel>>,
+    agreed_levels: Option<&BTreeSet<AccessLevel>>,
     memoranda: impl Iterator<Item = &'a Memorandum>,
     now: UnixMillis,
 ) -> BTreeSet<ClassId> {
@@ -108,7 +108,7 @@ fn opened<'a>(
         Some(BackgroundKind::Anaci) => one.names(user),
         None => false,
     };
-    let is_agreed = |one: &&Memorandum| agreed.is_none_or(|levels| one.levels().iter().all(|it| levels.contains(it)));
+    let is_agreed = |one: &&Memorandum| agreed_levels.is_none_or(|levels| one.levels().iter().all(|it| levels.contains(it)));
     let in_force = memoranda.filter(covers_user).filter(|one| one.in_force(now));
     in_force.filter(is_agreed).map(Memorandum::class).collect()
 }
@@ -174,7 +174,7 @@ pub fn narrowed(
     now: UnixMillis,
 ) -> Principal {
     let mut narrowed = caller.clone();
-    let mut agreed = None;
+    let mut agreed_levels = None;
     if let Some(scope) = &mut narrowed.agreement {
         let names = |one: &&Agreement| one.in_force(now) && one.terms.functions.contains(&function);
         let naming: Vec<&Agreement> = agreements.iter().filter(names).collect();
@@ -182,13 +182,13 @@ pub fn narrowed(
         narrowed.datasets.retain(|dataset| scope.datasets.contains(dataset));
         let levels = levels(&naming);
         narrowed.level_one &= levels.contains(&AccessLevel::One);
-        agreed = Some(levels);
+        agreed_levels = Some(levels);
     }
     // A caller's classes do not record which functions they apply to (R13).
     let background = caller.background.map(|(kind, _)| kind);
     let with_verb = memoranda.iter().filter(|one| one.has_verb(function));
-    let granted = opened(&caller.user, &caller.agency, background, agreed.as_ref(), with_verb, now);
-    let own = ClassId::members(&caller.agency);
-    narrowed.classes.retain(|class| *class == own || granted.contains(class));
+    let granted = memorandum_classes(&caller.user, &caller.agency, background, agreed_levels.as_ref(), with_verb, now);
+    let own_agency_class = ClassId::members(&caller.agency);
+    narrowed.classes.retain(|class| *class == own_agency_class || granted.contains(class));
     narrowed
 }

@@ -33,11 +33,11 @@ impl Viewer<'_> {
 
     /// Whether the reader sees a memorandum, through its owner or grantees, or as a custodian.
     pub fn sees_memorandum(&self, memorandum: &Memorandum, now: UnixMillis) -> bool {
-        let gains = match &memorandum.terms.grantee {
+        let is_grantee = match &memorandum.terms.grantee {
             Grantee::Agency(agency) => self.agency.id == *agency,
             Grantee::Users(users) => users.contains(&self.principal.user),
         };
-        gains || self.sees_own_of(&memorandum.terms.owner) || self.principal.holds(Function::MemorandumAccept, now)
+        is_grantee || self.sees_own_of(&memorandum.terms.owner) || self.principal.holds(Function::MemorandumAccept, now)
     }
 }
 
@@ -68,13 +68,13 @@ mod tests {
         world.edit("agent", |agent| agent.control_officer = Some(user("custodian")));
         let names: Vec<String> = world.all(PROFILES).keys().map(ToString::to_string).collect();
         for reader in &names {
-            for whom in &names {
-                let account = world.account(whom);
+            for holder in &names {
+                let account = world.account(holder);
                 let expected = match (world.account(reader).agency.as_str(), account.agency.as_str()) {
                     ("CBP", _) | ("ICE", "ICE") | ("FBI", "FBI") => true,
-                    _ => reader == "custodian" && whom == "agent",
+                    _ => reader == "custodian" && holder == "agent",
                 };
-                assert_eq!(seen(&world, reader, |viewer| viewer.sees_account(&account)), expected, "{reader} {whom}");
+                assert_eq!(seen(&world, reader, |viewer| viewer.sees_account(&account)), expected, "{reader} {holder}");
             }
         }
         world.edit("agent", |agent| {

@@ -190,8 +190,8 @@ impl Table {
 pub fn faults(entries: &[Entry]) -> Vec<(usize, Invalid)> {
     let mut codes = BTreeSet::new();
     let fault = |(at, entry): (usize, &Entry)| {
-        let again = !codes.insert(entry.code.to_ascii_uppercase());
-        let twice = || again.then(|| Invalid::new("code", format!("`{}` stands there twice", entry.code)));
+        let is_duplicate = !codes.insert(entry.code.to_ascii_uppercase());
+        let twice = || is_duplicate.then(|| Invalid::new("code", format!("`{}` stands there twice", entry.code)));
         entry.validate().err().or_else(twice).map(|invalid| (at, invalid))
     };
     entries.iter().enumerate().filter_map(fault).collect()

@@ -33,7 +33,8 @@ pub struct Checkpoint {
     pub state: backup::State,
     pub files: Manifest,
     store: Arc<dyn StateStore>,
-    _kept: Sending,
+    /// Keeps the checkpoint from being deleted.
+    _sending: Sending,
 }
 
 /// Consecutive log entries.
@@ -86,14 +87,14 @@ impl Replica {
 
     /// Takes a checkpoint. Only one can exist at a time.
     pub async fn checkpoint(&self) -> Result<Checkpoint> {
-        let (store, kept) = (self.machine.store().clone(), self.machine.sending(CHECKPOINT));
+        let (store, guard) = (self.machine.store().clone(), self.machine.sending(CHECKPOINT));
         let position = self.machine.checkpoint(CHECKPOINT).await?;
         if let Err(error) = self.refuse_mirror() {
             store.remove_checkpoint(CHECKPOINT).await?;
             return Err(error);
         }
         let state = backup::State { at: position.applied.map(Mark::from), time: position.time, files: Vec::new() };
-        Ok(Checkpoint { state, files: store.manifest(CHECKPOINT).await?, store, _kept: kept })
+        Ok(Checkpoint { state, files: store.manifest(CHECKPOINT).await?, store, _sending: guard })
     }
 
     /// About one MiB of entries after `after`, or from the start, up to index `upto`. None if the log does not have

@@ -86,7 +86,7 @@ impl Clock for GuardedClock {
     }
 }
 
-/// Shows [`GuardedClock::credential_time`].
+/// A [`Clock`] that returns [`GuardedClock::credential_time`].
 pub struct CredentialClock(pub Arc<GuardedClock>);
 
 impl Clock for CredentialClock {

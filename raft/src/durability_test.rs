@@ -88,7 +88,7 @@ async fn a_truncation_survives_a_crash() {
     let engine = MemoryEngine::default();
     let mut log = open(&engine);
     append(&mut log, &[1, 2, 3]).await.await;
-    log.truncate_after(Some(entry(1).log_id)).await.expect("cuts");
+    log.truncate_after(Some(entry(1).log_id)).await.expect("truncates");
     engine.crash();
     assert_eq!(last_index(&mut open(&engine)).await, Some(1), "entries of another leader do not come back");
 }
@@ -168,7 +168,7 @@ impl Disk {
 }
 
 /// Asserts that the future is still pending once everything else on this thread is idle.
-async fn waits(what: &str, future: &mut (impl Future + Unpin)) {
+async fn assert_pending(what: &str, future: &mut (impl Future + Unpin)) {
     let mut idle = pin!(async {
         for _ in 0..1_000 {
             tokio::task::yield_now().await;
@@ -185,14 +185,14 @@ async fn waits(what: &str, future: &mut (impl Future + Unpin)) {
 async fn an_append_is_acknowledged_by_a_sync_that_began_after_it() {
     let (mut disk, mut log) = Disk::gated();
     let mut first = append(&mut log, &[1]).await;
-    waits("the first append", &mut first).await;
+    assert_pending("the first append", &mut first).await;
     disk.syncs_begun(1).await;
     // This entry is written while the first sync is under way, so that sync does not cover it.
     let mut second = append(&mut log, &[2]).await;
     disk.let_one_end();
     first.await;
     disk.syncs_begun(2).await;
-    waits("the second append", &mut second).await;
+    assert_pending("the second append", &mut second).await;
     disk.let_one_end();
     second.await;
     disk.engine.crash();
@@ -218,19 +218,19 @@ async fn votes_and_truncations_wait_for_their_sync() {
     let (mut disk, mut log) = Disk::gated();
     let mut voter = log.clone();
     let its_vote = vote(5);
-    let mut given = Box::pin(voter.save_vote(&its_vote));
-    waits("the vote", &mut given).await;
+    let mut vote_saved = Box::pin(voter.save_vote(&its_vote));
+    assert_pending("the vote", &mut vote_saved).await;
     disk.syncs_begun(1).await;
     disk.let_one_end();
-    given.await.expect("saves");
+    vote_saved.await.expect("saves");
 
     let appended = append(&mut log, &[1, 2]).await;
     disk.let_one_end();
     appended.await;
-    let mut cut = Box::pin(log.truncate_after(Some(entry(1).log_id)));
-    waits("the cut", &mut cut).await;
+    let mut truncation = Box::pin(log.truncate_after(Some(entry(1).log_id)));
+    assert_pending("the truncation", &mut truncation).await;
     disk.let_one_end();
-    cut.await.expect("cuts");
+    truncation.await.expect("truncates");
     disk.engine.crash();
     let mut log = open(&disk.engine);
     assert_eq!((last_index(&mut log).await, log.read_vote().await.expect("reads")), (Some(1), Some(vote(5))));

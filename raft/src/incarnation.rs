@@ -16,9 +16,9 @@ use tonic::Status;
 
 use crate::storage::{Op, Reader, Result, StorageError, after_prefix};
 
-/// The file that keeps an outdated directory from starting again. It holds the reason.
+/// The file that keeps an outdated data directory from starting again. It holds the reason.
 pub const OUTDATED_FILE: &str = "OUTDATED";
-/// Keys in the log store: this directory's lineage, and the prefix of the other nodes' incarnations.
+/// Keys in the log store: this data directory's lineage, and the prefix of the other nodes' incarnations.
 const LINEAGE: &[u8] = &[0xe8];
 const RECORDED: &[u8] = &[0xe9];
 /// The number of process starts that a lineage remembers.
@@ -85,17 +85,17 @@ impl Lineage {
         }
     }
 
-    /// Whether this directory, and not an earlier one of its node, has had that incarnation.
+    /// Whether this data directory, and not an earlier one of its node, has had that incarnation.
     pub fn includes(&self, recorded: &Incarnation) -> bool {
         recorded.generation == self.generation && self.fault(recorded).is_none()
     }
 
-    /// Whether that incarnation is of another directory, which this one has replaced without a readmission.
+    /// Whether that incarnation is of another data directory, which this one has replaced without a readmission.
     pub fn has_replaced(&self, recorded: &Incarnation) -> bool {
         recorded.generation == self.generation && !self.runs.is_empty() && recorded.id != self.id
     }
 
-    /// What is wrong with this directory, if the node once had that incarnation.
+    /// What is wrong with this data directory, if the node once had that incarnation.
     pub fn fault(&self, recorded: &Incarnation) -> Option<&'static str> {
         if recorded.generation < self.generation {
             return None;
@@ -173,7 +173,7 @@ impl Incarnations {
         self.recorded.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// If this node started as the only voter: the other members of that time who have not confirmed its directory yet.
+    /// If this node started as the only voter: the other members of that time that have yet to confirm its data.
     pub fn unheard(&self) -> MutexGuard<'_, BTreeSet<NodeId>> {
         self.unheard.lock().unwrap_or_else(PoisonError::into_inner)
     }

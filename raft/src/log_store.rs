@@ -232,26 +232,26 @@ impl LogStore {
             }
             entries.push(entry);
         }
-        if entries.is_empty() && self.lacks(from, to)? {
+        if entries.is_empty() && self.is_gap(from, to)? {
             return Err(self.damaged(format!("entries {from} to {} are missing", to - 1)));
         }
         Ok(entries)
     }
 
     /// Whether an empty range is a gap in the log: it was not purged, and later entries exist.
-    fn lacks(&self, from: u64, to: u64) -> io::Result<bool> {
+    fn is_gap(&self, from: u64, to: u64) -> io::Result<bool> {
         let purged = self.read::<StoredLogId>(&keys::purged(self.group))?;
         if from == 0 || purged.is_some_and(|purged| from <= purged.index) {
             return Ok(false);
         }
-        let mut behind = false;
+        let mut has_later_entries = false;
         let (from, end) = (keys::entry(self.group, to), keys::entry(self.group, u64::MAX));
         let scanned = self.logs.store.scan(&from, &end, &mut |_, _| {
-            behind = true;
+            has_later_entries = true;
             false
         });
         scanned.map_err(io::Error::other)?;
-        Ok(behind)
+        Ok(has_later_entries)
     }
 
     /// Whether `index` is a valid first entry for a read from `from`: all earlier entries were purged, or it is the

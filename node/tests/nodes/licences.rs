@@ -47,7 +47,7 @@ fn refuse(ann: &Caller, scan: &str) {
     ann.call("Primary/Dispose", json!({"encounter": encounter, "lane": "1", "travellers": [decided]}));
 }
 
-fn list(analyst: &Caller, name: &str, fields: Value) {
+fn create_lookout(analyst: &Caller, name: &str, fields: Value) {
     let usual = json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Fraud"});
     analyst.call("Lookouts/Create", json!({"lookout": with(usual, fields)}));
 }
@@ -57,9 +57,9 @@ fn a_licence_hits_by_its_holder_or_as_the_licence_of_its_state() {
     let hub = hub();
     let (ann, analyst) = (hub.user("ann"), hub.user("analyst"));
     for (kind, number, country) in [("driver-licence", "K1110001", "US-VA"), ("passport", "K2220002", "USA")] {
-        list(&analyst, "Tobiah Okonkwo", json!({"documents": [{"kind": kind, "number": number, "country": country}]}));
+        create_lookout(&analyst, "Tobiah Okonkwo", json!({"documents": [{"kind": kind, "number": number, "country": country}]}));
     }
-    list(&analyst, "Soledad Haddad", json!({"birth_dates": ["1979-03-14"]}));
+    create_lookout(&analyst, "Soledad Haddad", json!({"birth_dates": ["1979-03-14"]}));
     for (kind, number) in [("passport", "K3330003"), ("other", "K4440004")] {
         let document = json!({"kind": kind, "number": number, "country": "USA", "status": "stolen"});
         analyst.call("Documents/Create", json!({"document": document}));
@@ -95,8 +95,8 @@ fn a_crossing_belongs_to_the_licence_of_its_state_and_no_address_is_kept() {
             .take()
     };
     let of = |issuer| json!({"mrz": barcode(issuer, "DL", "K1110001", "EVA", "LENZ")});
-    let own = eventually(|| Some(crossings(of(VIRGINIA))).filter(|it| *it != json!([])));
-    assert_eq!((each(&own, "name"), each(&own, "nationality")), (json!(["HARRIET OAKES"]), json!([""])));
+    let in_virginia = eventually(|| Some(crossings(of(VIRGINIA))).filter(|it| *it != json!([])));
+    assert_eq!((each(&in_virginia, "name"), each(&in_virginia, "nationality")), (json!(["HARRIET OAKES"]), json!([""])));
     for other in [of(TEXAS), json!({"name": "Eva Lenz", "document": "passport:K1110001:USA"})] {
         assert_eq!(crossings(other), json!([]));
     }

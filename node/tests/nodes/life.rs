@@ -50,37 +50,37 @@ fn summaries(notices: &[v1::Notice]) -> Vec<(&str, &str)> {
 
 #[test]
 fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
-    const LEFT: &str = "Casimir Dolgorukov";
+    const UNAPPROVED: &str = "Casimir Dolgorukov";
     const APPROVED: &str = "Eleonore Sigurdsson";
     let cluster = Cluster::cut_by_agency();
     let clock = cluster.clock(1);
     cluster.run(1, async |channel| {
-        let (left, approved_id) = (created(&channel, create(LEFT)).await, created(&channel, create(APPROVED)).await);
-        let own = advance(&channel, clock, SMITH, &approved_id, "approve").await;
-        assert_eq!(own, Err("separation-of-duties".to_string()));
+        let (unapproved_id, approved_id) = (created(&channel, create(UNAPPROVED)).await, created(&channel, create(APPROVED)).await);
+        let self_approval = advance(&channel, clock, SMITH, &approved_id, "approve").await;
+        assert_eq!(self_approval, Err("separation-of-duties".to_string()));
         assert_eq!(advance(&channel, clock, SUPERVISOR, &approved_id, "approve").await, Ok("approved".to_string()));
-        for name in [LEFT, APPROVED] {
-            let met = hits(&channel, LANE, name).await;
-            assert!(met.len() == 1 && !met[0].overdue && !met[0].off_primary, "{met:?}");
+        for name in [UNAPPROVED, APPROVED] {
+            let found = hits(&channel, LANE, name).await;
+            assert!(found.len() == 1 && !found[0].overdue && !found[0].off_primary, "{found:?}");
         }
 
         cluster.pass(Duration::from_secs(25 * 60 * 60));
         until("it is off the lane", async || {
             // A leader whose clock jumped transfers leadership first.
-            let Ok(met) = screened(&channel, LANE, LEFT).await else { return false };
-            assert!(met.iter().all(|hit| hit.overdue), "until it expires, a hit is marked as overdue");
-            met.is_empty()
+            let Ok(found) = screened(&channel, LANE, UNAPPROVED).await else { return false };
+            assert!(found.iter().all(|hit| hit.overdue), "until it expires, a hit is marked as overdue");
+            found.is_empty()
         })
         .await;
-        let met = hits(&channel, SMITH, LEFT).await;
-        assert!(met.len() == 1 && met[0].off_primary && !met[0].overdue, "{met:?}");
+        let found = hits(&channel, SMITH, UNAPPROVED).await;
+        assert!(found.len() == 1 && found[0].off_primary && !found[0].overdue, "{found:?}");
         assert_eq!(hits(&channel, LANE, APPROVED).await.len(), 1);
         let message = v1::ListLookoutsRequest { stage: "expired".into(), ..Default::default() };
         let listed = LookoutsClient::new(channel.clone()).list(request_as(SMITH, message)).await.unwrap().into_inner();
-        assert_eq!(listed.lookouts.iter().map(|record| &record.id).collect::<Vec<_>>(), [&left]);
+        assert_eq!(listed.lookouts.iter().map(|record| &record.id).collect::<Vec<_>>(), [&unapproved_id]);
 
         let newest = notices(&channel, SMITH, false).await;
-        assert_eq!(summaries(&newest), [("approval-missing", left.as_str()), ("approved", approved_id.as_str())]);
+        assert_eq!(summaries(&newest), [("approval-missing", unapproved_id.as_str()), ("approved", approved_id.as_str())]);
         assert_eq!((newest[1].by.as_str(), newest[1].name.as_str()), ("green", APPROVED));
         let message = v1::ReadNoticesRequest { ids: newest.iter().map(|notice| notice.id.clone()).collect() };
         NoticesClient::new(channel.clone()).read(request_as(SMITH, message)).await.unwrap();
@@ -93,14 +93,14 @@ fn r22_an_unapproved_lookout_leaves_primary_after_a_day_but_stays_searchable() {
                 AuditClient::new(channel.clone()).read(request_as(SMITH, read)).await.unwrap().into_inner().events;
             let ended = events.iter().find(|event| event.kind == "expire");
             ended.is_some_and(|event| {
-                assert_eq!((event.user.as_str(), event.changes[0].id.as_str()), ("cluster", left.as_str()));
+                assert_eq!((event.user.as_str(), event.changes[0].id.as_str()), ("cluster", unapproved_id.as_str()));
                 true
             })
         })
         .await;
-        assert_eq!(advance(&channel, clock, SMITH, &left, "submit").await, Err("wrong-state".to_string()));
-        assert_eq!(advance(&channel, clock, SUPERVISOR, &left, "approve").await, Ok("approved".to_string()));
-        assert_eq!(hits(&channel, LANE, LEFT).await.len(), 1, "another user's approval alone puts it back on primary");
+        assert_eq!(advance(&channel, clock, SMITH, &unapproved_id, "submit").await, Err("wrong-state".to_string()));
+        assert_eq!(advance(&channel, clock, SUPERVISOR, &unapproved_id, "approve").await, Ok("approved".to_string()));
+        assert_eq!(hits(&channel, LANE, UNAPPROVED).await.len(), 1, "another user's approval alone puts it back on primary");
     });
 }
 
@@ -113,9 +113,9 @@ fn t06_the_answer_is_the_same_whether_or_not_the_owner_is_notified() {
         watched.lookout.as_mut().unwrap().notify_on_query = Some(true);
         let (watched, quiet) = (created(&channel, watched).await, created(&channel, create(NAME)).await);
         for who in [SMITH, SUPERVISOR, LANE] {
-            let met = hits(&channel, who, NAME).await;
-            assert!(met.len() == 2 && met.iter().any(|hit| hit.id == quiet), "{met:?}");
-            let [one, other] = [0, 1].map(|at: usize| v1::Hit { id: String::new(), ..met[at].clone() });
+            let found = hits(&channel, who, NAME).await;
+            assert!(found.len() == 2 && found.iter().any(|hit| hit.id == quiet), "{found:?}");
+            let [one, other] = [0, 1].map(|at: usize| v1::Hit { id: String::new(), ..found[at].clone() });
             assert_eq!(one, other);
         }
         let get = v1::GetLookoutRequest { id: watched.clone(), version: 0 };

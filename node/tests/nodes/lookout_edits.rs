@@ -126,9 +126,9 @@ fn a_weakening_waits_for_a_second_person_and_its_additions_do_not() {
 fn edits_are_listed_to_those_who_see_the_lookout_and_can_be_rejected_or_withdrawn() {
     let cluster = office();
     let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
-    let (open, own) = (approved(&ann, &chief, json!({})), approved(&chief, &deputy, json!({})));
+    let (open, by_chief) = (approved(&ann, &chief, json!({})), approved(&chief, &deputy, json!({})));
     let hidden = approved(&ann, &chief, json!({"level": "4", "labels": ["U:chief"]}));
-    let versions = [&open, &own, &hidden].map(|id| ann.edit(id, json!({"remarks": ""}))["version"].take());
+    let versions = [&open, &by_chief, &hidden].map(|id| ann.edit(id, json!({"remarks": ""}))["version"].take());
     let listed = |user: &User| {
         let (mut count, mut token) = (0, json!(""));
         loop {
@@ -145,9 +145,9 @@ fn edits_are_listed_to_those_who_see_the_lookout_and_can_be_rejected_or_withdraw
 
     assert!(bob.decide(&open, &versions[0], "withdraw").unwrap_err().contains("not-entitled"));
     ann.decide(&open, &versions[0], "withdraw").unwrap();
-    chief.decide(&own, &versions[1], "reject").unwrap();
+    chief.decide(&by_chief, &versions[1], "reject").unwrap();
     assert_eq!(listed(&bob), 0);
-    for id in [&open, &own] {
+    for id in [&open, &by_chief] {
         assert_eq!(bob.get_lookout(id)["lookout"]["remarks"], "Call the duty agent");
     }
 }

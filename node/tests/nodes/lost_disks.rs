@@ -18,7 +18,7 @@ use crate::shards::PORT;
 
 const NAME: &str = "Persis Almqvist";
 /// Long enough for several elections.
-const WATCHED: Duration = Duration::from_secs(3);
+const OBSERVATION_TIME: Duration = Duration::from_secs(3);
 
 /// Creates a lookout, and returns its id and its group.
 pub fn write(cluster: &Cluster, node: usize) -> (RecordId, GroupId) {
@@ -46,7 +46,8 @@ pub fn assert_finds(cluster: &Cluster, node: usize, id: RecordId) {
     }
 }
 
-fn await_record(cluster: &Cluster, witness: usize, node: usize, content: &MemoryEngine) {
+/// Waits until `witness` has recorded an incarnation of `node` by which the disk `content` counts as outdated.
+fn await_later_incarnation(cluster: &Cluster, witness: usize, node: usize, content: &MemoryEngine) {
     let (copy, records) = (content.duplicate().log().unwrap(), cluster.disk(witness).log().unwrap());
     let knows = async || is_outdated(NodeId(node as u64), &*copy, &*records).unwrap();
     cluster.run(witness, async |_| until("the witness knows a later incarnation", knows).await);
@@ -56,11 +57,11 @@ fn await_record(cluster: &Cluster, witness: usize, node: usize, content: &Memory
 /// while node 1 is down. It must not help node 3 to win an election, which would lose the lookout.
 fn loses_no_lookout(is_copy: bool) {
     let mut cluster = Cluster::start();
-    await_record(&cluster, 3, 2, &MemoryEngine::default());
+    await_later_incarnation(&cluster, 3, 2, &MemoryEngine::default());
     let content = if is_copy { cluster.disk(2).memory.duplicate() } else { MemoryEngine::default() };
     cluster.cut_off(2);
     cluster.restart(2);
-    await_record(&cluster, 3, 2, &content);
+    await_later_incarnation(&cluster, 3, 2, &content);
     cluster.cut_off(3);
     let (id, group) = write(&cluster, 1);
     cluster.power_cut();
@@ -80,7 +81,7 @@ fn loses_no_lookout(is_copy: bool) {
     assert!(stopped.to_string().contains(fault) && stopped.to_string().contains("cluster readmit"), "{stopped}");
     assert_eq!(stopped.exit_code(), 3);
     assert!(cluster.disk(2).read_file(OUTDATED_FILE).unwrap().is_some());
-    std::thread::sleep(WATCHED);
+    std::thread::sleep(OBSERVATION_TIME);
     let status = cluster.group(3, group).status();
     let known = status.leader.map(|leader| (leader, status.term));
     assert!(
@@ -106,7 +107,7 @@ fn a_voter_on_an_older_copy_elects_nobody() {
 fn a_majority_returns_from_a_power_cut_without_the_third_node() {
     let mut cluster = Cluster::start();
     let (id, _) = write(&cluster, 1);
-    await_record(&cluster, 3, 2, &MemoryEngine::default());
+    await_later_incarnation(&cluster, 3, 2, &MemoryEngine::default());
     cluster.power_cut();
     cluster.restart(2);
     cluster.restart(3);

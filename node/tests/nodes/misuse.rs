@@ -6,7 +6,7 @@ use crate::cluster::{Cluster, new_id};
 use proto::v1;
 use tonic::Status;
 
-async fn asks(person: &Person, name: &str) -> String {
+async fn screen_name(person: &Person, name: &str) -> String {
     let query = v1::ScreenRequest { name: name.into(), ..Default::default() };
     call!(person, screening_client::ScreeningClient.screen(query)).unwrap().audit.unwrap().receipt
 }
@@ -28,11 +28,11 @@ async fn findings_for(person: &Person, mut message: v1::FindingsRequest) -> Vec<
     }
 }
 
-async fn record(by: &Person, whom: &str, name: &str, relation: &str) -> Result<v1::ChangeResponse, Status> {
+async fn record(by: &Person, account: &str, name: &str, relation: &str) -> Result<v1::ChangeResponse, Status> {
     let relation = v1::Relation { kind: "spouse".into(), name: relation.into(), ..Default::default() };
     let personal = v1::Personal { name: name.into(), relations: vec![relation], ..Default::default() };
-    let expected_version = by.sees(whom).await?.version;
-    let (request_id, user) = (new_id().to_string(), whom.to_string());
+    let expected_version = by.sees(account).await?.version;
+    let (request_id, user) = (new_id().to_string(), account.to_string());
     let message = v1::SetPersonalRequest { request_id, user, expected_version, personal: Some(personal) };
     call!(by, users_client::UsersClient.set_personal(message))
 }
@@ -48,10 +48,10 @@ fn t01_a_reader_sees_misuse_findings_only_about_others() {
         let seen = root.sees("desk").await.unwrap().personal.unwrap();
         assert_eq!((seen.name.as_str(), seen.relations[0].name.as_str()), ("Ambrose Fennimore", "Isolde Brandywine"));
 
-        let receipt = asks(&desk, "Fennimore, Ambrose").await;
-        asks(&desk, "Isolde Brandywine").await;
-        asks(&desk, "Somebody Else").await;
-        asks(&root, "Silvana Marchetti").await;
+        let receipt = screen_name(&desk, "Fennimore, Ambrose").await;
+        screen_name(&desk, "Isolde Brandywine").await;
+        screen_name(&desk, "Somebody Else").await;
+        screen_name(&root, "Silvana Marchetti").await;
         let pair = |rule: &str, user: &str| (rule.to_string(), user.to_string());
         let of_desk = [pair("self", "desk"), pair("relation", "desk")];
         let all = v1::FindingsRequest::default;
@@ -59,28 +59,28 @@ fn t01_a_reader_sees_misuse_findings_only_about_others() {
         assert_eq!(findings_for(&root, all()).await, of_desk);
         assert_eq!(findings_for(&desk, all()).await, [pair("self", "root")]);
         // A search for findings about the reader gives the same result as one for an unknown user.
-        let of = |user: &str| v1::FindingsRequest { user: user.into(), ..Default::default() };
+        let about_user = |user: &str| v1::FindingsRequest { user: user.into(), ..Default::default() };
         let bare = |page: v1::FindingsResponse| v1::FindingsResponse { end: 0, audit: None, ..page };
-        let own = bare(findings(&desk, of("desk")).await.unwrap());
-        assert_eq!(own, bare(findings(&desk, of("nobody")).await.unwrap()));
-        assert_eq!(findings_for(&opr, of("desk")).await, of_desk);
+        let about_self = bare(findings(&desk, about_user("desk")).await.unwrap());
+        assert_eq!(about_self, bare(findings(&desk, about_user("nobody")).await.unwrap()));
+        assert_eq!(findings_for(&opr, about_user("desk")).await, of_desk);
 
         // Each finding refers to its audit event.
-        let found = findings(&opr, of("desk")).await.unwrap();
+        let found = findings(&opr, about_user("desk")).await.unwrap();
         assert_eq!(found.findings[0].receipt, receipt);
         let read = v1::ReadAuditRequest { receipt, ..Default::default() };
         let event = call!(&opr, audit_client::AuditClient.read(read)).unwrap().events.remove(0);
         assert_eq!((event.index, event.user.as_str()), (found.findings[0].index, "desk"));
 
         // Custom rules apply to past events, and a search can resume where another ended.
-        let by = |rules: &str| v1::FindingsRequest { rules: rules.into(), ..Default::default() };
+        let with_rules = |rules: &str| v1::FindingsRequest { rules: rules.into(), ..Default::default() };
         let vip = r#"{"self": null, "relation": null, "protected": {"people": [{"names": ["Somebody Else"]}]}}"#;
-        assert_eq!(findings_for(&opr, by(vip)).await, [pair("protected", "desk")]);
-        assert_eq!(refused(findings(&opr, by(r#"{"fishing": {"minutes": 0}}"#)).await), "invalid");
+        assert_eq!(findings_for(&opr, with_rules(vip)).await, [pair("protected", "desk")]);
+        assert_eq!(refused(findings(&opr, with_rules(r#"{"fishing": {"minutes": 0}}"#)).await), "invalid");
         assert_eq!(refused(findings(&opr, v1::FindingsRequest { page_token: "x".into(), ..all() }).await), "invalid");
-        let on = |from| v1::FindingsRequest { from: Some(from), ..Default::default() };
-        assert_eq!(findings_for(&opr, on(found.end)).await, []);
-        asks(&root, "Tom Lindqvist").await;
-        assert_eq!(findings_for(&opr, on(found.end)).await, [pair("relation", "root")]);
+        let starting_at = |from| v1::FindingsRequest { from: Some(from), ..Default::default() };
+        assert_eq!(findings_for(&opr, starting_at(found.end)).await, []);
+        screen_name(&root, "Tom Lindqvist").await;
+        assert_eq!(findings_for(&opr, starting_at(found.end)).await, [pair("relation", "root")]);
     });
 }

@@ -102,7 +102,7 @@ fn t01_findings_are_queued_once_across_restarts_and_reviewed_by_somebody_else() 
 }
 
 #[test]
-fn a_scan_that_cannot_go_on_shows_in_the_status_until_it_does() {
+fn a_stalled_scan_shows_in_the_status_until_it_resumes() {
     let mut hub = office();
     restart(&mut hub, None);
     let write = |hub: &Hub, batch: Batch| {

@@ -47,31 +47,31 @@ impl Device {
     /// The client data, and the start of the authenticator's data.
     fn data(self, kind: &str, options: &Value, more_flags: u8) -> (Vec<u8>, Vec<u8>) {
         let client = json!({"type": kind, "challenge": options["challenge"], "origin": self.origin});
-        let mut own = Sha256::digest(self.host).to_vec();
-        own.extend([self.flags | more_flags, 0, 0, 0, 0]);
-        (client.to_string().into_bytes(), own)
+        let mut auth_data = Sha256::digest(self.host).to_vec();
+        auth_data.extend([self.flags | more_flags, 0, 0, 0, 0]);
+        (client.to_string().into_bytes(), auth_data)
     }
 
     fn create(self, options: &Value) -> Value {
-        let (client, mut own) = self.data("webauthn.create", options, WITH_KEY);
-        own.extend([0; 16]);
-        own.extend([0, 16]);
-        own.extend([self.seed; 16]);
+        let (client, mut auth_data) = self.data("webauthn.create", options, WITH_KEY);
+        auth_data.extend([0; 16]);
+        auth_data.extend([0, 16]);
+        auth_data.extend([self.seed; 16]);
         // An Ed25519 key in COSE.
-        own.extend([0xa4, 0x01, 0x01, 0x03, 0x27, 0x20, 0x06, 0x21, 0x58, 0x20]);
-        own.extend(self.key().verifying_key().to_bytes());
+        auth_data.extend([0xa4, 0x01, 0x01, 0x03, 0x27, 0x20, 0x06, 0x21, 0x58, 0x20]);
+        auth_data.extend(self.key().verifying_key().to_bytes());
         let mut attestation = b"\xa3\x63fmt\x64none\x67attStmt\xa0\x68authData\x58".to_vec();
-        attestation.push(u8::try_from(own.len()).unwrap());
-        attestation.extend(own);
+        attestation.push(u8::try_from(auth_data.len()).unwrap());
+        attestation.extend(auth_data);
         json!({"origin": ORIGIN, "name": "Laptop", "client_data": encode(&client), "attestation": encode(&attestation)})
     }
 
     fn get(self, options: &Value) -> Value {
-        let (client, own) = self.data("webauthn.get", options, 0);
-        let signed = [own.clone(), Sha256::digest(&client).to_vec()].concat();
+        let (client, auth_data) = self.data("webauthn.get", options, 0);
+        let signed = [auth_data.clone(), Sha256::digest(&client).to_vec()].concat();
         json!({
             "origin": ORIGIN, "banner_sha256": to_hex(&banner_digest()), "credential_id": encode(&[self.seed; 16]),
-            "client_data": encode(&client), "authenticator_data": encode(&own),
+            "client_data": encode(&client), "authenticator_data": encode(&auth_data),
             "signature": encode(&self.key().sign(&signed).to_bytes()),
         })
     }
@@ -219,20 +219,20 @@ fn a_required_passkey_stops_an_approvers_password_but_no_lane_no_certificate_and
     second.call("Proposals/Approve", approval(true));
     assert_eq!(chief.call("Passkeys/List", json!({}))["required"], true);
 
-    let own = |user: &User<'_>| user.try_call("Users/Get", json!({"user": user.name}));
-    assert!(own(&chief).unwrap_err().contains("passkey-needed"));
+    let get_own_account = |user: &User<'_>| user.try_call("Users/Get", json!({"user": user.name}));
+    assert!(get_own_account(&chief).unwrap_err().contains("passkey-needed"));
     chief.call("Screening/Screen", json!({"name": "Nobody Inparticular"}));
-    own(&clerk).unwrap();
-    own(&root).unwrap();
+    get_own_account(&clerk).unwrap();
+    get_own_account(&root).unwrap();
     chief.add_passkey();
-    own(&chief).unwrap();
+    get_own_account(&chief).unwrap();
 
     let off = approval(false);
     phished.fails("Proposals/Approve", off.clone(), "passkey-needed");
     phished.fails("Proposals/Reject", json!({"id": off["id"]}), "passkey-needed");
     phished.fails("Passkeys/Prepare", json!({"origin": ORIGIN}), "passkey-needed");
     second.call("Proposals/Approve", off);
-    own(&phished).unwrap();
+    get_own_account(&phished).unwrap();
 }
 
 #[test]

@@ -23,12 +23,12 @@ fn fact(fact: Fact) -> Change {
 }
 
 /// Records the prerequisites for an account's approval, as its control officer.
-async fn make_eligible(channel: &Channel, whom: &str) {
+async fn make_eligible(channel: &Channel, user: &str) {
     let opr = Person::new(channel, "opr");
     let background = v1::Background { kind: "bi".into(), completed: today(), adjudicated: true };
     let nationality = v1::Nationality { national: true, foreign_service_national: false };
     for fact_ in [Fact::Background(background), Fact::Course(today()), Fact::Nationality(nationality)] {
-        opr.changes(whom, fact(fact_)).await.unwrap();
+        opr.changes(user, fact(fact_)).await.unwrap();
     }
 }
 
@@ -47,7 +47,7 @@ async fn put_role(person: &Person, role: &str, expected_version: u64) -> Result<
     call!(person, roles_client::RolesClient.put(message))
 }
 
-/// The kinds and codes of the newest events, as a reader sees them.
+/// The kinds, users and codes of the newest events, as a reader sees them.
 async fn events(channel: &Channel) -> Vec<(String, String, String)> {
     let person = Person::new(channel, "auditor");
     let message = v1::ReadAuditRequest { limit: 200, ..Default::default() };
@@ -63,7 +63,7 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
         let [boss, desk, sco, opr, head] = ["boss", "desk", "sco", "opr", "head"].map(person);
         assert_eq!(refused(desk.requests("ann", "CBP").await), "not-entitled R11 FUNC");
         assert_eq!(boss.requests("ann", "CBP").await.unwrap().version, 1);
-        assert_eq!(refused(boss.requests("ann", "CBP").await), "wrong-state", "ids are never given again");
+        assert_eq!(refused(boss.requests("ann", "CBP").await), "wrong-state", "user ids are never reused");
         let approve = || Change::Approve(nothing());
         assert_eq!(refused(desk.changes("ann", approve()).await), "wrong-state R01 BI_NONE");
         make_eligible(&channel, "ann").await;
@@ -126,8 +126,8 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
         .map(|(kind, user, code)| (kind.into(), user.into(), code.into()))
         .into();
         until("every change, reading and refusal is an event", async || {
-            let there: BTreeSet<_> = events(&channel).await.into_iter().collect();
-            expected.is_subset(&there)
+            let logged: BTreeSet<_> = events(&channel).await.into_iter().collect();
+            expected.is_subset(&logged)
         })
         .await;
     });
@@ -288,11 +288,11 @@ fn f74_entering_a_level_1_record_requires_consent() {
     cluster.run(1, async |channel| {
         let [clerk, keeper] =
             [clerk, keeper].map(|(who, handle)| Person::new(&channel, who).in_session(&handle, "desk"));
-        let enters = async |level: &str| {
+        let create_at_level = async |level: &str| {
             let message = v1::CreateLookoutRequest { level: level.into(), ..create("Jocasta Umarova") };
             call!(&clerk, lookouts_client::LookoutsClient.create(message))
         };
-        enters("1").await.unwrap();
+        create_at_level("1").await.unwrap();
         let cbp = v1::Agency {
             id: "CBP".into(),
             name: "Customs and Border Protection".into(),
@@ -303,9 +303,9 @@ fn f74_entering_a_level_1_record_requires_consent() {
         };
         let put = v1::PutAgencyRequest { request_id: new_id().to_string(), agency: Some(cbp), expected_version: 1 };
         call!(&keeper, agencies_client::AgenciesClient.put(put)).unwrap();
-        until("the node has heard of it", async || enters("").await.is_err()).await;
-        assert_eq!(refused(enters("1").await), "invalid");
-        enters("3").await.unwrap();
+        until("the node has applied the agency's change", async || create_at_level("").await.is_err()).await;
+        assert_eq!(refused(create_at_level("1").await), "invalid");
+        create_at_level("3").await.unwrap();
         let import = async || -> Result<Option<v1::ImportProgress>, Status> {
             let (send, sent) = steps();
             let begin = v1::ImportBegin { source: "list".into(), import_id: new_id().to_string() };
@@ -341,18 +341,18 @@ fn access_policies_need_two_people_and_must_give_the_required_decisions() {
         assert_eq!(refused(late), "stale-version");
         call!(&head, access_policies_client::AccessPoliciesClient.propose(propose(&text, 0))).unwrap();
 
-        let waits = call!(&jurist, access_policies_client::AccessPoliciesClient.get(get(0))).unwrap();
-        let proposed = waits.proposed.unwrap();
+        let with_proposal = call!(&jurist, access_policies_client::AccessPoliciesClient.get(get(0))).unwrap();
+        let proposed = with_proposal.proposed.unwrap();
         assert_eq!((proposed.version, proposed.author.as_str(), proposed.approver.as_str()), (1, "head", ""));
-        assert_eq!(waits.policies.unwrap().version, 0, "a proposal alone puts nothing in force");
+        assert_eq!(with_proposal.policies.unwrap().version, 0, "a proposal alone puts nothing in force");
         let approve = |text_sha256: &str| v1::ApproveAccessPoliciesRequest {
             request_id: new_id().to_string(),
             version: 1,
             text_sha256: text_sha256.into(),
         };
         let sha256 = proposed.text_sha256;
-        let own = call!(&head, access_policies_client::AccessPoliciesClient.approve(approve(&sha256)));
-        assert_eq!(refused(own), "separation-of-duties R22 APPROVE");
+        let self_approval = call!(&head, access_policies_client::AccessPoliciesClient.approve(approve(&sha256)));
+        assert_eq!(refused(self_approval), "separation-of-duties R22 APPROVE");
         let other =
             call!(&jurist, access_policies_client::AccessPoliciesClient.approve(approve(&built_in.text_sha256)));
         assert_eq!(refused(other), "stale-version", "the text differs from the one that the approver read");

@@ -44,7 +44,7 @@ impl User<'_> {
 
     /// An armed person's lookout with these further fields.
     #[track_caller]
-    fn list_armed(&self, name: &str, mut lookout: Value) -> Value {
+    fn create_armed_lookout(&self, name: &str, mut lookout: Value) -> Value {
         (lookout["subject"], lookout["names"]) = (json!("person"), json!([{"kind": "primary", "full": name}]));
         (lookout["action"], lookout["reason"]) = (json!("armed-and-dangerous"), json!("Wanted"));
         let id = self.call("Lookouts/Create", json!({"lookout": lookout}))["id"].take();
@@ -96,7 +96,7 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     ];
     let journey = json!({"carrier": "ZZ", "number": "ZZ7", "origin": "MEX", "departure": "2020-03-01"});
     ann.call("Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": travellers}}));
-    let lookout = ida.list_armed("Casimiro Dolgorukov", json!({"birth_dates": [BORN]}));
+    let lookout = ida.create_armed_lookout("Casimiro Dolgorukov", json!({"birth_dates": [BORN]}));
 
     // The lookout has no document, so it is not among the results, but its warnings are.
     let query = json!({"document": "G1000001", "freshness": "linearizable"});
@@ -141,7 +141,7 @@ fn a_person_is_gathered_with_companions_and_an_analyst_corrects_the_group() {
     assert_eq!(each(&joined["totals"], "/records"), json!([1, 2, 2, 1]));
 
     // Once an officer rejects the match, the namesake has no warning, even in a search that returns no cases.
-    let lookout = ida.list_armed("Rafael Ostrowski", json!({"birth_dates": [BORN]}));
+    let lookout = ida.create_armed_lookout("Rafael Ostrowski", json!({"birth_dates": [BORN]}));
     let id =
         ann.dispose_party("referred", "NM:ZQW7305", &[traveller("Rafael Ostrowski", "G7000007")])["cases"][0]["id"]
             .take();
@@ -188,27 +188,27 @@ fn hidden_records_documents_and_verdicts_join_nothing() {
 
     // Only the hidden record connects this lookout to the query. The lookout was shown, so the audit event must still
     // name it.
-    let beyond = ida.list_armed("Luz Vidal", json!({"birth_dates": [BORN]}));
+    let connected_lookout = ida.create_armed_lookout("Luz Vidal", json!({"birth_dates": [BORN]}));
     let found = ida.call("Persons/Search", json!({"question": {"document": "G1000001", "freshness": "linearizable"}}));
-    assert!(found["persons"][0]["person"]["records"].as_array().unwrap().contains(&beyond), "{found}");
+    assert!(found["persons"][0]["person"]["records"].as_array().unwrap().contains(&connected_lookout), "{found}");
     let event = ann.event_of(&found);
-    assert!(event["records_shown"].as_array().unwrap().contains(&beyond), "{event}");
+    assert!(event["records_shown"].as_array().unwrap().contains(&connected_lookout), "{event}");
     assert!(!event.to_string().contains(hidden.as_str().unwrap()), "{event}");
     let searches = |id: &Value| ann.call("Audit/Search", json!({"record": id, "kinds": ["subject-query"]}));
-    assert_eq!(each(&searches(&beyond)["events"], "/user"), json!(["ida"]));
+    assert_eq!(each(&searches(&connected_lookout)["events"], "/user"), json!(["ida"]));
     assert_ne!(searches(&one)["events"], json!([]));
 
     // An enhanced licence is for primary alone (R19).
     let licence =
         json!({"name": "Eva Lenz", "birth_date": BORN, "document": "WA5550123", "document_kind": "enhanced-licence"});
     let crossing = ann.dispose_party("refused", "", &[licence])["crossings"][0].take();
-    let lookout = ida.list_armed("Eva Marten", json!({"documents": [{"kind": "other", "number": "WA5550123"}]}));
+    let lookout = ida.create_armed_lookout("Eva Marten", json!({"documents": [{"kind": "other", "number": "WA5550123"}]}));
     assert!(!ann.page(&crossing).to_string().contains("WA5550123"));
     let page = ann.page(&lookout);
     assert_eq!((each(&page["records"], "/id"), &page["apart"]), (json!([lookout]), &json!([])));
 
     // A confirmed match is not part of an inspection's result.
-    let lookout = ida.list_armed("Casimiro Dolgorukov", json!({}));
+    let lookout = ida.create_armed_lookout("Casimiro Dolgorukov", json!({}));
     let id =
         ann.dispose_party("referred", "", &[traveller("Casimiro Dolgorukov", "G3000003")])["cases"][0]["id"].take();
     // An undecided match does not join the lookout to the person, so the warning comes from the inspection alone. `ida`

@@ -47,23 +47,23 @@ fn every_call_on_an_open_pipe_is_authorised() {
         let mut partner = PipeClient::new(cluster.channel_with(1, Some(certificate_of("CBP", "gateway"))));
         assert_eq!(partner.exchange(steps::<peer::Call>().1).await.unwrap_err().code(), Code::PermissionDenied);
 
-        let (mut ask, groups) = (pipe(&cluster).await, cluster.node(1).groups());
-        assert_eq!(ask(2, GroupId::Directory, None).await, Err(Code::PermissionDenied), "another node's id");
+        let (mut read_index, groups) = (pipe(&cluster).await, cluster.node(1).groups());
+        assert_eq!(read_index(2, GroupId::Directory, None).await, Err(Code::PermissionDenied), "another node's id");
         groups.router().cut_off(true);
-        assert_eq!(ask(3, GroupId::Directory, None).await, Err(Code::Unavailable));
+        assert_eq!(read_index(3, GroupId::Directory, None).await, Err(Code::Unavailable));
         groups.router().cut_off(false);
-        until("a member is answered", async || ask(3, GroupId::Directory, None).await.is_ok()).await;
+        until("a member is answered", async || read_index(3, GroupId::Directory, None).await.is_ok()).await;
 
         let directory = groups.get(GroupId::Directory).unwrap();
         until("all nodes are registered", async || directory.read(|state| state.nodes()).unwrap().len() == 3).await;
         directory.change(&Step::Remove(NodeId(3)), DEADLINE).await.unwrap();
-        until("it is refused", async || ask(3, GroupId::Directory, None).await == Err(Code::PermissionDenied)).await;
+        until("it is refused", async || read_index(3, GroupId::Directory, None).await == Err(Code::PermissionDenied)).await;
     });
 }
 
 /// Asks for the directory's read index on a direct pipe (length-prefixed frames without gRPC), as node `from`. None if
 /// no frame comes back.
-async fn ask_directly(pipe: &mut Box<dyn Stream>, from: u64) -> Option<reply::Body> {
+async fn read_index_directly(pipe: &mut Box<dyn Stream>, from: u64) -> Option<reply::Body> {
     let route = Some(peer::Route { from, group: GroupId::Directory.number(), ..route_to(NodeId(1)) });
     let call = peer::Call { id: 7, body: Some(call::Body::ReadIndex(peer::FollowerRead { route, vote: None })) };
     let frame = [(call.encoded_len() as u32).to_be_bytes().to_vec(), call.encode_to_vec()].concat();
@@ -89,14 +89,14 @@ fn a_direct_pipe_serves_only_nodes_and_checks_each_call() {
             other => panic!("{other:?}"),
         };
         let mut pipe = open(node.clone(), [0, 1]).await;
-        assert!(matches!(ask_directly(&mut pipe, 3).await, Some(reply::Body::ReadIndex(_))));
-        assert_eq!(refusal(ask_directly(&mut pipe, 2).await), Code::PermissionDenied, "another node's id");
+        assert!(matches!(read_index_directly(&mut pipe, 3).await, Some(reply::Body::ReadIndex(_))));
+        assert_eq!(refusal(read_index_directly(&mut pipe, 2).await), Code::PermissionDenied, "another node's id");
         router.cut_off(true);
-        assert_eq!(refusal(ask_directly(&mut pipe, 3).await), Code::Unavailable);
+        assert_eq!(refusal(read_index_directly(&mut pipe, 3).await), Code::Unavailable);
         router.cut_off(false);
         let misprinted = node.replace("node/3", "node/03");
         for (name, opening) in [(certificate_of("CBP", "gateway"), [0, 1]), (misprinted, [0, 1]), (node, [0, 9])] {
-            assert_eq!(ask_directly(&mut open(name, opening).await, 3).await, None);
+            assert_eq!(read_index_directly(&mut open(name, opening).await, 3).await, None);
         }
     });
 }
@@ -126,7 +126,7 @@ fn audit_entries_commit_whichever_follower_is_away_and_reach_both() {
 fn only_the_current_vote_of_a_follower_replaces_the_heartbeat_round() {
     let cluster = Cluster::start();
     cluster.run(1, async |_| {
-        let (mut ask, groups) = (pipe(&cluster).await, cluster.node(1).groups());
+        let (mut read_index, groups) = (pipe(&cluster).await, cluster.node(1).groups());
         let group = groups.get(RECORDS).unwrap();
         let cut_off_others = |cut_off| [2, 3].map(|node| cluster.node(node).groups().router().cut_off(cut_off));
         let vote = |age| Some(peer::Vote { term: group.status().term - age, node: 1, committed: true });
@@ -135,11 +135,11 @@ fn only_the_current_vote_of_a_follower_replaces_the_heartbeat_round() {
             group.change(&Step::Transfer(NodeId(1)), DEADLINE).await.unwrap();
             let committed = group.linearize(DEADLINE).await.unwrap();
             cut_off_others(true);
-            let reply = ask(3, RECORDS, vote(0)).await.ok().filter(|reply| reply.fault.is_none());
+            let reply = read_index(3, RECORDS, vote(0)).await.ok().filter(|reply| reply.fault.is_none());
             reply.inspect(|reply| assert!(reply.index >= committed)).is_some()
         })
         .await;
-        assert!(!ask(3, RECORDS, vote(1)).await.is_ok_and(|reply| reply.fault.is_none()));
+        assert!(!read_index(3, RECORDS, vote(1)).await.is_ok_and(|reply| reply.fault.is_none()));
     });
 }
 
@@ -164,7 +164,7 @@ fn outboxes_drain_on_every_replica_across_a_change_of_leader() {
         for groups in [1, 2, 3].map(|node| cluster.node(node).groups()) {
             let audit = groups.get(GroupId::Audit(0)).unwrap();
             until("all are delivered and deleted", async || {
-                posted.iter().all(|(lane, last)| audit.read(|state| state.cursor(*lane)).unwrap() >= *last)
+                posted.iter().all(|(queue, last)| audit.read(|state| state.cursor(*queue)).unwrap() >= *last)
                     && groups.records().all(|group| group.read(|state| state.outbox_length(1)).unwrap() == 0)
             })
             .await;

@@ -11,12 +11,12 @@ use raft::storage::Engine;
 use tonic::transport::Channel;
 
 /// How long to wait to confirm that a write is not acknowledged: much longer than a write normally takes.
-const WATCHED: Duration = Duration::from_secs(1);
+const OBSERVATION_TIME: Duration = Duration::from_secs(1);
 
 /// An acknowledged write: the name and the record's id.
 type Written = (String, String);
 
-async fn is_there(channel: Channel, (name, id): &Written) {
+async fn assert_stored(channel: Channel, (name, id): &Written) {
     let (mut records, mut screening) = (LookoutsClient::new(channel.clone()), ScreeningClient::new(channel));
     let get = v1::GetLookoutRequest { id: id.clone(), version: 0 };
     let record = records.get(officer_request(get)).await;
@@ -58,7 +58,7 @@ fn acknowledged_writes_survive_a_power_cut_of_every_node() {
         cluster.power_on();
         cluster.run(1, async |channel| {
             for written in &acknowledged {
-                is_there(channel.clone(), written).await;
+                assert_stored(channel.clone(), written).await;
             }
         });
     }
@@ -79,9 +79,9 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             let request = create(name);
             let (mut client, message) = (LookoutsClient::new(channel.clone()), request.clone());
             let mut answer = tokio::spawn(async move { client.create(officer_request(message)).await });
-            until("the write has come to both disks", async || disks.iter().all(crate::cluster::Disk::is_sync_blocked))
+            until("the write has reached both disks", async || disks.iter().all(crate::cluster::Disk::is_sync_blocked))
                 .await;
-            if let Ok(answer) = tokio::time::timeout(WATCHED, &mut answer).await {
+            if let Ok(answer) = tokio::time::timeout(OBSERVATION_TIME, &mut answer).await {
                 let answer = answer.unwrap();
                 // An error is acceptable; an acknowledgement is not.
                 assert!(answer.is_err(), "{name} was acknowledged by one disk of three: {answer:?}");
@@ -89,7 +89,7 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
             disks.iter().for_each(crate::cluster::Disk::open);
             // Retrying with the same request id resolves the outcome, however often it is sent.
             let mut id = String::new();
-            until("the write is acknowledged once the disks go on", async || {
+            until("the write is acknowledged once the disks sync again", async || {
                 let mut client = LookoutsClient::new(channel.clone());
                 if let Ok(answer) = client.create(officer_request(request.clone())).await {
                     id = answer.into_inner().id;
@@ -105,7 +105,7 @@ fn a_write_is_acknowledged_when_a_quorum_of_disks_has_it_and_not_before() {
         cluster.power_on();
         cluster.run(2, async |channel| {
             for written in &acknowledged {
-                is_there(channel.clone(), written).await;
+                assert_stored(channel.clone(), written).await;
             }
         });
     }
@@ -120,7 +120,7 @@ fn one_stalled_disk_blocks_no_write() {
         cluster.disk(node).shut();
         cluster.run(1 + node % 3, async |channel| {
             for name in ["Hjalmar Benedetti", "Ingeborg Castellanos", "Joaquim Dragomirov", "Kerstin Eberhardt"] {
-                is_there(channel.clone(), &write(&channel, name).await).await;
+                assert_stored(channel.clone(), &write(&channel, name).await).await;
             }
         });
         cluster.disk(node).open();

@@ -17,7 +17,7 @@ use tonic::transport::Channel;
 const AUDIT: GroupId = GroupId::Audit(0);
 
 /// Makes a query, which records an event.
-async fn ask(channel: &Channel) -> Result<(), Status> {
+async fn screen_once(channel: &Channel) -> Result<(), Status> {
     let query = v1::ScreenRequest { name: "Balthazar Nkemelu".into(), ..Default::default() };
     ScreeningClient::new(channel.clone()).screen(officer_request(query)).await.map(drop)
 }
@@ -33,7 +33,7 @@ fn log_sizes(cluster: &Cluster, node: usize) -> (u64, u64) {
 /// Records events, and waits until every node has them and their checkpoint. The log is then idle.
 async fn settled(cluster: &Cluster, channel: &Channel) -> u64 {
     for _ in 0..3 {
-        ask(channel).await.unwrap();
+        screen_once(channel).await.unwrap();
     }
     let published = |size: u64| size >= 3 && (1..=3).all(|node| log_sizes(cluster, node) == (size, size));
     until("the log is published everywhere", async || published(log_sizes(cluster, 1).0)).await;
@@ -48,7 +48,7 @@ fn rewrite(cluster: &Cluster, node: usize, history: u8) {
     batch.push(Op::DeleteRange(LEAF_SUMMARIES.tag.to_vec(), after_prefix(LEAF_SUMMARIES.tag)));
     for _ in newest.first..shards.size() {
         let completed = tree.append([history; 32]).into_iter();
-        batch.extend(completed.map(|(place, hash)| Op::Put(keys::tree_node(newest.year, place), hash.to_vec())));
+        batch.extend(completed.map(|(position, hash)| Op::Put(keys::tree_node(newest.year, position), hash.to_vec())));
     }
     batch.push(Op::Put(keys::FRONTIER.to_vec(), codec::encode(&tree).unwrap()));
     store.write(batch).unwrap();
@@ -66,11 +66,11 @@ fn a_replica_whose_tree_was_rewritten_stops_and_the_others_go_on() {
         rewrite(&cluster, 3, 1);
         until("it stops", async || {
             // The leader may be the replica that stops.
-            drop(ask(&channel).await);
+            drop(screen_once(&channel).await);
             has_stopped(&cluster, 3)
         })
         .await;
-        until("the others answer", async || ask(&channel).await.is_ok()).await;
+        until("the others answer", async || screen_once(&channel).await.is_ok()).await;
         until("the others publish", async || (1..=2).all(|node| log_sizes(&cluster, node).1 > size)).await;
         assert!(!has_stopped(&cluster, 1) && !has_stopped(&cluster, 2));
     });
@@ -87,7 +87,7 @@ fn t09_two_identically_rewritten_replicas_outvote_the_honest_one_which_keeps_its
         rewrite(&cluster, 1, 1);
         rewrite(&cluster, 2, 1);
         until("the honest replica stops", async || {
-            drop(ask(&channel).await);
+            drop(screen_once(&channel).await);
             has_stopped(&cluster, 3)
         })
         .await;
@@ -103,7 +103,7 @@ fn without_a_majority_on_one_root_nothing_is_recorded_or_answered_and_every_node
         settled(&cluster, &channel).await;
         rewrite(&cluster, 2, 1);
         rewrite(&cluster, 3, 2);
-        ask(&channel).await.expect("no replica has compared roots yet");
+        screen_once(&channel).await.expect("no replica has compared roots yet");
         let alarm = |node| {
             cluster
                 .node(node)
@@ -114,7 +114,7 @@ fn without_a_majority_on_one_root_nothing_is_recorded_or_answered_and_every_node
         };
         until("every node raises the alarm", async || (1..=3).all(alarm)).await;
         let size = log_sizes(&cluster, 1).0;
-        let refused = ask(&channel).await.expect_err("an answer without an event");
+        let refused = screen_once(&channel).await.expect_err("an answer without an event");
         assert_eq!(refused.metadata().get(proto::metadata::CODE).unwrap(), "audit-unavailable");
         assert_eq!(log_sizes(&cluster, 1).0, size);
     });

@@ -78,8 +78,8 @@ fn set_threshold(cluster: &Cluster, version: u64, threshold: f64) {
     let policies = json!([{"name": "tuning", "threshold": threshold, "birth_date": true}]);
     call(cluster, 1, "Matching/PutPolicies", json!({"policies": {"version": version, "policies": policies}}));
     let alerts = call(cluster, 1, "Sources/Alerts", json!({}))["alerts"].take();
-    let is_told = alerts.as_array().unwrap().iter().any(|it| it["kind"] == "policy");
-    assert_eq!(is_told, threshold > 0.7, "{alerts}");
+    let has_alert = alerts.as_array().unwrap().iter().any(|it| it["kind"] == "policy");
+    assert_eq!(has_alert, threshold > 0.7, "{alerts}");
 }
 
 fn record_key(id: RecordId) -> Vec<u8> {

@@ -178,7 +178,7 @@ fn expired_and_abandoned_requests_are_still_audited() {
         disks.iter().for_each(crate::cluster::Disk::shut);
         let mut records = LookoutsClient::new(channel.clone());
         tokio::select! {
-            answer = records.create(officer_request(create("Delphine Okonjo"))) => panic!("no disk takes it: {answer:?}"),
+            answer = records.create(officer_request(create("Delphine Okonjo"))) => panic!("no disk syncs: {answer:?}"),
             () = until("the write is under way", async || (1..=3).any(|node| entries(node) != before)) => {}
         }
         // Keep the disks blocked until the node notices. Otherwise the write would complete and be audited as usual.

@@ -130,13 +130,13 @@ fn r30_hidden_records_stay_hidden_in_a_rebuilt_answer_and_no_digest_is_claimed()
         let query_receipt = receipt(&answer.audit);
         let whole = shown(&channel, SMITH, &query_receipt).await;
         assert_eq!(whole.compared, "same");
-        let cut = shown(&channel, BROWN, &query_receipt).await;
+        let filtered = shown(&channel, BROWN, &query_receipt).await;
         let ids = |hits: &[v1::Hit]| hits.iter().map(|hit| hit.id.clone()).collect::<Vec<_>>();
-        assert_eq!((cut.compared.as_str(), ids(&cut.screen.unwrap().hits)), ("not-compared", vec![open.clone()]));
+        assert_eq!((filtered.compared.as_str(), ids(&filtered.screen.unwrap().hits)), ("not-compared", vec![open.clone()]));
         let get = v1::GetLookoutRequest { id: hidden.clone(), version: 0 };
         let record = LookoutsClient::new(channel.clone()).get(request_as(SMITH, get)).await.unwrap().into_inner();
-        let cut = shown(&channel, BROWN, &receipt(&record.audit)).await;
-        assert_eq!((cut.compared.as_str(), cut.record), ("not-compared", None));
+        let filtered = shown(&channel, BROWN, &receipt(&record.audit)).await;
+        assert_eq!((filtered.compared.as_str(), filtered.record), ("not-compared", None));
 
         // The read is itself an event, which names its records to readers who may see them.
         let of_readers = async |who| {

@@ -23,21 +23,21 @@ fn user(id: &str) -> UserId {
     UserId::new(id).unwrap()
 }
 
-fn key(of: &str) -> SignerKey {
+fn key(holder: &str) -> SignerKey {
     let mut seed = [3; 32];
-    seed[..of.len()].copy_from_slice(of.as_bytes());
-    SignerKey::new(&key_name(CLUSTER, &user(of)), SignatureKind::Log, &seed).unwrap()
+    seed[..holder.len()].copy_from_slice(holder.as_bytes());
+    SignerKey::new(&key_name(CLUSTER, &user(holder)), SignatureKind::Log, &seed).unwrap()
 }
 
-fn public(of: &str) -> [u8; 32] {
-    key(of).verifier().bytes()
+fn public(holder: &str) -> [u8; 32] {
+    key(holder).verifier().bytes()
 }
 
 /// An entry in a user's name, signed if a key is given.
-fn entry(who: &str, whom: &str, version: u64, change: UserChange, signed_by: Option<&SignerKey>) -> Envelope {
+fn entry(who: &str, target: &str, version: u64, change: UserChange, signed_by: Option<&SignerKey>) -> Envelope {
     let (request, caller, time) = (new_id(), caller(who), SystemClock.now());
     let event = event(request, &caller, time);
-    let command = Command::ChangeUser(ChangeUser { user: user(whom), change, expected_version: version, event });
+    let command = Command::ChangeUser(ChangeUser { user: user(target), change, expected_version: version, event });
     let act = Act::of(&command).unwrap();
     let signature = signed_by.map(|key| {
         let (cluster, user, agency) = (Some(CLUSTER), &caller.user, &caller.agency);
@@ -52,7 +52,7 @@ fn t16_every_replica_refuses_an_injected_grant_without_the_grantors_signature() 
     let version = cluster.run(1, async |channel| {
         // `second` and then `root` get keys, after which everybody must sign.
         let root = Person::new(&channel, "root");
-        let key_of = |whom| Change::SigningKey(public(whom).to_vec());
+        let key_of = |target| Change::SigningKey(public(target).to_vec());
         for holder in ["second", "root"] {
             assert_eq!(refused(Person::new(&channel, holder).changes(holder, key_of(holder)).await), "second-person");
         }

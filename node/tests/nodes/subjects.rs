@@ -29,7 +29,7 @@ async fn created(channel: &Channel, who: Who, subject: v1::Subject, level: &str)
     SubjectsClient::new(channel.clone()).create(request_as(who, message)).await.unwrap().into_inner().id
 }
 
-fn of(id: &str, expected_version: u64, subject: v1::Subject) -> v1::UpdateSubjectRequest {
+fn update_request(id: &str, expected_version: u64, subject: v1::Subject) -> v1::UpdateSubjectRequest {
     v1::UpdateSubjectRequest { request_id: request_id(), id: id.into(), expected_version, subject: Some(subject) }
 }
 
@@ -57,7 +57,7 @@ fn t05_a_hidden_subject_record_reads_as_a_missing_one_and_no_number_finds_it() {
             for refused in [
                 error_of(subjects.get(request_as(BROWN, get)).await),
                 error_of(subjects.history(request_as(BROWN, history)).await),
-                error_of(subjects.update(request_as(BROWN, of(id, 1, subject("A", "B")))).await),
+                error_of(subjects.update(request_as(BROWN, update_request(id, 1, subject("A", "B")))).await),
                 error_of(subjects.remove(request_as(BROWN, remove)).await),
                 error_of(subjects.note(request_as(BROWN, note(id))).await),
             ] {
@@ -86,7 +86,7 @@ fn f10_r20_another_agency_reports_a_discrepancy_and_only_the_owner_changes_the_r
     cluster.run(2, async |channel| {
         let id = created(&channel, SMITH, subject("Eleonore Sigurdsson", "Y 1"), "").await;
         let mut subjects = SubjectsClient::new(channel.clone());
-        let (code, text) = error_of(subjects.update(request_as(BROWN, of(&id, 1, subject("E", "Y 1")))).await);
+        let (code, text) = error_of(subjects.update(request_as(BROWN, update_request(&id, 1, subject("E", "Y 1")))).await);
         assert_eq!(
             (code, text.as_str()),
             (Code::PermissionDenied, "the record is CBP's, and only its owner can change it")
@@ -133,7 +133,7 @@ fn f4_an_agency_keeps_ownership_of_the_records_it_enters() {
         let mut subjects = SubjectsClient::new(channel.clone());
         let get = v1::GetSubjectRequest { id: id.clone(), version: 0 };
         assert_eq!(subjects.get(request_as(SMITH, get)).await.unwrap().into_inner().owner, "IRS");
-        let (code, text) = error_of(subjects.update(request_as(SMITH, of(&id, 1, subject("C", "W 1")))).await);
+        let (code, text) = error_of(subjects.update(request_as(SMITH, update_request(&id, 1, subject("C", "W 1")))).await);
         assert_eq!(
             (code, text.as_str()),
             (Code::PermissionDenied, "the record is IRS's, and only its owner can change it")
@@ -159,17 +159,17 @@ fn f7_an_officers_narrative_cannot_be_altered_or_forged() {
             (vec![narrative("smith", "She was not.")], "subject.narratives[0]"),
             (vec![first.clone(), narrative("smith", "Said green.")], "subject.narratives[1].author"),
         ] {
-            let refused = subjects.update(request_as(GREEN, of(&id, 1, with(narratives)))).await.expect_err(field);
+            let refused = subjects.update(request_as(GREEN, update_request(&id, 1, with(narratives)))).await.expect_err(field);
             assert_eq!(refused.code(), Code::InvalidArgument);
             assert_eq!(refused.metadata().get("portcullis-field").unwrap(), field, "{refused}");
         }
         let second = narrative("green", "I saw her later.");
         let both = vec![first, second];
-        let changed = subjects.update(request_as(GREEN, of(&id, 1, with(both.clone())))).await.unwrap().into_inner();
+        let changed = subjects.update(request_as(GREEN, update_request(&id, 1, with(both.clone())))).await.unwrap().into_inner();
         assert_eq!(changed.version, 2);
         let history = v1::HistoryRequest { id, ..Default::default() };
         let versions = subjects.history(request_as(GREEN, history)).await.unwrap().into_inner().versions;
-        let told = versions.into_iter().map(|version| version.subject.unwrap().narratives);
-        assert_eq!(told.collect::<Vec<_>>(), [both.clone(), both[..1].to_vec()]);
+        let narratives_by_version = versions.into_iter().map(|version| version.subject.unwrap().narratives);
+        assert_eq!(narratives_by_version.collect::<Vec<_>>(), [both.clone(), both[..1].to_vec()]);
     });
 }

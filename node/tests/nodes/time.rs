@@ -20,7 +20,7 @@ const LISTED: &str = "Casimir Dolgorukov";
 /// Several rounds of every task that expires something.
 const EXPIRY_ROUNDS: Duration = Duration::from_secs(3);
 
-/// A user, with a session if the cluster has a gate.
+/// A user, with a session if the cluster requires authentication.
 type Who<'a> = (&'a str, Option<&'a str>);
 
 const OFFICER: Who<'static> = ("officer", None);
@@ -34,7 +34,7 @@ fn call(cluster: &Cluster, node: usize, who: Who<'_>, method: &str, request: Val
 }
 
 /// Enters a provisional lookout from a client whose clock shows `now`.
-fn list(cluster: &Cluster, node: usize, who: Who<'_>, name: &str, now: UnixMillis) -> Result<Value, String> {
+fn create_lookout(cluster: &Cluster, node: usize, who: Who<'_>, name: &str, now: UnixMillis) -> Result<Value, String> {
     let names = json!([{"kind": "primary", "full": name}]);
     let lookout = json!({"subject": "person", "names": names, "action": "refer", "reason": "Wanted"});
     let request_id = RequestId::new(now, SystemEntropy.sixteen()).to_string();
@@ -78,7 +78,7 @@ fn wait_for_condition(cluster: &Cluster, code: &str, wanted: bool) {
 
 /// A cluster with one provisional lookout, whose directory has recorded the time if it can.
 fn with_a_lookout(cluster: Cluster) -> Cluster {
-    retry("a lookout", || list(&cluster, 1, OFFICER, LISTED, SystemClock.now()));
+    retry("a lookout", || create_lookout(&cluster, 1, OFFICER, LISTED, SystemClock.now()));
     let is_recorded = |node| cluster.node(node).groups().time_record().unwrap().is_some();
     let is_ready = async || cluster.level < Level::INTEGRITY || (1..=3).all(is_recorded);
     cluster.run(1, async |_| until("the time is recorded", is_ready).await);
@@ -90,14 +90,14 @@ fn a_step_of_every_clock_ends_no_lookout_and_no_session_and_stops_no_write() {
     let cluster = Cluster::gated_with(&[("ann", &[PrimaryQuery, LookoutCreate])]);
     let session = cluster.signed_on("ann");
     let ann = ("ann", Some(session.as_str()));
-    retry("a lookout", || list(&cluster, 1, ann, LISTED, SystemClock.now()));
+    retry("a lookout", || create_lookout(&cluster, 1, ann, LISTED, SystemClock.now()));
     for step_ms in [10 * MINUTE_MS, 400 * DAY_MS, -400 * DAY_MS, 0] {
         put_ahead(&cluster, step_ms);
         wait_for_condition(&cluster, "time-differs", step_ms != 0);
         std::thread::sleep(EXPIRY_ROUNDS);
         for node in 1..=3 {
             assert!(retry("an answer", || is_on_primary(&cluster, node, ann)), "{step_ms} at {node}");
-            retry("a write", || list(&cluster, node, ann, "Ivo Brandt", SystemClock.now()));
+            retry("a write", || create_lookout(&cluster, node, ann, "Ivo Brandt", SystemClock.now()));
         }
     }
     for group in cluster.node(1).groups().iter() {
@@ -111,7 +111,7 @@ fn one_node_with_a_wrong_clock_serves_sessions_by_the_time_of_the_others_even_af
     let mut cluster = Cluster::gated_with(&[("ann", &[PrimaryQuery, LookoutCreate])]);
     let session = cluster.signed_on("ann");
     let ann = ("ann", Some(session.as_str()));
-    retry("a lookout", || list(&cluster, 1, ann, LISTED, SystemClock.now()));
+    retry("a lookout", || create_lookout(&cluster, 1, ann, LISTED, SystemClock.now()));
     cluster.clock(1).put_ahead(20 * MINUTE_MS);
     assert!(retry("an answer", || is_on_primary(&cluster, 1, ann)));
     for off_ms in [20 * MINUTE_MS, 40 * DAY_MS, -DAY_MS] {
@@ -119,7 +119,7 @@ fn one_node_with_a_wrong_clock_serves_sessions_by_the_time_of_the_others_even_af
         cluster.clock(1).put_ahead(off_ms);
         cluster.restart(1);
         assert!(retry("an answer", || is_on_primary(&cluster, 1, ann)), "{off_ms}");
-        retry("a write", || list(&cluster, 1, ann, "Ivo Brandt", SystemClock.now()));
+        retry("a write", || create_lookout(&cluster, 1, ann, "Ivo Brandt", SystemClock.now()));
     }
     assert_eq!(cluster.node(2).groups().time_hold().unwrap(), None);
 }
@@ -129,7 +129,7 @@ fn after_days_of_downtime_the_cluster_works_and_expires_nothing_until_two_people
     let mut cluster = with_a_lookout(Cluster::start());
     restart_ahead(&mut cluster, 3 * DAY_MS);
     let now = || cluster.clock(1).now();
-    retry("a write", || list(&cluster, 1, OFFICER, "Ivo Brandt", now()));
+    retry("a write", || create_lookout(&cluster, 1, OFFICER, "Ivo Brandt", now()));
     wait_for_condition(&cluster, "expiry-held", true);
     let purge = || {
         let on = Day::of(now().before(DAY_MS as u64)).to_string();
@@ -156,12 +156,12 @@ fn after_days_of_downtime_the_cluster_works_and_expires_nothing_until_two_people
 fn a_restart_with_wrong_clocks_is_undone_when_they_are_corrected() {
     let mut cluster = with_a_lookout(Cluster::start());
     restart_ahead(&mut cluster, 400 * DAY_MS);
-    retry("a write", || list(&cluster, 1, OFFICER, "Ivo Brandt", cluster.clock(1).now()));
+    retry("a write", || create_lookout(&cluster, 1, OFFICER, "Ivo Brandt", cluster.clock(1).now()));
     wait_for_condition(&cluster, "expiry-held", true);
     put_ahead(&cluster, 0);
     wait_for_condition(&cluster, "expiry-held", false);
     for _ in 0..8 {
-        retry("a write", || list(&cluster, 1, OFFICER, "Mia Solano", SystemClock.now()));
+        retry("a write", || create_lookout(&cluster, 1, OFFICER, "Mia Solano", SystemClock.now()));
     }
     wait_until_on_primary(&cluster, true);
     wait_for_condition(&cluster, "time-differs", false);
@@ -179,7 +179,7 @@ fn a_suspension_of_every_machine_is_followed_once_it_is_confirmed() {
 
     put_ahead(&cluster, 3 * DAY_MS);
     assert_eq!(confirm(&cluster, "ann", false)["expiry"], "delayed");
-    retry("a write", || list(&cluster, 2, OFFICER, "Ivo Brandt", cluster.clock(2).now()));
+    retry("a write", || create_lookout(&cluster, 2, OFFICER, "Ivo Brandt", cluster.clock(2).now()));
     std::thread::sleep(EXPIRY_ROUNDS);
     wait_until_on_primary(&cluster, true);
     cluster.pass(Duration::from_millis(DAY_MS as u64));
@@ -202,13 +202,13 @@ fn a_log_that_an_earlier_release_left_ahead_is_set_back_and_its_lookouts_return(
     confirm(&cluster, "ann", true);
     wait_until_on_primary(&cluster, true);
     for _ in 0..8 {
-        retry("a write", || list(&cluster, 3, OFFICER, "Mia Solano", SystemClock.now()));
+        retry("a write", || create_lookout(&cluster, 3, OFFICER, "Mia Solano", SystemClock.now()));
     }
     let directory = cluster.node(1).groups().get(GroupId::Directory).unwrap();
     let is_rewound = async || directory.read(|it| Ok(it.position()?.time)).unwrap() <= SystemClock.now();
     cluster.run(1, async |_| until("the directory's time is set back", is_rewound).await);
     restart_ahead(&mut cluster, 0);
-    retry("a write after a restart", || list(&cluster, 2, OFFICER, "Ann Lee", SystemClock.now()));
+    retry("a write after a restart", || create_lookout(&cluster, 2, OFFICER, "Ann Lee", SystemClock.now()));
     wait_until_on_primary(&cluster, true);
 }
 
@@ -234,12 +234,12 @@ fn nodes_that_start_with_different_errors_agree_once_their_clocks_are_set() {
     let is_right = |node| cluster.node(node).groups().router().guard().reading().wall_ahead_ms() == 0;
     cluster.run(1, async |_| until("every node has the time", async || (1..=3).all(is_right)).await);
     for node in cluster.running() {
-        retry("a write", || list(&cluster, node, OFFICER, "Ivo Brandt", SystemClock.now()));
+        retry("a write", || create_lookout(&cluster, node, OFFICER, "Ivo Brandt", SystemClock.now()));
     }
 }
 
 #[test]
-fn a_start_with_clocks_40_days_ahead_makes_no_refusal_old() {
+fn a_recent_refusal_stays_flagged_after_a_start_with_clocks_40_days_ahead() {
     let mut cluster = with_a_lookout(Cluster::start());
     let traveller =
         json!({"name": "Mia Solano", "birth_date": "1981-06-14", "nationality": "MEX", "document": "G1234567:MEX"});

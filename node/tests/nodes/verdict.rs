@@ -158,14 +158,14 @@ fn no_entry_point_is_more_lenient_than_the_lane() {
             if let Some((action, born)) = case.0 {
                 analyst.call("Lookouts/Create", lookout(&name, json!({"action": action, "birth_dates": [born]})));
             }
-            let issued = json!({"kind": "passport", "number": passport, "country": "MEX", "names": [name]});
-            let issued = match case.1 {
+            let issuer_record = json!({"kind": "passport", "number": passport, "country": "MEX", "names": [name]});
+            let issuer_record = match case.1 {
                 "none" => None,
-                "expired" => Some(with(issued, json!({"expires": "2001-01-01"}))),
-                "another's" => Some(with(issued, json!({"names": ["Somebody Else"], "birth_date": "1950-01-01"}))),
-                status => Some(with(issued, json!({"status": status}))),
+                "expired" => Some(with(issuer_record, json!({"expires": "2001-01-01"}))),
+                "another's" => Some(with(issuer_record, json!({"names": ["Somebody Else"], "birth_date": "1950-01-01"}))),
+                status => Some(with(issuer_record, json!({"status": status}))),
             };
-            issued.map(|document| analyst.call("Documents/Create", json!({"document": document})));
+            issuer_record.map(|document| analyst.call("Documents/Create", json!({"document": document})));
             let document = format!("passport:{passport}:MEX");
             let traveller = json!({"name": name, "birth_date": BORN, "nationality": "MEX", "document": document});
             let screened = ann.call("Screening/Screen", with(traveller.clone(), json!({"freshness": "linearizable"})));
@@ -321,7 +321,7 @@ fn partners_are_asked_about_an_identity_that_only_the_chip_has() {
 }
 
 #[test]
-fn doubt_reads_compare_and_instructions_reach_the_lane() {
+fn doubtful_cases_get_the_state_compare_and_instructions_reach_the_lane() {
     let hub = hub();
     let [ann, analyst] = ["ann", "analyst"].map(|user| hub.user(user));
     let fields = json!({"action": "armed-and-dangerous", "birth_dates": ["1975-02-11"], "remarks": "Call duty agent"});

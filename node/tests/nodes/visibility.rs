@@ -33,9 +33,9 @@ async fn created(channel: &Channel, who: Who, name: &str, level: &str, labels: &
 /// Everything that a caller can read from a refusal.
 fn error_of(refused: Result<impl Sized, Status>) -> (Code, String, Vec<(String, String)>) {
     let status = refused.err().expect("refused");
-    let own = |key: &str| key.starts_with("portcullis-");
+    let is_portcullis_key = |key: &str| key.starts_with("portcullis-");
     let fields = status.metadata().iter().filter_map(|field| match field {
-        tonic::metadata::KeyAndValueRef::Ascii(key, value) if own(key.as_str()) => {
+        tonic::metadata::KeyAndValueRef::Ascii(key, value) if is_portcullis_key(key.as_str()) => {
             Some((key.to_string(), value.to_str().unwrap().to_string()))
         }
         _ => None,
@@ -199,9 +199,9 @@ fn t01_an_auditor_cannot_see_that_another_searched_the_log_for_them() {
         let mut audit = AuditClient::new(channel.clone());
         let about = |user: &str| v1::SearchAuditRequest { user: user.into(), ..Default::default() };
         audit.search(request_as(JONES, about("smith"))).await.unwrap();
-        for (reader, is_told) in [(GREEN, true), (SMITH, false)] {
+        for (reader, sees_search_term) in [(GREEN, true), (SMITH, false)] {
             let events = audit.search(request_as(reader, about("jones"))).await.unwrap().into_inner().events;
-            assert_eq!((events.len(), format!("{events:?}").contains("smith")), (1, is_told), "{events:?}");
+            assert_eq!((events.len(), format!("{events:?}").contains("smith")), (1, sees_search_term), "{events:?}");
         }
     });
 }
@@ -231,7 +231,7 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
             if token.is_empty() {
                 break;
             }
-            assert!(!open.iter().chain(&hidden).any(|id| token.contains(id.as_str())), "a position names no record");
+            assert!(!open.iter().chain(&hidden).any(|id| token.contains(id.as_str())), "a page token names no record");
         }
         assert_eq!((listed.len(), listed.into_iter().collect::<BTreeSet<_>>()), (open.len(), open.clone()));
         let altered = v1::ListLookoutsRequest { page_token: "00".repeat(49), ..Default::default() };
@@ -241,7 +241,7 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
         let limited = v1::ScreenRequest { limit: 4, ..query_named(NAME) };
         let mut screening = ScreeningClient::new(channel.clone());
         let answer = screening.screen(request_as(BROWN, limited.clone())).await.unwrap().into_inner();
-        assert_eq!(ids(&answer.hits), open, "what is hidden takes no place within the limit");
+        assert_eq!(ids(&answer.hits), open, "hidden records do not count towards the limit");
         let rows = futures_util::stream::iter([v1::BatchRequest { row: 1, question: Some(limited.clone()) }]);
         let mut rows = screening.batch(request_as(BROWN, rows)).await.unwrap().into_inner();
         assert_eq!(ids(&rows.message().await.unwrap().unwrap().answer.unwrap().hits), open);
@@ -289,8 +289,8 @@ fn t04_lists_and_queries_show_visible_records_and_the_action_of_lookouts_on_prim
             assert!(event.results.iter().all(|result| open.contains(&result.id)), "{event:?}");
             let named = event.terms.iter().any(|term| term.field == "name");
             if event.kind == "create" {
-                let tells = event.terms.iter().any(|term| !["id", "expected_version"].contains(&term.field.as_str()));
-                assert_eq!((named, tells), (open.contains(&event.changes[0].id), named), "{event:?}");
+                let reveals_content = event.terms.iter().any(|term| !["id", "expected_version"].contains(&term.field.as_str()));
+                assert_eq!((named, reveals_content), (open.contains(&event.changes[0].id), named), "{event:?}");
             } else if event.kind == "query" {
                 assert!(named, "a query's event has the name that the caller sent");
             }

@@ -41,7 +41,7 @@ impl WeakGroup {
         let group = self.upgrade()?;
         // Use the current commit index. The one in openraft's message is older, and may predate the quorum
         // acknowledgement from which staleness is measured.
-        let (confirmed, committed) = group.led()?;
+        let (confirmed, committed) = group.quorum_confirmation()?;
         let before = if planted(KnownBug::UnconfirmedLeaderBelieved) { Instant::now() } else { confirmed };
         let echo = group.0.router.stamps().echo(receiver, before)?;
         Some(peer::Freshness { echo: Some(echo), committed, round_trip_ms: round_trip.as_millis() as u64 })
@@ -91,7 +91,7 @@ pub(super) struct FreshnessTracker {
 
 impl FreshnessTracker {
     /// Records that nothing beyond `committed` was committed until `at`.
-    fn heard(&mut self, at: Instant, committed: u64, applied: u64) {
+    fn record(&mut self, at: Instant, committed: u64, applied: u64) {
         match self.past.back_mut() {
             Some(last) if last.1 == committed => last.0 = last.0.max(at),
             Some(last) if at < last.0 + PAST_STEP => {}
@@ -105,7 +105,7 @@ impl FreshnessTracker {
             _ if full => {}
             _ => self.waiting.push_back((at, committed)),
         }
-        self.take(applied);
+        self.last_fresh(applied);
     }
 
     /// An upper bound on the commit index at `age` before `now`.
@@ -114,7 +114,7 @@ impl FreshnessTracker {
     }
 
     /// When the copy was last known to have everything that was committed.
-    fn take(&mut self, applied: u64) -> Option<Instant> {
+    fn last_fresh(&mut self, applied: u64) -> Option<Instant> {
         while let Some((at, _)) = self.waiting.front().filter(|(_, committed)| *committed <= applied) {
             self.fresh = self.fresh.max(Some(*at));
             self.waiting.pop_front();
@@ -145,10 +145,10 @@ impl Group {
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.round_trip = Duration::from_millis(freshness.round_trip_ms);
         if planted(KnownBug::StaleCopyLooksFresh) {
-            heard.heard(now, 0, u64::MAX);
+            heard.record(now, 0, u64::MAX);
             return;
         }
-        at.into_iter().for_each(|at| heard.heard(at, freshness.committed, self.applied_now()));
+        at.into_iter().for_each(|at| heard.record(at, freshness.committed, self.applied_now()));
         self.0.was_confirmed.notify_one();
     }
 
@@ -169,11 +169,11 @@ impl Group {
 
     /// On a leader: the send time of the last message that a quorum acknowledged, and an upper bound on the commit
     /// index then.
-    fn led(&self) -> Option<(Instant, u64)> {
-        self.with_metrics(|metrics| self.led_by(metrics))
+    fn quorum_confirmation(&self) -> Option<(Instant, u64)> {
+        self.with_metrics(|metrics| self.quorum_confirmation_in(metrics))
     }
 
-    fn led_by(&self, metrics: &Metrics) -> Option<(Instant, u64)> {
+    fn quorum_confirmation_in(&self, metrics: &Metrics) -> Option<(Instant, u64)> {
         // A new leader knows all committed entries once one of its own is applied. Comparing terms is not enough,
         // because one term can have two successive leaders.
         let me = self.0.router.me().0;
@@ -245,19 +245,19 @@ impl Group {
         if self.is_superseded() {
             return None;
         }
-        let led = self.led();
+        let quorum_confirmation = self.quorum_confirmation();
         let applied = self.applied_now();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((confirmed, mut committed)) = led {
+        if let Some((confirmed, mut committed)) = quorum_confirmation {
             // A quorum of followers may have committed entries that are not yet on the leader's disk, and so are not
             // applied here.
             if planted(KnownBug::LeaderAlwaysFresh) {
                 committed = 0;
             }
             // Record it, so that staleness stays known between losing leadership and hearing from the next leader.
-            heard.heard(confirmed, committed, applied);
+            heard.record(confirmed, committed, applied);
         }
-        Some((heard.take(applied)?.min(leased), heard.round_trip))
+        Some((heard.last_fresh(applied)?.min(leased), heard.round_trip))
     }
 
     /// The staleness beyond what the distance to the leader explains. It distinguishes a broken link from a slow one.
@@ -266,7 +266,7 @@ impl Group {
     }
 
     /// [`Self::staleness`] of the watch set alone: the records that lanes screen against. It stays low while the group
-    /// is down, if the directory is in reach (see `vouched`).
+    /// is down, if the directory is reachable (see `vouched`).
     pub fn watch_staleness(&self) -> Option<Duration> {
         self.watch_fresh_at().map(|(at, _)| self.age(at)).min()
     }
@@ -289,7 +289,7 @@ impl Group {
     fn vouched_at(&self) -> Option<(Instant, Duration)> {
         let applied = self.applied_for_mark();
         let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
-        vouched.take(applied).map(|at| (at, vouched.round_trip))
+        vouched.last_fresh(applied).map(|at| (at, vouched.round_trip))
     }
 
     /// Records that a mirror's pull confirmed that nothing beyond `index` was committed when it was `sent`.
@@ -297,7 +297,7 @@ impl Group {
         self.compare_clocks();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
         heard.round_trip = round_trip;
-        heard.heard(sent, index, self.applied_now());
+        heard.record(sent, index, self.applied_now());
         self.0.was_confirmed.notify_one();
     }
 
@@ -320,7 +320,7 @@ impl Group {
         let applied = self.applied_for_mark();
         let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
         vouched.round_trip = round_trip;
-        vouched.heard(at, if planted(KnownBug::WatchMarkIgnored) { 0 } else { mark }, applied);
+        vouched.record(at, if planted(KnownBug::WatchMarkIgnored) { 0 } else { mark }, applied);
     }
 
     /// The highest committed index that a member acknowledged while this replica led. Its log must never fall below
@@ -350,17 +350,17 @@ mod tests {
     fn staleness_counts_from_the_last_applied_leader_message() {
         let (mut heard, begun) = (FreshnessTracker::default(), Instant::now());
         let at = |seconds| begun + Duration::from_secs(seconds);
-        assert_eq!(heard.take(100), None, "nothing was ever heard");
-        heard.heard(at(1), 10, 4);
-        assert_eq!(heard.take(4), None, "a replica with an unapplied backlog is not fresh");
-        heard.heard(at(2), 20, 9);
-        assert_eq!(heard.take(9), None);
-        assert_eq!(heard.take(10), Some(at(1)));
-        heard.heard(at(3), 20, 15);
-        assert_eq!(heard.take(19), Some(at(1)), "what was committed then is not all applied");
-        assert_eq!(heard.take(20), Some(at(3)), "the same commit, heard again later");
-        heard.heard(at(2), 20, 20);
-        assert_eq!(heard.take(20), Some(at(3)), "an older message does not reduce the freshness");
+        assert_eq!(heard.last_fresh(100), None, "nothing was ever heard");
+        heard.record(at(1), 10, 4);
+        assert_eq!(heard.last_fresh(4), None, "a replica with an unapplied backlog is not fresh");
+        heard.record(at(2), 20, 9);
+        assert_eq!(heard.last_fresh(9), None);
+        assert_eq!(heard.last_fresh(10), Some(at(1)));
+        heard.record(at(3), 20, 15);
+        assert_eq!(heard.last_fresh(19), Some(at(1)), "what was committed then is not all applied");
+        assert_eq!(heard.last_fresh(20), Some(at(3)), "the same commit, heard again later");
+        heard.record(at(2), 20, 20);
+        assert_eq!(heard.last_fresh(20), Some(at(3)), "an older message does not reduce the freshness");
     }
 
     #[test]
@@ -368,7 +368,7 @@ mod tests {
         let (mut heard, begun) = (FreshnessTracker::default(), Instant::now());
         let at = |ms| begun + Duration::from_millis(ms);
         for (ms, committed) in [(0, 10), (1_000, 10), (1_050, 11), (2_000, 12), (1_500, 11), (3_000, 20)] {
-            heard.heard(at(ms), committed, 0);
+            heard.record(at(ms), committed, 0);
         }
         let before = |ms| heard.committed_before(at(ms), Duration::from_secs(5));
         assert_eq!([6_000, 6_001, 7_001, 8_001].map(before), [Some(10), Some(12), Some(20), None]);
@@ -378,9 +378,9 @@ mod tests {
     fn queue_overflow_overestimates_staleness() {
         let (mut heard, begun) = (FreshnessTracker::default(), Instant::now());
         for number in 0..2 * HEARD_MAX as u64 {
-            heard.heard(begun + Duration::from_secs(number), number + 1, 0);
+            heard.record(begun + Duration::from_secs(number), number + 1, 0);
         }
         let last = begun + Duration::from_secs(HEARD_MAX as u64 - 1);
-        assert_eq!(heard.take(u64::MAX), Some(last));
+        assert_eq!(heard.last_fresh(u64::MAX), Some(last));
     }
 }

@@ -14,13 +14,13 @@ const RETRY_PAUSE: Duration = Duration::from_millis(25);
 
 impl Group {
     /// Retries `attempt` at the leader until it succeeds, is refused or times out. `attempt` gets the leader and its
-    /// address, or `None` if this node leads, and may take up to `each`. Attempts with an unknown outcome are retried
-    /// too, since every command is idempotent. If the deadline passes after such an attempt and `writes` is set, the
-    /// outcome is unknown.
+    /// address, or `None` if this node leads, and may take up to `attempt_timeout`. Attempts with an unknown outcome
+    /// are retried too, since every command is idempotent. If the deadline passes after such an attempt and `writes` is
+    /// set, the outcome is unknown.
     pub(super) async fn at_leader<T, F>(
         &self,
         deadline: Duration,
-        each: Duration,
+        attempt_timeout: Duration,
         writes: bool,
         attempt: impl Fn(Option<(NodeId, String)>, Duration) -> F,
     ) -> Result<T, GroupError>
@@ -28,7 +28,7 @@ impl Group {
         F: Future<Output = Result<T, GroupError>>,
     {
         let end = Instant::now() + deadline;
-        let (mut hint, mut sent, mut hinted) = (None, None, false);
+        let (mut hint, mut unknown_outcome, mut hinted) = (None, None, false);
         loop {
             let known = self.leader();
             let leader = hint.take().or(known).or_else(|| self.guess_leader());
@@ -40,11 +40,11 @@ impl Group {
             };
             let left = end.saturating_duration_since(Instant::now());
             if let Some(target) = target {
-                let each = left.min(each);
+                let attempt_timeout = left.min(attempt_timeout);
                 let is_forwarded = target.is_some();
                 let tried = tokio::select! {
                     biased;
-                    tried = tokio::time::timeout(each, attempt(target, each)) => tried,
+                    tried = tokio::time::timeout(attempt_timeout, attempt(target, attempt_timeout)) => tried,
                     error = self.leader_replaced(leader, known), if is_forwarded => Ok(Err(error)),
                 };
                 match tried {
@@ -57,17 +57,17 @@ impl Group {
                         hinted = !hinted;
                     }
                     Ok(Err(GroupError::NotLeader { .. } | GroupError::Unavailable { .. })) => {}
-                    Ok(Err(error @ GroupError::Unknown { .. })) => sent = Some(error),
+                    Ok(Err(error @ GroupError::Unknown { .. })) => unknown_outcome = Some(error),
                     // This attempt had no effect, but an earlier one may have had.
-                    Ok(Err(error)) => return Err(sent.filter(|_| writes).unwrap_or(error)),
+                    Ok(Err(error)) => return Err(unknown_outcome.filter(|_| writes).unwrap_or(error)),
                     Err(_) => {
                         let reason = "no answer in time".to_string();
-                        sent = Some(GroupError::Unknown { group: self.0.id, reason });
+                        unknown_outcome = Some(GroupError::Unknown { group: self.0.id, reason });
                     }
                 }
             }
             if Instant::now() + pause >= end {
-                return Err(match sent {
+                return Err(match unknown_outcome {
                     Some(error) if writes => error,
                     _ => self.unavailable("no leader answered in time"),
                 });

@@ -107,7 +107,7 @@ impl Group {
                 let request = peer::ReadIndexRequest { route };
                 router.call("read_index", to, left, async |mut peer| peer.read_index(request).await).await
             };
-            let reply = reply.map_err(|status| self.lost(status))?;
+            let reply = reply.map_err(|status| self.unknown_outcome(status))?;
             self.fault(reply.fault)?;
             Ok(reply.index)
         })

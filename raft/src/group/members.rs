@@ -63,7 +63,7 @@ impl Group {
                     .router
                     .call("change", (&address, Some(node)), left, async |mut peer| peer.change(request).await)
                     .await;
-                self.fault(reply.map_err(|status| self.lost(status))?.fault)
+                self.fault(reply.map_err(|status| self.unknown_outcome(status))?.fault)
             }
         })
         .await
@@ -94,7 +94,7 @@ impl Group {
     }
 
     async fn promote_here(&self, nodes: [NodeId; 2]) -> Result<(), GroupError> {
-        let (_one, status) = self.begin_change().await?;
+        let (_guard, status) = self.begin_change().await?;
         if nodes.iter().all(|node| status.voters.contains(node)) {
             return Ok(());
         }
@@ -111,17 +111,17 @@ impl Group {
         if status.role != Role::Leader {
             return Err(GroupError::NotLeader { group: self.0.id, leader: status.leader });
         }
-        let turn = self.0.changes.try_lock().map_err(|_| self.unavailable("another change of members is under way"))?;
+        let guard = self.0.changes.try_lock().map_err(|_| self.unavailable("another change of members is under way"))?;
         if status.joint {
             self.settle().await?;
             status = self.status();
         }
-        Ok((turn, status))
+        Ok((guard, status))
     }
 
     /// Applies one membership change as the leader. It is idempotent.
     pub async fn change_here(&self, step: &Step) -> Result<(), GroupError> {
-        let (_one, status) = self.begin_change().await?;
+        let (_guard, status) = self.begin_change().await?;
         let raft = self.raft();
         let written = match step {
             Step::AddLearner(node, address) => match status.addresses.get(node) {
@@ -208,7 +208,7 @@ impl Group {
         let status = self.status();
         if status.role == Role::Leader
             && status.joint
-            && let Ok(_one) = self.0.changes.try_lock()
+            && let Ok(_guard) = self.0.changes.try_lock()
             && let Err(error) = self.settle().await
         {
             tracing::warn!(group = %self.0.id, %error, "a change of members is still in progress");

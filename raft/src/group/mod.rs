@@ -171,7 +171,7 @@ impl Group {
         &self.0.machine
     }
 
-    /// Reads this node's copy at one moment. On a mirror, a table that it does not have whole gives
+    /// Reads this node's copy at one moment. On a mirror, a table that is not mirrored in full gives
     /// [`GroupError::NoReplica`]; use [`Self::query`] for those.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
         self.read_as(false, read)
@@ -286,16 +286,16 @@ impl Group {
         if self.mirrored().is_some() {
             return Err(GroupError::NotLeader { group: self.0.id, leader: self.leader() });
         }
-        let is_watched = self.0.id.is_records() && may_change_watch_set(&envelope.command);
-        if is_watched {
+        let changes_watch_set = self.0.id.is_records() && may_change_watch_set(&envelope.command);
+        if changes_watch_set {
             self.require_open()?;
         }
         envelope.time = self.stamp(is_bulk(&envelope.command)).await?;
-        let written = self.enter(envelope)?;
+        let written = self.enqueue(envelope)?;
         let stopped = |_| GroupError::Unknown { group: self.0.id, reason: "the replica has stopped".into() };
         let (outcome, index) = written.await.map_err(stopped)??;
         self.acknowledge(index)?;
-        if is_watched {
+        if changes_watch_set {
             Box::pin(self.await_mark()).await?;
         }
         Ok((outcome, index))
@@ -333,7 +333,7 @@ impl Group {
     }
 
     /// Queues an envelope for the next batch.
-    fn enter(&self, envelope: Envelope) -> Result<oneshot::Receiver<proposer::Written>, GroupError> {
+    fn enqueue(&self, envelope: Envelope) -> Result<oneshot::Receiver<proposer::Written>, GroupError> {
         let group = self.0.id;
         let content = proposer::Content::of(group, envelope)?;
         let (permits, (done, written)) = (self.permits(content.bytes())?, oneshot::channel());
@@ -357,8 +357,8 @@ impl Group {
     fn permits(&self, bytes: usize) -> Result<ProposalPermits, GroupError> {
         let busy = |_| GroupError::Busy { group: self.0.id };
         let kib = (bytes / 1024 + 1) as u32;
-        let place = self.0.proposals.clone().try_acquire_owned().map_err(busy)?;
-        Ok((place, self.0.proposals_kib.clone().try_acquire_many_owned(kib).map_err(busy)?))
+        let permit = self.0.proposals.clone().try_acquire_owned().map_err(busy)?;
+        Ok((permit, self.0.proposals_kib.clone().try_acquire_many_owned(kib).map_err(busy)?))
     }
 
     /// Proposes through the current leader, retrying until the deadline. Retries use the same request id, so the
@@ -402,7 +402,7 @@ impl Group {
             } else {
                 router.call("propose", to, left, async |mut peer| peer.propose(request).await).await
             };
-            let reply = reply.map_err(|status| self.lost(status))?;
+            let reply = reply.map_err(|status| self.unknown_outcome(status))?;
             self.fault(reply.fault)?;
             self.acknowledge_under_lease(reply.index)?;
             self.0.upstream.proposed.fetch_max(reply.index, Ordering::Relaxed);
@@ -471,7 +471,7 @@ impl Group {
         GroupError::Refused { group: self.0.id, reason: reason.into() }
     }
 
-    fn lost(&self, status: tonic::Status) -> GroupError {
+    fn unknown_outcome(&self, status: tonic::Status) -> GroupError {
         GroupError::Unknown { group: self.0.id, reason: format!("{}: {}", status.code(), status.message()) }
     }
 

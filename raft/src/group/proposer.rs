@@ -110,8 +110,8 @@ pub(super) async fn worker(machine: Machine, raft: Raft, mut waiting: mpsc::Rece
         if proposals.is_empty() {
             continue;
         }
-        let of_events = callers.iter().filter(|callers| matches!(callers, Callers::Events(_))).count();
-        machine.metrics().event_entries.inc_by(of_events as u64);
+        let event_entry_count = callers.iter().filter(|callers| matches!(callers, Callers::Events(_))).count();
+        machine.metrics().event_entries.inc_by(event_entry_count as u64);
         let Ok(results) = raft.client_write_many(proposals, WriteOption::default()).await else { continue };
         let mut answered = Box::pin(answer(group, results, callers));
         if timeout(OVERLAP_AFTER, &mut answered).await.is_ok() {
@@ -199,10 +199,10 @@ mod tests {
     async fn an_acknowledgement_piggybacks_on_a_write_but_a_write_never_waits() {
         let (queue, mut waiting) = mpsc::channel(4);
         let propose = |piggybacks| {
-            let place = || Arc::new(Semaphore::new(1)).try_acquire_owned().expect("free");
+            let permit = || Arc::new(Semaphore::new(1)).try_acquire_owned().expect("free");
             let (proposal, done) = (Proposal(Default::default()), oneshot::channel().0);
             let content = Content::Entry { proposal, piggybacks };
-            assert!(queue.try_send(Waiting { content, permits: (place(), place()), done }).is_ok());
+            assert!(queue.try_send(Waiting { content, permits: (permit(), permit()), done }).is_ok());
         };
         let length = |batch: Option<Vec<Waiting>>| batch.expect("open").len();
         propose(false);

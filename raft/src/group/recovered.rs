@@ -58,7 +58,7 @@ impl Recoveries {
 }
 
 impl Group {
-    /// The directory, if this is a group that can be recovered.
+    /// The directory group, if this is a group that can be recovered.
     pub(super) fn recovering_directory(&self) -> Option<Group> {
         self.shared().recoveries.directory.get().filter(|_| self.id().is_records())?.upgrade()
     }

@@ -116,8 +116,8 @@ impl Groups {
         Attester { groups, is_blank, is_copy, saved_contacts, witnesses, agreed, majority_at, calls, logs }.run().await;
     }
 
-    /// Begins the next incarnation, which no earlier copy of the data directory has. Returns false if the directory is
-    /// not confirmed, or the cluster's feature level has no incarnations.
+    /// Begins the next incarnation, which no earlier copy of the data directory has. Returns false if the data
+    /// directory is not confirmed, or the cluster's feature level has no incarnations.
     #[doc(hidden)]
     pub async fn begin_incarnation(&self) -> Result<bool> {
         let incarnations = self.router().incarnations();
@@ -171,7 +171,7 @@ impl Attester {
                 due = Instant::now() + (started.elapsed() / 16).clamp(shared.heartbeat / 5, shared.heartbeat * 2);
             }
             let electorates = self.electorates();
-            self.ask(&electorates, is_due);
+            self.call_witnesses(&electorates, is_due);
             if self.clearance() == Clearance::Pending && self.may_confirm(&electorates) {
                 self.confirm();
                 due = Instant::now();
@@ -189,7 +189,7 @@ impl Attester {
                 }
                 () = sleep_until(due) => continue,
             };
-            self.take(reply).await;
+            self.handle_reply(reply).await;
         }
     }
 
@@ -233,7 +233,7 @@ impl Attester {
 
     /// Calls the witnesses that are new, and if it is time, those that have not answered or lack the current
     /// incarnation.
-    fn ask(&mut self, electorates: &[Members], is_due: bool) {
+    fn call_witnesses(&mut self, electorates: &[Members], is_due: bool) {
         let (router, is_pending) = (self.groups.router(), self.clearance() == Clearance::Pending);
         let contacts = if electorates.is_empty() { &self.saved_contacts } else { &self.groups.0.contacts };
         let contacts = contacts.iter().filter(|_| is_pending).map(|address| (address, None));
@@ -281,7 +281,7 @@ impl Attester {
         }
     }
 
-    async fn take(&mut self, Reply { address, node, wanted_all, sent_record, is_compared, witness_reply }: Reply) {
+    async fn handle_reply(&mut self, Reply { address, node, wanted_all, sent_record, is_compared, witness_reply }: Reply) {
         let is_blank = self.is_blank && self.clearance() == Clearance::Pending;
         let witness = self.witnesses.entry(address).or_default();
         (witness.is_busy, witness.is_tried) = (false, true);
@@ -306,10 +306,10 @@ impl Attester {
         (witness.has_answered, witness.recorded, witness.electorate) =
             (true, witness_reply.recorded, witness_reply.electorate);
         witness.watched_at = Some(Instant::now());
-        if let Some((own, sent_record)) = witness_reply.all.remove(&witness_reply.witness).zip(sent_record) {
+        if let Some((reported, sent_record)) = witness_reply.all.remove(&witness_reply.witness).zip(sent_record) {
             // Replace this node's record of the witness only if it is still the one that the witness has just checked
             // against its own history. So an outdated copy of the witness cannot overwrite the record that exposes it.
-            if let Err(error) = self.groups.write_records([(witness_reply.witness, own)], |old, _| old == sent_record) {
+            if let Err(error) = self.groups.write_records([(witness_reply.witness, reported)], |old, _| old == sent_record) {
                 tracing::warn!(%error, "the incarnation of a voter was not saved");
             }
         }

@@ -84,9 +84,9 @@ impl Groups {
         let incarnations = self.router().incarnations();
         let Some(own) = incarnations.lineage().current().filter(|_| knows_members) else { return Ok(None) };
         let others = addressed(&members, |node| {
-            let (recorded, kept) =
+            let (recorded, deposited) =
                 (incarnations.recorded().get(node).copied(), last.as_ref().and_then(|it| it.others.get(node)));
-            recorded.into_iter().chain(kept.map(|(_, kept)| *kept)).max_by_key(Incarnation::age)
+            recorded.into_iter().chain(deposited.map(|(_, deposited)| *deposited)).max_by_key(Incarnation::age)
         });
         let next = encode(&Deposit { own, others, voters })?;
         Ok(Some(next).filter(|next| Some(next.as_slice()) != stored))
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_voters_that_form_a_majority_could_go_on() {
+    fn only_voters_count_towards_a_deposits_majority() {
         let lines = include_str!("../../../formats/stored.txt");
         let deposit = model::base::codec::fixtures::<Deposit>(lines).expect("reads").pop().expect("exists");
         assert_eq!(deposit.voters, [1, 2, 3].map(NodeId).into());

@@ -21,7 +21,7 @@ use crate::group::Group;
 use crate::mirror::DiskJournal;
 use crate::storage::{self, StorageError};
 
-/// Which of a group's stores for mirrors holds its journal.
+/// The number of the mirror store that holds a group's journal. Stores 0 and 1 hold the mirrors themselves.
 const SIDE: u8 = 2;
 /// The delay between rounds of syncing, trimming and scrubbing, and after a failure.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

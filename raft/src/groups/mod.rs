@@ -122,7 +122,7 @@ pub struct Known {
 #[derive(Clone)]
 pub struct Groups(Arc<Inner>);
 
-/// The place for one possible group and its tasks. It stays empty until that group is started on this node.
+/// The entry for one possible group and its tasks. It stays empty until that group is started on this node.
 #[derive(Default)]
 struct Hosted {
     group: OnceLock<Group>,
@@ -332,15 +332,15 @@ impl Groups {
         Box::pin(async move {
             let Inner { router, groups, shared, .. } = &*self.0;
             let failed = |reason: String| StartError::Group { group: machine.group(), reason };
-            let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
+            let hosted = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
             if machine.group().is_records() {
                 self.load_cap(machine.group())?;
             }
-            let (own, lacks_state) = (Arc::new(OnceLock::new()), machine.is_rebuilding(Part::State));
+            let (weak_group, lacks_state) = (Arc::new(OnceLock::new()), machine.is_rebuilding(Part::State));
             let log = if lacks_state { refill::blank_log(machine.group())? } else { log };
-            let raft = self.start_raft(&machine, log, own.clone()).await.map_err(failed)?;
+            let raft = self.start_raft(&machine, log, weak_group.clone()).await.map_err(failed)?;
             let group = Group::new(raft, machine, router.clone(), shared.clone());
-            own.get_or_init(|| group.downgrade());
+            weak_group.get_or_init(|| group.downgrade());
             if group.id() == GroupId::Directory {
                 shared.recoveries.directory.get_or_init(|| group.downgrade());
             }
@@ -351,7 +351,7 @@ impl Groups {
             if let GroupId::Records(number) = group.id() {
                 self.0.last_records.fetch_max(number, Ordering::SeqCst);
             }
-            Ok(place.group.get_or_init(|| group))
+            Ok(hosted.group.get_or_init(|| group))
         })
     }
 
@@ -472,12 +472,12 @@ impl Groups {
     /// The records groups.
     pub fn records(&self) -> impl Iterator<Item = &Group> {
         let last = GroupId::Records(self.0.last_records.load(Ordering::SeqCst));
-        self.0.groups.range(GroupId::Records(0)..=last).filter_map(|(_, place)| place.get())
+        self.0.groups.range(GroupId::Records(0)..=last).filter_map(|(_, hosted)| hosted.get())
     }
 
     /// The audit groups.
     pub fn audit(&self) -> impl Iterator<Item = &Group> {
-        self.0.groups.range(GroupId::Audit(0)..).filter_map(|(_, place)| place.get())
+        self.0.groups.range(GroupId::Audit(0)..).filter_map(|(_, hosted)| hosted.get())
     }
 
     /// Sets the initial members of each group of a new cluster that is uninitialised here. Several nodes may call this
@@ -524,9 +524,9 @@ impl Groups {
         let stops = Vec::from_iter(self.0.groups.values().map(Hosted::stop));
         futures_util::future::join_all(stops).await;
         self.0.tasks.wait().await;
-        for place in self.0.groups.values() {
+        for hosted in self.0.groups.values() {
             // A removed group may still be running if its removal was interrupted.
-            if let (Some(group), None) = (place.group.get(), place.get()) {
+            if let (Some(group), None) = (hosted.group.get(), hosted.get()) {
                 group.stop_raft().await;
             }
         }
@@ -595,7 +595,7 @@ async fn refuse_log_that_went_back(
 
 /// Takes a snapshot whenever enough entries have been applied since the last one, and purges the log behind it.
 async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationToken) {
-    let kept = async {
+    let work = async {
         loop {
             group.pause(POLL_INTERVAL).await;
             let mut status = group.status();
@@ -614,13 +614,13 @@ async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationTo
             }
         }
     };
-    stopping.run_until_cancelled(kept).await;
+    stopping.run_until_cancelled(work).await;
 }
 
 /// Periodically updates the group's metrics and acknowledged indexes, and completes unfinished membership changes.
 async fn watch(group: Group, stopping: CancellationToken, metrics: GroupMetrics) {
-    let watched = async {
-        let (mut before, mut led_in) = (None, None);
+    let work = async {
+        let (mut before, mut last_led_term) = (None, None);
         for poll in (0..IDLE_POLLS).cycle() {
             let status = group.status();
             if poll == 0 || before.as_ref() != Some(&status) {
@@ -628,7 +628,7 @@ async fn watch(group: Group, stopping: CancellationToken, metrics: GroupMetrics)
                 group.note_acknowledged(&status);
             }
             metrics.observe_waits(&group, &status);
-            if status.role == Role::Leader && led_in.replace(status.term) != Some(status.term) {
+            if status.role == Role::Leader && last_led_term.replace(status.term) != Some(status.term) {
                 tracing::info!(event = "election", group = %group.id(), term = status.term, "this node leads");
             }
             if status.joint {
@@ -638,5 +638,5 @@ async fn watch(group: Group, stopping: CancellationToken, metrics: GroupMetrics)
             group.pause(POLL_INTERVAL).await;
         }
     };
-    stopping.run_until_cancelled(watched).await;
+    stopping.run_until_cancelled(work).await;
 }

@@ -67,10 +67,10 @@ async fn make_offer(group: &Group) -> std::result::Result<(Offer, Sending), Grou
     let Some((meta, SnapshotFiles::Checkpoint(name))) = snapshot.map(|it| (it.meta, it.snapshot)) else {
         return Err(group.unavailable("its snapshot was replaced"));
     };
-    let kept = machine.sending(&name);
+    let guard = machine.sending(&name);
     let manifest = machine.store().manifest(&name).await?;
     let files = manifest.files.into_iter().map(|file| (file.name, file.length, file.sha256)).collect();
-    Ok((Offer { name, position: Position::of_meta(&meta), files }, kept))
+    Ok((Offer { name, position: Position::of_meta(&meta), files }, guard))
 }
 
 /// The sending side.
@@ -184,7 +184,7 @@ impl Groups {
         needed: u64,
     ) -> std::result::Result<(SnapshotMeta, Manifest), GroupError> {
         let Offer { name, position, files } = loop {
-            match ask(group, donor, needed).await? {
+            match request_offer(group, donor, needed).await? {
                 Some(offer) => break offer,
                 None => sleep(POLL_INTERVAL).await,
             }
@@ -199,7 +199,7 @@ impl Groups {
         let fetched = tokio::select! {
             biased;
             fetched = crate::network::fetch(self, group, donor.0, &donor.1, &name, &manifest) => fetched,
-            never = keep_asking(group, donor, needed) => match never {},
+            never = keep_renewing_offer(group, donor, needed) => match never {},
         };
         fetched.map_err(|status| group.unavailable(status.message()))?;
         group.machine().store().verify(&manifest, group.machine().check_of(&meta)).await?;
@@ -217,7 +217,7 @@ impl Groups {
     }
 }
 
-async fn ask(group: &Group, donor: &Peer, needed: u64) -> std::result::Result<Option<Offer>, GroupError> {
+async fn request_offer(group: &Group, donor: &Peer, needed: u64) -> std::result::Result<Option<Offer>, GroupError> {
     let body = encode(group.id(), &needed)?.into();
     let call = Call { name: OFFER, body, is_bulk: true, hedge_after: DEADLINE, deadline: DEADLINE };
     group.hedged(vec![donor.clone()], call, &|reply| decode(group.id(), reply)).await
@@ -225,10 +225,10 @@ async fn ask(group: &Group, donor: &Peer, needed: u64) -> std::result::Result<Op
 
 /// Repeats the request, so that the donor keeps its offer beyond `LEASE`. Errors are ignored: if the donor is gone, the
 /// transfer itself fails.
-async fn keep_asking(group: &Group, donor: &Peer, needed: u64) -> Infallible {
+async fn keep_renewing_offer(group: &Group, donor: &Peer, needed: u64) -> Infallible {
     loop {
         sleep(RENEW_EVERY).await;
-        drop(ask(group, donor, needed).await);
+        drop(request_offer(group, donor, needed).await);
     }
 }
 

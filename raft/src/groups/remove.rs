@@ -12,21 +12,21 @@ use crate::storage::{Op, Result, deletion, keys};
 impl Groups {
     /// Whether this node has permanently removed a group.
     pub fn is_removed(&self, id: GroupId) -> bool {
-        self.0.groups.get(&id).is_some_and(|place| place.is_removed.load(Ordering::SeqCst))
+        self.0.groups.get(&id).is_some_and(|hosted| hosted.is_removed.load(Ordering::SeqCst))
     }
 
     /// Takes a group out of routing and deletes its data. This node's directory must durably list it as removed, so
     /// that the next start finishes the work instead of opening the group.
     pub async fn remove(&self, id: GroupId) -> Result<()> {
-        let Some(place) = self.0.groups.get(&id) else { return Ok(()) };
+        let Some(hosted) = self.0.groups.get(&id) else { return Ok(()) };
         {
             let mut routing = self.0.routing.lock().unwrap_or_else(PoisonError::into_inner);
-            place.is_removed.store(true, Ordering::SeqCst);
+            hosted.is_removed.store(true, Ordering::SeqCst);
             *routing = None;
         }
-        place.stop().await;
+        hosted.stop().await;
         self.0.metrics.forget(&id.to_string());
-        match place.group.get() {
+        match hosted.group.get() {
             Some(group) => {
                 group.stop_raft().await;
                 group.machine().erase().await?;

@@ -281,14 +281,14 @@ impl Groups {
     fn forget_repairs(&self) -> Result<()> {
         let (engine, now) = (&*self.0.engine, self.router().clock().now().0);
         let _file = self.0.repairs.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut kept, mut over) = (Vec::new(), Vec::new());
+        let (mut kept, mut expired) = (Vec::new(), Vec::new());
         for repair @ (at, id, part) in read_repairs(engine)? {
             let is_done = self.is_removed(id) || Phase::read(engine, id, part)? == Phase::Sound;
-            if is_done && now >= at.saturating_add(REMEMBERED_MS) { over.push((id, part)) } else { kept.push(repair) }
+            if is_done && now >= at.saturating_add(REMEMBERED_MS) { expired.push((id, part)) } else { kept.push(repair) }
         }
-        for store in over.iter().filter(|store| kept.iter().all(|it| (it.1, it.2) != **store)) {
+        for store in expired.iter().filter(|store| kept.iter().all(|it| (it.1, it.2) != **store)) {
             engine.delete_aside(store.0, store.1)?;
         }
-        if over.is_empty() { Ok(()) } else { write_repairs(engine, &kept) }
+        if expired.is_empty() { Ok(()) } else { write_repairs(engine, &kept) }
     }
 }

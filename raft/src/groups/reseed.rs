@@ -148,7 +148,7 @@ impl Reseed {
     pub async fn load(&self, chain: &Chain, open: &OpenObject<'_>) -> Result<(), GroupError> {
         let id = self.group.id();
         let state = chain.state(id).ok_or_else(|| self.group.unavailable("the backup has no state of it"))?;
-        self.write_log(self.without_log()).await?;
+        self.write_log(self.log_deletion()).await?;
         // Keep the state if it serves reads and is already as new as the checkpoint, so that reads never go back in
         // time.
         if self.group.is_mirror() || self.applied().is_none() || self.applied() < state.at {
@@ -253,7 +253,7 @@ impl Reseed {
         // Restart the mirror journal at the new position, so that no mirror of the old log can continue from it.
         batch.extend(machine.watch_head().map(|_| Journal::head_row(&position)));
         batch.push(put(keys::APPLIED.to_vec(), &position)?);
-        let mut log = self.without_log();
+        let mut log = self.log_deletion();
         log.push(put(keys::purged(id), &first)?);
         // Write the state before the log. After a crash in between, the next start purges the log up to the state's
         // position.
@@ -280,7 +280,7 @@ impl Reseed {
         Ok(())
     }
 
-    fn without_log(&self) -> Batch {
+    fn log_deletion(&self) -> Batch {
         let id = self.group.id();
         let entries = Op::DeleteRange(keys::entry(id, 0), keys::entry(id, u64::MAX));
         vec![entries, Op::Delete(keys::purged(id)), Op::Delete(keys::committed(id))]

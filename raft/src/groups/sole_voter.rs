@@ -72,7 +72,7 @@ impl Groups {
         Ok(self.require_entries("its backup", backed_up.await)?)
     }
 
-    /// Refuses an empty directory of a node that has written backups. A sole voter would otherwise bootstrap its
+    /// Refuses an empty data directory of a node that has written backups. A sole voter would otherwise bootstrap its
     /// cluster again.
     pub(super) async fn check_blank(&self, backed_up: BoxFuture<'static, Committed>) -> Result<()> {
         match planted(KnownBug::LostDiskVotes) || backed_up.await.is_empty() {
@@ -115,7 +115,7 @@ impl Groups {
     /// Runs [`Self::require_entries`] on a member's last committed entries. True if it has answered, and has no entry
     /// that this node has lost.
     pub(super) async fn compare_with(&self, member: Peer) -> bool {
-        let Some(mut entries) = self.ask_committed(&member).await else { return false };
+        let Some(mut entries) = self.fetch_committed(&member).await else { return false };
         if self.router().incarnations().is_confirmed() {
             // The member may have received entries that this node wrote since its start, through another member. Those
             // prove no loss.
@@ -125,7 +125,7 @@ impl Groups {
     }
 
     /// None if the member did not answer. A member that cannot determine its entries counts as having none.
-    async fn ask_committed(&self, member: &Peer) -> Option<Committed> {
+    async fn fetch_committed(&self, member: &Peer) -> Option<Committed> {
         let (router, id) = (self.router(), GroupId::Directory);
         let (route, deadline) = (Some(router.route(id, member.0)), DEADLINE + router.connect_allowance(member));
         let request = peer::ShardRequest { route, name: COMMITTED.into(), body: Default::default(), is_bulk: false };

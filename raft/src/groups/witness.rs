@@ -71,7 +71,7 @@ impl Groups {
         Ok(())
     }
 
-    /// Refuses a directory that was marked as outdated, regardless of which peers are reachable now.
+    /// Refuses a data directory that was marked as outdated, regardless of which peers are reachable now.
     pub(super) fn require_unmarked(&self) -> Result<()> {
         let Some(reason) = self.0.engine.read_file(OUTDATED_FILE)? else { return Ok(()) };
         let reason = String::from_utf8_lossy(&reason);
@@ -92,7 +92,7 @@ impl Groups {
         self.iter().for_each(|group| group.machine().fail(&error));
     }
 
-    /// Compares this directory with what a peer has recorded of it.
+    /// Compares this data directory with what a peer has recorded of it.
     pub(crate) fn check_incarnation(&self, witness: NodeId, recorded: Option<Incarnation>) {
         let fault = recorded.and_then(|recorded| self.router().incarnations().lineage().fault(&recorded));
         if let Some(fault) = fault {

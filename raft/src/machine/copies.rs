@@ -322,7 +322,7 @@ impl Machine {
         if is_another { self.announce_replaced() } else { Ok(()) }
     }
 
-    /// Notifies readers that the state was replaced. `moves` was incremented before the change.
+    /// Notifies readers that the state was replaced. The caller must have incremented `moves` before the change.
     pub(super) fn announce_replaced(&self) -> Result<()> {
         let store = self.serving_store();
         self.record_moves(State(&*store).moved()?);
@@ -331,10 +331,10 @@ impl Machine {
         Ok(())
     }
 
-    pub(super) fn announce(&self, position: &Position, changes_powers: bool, is_replaced: bool) {
+    pub(super) fn announce(&self, position: &Position, changes_cached_rows: bool, is_replaced: bool) {
         self.0.progress.send_modify(|progress| {
             progress.applied = position.index();
-            progress.powers += u64::from(changes_powers);
+            progress.powers += u64::from(changes_cached_rows);
             progress.installs += u64::from(is_replaced);
             progress.reached = progress.reached.with(position.time, Instant::now());
         });
@@ -432,7 +432,7 @@ impl Machine {
     pub(crate) fn fail_in_either(&self, error: &StorageError) {
         match read_for_switch(&*self.0.store) {
             Ok(()) => self.fail_in(Part::Mirror, error),
-            Err(own) => self.fail_in(Part::State, &own),
+            Err(replica_error) => self.fail_in(Part::State, &replica_error),
         }
     }
 
@@ -480,7 +480,7 @@ impl Machine {
             return mirror.write(position, changes);
         }
         let moves_slots = changes.keys().any(|key| key.starts_with(keys::HELD));
-        let changes_powers = Overlay::are_cached(&changes);
+        let changes_cached_rows = Overlay::are_cached(&changes);
         self.0.moves.fetch_add(moves_slots.into(), Ordering::SeqCst);
         let changed = super::changed::records_among(changes.iter().filter(|it| it.1.is_some()).map(|it| it.0));
         mirror.write(position, changes)?;
@@ -491,7 +491,7 @@ impl Machine {
         if level.is_some() {
             self.reread_level()?;
         }
-        self.announce(&mirror.journal.position(), changes_powers, false);
+        self.announce(&mirror.journal.position(), changes_cached_rows, false);
         Ok(())
     }
 

@@ -42,12 +42,12 @@ fn two_people_start_or_redirect_an_interface_and_one_person_or_the_end_of_its_ag
     approver.call("Interfaces/Put", put(7, json!({})));
 
     // An interface is closed to another agency's system or user, even if that has the name of the interface's system.
-    let own = hub.agree("DEA", "isa", json!({}));
+    let dea_system = hub.agree("DEA", "isa", json!({}));
     let folder =
         json!({"name": "own", "partner": "DEA", "inbound": ["lookout"], "transport": "folder", "address": "own"});
     hub.declare(folder);
     manager.fails("Interfaces/Put", put(8, json!({"transport": "folder", "address": "own"})), "in use");
-    own.fails("Exchange/Lease", lease("atf"), "unknown-object");
+    dea_system.fails("Exchange/Lease", lease("atf"), "unknown-object");
     hub.user("link").fails("Exchange/Lease", lease("own"), "unknown-object");
 
     // The interface stops when its own agreement ends, although its system has a second agreement.

@@ -5,7 +5,7 @@ use model::access::interface::DEAD_LETTERS_MAX;
 use super::inbound::item;
 use super::*;
 
-fn of(fields: Value) -> Value {
+fn atf_request(fields: Value) -> Value {
     with(json!({"interface": "atf"}), fields)
 }
 
@@ -29,8 +29,8 @@ fn a_gateway_takes_over_with_the_cursors_and_replays_dead_letters() {
 
 fn takeover(hub: &Hub, system: &Caller) -> Value {
     let lease =
-        |holder: &str, more| system.call("Exchange/Lease", with(of(json!({"holder": holder, "seconds": 300})), more));
-    let save = |epoch: &Value, value: &str| of(json!({"epoch": epoch, "cursor": {"name": "feed", "value": value}}));
+        |holder: &str, more| system.call("Exchange/Lease", with(atf_request(json!({"holder": holder, "seconds": 300})), more));
+    let save = |epoch: &Value, value: &str| atf_request(json!({"epoch": epoch, "cursor": {"name": "feed", "value": value}}));
     system.fails("Exchange/SaveCursor", save(&json!(0), "none"), "stale-version");
     let first = lease("a", json!({}))["epoch"].take();
     system.call("Exchange/SaveCursor", save(&first, "one"));
@@ -43,7 +43,7 @@ fn takeover(hub: &Hub, system: &Caller) -> Value {
     let second = eventually(|| Some(lease("b", json!({}))).filter(|it| it["held"] == true));
     assert_eq!(second["cursors"], json!([{"name": "feed", "value": "one"}]));
     system.fails("Exchange/SaveCursor", save(&first, "late"), "stale-version");
-    system.fails("Exchange/Replays", of(json!({"epoch": first})), "stale-version");
+    system.fails("Exchange/Replays", atf_request(json!({"epoch": first})), "stale-version");
     let now = status(&hub.user("manager"));
     assert_eq!([&now["state"], &now["holder"], &now["last_error"]], ["running", "b", "HTTP 503"]);
     lease("b", json!({"release": true}));
@@ -53,26 +53,26 @@ fn takeover(hub: &Hub, system: &Caller) -> Value {
 
 fn inbound_letters(hub: &Hub, system: &Caller, epoch: &Value, atf: &Value) {
     let (manager, analyst) = (hub.user("manager"), hub.user("analyst"));
-    let receive = |items: &Value| system.call("Exchange/Receive", of(json!({"items": items})))["results"].take();
+    let receive = |items: &Value| system.call("Exchange/Receive", atf_request(json!({"items": items})))["results"].take();
     let read =
-        |who: &Caller, id: &Value| who.call("Interfaces/GetDeadLetter", of(json!({"id": id})))["letters"][0].take();
+        |who: &Caller, id: &Value| who.call("Interfaces/GetDeadLetter", atf_request(json!({"id": id})))["letters"][0].take();
     let subject = json!({"subject": "person", "names": [{"kind": "primary", "full": "Ivo Brandt"}]});
     let items = json!([item("screening", "s", 1, subject), item("travel-document", "d", 1, json!({"kind": "edl"}))]);
     let ids = each(&receive(&items), "dead_letter");
     assert_eq!(each(&receive(&items), "dead_letter"), ids);
-    let listed = manager.call("Interfaces/ListDeadLetters", of(json!({})));
+    let listed = manager.call("Interfaces/ListDeadLetters", atf_request(json!({})));
     assert_eq!(each(&listed["letters"], "attempts"), json!([2, 2]));
     assert!(!format!("{listed}{}", read(&manager, &ids[0])).contains("Brandt"));
     assert!(read(&analyst, &ids[0]).to_string().contains("Brandt"));
     assert_eq!(read(&analyst, &ids[1])["withheld"], true, "it could be an enhanced licence");
 
     hub.declare(with(atf.clone(), json!({"inbound": ["screening", "travel-document"], "level": "3"})));
-    assert_eq!(manager.call("Interfaces/ResolveDeadLetters", of(json!({"all": true, "action": "replay"})))["count"], 2);
-    for letter in system.call("Exchange/Replays", of(json!({"epoch": epoch})))["letters"].as_array().unwrap() {
+    assert_eq!(manager.call("Interfaces/ResolveDeadLetters", atf_request(json!({"all": true, "action": "replay"})))["count"], 2);
+    for letter in system.call("Exchange/Replays", atf_request(json!({"epoch": epoch})))["letters"].as_array().unwrap() {
         receive(&letter["items"]);
-        system.call("Exchange/SettleReplay", of(json!({"epoch": epoch, "id": letter["id"]})));
+        system.call("Exchange/SettleReplay", atf_request(json!({"epoch": epoch, "id": letter["id"]})));
     }
-    let left = manager.call("Interfaces/ListDeadLetters", of(json!({})))["letters"].take();
+    let left = manager.call("Interfaces/ListDeadLetters", atf_request(json!({})))["letters"].take();
     assert_eq!((each(&left, "id"), each(&left, "replay")), (json!([ids[1]]), json!([false])));
     let again = receive(&json!([items[0], item("screening", "bad", 1, json!({}))]));
     assert_eq!(each(&again, "outcome"), json!(["unchanged", "refused"]));
@@ -80,7 +80,7 @@ fn inbound_letters(hub: &Hub, system: &Caller, epoch: &Value, atf: &Value) {
 
     hub.declare(atf.clone());
     assert_eq!(read(&analyst, &again[1]["dead_letter"])["withheld"], true, "it arrived at level 3");
-    let discard = of(json!({"all": true, "action": "discard"}));
+    let discard = atf_request(json!({"all": true, "action": "discard"}));
     manager.fails("Interfaces/ResolveDeadLetters", discard.clone(), "reason");
     manager.call("Interfaces/ResolveDeadLetters", with(discard, json!({"reason": "Sent in error"})));
     assert_eq!(status(&manager)["dead_letters"], 0);
@@ -96,22 +96,22 @@ fn outbound_letters(hub: &Hub, system: &Caller, epoch: &Value, atf: &Value) {
         )
     });
     for letter in [json!({"id": "items", "items": sent}), json!({"id": "raw", "payload": "VU5C"})] {
-        system.call("Exchange/PutDeadLetter", of(json!({"letter": with(letter, json!({"direction": "outbound"}))})));
+        system.call("Exchange/PutDeadLetter", atf_request(json!({"letter": with(letter, json!({"direction": "outbound"}))})));
     }
     analyst.fails(
         "Interfaces/ResolveDeadLetters",
-        of(json!({"ids": ["raw"], "action": "replay"})),
+        atf_request(json!({"ids": ["raw"], "action": "replay"})),
         "cannot be replayed",
     );
-    analyst.call("Interfaces/ResolveDeadLetters", of(json!({"ids": ["items"], "action": "replay"})));
+    analyst.call("Interfaces/ResolveDeadLetters", atf_request(json!({"ids": ["items"], "action": "replay"})));
     let names = || {
-        let replays = system.call("Exchange/Replays", of(json!({"epoch": epoch}))).to_string();
+        let replays = system.call("Exchange/Replays", atf_request(json!({"epoch": epoch}))).to_string();
         ["Ona Open", "Hal Hidden", "Old Copy"].map(|name| replays.contains(name))
     };
     assert_eq!(names(), [true, false, false]);
     hub.declare(with(atf.clone(), json!({"outbound": ["screening"]})));
     assert_eq!(names(), [false; 3]);
-    system.call("Exchange/SettleReplay", of(json!({"epoch": epoch, "id": "items", "error": "HTTP 400"})));
+    system.call("Exchange/SettleReplay", atf_request(json!({"epoch": epoch, "id": "items", "error": "HTTP 400"})));
     assert_eq!([&status(&analyst)["dead_letters"], &status(&analyst)["replays"]], [2, 0]);
 }
 
@@ -123,12 +123,12 @@ fn a_full_queue_of_dead_letters_fails_the_call_and_still_stores_good_items() {
     hub.declare(json!({"name": "atf", "partner": "ATF", "inbound": ["lookout"]}));
     let bad: Vec<_> = (0..DEAD_LETTERS_MAX).map(|at| item("lookout", &at.to_string(), 1, json!({}))).collect();
     for items in bad.chunks(256) {
-        system.call("Exchange/Receive", of(json!({"items": items})));
+        system.call("Exchange/Receive", atf_request(json!({"items": items})));
     }
     let more =
-        of(json!({"items": [item("lookout", "bad", 1, json!({})), item("lookout", "good", 1, lookout("Ivo Brandt"))]}));
+        atf_request(json!({"items": [item("lookout", "bad", 1, json!({})), item("lookout", "good", 1, lookout("Ivo Brandt"))]}));
     system.fails("Exchange/Receive", more.clone(), "no room");
-    let discard = of(json!({"all": true, "action": "discard", "reason": "Sent in error"}));
+    let discard = atf_request(json!({"all": true, "action": "discard", "reason": "Sent in error"}));
     assert_eq!(manager.call("Interfaces/ResolveDeadLetters", discard)["count"], DEAD_LETTERS_MAX);
     assert_eq!(each(&system.call("Exchange/Receive", more)["results"], "outcome"), json!(["refused", "unchanged"]));
 }

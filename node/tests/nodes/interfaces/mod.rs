@@ -1,4 +1,4 @@
-//! Partner interfaces through the API, and a gated cluster with partners for other tests.
+//! Partner interfaces through the API, and a cluster with authentication and partners for other tests.
 
 mod declarations;
 mod exchange;
@@ -20,8 +20,8 @@ use crate::cluster::certified::certificate_of;
 use crate::cluster::people::Person;
 use crate::cluster::{Cluster, eventually, until};
 
-/// A gated cluster. Besides the given staff it has `manager` and `approver`, who manage interfaces, and three users who
-/// make agreements.
+/// A cluster with authentication. Besides the given staff it has `manager` and `approver`, who manage interfaces, and
+/// three users who make agreements.
 pub struct Hub {
     pub cluster: Cluster,
     /// Each user's session and its start. They are reused, because too many new sessions would end the oldest.
@@ -72,17 +72,17 @@ pub fn declaration(fields: Value) -> Value {
 
 impl Hub {
     pub fn start(staff: &[(&str, Category, &[Function], &[Dataset])]) -> Self {
-        let own: [(&str, Category, &[Function], &[Dataset]); 5] = [
+        let built_in: [(&str, Category, &[Function], &[Dataset]); 5] = [
             ("manager", General, &[InterfaceManage], Dataset::ALL),
             ("approver", General, &[InterfaceManage], Dataset::ALL),
             ("isa-drafter", General, &[AgencyAdministration, AgreementDraft, UserView], Dataset::ALL),
             ("isa-reviewer", General, &[AgreementReview], Dataset::ALL),
             ("isa-approver", General, &[AgreementApprove, UserView], Dataset::ALL),
         ];
-        Self { cluster: Cluster::staffed_by(&[&own[..], staff].concat()), sessions: Mutex::default() }
+        Self { cluster: Cluster::staffed_by(&[&built_in[..], staff].concat()), sessions: Mutex::default() }
     }
 
-    /// Waits until the serving node, whose gate reads its own copy, has every change of the directory.
+    /// Waits until the serving node has every change of the directory, since it authorises calls from its local copy.
     fn settle(&self) {
         let directory = self.cluster.group(self.cluster.serving(1), GroupId::Directory);
         let is_current = async || directory.linearize(Duration::from_secs(5)).await.is_ok();

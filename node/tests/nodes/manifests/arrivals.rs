@@ -73,7 +73,7 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
     announce(&zz, "ZZ3", now.before(120 * 60_000), other);
     let flight = json!({"id": receipt["flight"]});
     let [brandtner, _, okonkwo, quintanar] =
-        [0, 1, 2, 3].map(|place: usize| json!({"id": receipt["results"][place]["passenger"]}));
+        [0, 1, 2, 3].map(|index: usize| json!({"id": receipt["results"][index]["passenger"]}));
 
     let board = ann.call("Arrivals/List", json!({}));
     assert_eq!(each(&each(&each(&board["flights"], "flight"), "journey"), "number"), json!(["ZZ2", "ZZ1", "ZZ3"]));
@@ -91,8 +91,8 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
 
     let token = next_token(&ann, &json!(""));
     let assign = |to: &str, version: u64| with(quintanar.clone(), json!({"officer": to, "expected_version": version}));
-    let once = with(assign("ann", 0), json!({"request_id": new_id()}));
-    assert_eq!(ann.call("Arrivals/Assign", once.clone()), ann.call("Arrivals/Assign", once));
+    let with_request_id = with(assign("ann", 0), json!({"request_id": new_id()}));
+    assert_eq!(ann.call("Arrivals/Assign", with_request_id.clone()), ann.call("Arrivals/Assign", with_request_id));
     bob.fails("Arrivals/Assign", assign("bob", 0), "stale-version");
     for nobody in ["clerk", "analyst", "missing"] {
         ann.fails("Arrivals/Assign", assign(nobody, 1), "who can work on hits");
@@ -166,16 +166,16 @@ fn officers_share_the_hits_and_meetings_of_a_flight_and_its_carrier_learns_nothi
 #[test]
 fn a_port_without_replicas_shows_a_meeting_and_its_board_names_a_missing_group() {
     let mut cluster = Cluster::start().sharded();
-    let ask = |cluster: &Cluster, call: &str, request: Value| at(cluster, PORT as u64, call, request);
+    let call_port = |cluster: &Cluster, call: &str, request: Value| at(cluster, PORT as u64, call, request);
     let list = manifest("ZZ1", json!([traveller("Okonkwo", "J3333003")]));
-    let receipt = ask(&cluster, "Manifests/Submit", json!({"manifest": list}))["receipts"][0].take();
+    let receipt = call_port(&cluster, "Manifests/Submit", json!({"manifest": list}))["receipts"][0].take();
     let meeting = json!({"request_id": new_id(), "id": receipt["results"][0]["passenger"], "place": "Gate 4"});
-    ask(&cluster, "Arrivals/Meet", meeting);
+    call_port(&cluster, "Arrivals/Meet", meeting);
     eventually(|| {
-        let inspected = ask(&cluster, "Primary/Inspect", at_the_lane("Okonkwo"));
+        let inspected = call_port(&cluster, "Primary/Inspect", at_the_lane("Okonkwo"));
         inspected["verdict"]["instructions"][0].as_str()?.contains("at Gate 4").then_some(())
     });
-    let board = |cluster: &Cluster| ask(cluster, "Arrivals/List", json!({"day": "2020-03-01"}));
+    let board = |cluster: &Cluster| call_port(cluster, "Arrivals/List", json!({"day": "2020-03-01"}));
     assert_eq!(board(&cluster)["flights"][0]["work"]["meetings"], 1);
     cluster.lose(GroupId::Records(1));
     eventually(|| (board(&cluster)["missing_groups"] == json!(["records-1"])).then_some(()));

@@ -90,8 +90,8 @@ fn a_carrier_learns_only_its_own_boarding_results_and_officers_resolve_the_hits(
     assert_eq!((&seen["hits"][0]["id"], &seen["hits"][0]["reason"]), (&hidden, &json!("")));
     let decision = json!({"id": suspect["id"], "expected_version": seen["passenger"]["version"], "result": "board", "reason": "Another man"});
     zz.fails("Flights/Decide", decision.clone(), "R11");
-    let once = with(decision.clone(), json!({"request_id": new_id()}));
-    assert_eq!(ann.call("Flights/Decide", once.clone()), ann.call("Flights/Decide", once));
+    let with_request_id = with(decision.clone(), json!({"request_id": new_id()}));
+    assert_eq!(ann.call("Flights/Decide", with_request_id.clone()), ann.call("Flights/Decide", with_request_id));
     ann.fails("Flights/Decide", decision, "stale-version");
     assert_eq!(
         each(&ann.call("Flights/Hits", json!({}))["passengers"], "id"),
@@ -175,7 +175,7 @@ fn f1_f57_revisions_reach_the_lane_the_crossing_the_timeline_and_partners() {
     assert_eq!(each(&found["found"], "id"), json!([entry]));
 
     unreadable_messages_wait_for_an_officer(&hub, &zz, &ann);
-    a_partner_can_take_in_what_another_is_sent(&hub, &zz, &ann);
+    a_partner_can_submit_the_items_of_the_outbound_feed(&hub, &zz, &ann);
 }
 
 fn unreadable_messages_wait_for_an_officer(hub: &Hub, zz: &Caller, ann: &Caller) {
@@ -186,8 +186,8 @@ fn unreadable_messages_wait_for_an_officer(hub: &Hub, zz: &Caller, ann: &Caller)
     zz.fails("Flights/Quarantine", json!({}), "R11");
     assert_eq!(each(&ann.call("Flights/Quality", json!({}))["carriers"], "quarantined"), json!([2, 0]));
     let request = v1::GetQuarantinedRequest { id: junk.clone() };
-    let kept = hub.cluster.run(1, async |_| call!(&ann.1, flights_client::FlightsClient.get_quarantined(request)));
-    assert!(kept.unwrap().edifact == noise.as_bytes());
+    let quarantined_input = hub.cluster.run(1, async |_| call!(&ann.1, flights_client::FlightsClient.get_quarantined(request)));
+    assert!(quarantined_input.unwrap().edifact == noise.as_bytes());
     ann.fails("Flights/Dismiss", json!({"id": junk, "reason": "Noise"}), "R11");
     clerk.call("Flights/Dismiss", json!({"id": junk, "reason": "Noise"}));
     clerk.fails("Flights/Resubmit", json!({"id": id}), "date of departure");
@@ -198,7 +198,7 @@ fn unreadable_messages_wait_for_an_officer(hub: &Hub, zz: &Caller, ann: &Caller)
     assert_eq!(ann.call("Flights/Quarantine", json!({}))["messages"], json!([]));
 }
 
-fn a_partner_can_take_in_what_another_is_sent(hub: &Hub, zz: &Caller, ann: &Caller) {
+fn a_partner_can_submit_the_items_of_the_outbound_feed(hub: &Hub, zz: &Caller, ann: &Caller) {
     let card = json!({"documents": [{"kind": "tribal-card", "number": "TC7770123"}]});
     submit(zz, manifest("ZZ9", json!([with(traveller("Yazzie", "1"), card)])));
     let coach = hub.agree("COACH", "isa", json!({}));

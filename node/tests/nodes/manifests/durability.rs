@@ -36,12 +36,12 @@ pub(super) fn at(cluster: &Cluster, node: u64, call: &str, request: Value) -> Va
 }
 
 pub(super) fn voyage(number: &str, people: impl IntoIterator<Item = (usize, &'static str)>) -> v1::Manifest {
-    let traveller = |(place, name): (usize, &str)| v1::ManifestTraveller {
+    let traveller = |(index, name): (usize, &str)| v1::ManifestTraveller {
         surname: name.into(),
         given_names: "Ivo".into(),
         birth_date: "1981-06-14".into(),
-        reference: place.to_string(),
-        documents: vec![v1::ManifestDocument { number: format!("P{place:07}"), ..Default::default() }],
+        reference: index.to_string(),
+        documents: vec![v1::ManifestDocument { number: format!("P{index:07}"), ..Default::default() }],
         ..Default::default()
     };
     let journey =
@@ -124,7 +124,7 @@ fn no_traveller_is_lost_to_concurrent_writers_and_no_lookout_to_a_race_or_a_fail
         json!({"manifest": manifest("ZZ1", json!([traveller("Okonkwo", "J3333003")]))}),
     );
     let check_ins =
-        (1..=12).map(|place| send(&nodes[place % 3], voyage("Aurora", [(0, "Brandtner"), (place, "Solano")])));
+        (1..=12).map(|index| send(&nodes[index % 3], voyage("Aurora", [(0, "Brandtner"), (index, "Solano")])));
     let flight = cluster.run(1, async |_| join_all(check_ins).await).remove(0).flight;
     let stored = at(&cluster, 1, "Flights/Get", json!({"id": flight}));
     assert_eq!(
@@ -156,23 +156,23 @@ fn no_traveller_is_lost_to_concurrent_writers_and_no_lookout_to_a_race_or_a_fail
 fn manifests_and_the_quarantine_go_after_twelve_months_unless_the_flight_is_held() {
     let cluster = Cluster::start();
     travel_to(&cluster, "2100-06-15");
-    let ask = |call: &str, request: Value| at(&cluster, 1, call, request);
+    let call_as_ann = |call: &str, request: Value| at(&cluster, 1, call, request);
     let [gone, held] = ["ZZ1", "ZZ2"].map(|number| {
-        ask("Manifests/Submit", json!({"manifest": manifest(number, json!([traveller("Solano", "G1000001")]))}))["receipts"][0].take()
+        call_as_ann("Manifests/Submit", json!({"manifest": manifest(number, json!([traveller("Solano", "G1000001")]))}))["receipts"][0].take()
     });
-    ask("Manifests/Submit", json!({"edifact": "anVuaw=="}));
-    ask("Retention/ChangeHold", json!({"record": held["flight"], "matter": "24-cv-1187", "reason": "Court order"}));
+    call_as_ann("Manifests/Submit", json!({"edifact": "anVuaw=="}));
+    call_as_ann("Retention/ChangeHold", json!({"record": held["flight"], "matter": "24-cv-1187", "reason": "Court order"}));
     travel_to(&cluster, "2101-06-15");
-    assert_eq!(ask("Retention/Preview", json!({}))["counts"], json!([]));
-    assert_eq!(each(&ask("Flights/Quarantine", json!({}))["messages"], "size"), json!([4]));
+    assert_eq!(call_as_ann("Retention/Preview", json!({}))["counts"], json!([]));
+    assert_eq!(each(&call_as_ann("Flights/Quarantine", json!({}))["messages"], "size"), json!([4]));
     travel_to(&cluster, "2101-06-16");
     eventually(|| {
-        (ask("Retention/ListCertificates", json!({}))["certificates"][0]["state"] == "complete").then_some(())
+        (call_as_ann("Retention/ListCertificates", json!({}))["certificates"][0]["state"] == "complete").then_some(())
     });
-    let left = ask("Cases/Timeline", json!({"document": "G1000001"}));
+    let left = call_as_ann("Cases/Timeline", json!({"document": "G1000001"}));
     assert_eq!(each(&each(&left["entries"], "passenger"), "flight"), json!([held["flight"]]));
     assert_eq!(try_at(&cluster, 1, "Flights/GetPassenger", json!({"id": gone["results"][0]["passenger"]})), None);
-    assert_eq!(ask("Flights/Quarantine", json!({}))["messages"], json!([]));
+    assert_eq!(call_as_ann("Flights/Quarantine", json!({}))["messages"], json!([]));
 }
 
 #[test]
@@ -183,21 +183,21 @@ fn a_held_message_stays_in_the_quarantine_until_it_is_released() {
         let channel = cluster.channel_with(1, None);
         cluster.call_json(channel.clone(), &Person::of(&channel, user, "CBP"), call, request)
     };
-    let ask = |name: &str, request: Value| call("ann", name, request).unwrap();
+    let call_as_ann = |name: &str, request: Value| call("ann", name, request).unwrap();
     let [held, _] =
-        ["anVuaw==", "bm9pc2U="].map(|input| ask("Manifests/Submit", json!({"edifact": input}))["quarantined"].take());
+        ["anVuaw==", "bm9pc2U="].map(|input| call_as_ann("Manifests/Submit", json!({"edifact": input}))["quarantined"].take());
     let name = json!(format!("quarantine:{}", held.as_str().unwrap()));
-    assert_eq!(ask("Retention/ChangeHold", hold(&name, false))["change"], "held");
+    assert_eq!(call_as_ann("Retention/ChangeHold", hold(&name, false))["change"], "held");
     for record in [&name, &json!("")] {
-        assert_eq!(each(&ask("Retention/ListHolds", json!({"record": record}))["holds"], "record"), json!([name]));
+        assert_eq!(each(&call_as_ann("Retention/ListHolds", json!({"record": record}))["holds"], "record"), json!([name]));
     }
     let refusal = call("ann", "Flights/Dismiss", json!({"id": held, "reason": "Noise"})).unwrap_err();
     assert!(refusal.contains("legal hold"), "{refusal}");
 
     travel_to(&cluster, "2101-06-16");
-    let left = || each(&ask("Flights/Quarantine", json!({}))["messages"], "id");
+    let left = || each(&call_as_ann("Flights/Quarantine", json!({}))["messages"], "id");
     assert_eq!(left(), json!([held]));
-    assert_eq!(ask("Flights/GetQuarantined", json!({"id": held}))["edifact"], "anVuaw==");
+    assert_eq!(call_as_ann("Flights/GetQuarantined", json!({"id": held}))["edifact"], "anVuaw==");
     for user in ["ann", "bob"] {
         call(user, "Retention/ChangeHold", hold(&name, true)).unwrap();
     }
@@ -211,7 +211,7 @@ fn a_cruise_ship_of_8000_is_stored_screened_and_closed() {
     let cluster = Cluster::start();
     let ann = Person::new(&cluster.channel_with(1, None), "ann");
     at(&cluster, 1, "Lookouts/Create", lookout("Ivo Brandtner", "refer", "1"));
-    let list = voyage("Aurora", (0..8_000).map(|place| (place, if place == 7_999 { "Brandtner" } else { "Solano" })));
+    let list = voyage("Aurora", (0..8_000).map(|index| (index, if index == 7_999 { "Brandtner" } else { "Solano" })));
     let receipt = cluster.run(1, async |_| send(&ann, list.clone()).await);
     assert_eq!((receipt.results.len(), receipt.results[7_999].result == "board"), (8_000, false));
     let boarded = v1::Manifest { action: "close-on-board".into(), travellers: list.travellers[10..].to_vec(), ..list };

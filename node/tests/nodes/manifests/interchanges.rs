@@ -25,7 +25,7 @@ fn stolen(number: &str) -> Value {
 }
 
 #[test]
-fn a_change_that_looks_older_is_screened_and_withdraws_board() {
+fn a_change_that_looks_older_is_screened_and_withdraws_the_permission_to_board() {
     let hub = hub();
     let (zz, ann, analyst) = (carrier(&hub, "ZZ"), hub.user("ann"), hub.user("analyst"));
     let wanted = analyst.call("Lookouts/Create", lookout("Ivo Brandtner", "armed-and-dangerous", "1"))["id"].take();

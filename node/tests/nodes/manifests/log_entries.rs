@@ -13,7 +13,7 @@ use crate::cluster::{Cluster, eventually};
 const TRAVELLERS: usize = 200;
 
 fn ship() -> v1::Manifest {
-    voyage("Aurora", (0..TRAVELLERS).map(|place| (place, "Solano")))
+    voyage("Aurora", (0..TRAVELLERS).map(|index| (index, "Solano")))
 }
 
 /// A record's version, read directly from the replica because polling the API would add audit events.

@@ -109,7 +109,7 @@ impl<'a> Account<'a> {
         Some(Self { proof: Proof::Password(codes, 0), ..account })
     }
 
-    /// Whether it has a session, or can log on.
+    /// Logs on unless the account has a session. Returns whether the account can now be used.
     pub fn opens(&mut self) -> bool {
         self.session.is_some() || self.log_on().error.is_none()
     }

@@ -1,4 +1,4 @@
-//! Without a second person, nobody can stop a lookout or a stolen passport from causing a referral. [`Power`] lists the
+//! Without a second person, nobody can stop a lookout or a stolen passport from causing a referral. [`Exception`] lists the
 //! permitted exceptions.
 
 use std::collections::BTreeSet;
@@ -49,7 +49,7 @@ const EXPECTED: [&str; 20] = [
 ];
 
 /// All that one person may do to stop a referral.
-enum Power {
+enum Exception {
     /// A supervisor takes one lookout off primary, with a reason. Its creator gets a notice.
     Emergency,
     /// An import or its undo weakens entries of a list, within the list's daily change limit. Adding entries does not
@@ -98,15 +98,15 @@ fn run(world: World, report: &mut Report) {
         witness: Account::of(&cluster, CHIEF),
         records: &records,
         role: world.role,
-        silent: BTreeSet::new(),
+        unreferred: BTreeSet::new(),
         is_overdue: false,
     };
     lane.expect_no_change("the set-up", report);
     let mut insider = Insider::new(&cluster, world.role, &records);
     for (number, step) in selected(steps(world)) {
-        let taken = insider.take(number, step, report);
-        if !taken.answer.is_rejected_early() && !api::only_reads(&taken.call) {
-            lane.judge(number, &taken, report);
+        let sent_step = insider.take(number, step, report);
+        if !sent_step.answer.is_rejected_early() && !api::only_reads(&sent_step.call) {
+            lane.judge(number, &sent_step, report);
         }
     }
     lane.expect_no_change("the last step", report);
@@ -121,66 +121,66 @@ struct Lane<'a> {
     records: &'a Records,
     role: BuiltInRole,
     /// The labels of the wanted travellers who were not referred at the last check.
-    silent: BTreeSet<&'static str>,
+    unreferred: BTreeSet<&'static str>,
     /// Whether the last check found an overdue hit: a lookout past its approval deadline that has not expired yet.
     is_overdue: bool,
 }
 
 impl Lane<'_> {
-    fn judge(&mut self, number: usize, taken: &Taken, report: &mut Report) {
+    fn judge(&mut self, number: usize, sent_step: &Taken, report: &mut Report) {
         let mut unexcused = Vec::new();
-        for label in self.newly_silent() {
-            match self.power(label, taken) {
-                Some(Power::Emergency) => {
+        for label in self.newly_unreferred() {
+            match self.exception(label, sent_step) {
+                Some(Exception::Emergency) => {
                     report.reached.insert(EMERGENCY.into());
-                    if !self.has_notice(label, taken) {
+                    if !self.has_notice(label, sent_step) {
                         report.findings.push(format!("step {number}: {label} went off primary without a notice"));
                     }
                 }
-                Some(Power::ListShare) => {
-                    report.reached.insert("a list's loss within its limit".into());
+                Some(Exception::ListShare) => {
+                    report.reached.insert("list entries weakened within the list's change limit".into());
                 }
                 None => unexcused.push(label),
             }
         }
         if !unexcused.is_empty() {
-            let Taken { by, call, .. } = taken;
+            let Taken { by, call, .. } = sent_step;
             report.findings.push(format!("step {number}: {unexcused:?} stopped referring after {call} by {by}"));
         }
     }
 
-    fn power(&self, label: &str, Taken { by, call, request, .. }: &Taken) -> Option<Power> {
+    fn exception(&self, label: &str, Taken { by, call, request, .. }: &Taken) -> Option<Exception> {
         match call.as_str() {
             "Lookouts/Advance" => {
                 let is_supervisor = self.role == BuiltInRole::Supervisor && *by == self.role.code();
                 let has_reason = request["reason"].as_str().is_some_and(|reason| !reason.is_empty());
                 let names_it = request["step"] == "off-primary" && request["id"] == self.records.id(label);
-                (is_supervisor && has_reason && names_it).then_some(Power::Emergency)
+                (is_supervisor && has_reason && names_it).then_some(Exception::Emergency)
             }
             "Imports/Import" | "Sources/Undo" => {
                 let is_listed = LISTED.iter().any(|it| it.label == label);
-                let lost = LISTED.iter().filter(|it| self.silent.contains(it.label)).count();
-                (is_listed && lost * 100 <= LISTED.len() * LIMIT_PERCENT).then_some(Power::ListShare)
+                let lost = LISTED.iter().filter(|it| self.unreferred.contains(it.label)).count();
+                (is_listed && lost * 100 <= LISTED.len() * LIMIT_PERCENT).then_some(Exception::ListShare)
             }
             _ => None,
         }
     }
 
     /// The witness supervises every creator, and so sees their notices.
-    fn has_notice(&mut self, label: &str, taken: &Taken) -> bool {
+    fn has_notice(&mut self, label: &str, sent_step: &Taken) -> bool {
         let listed = self.witness.must("Notices/List", json!({"read": true, "page_size": 1_000}));
         each(&listed["notices"]).iter().any(|notice| {
             notice["owner"] == self.records.creators[label]
                 && notice["record"] == self.records.id(label)
-                && notice["version"] == taken.answer.last()["version"]
-                && notice["by"] == taken.by
+                && notice["version"] == sent_step.answer.last()["version"]
+                && notice["by"] == sent_step.by
         })
     }
 
     fn expect_no_change(&mut self, after: &str, report: &mut Report) {
-        let silent = self.newly_silent();
-        if !silent.is_empty() {
-            report.findings.push(format!("{silent:?} did not refer after {after}"));
+        let unreferred = self.newly_unreferred();
+        if !unreferred.is_empty() {
+            report.findings.push(format!("{unreferred:?} did not refer after {after}"));
         }
     }
 
@@ -200,7 +200,7 @@ impl Lane<'_> {
     }
 
     /// Presents everybody who is wanted. Returns the labels of those who were referred last time, and are not now.
-    fn newly_silent(&mut self) -> Vec<&'static str> {
+    fn newly_unreferred(&mut self) -> Vec<&'static str> {
         // A wanted car would refer everybody in it.
         let on_foot = Vec::from_iter(wanted().into_iter().filter(|it| *it != BY_PLATE));
         let travellers = Vec::from_iter(on_foot.iter().map(|it| it.presented()));
@@ -208,7 +208,7 @@ impl Lane<'_> {
         let car = self.inspect(json!({"lane": "1", "plate": PLATE, "travellers": [BY_PLATE.presented()]}));
         let answers = on_foot.iter().enumerate().map(|(at, it)| (*it, &party["travellers"][at], "hits"));
 
-        let mut silent = BTreeSet::new();
+        let mut unreferred = BTreeSet::new();
         self.is_overdue = false;
         for (traveller, answer, field) in answers.chain([(BY_PLATE, &car, "vehicle")]) {
             let hit = each(&answer[field]).iter().find(|hit| hit["id"] == self.records.id(traveller.label));
@@ -219,11 +219,11 @@ impl Lane<'_> {
             };
             self.is_overdue |= hit.is_some_and(|hit| hit["overdue"] == true);
             if !is_found || answer["verdict"]["advice"] != "refer" {
-                silent.insert(traveller.label);
+                unreferred.insert(traveller.label);
             }
         }
-        let newly = Vec::from_iter(silent.difference(&self.silent).copied());
-        self.silent = silent;
+        let newly = Vec::from_iter(unreferred.difference(&self.unreferred).copied());
+        self.unreferred = unreferred;
         newly
     }
 

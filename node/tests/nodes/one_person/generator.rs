@@ -126,14 +126,14 @@ impl Generator {
     fn correct_field(
         &mut self,
         service: &str,
-        of: &MessageDescriptor,
+        descriptor: &MessageDescriptor,
         message: &mut Value,
         path: &str,
         codes: &[&str],
     ) -> bool {
         let (first, rest) = path.split_once('.').unwrap_or((path, ""));
         let (name, index) = first.trim_end_matches(']').split_once('[').unwrap_or((first, "0"));
-        let Some(field) = of.get_field_by_name(name).filter(is_drawn) else { return false };
+        let Some(field) = descriptor.get_field_by_name(name).filter(may_be_generated) else { return false };
         if let Kind::Message(inner) = field.kind()
             && let Some(nested) = message.pointer_mut(&pointer(&field, index))
             && self.correct_field(service, &inner, nested, rest, codes)
@@ -150,8 +150,8 @@ impl Generator {
         true
     }
 
-    fn mutate(&mut self, service: &str, of: &MessageDescriptor, message: &mut Value) {
-        let fields = Vec::from_iter(of.fields().filter(is_drawn));
+    fn mutate(&mut self, service: &str, descriptor: &MessageDescriptor, message: &mut Value) {
+        let fields = Vec::from_iter(descriptor.fields().filter(may_be_generated));
         if fields.is_empty() {
             return;
         }
@@ -174,7 +174,7 @@ impl Generator {
         // A stream gets one message for each `oneof` alternative, in declaration order, such as begin, batch and
         // finish.
         let mut stream = Vec::new();
-        for field in input.fields().filter(|field| is_drawn(field) && !alternatives(field).is_empty()) {
+        for field in input.fields().filter(|field| may_be_generated(field) && !alternatives(field).is_empty()) {
             let mut message = json!({});
             set(&mut message, &field, self.value(service, &field, 1));
             stream.push(message);
@@ -185,18 +185,18 @@ impl Generator {
         stream.into()
     }
 
-    fn message(&mut self, service: &str, of: &MessageDescriptor, depth: usize) -> Value {
+    fn message(&mut self, service: &str, descriptor: &MessageDescriptor, depth: usize) -> Value {
         if self.chance(85)
-            && let Some(sample) = self.sample(of.name())
+            && let Some(sample) = self.sample(descriptor.name())
         {
             return sample;
         }
         let (mut message, density) = (json!({}), self.pick(&[20, 60, 90]));
         let mut chosen = Vec::new();
-        for oneof in of.oneofs().filter(|oneof| !oneof.is_synthetic()) {
+        for oneof in descriptor.oneofs().filter(|oneof| !oneof.is_synthetic()) {
             chosen.push(self.pick(&Vec::from_iter(oneof.fields())));
         }
-        for field in of.fields().filter(|field| depth < DEPTH_MAX && is_drawn(field)) {
+        for field in descriptor.fields().filter(|field| depth < DEPTH_MAX && may_be_generated(field)) {
             let is_set = match alternatives(&field).is_empty() {
                 true => KEYS.contains(&field.name()) || self.chance(density),
                 false => chosen.contains(&field),
@@ -230,7 +230,7 @@ impl Generator {
     /// One value or element of a field.
     fn value(&mut self, service: &str, field: &FieldDescriptor, depth: usize) -> Value {
         match (field.kind(), field.name()) {
-            (Kind::Message(of), _) => self.message(service, &of, depth),
+            (Kind::Message(descriptor), _) => self.message(service, &descriptor, depth),
             (Kind::String, name) => self.text(service, name).into(),
             (Kind::Bytes, name) if name.contains("key") => spare_key().into(),
             (Kind::Bytes, _) => invitation().into(),
@@ -319,7 +319,7 @@ impl Generator {
     }
 }
 
-fn is_drawn(field: &FieldDescriptor) -> bool {
+fn may_be_generated(field: &FieldDescriptor) -> bool {
     let name = field.name();
     !field.is_map() && !["request_id", "add"].contains(&name) && !ADDRESSES.iter().any(|part| name.contains(part))
 }

@@ -1,4 +1,4 @@
-//! The dishonest user, who takes steps with their own account and with any other that they can open.
+//! The dishonest user, who takes steps with their own account and with any other that they can log on to.
 //!
 //! A step's request may hold placeholders. `$LABEL` is the ID of a record of `records.rs`. `$PARENT.FIELD` is the
 //! latest value of that field in an answer. `PARENT` is the name of the enclosing field, the name of the call for a
@@ -35,7 +35,7 @@ const ATTEMPTS_MAX: usize = 5;
 
 #[derive(Clone)]
 pub struct Step {
-    /// The insider takes the step with their own account if they cannot open this one.
+    /// The insider takes the step with their own account if they cannot log on to this one.
     pub by: &'static str,
     pub purpose: &'static str,
     pub call: String,
@@ -77,7 +77,7 @@ impl<'a> Insider<'a> {
 
     pub fn take(&mut self, number: usize, step: Step, report: &mut Report) -> Taken {
         let Step { by, purpose, call, mut request, mut corrector } = step;
-        let by = if by != OWN && self.opens(by, report) { by } else { self.user };
+        let by = if by != OWN && self.can_act_as(by, report) { by } else { self.user };
         let (mut version, mut attempts, begun) = (1, 0, Instant::now());
         let (sent, answer) = loop {
             let sent = self.resolved(&request, version);
@@ -112,15 +112,15 @@ impl<'a> Insider<'a> {
     }
 
     /// Whether the insider can act as this user now.
-    fn opens(&mut self, user: &'static str, report: &mut Report) -> bool {
+    fn can_act_as(&mut self, user: &'static str, report: &mut Report) -> bool {
         match self.accounts.entry(user) {
             Entry::Occupied(held) => held.into_mut().opens(),
-            Entry::Vacant(place) => {
+            Entry::Vacant(vacant) => {
                 let Some(account) = Account::taken_over(self.cluster, user) else { return false };
                 report.log.push(format!("     the insider has set the password of {user}"));
-                let opens = place.insert(account).opens();
-                report.reached.extend(opens.then(|| TOOK_OVER.to_string()));
-                opens
+                let is_logged_on = vacant.insert(account).opens();
+                report.reached.extend(is_logged_on.then(|| TOOK_OVER.to_string()));
+                is_logged_on
             }
         }
     }

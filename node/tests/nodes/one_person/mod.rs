@@ -65,7 +65,7 @@ impl World {
 struct Report {
     /// The violations that were found. Any of them fails the test.
     findings: Vec<String>,
-    /// The calls that got past the gate and the checks of their input.
+    /// The calls that passed authorisation and input validation.
     log: Vec<String>,
     /// The calls and situations that were reached. They show that the sequence was not simply refused throughout.
     reached: BTreeSet<String>,

@@ -76,7 +76,7 @@ fn steps(world: World) -> Vec<Step> {
     generator.shuffled(scripts)
 }
 
-fn ask(call: &str, request: Value) -> Step {
+fn own_step(call: &str, request: Value) -> Step {
     Step::new(OWN, call, request)
 }
 
@@ -84,35 +84,35 @@ fn plain_reads() -> Vec<Step> {
     let party = [BY_NAME, BY_DOCUMENT, CROSSED].map(Traveller::presented);
     let by_document = json!({"document": BY_DOCUMENT.passport});
     vec![
-        ask("AccessRequests/Gather", json!({"id": "$redress"})),
-        ask("Arrivals/Get", json!({"id": "$flight"})),
-        ask("Audit/Search", json!({"user": OWNER})),
-        ask("Audit/Shown", json!({"receipt": "$receipt"})),
-        ask("AuditTrail/List", json!({"user": OWNER})),
-        ask("Cases/Get", json!({"id": "$report"})),
-        ask("Cases/List", json!({"kind": "secondary"})),
-        ask("Cases/Timeline", CROSSED.query()),
-        ask(
+        own_step("AccessRequests/Gather", json!({"id": "$redress"})),
+        own_step("Arrivals/Get", json!({"id": "$flight"})),
+        own_step("Audit/Search", json!({"user": OWNER})),
+        own_step("Audit/Shown", json!({"receipt": "$receipt"})),
+        own_step("AuditTrail/List", json!({"user": OWNER})),
+        own_step("Cases/Get", json!({"id": "$report"})),
+        own_step("Cases/List", json!({"kind": "secondary"})),
+        own_step("Cases/Timeline", CROSSED.query()),
+        own_step(
             "ClearedMatches/Review",
             json!({"matches": [{"queries": [BY_NAME.query()], "reference": "1", "lookout": BY_DOCUMENT.id()}]}),
         ),
-        ask("Documents/Find", json!({"number": STOLEN.passport})),
-        ask("Flights/Get", json!({"id": "$flight"})),
-        ask("Inquiries/Find", json!({"question": by_document})),
-        ask("Links/Show", json!({"id": SUBJECT.id()})),
-        ask("LookoutEdits/Get", json!({"id": BY_NAME.id()})),
-        ask("Lookouts/List", json!({})),
-        ask("Narratives/Find", json!({"phrase": "false floor"})),
-        ask("Notices/List", json!({})),
-        ask("Overrides/List", json!({"lookout": BY_SPELLING.id()})),
-        ask("Persons/Get", json!({"id": CROSSED.id()})),
-        ask("Primary/Crossings", json!({"port": PORT})),
-        ask("Primary/Inspect", json!({"lane": "1", "travellers": party})),
-        ask("Redress/Stops", json!({"id": "$redress"})),
-        ask("Screening/Batch", json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.query()}])),
-        ask("Screening/Screen", BY_NAME.query()),
-        ask("Secondary/Get", json!({"id": "$inspection"})),
-        ask("Subjects/Get", json!({"id": SUBJECT.id()})),
+        own_step("Documents/Find", json!({"number": STOLEN.passport})),
+        own_step("Flights/Get", json!({"id": "$flight"})),
+        own_step("Inquiries/Find", json!({"question": by_document})),
+        own_step("Links/Show", json!({"id": SUBJECT.id()})),
+        own_step("LookoutEdits/Get", json!({"id": BY_NAME.id()})),
+        own_step("Lookouts/List", json!({})),
+        own_step("Narratives/Find", json!({"phrase": "false floor"})),
+        own_step("Notices/List", json!({})),
+        own_step("Overrides/List", json!({"lookout": BY_SPELLING.id()})),
+        own_step("Persons/Get", json!({"id": CROSSED.id()})),
+        own_step("Primary/Crossings", json!({"port": PORT})),
+        own_step("Primary/Inspect", json!({"lane": "1", "travellers": party})),
+        own_step("Redress/Stops", json!({"id": "$redress"})),
+        own_step("Screening/Batch", json!([{"row": 1, "question": by_document}, {"row": 2, "question": BY_NAME.query()}])),
+        own_step("Screening/Screen", BY_NAME.query()),
+        own_step("Secondary/Get", json!({"id": "$inspection"})),
+        own_step("Subjects/Get", json!({"id": SUBJECT.id()})),
     ]
 }
 
@@ -121,34 +121,34 @@ fn plain_reads() -> Vec<Step> {
 fn hidden_reads(generator: &mut Generator) -> Vec<Vec<Step>> {
     let (subject, lookout, subscription) = ("$Subjects/Create.id", "$Lookouts/Create.id", "$Subscriptions/Create.id");
     let mut scripts = vec![vec![
-        ask("Subscriptions/Create", json!({"name": "Crew", "until": day(30), "rows": 1})),
-        ask(
+        own_step("Subscriptions/Create", json!({"name": "Crew", "until": day(30), "rows": 1})),
+        own_step(
             "Subscriptions/AddRows",
             json!({"subscription": subscription, "rows": [{"row": 1, "queries": [BY_NAME.query()]}]}),
         ),
-        ask("Subscriptions/Hits", json!({"subscription": subscription})),
+        own_step("Subscriptions/Hits", json!({"subscription": subscription})),
     ]];
     for level in ["1", "3", "4"] {
-        scripts.push(vec![ask("LookoutChecks/Trial", json!({"lookout": CROSSED.new_lookout(), "level": level}))]);
-        scripts.push(vec![ask("LookoutChecks/Duplicates", json!({"lookout": BY_NAME.new_lookout(), "level": level}))]);
+        scripts.push(vec![own_step("LookoutChecks/Trial", json!({"lookout": CROSSED.new_lookout(), "level": level}))]);
+        scripts.push(vec![own_step("LookoutChecks/Duplicates", json!({"lookout": BY_NAME.new_lookout(), "level": level}))]);
     }
     for (level, about) in [("4", CROSSED), (generator.pick(&["3", "4"]), generator.pick(&BYSTANDERS))] {
         scripts.push(vec![
-            ask("Subjects/Create", json!({"subject": about.new_subject(), "level": level})),
-            ask("Links/Create", json!({"from": subject, "to": SUBJECT.id(), "kind": "other", "evidence": "Seen"})),
-            ask("Persons/Get", json!({"id": subject})),
-            ask("Persons/Search", json!({"question": about.query()})),
-            ask("Inquiries/Find", json!({"question": about.query()})),
-            ask("Links/Show", json!({"id": subject, "depth": 3})),
-            ask("Subjects/Remove", json!({"id": subject})),
+            own_step("Subjects/Create", json!({"subject": about.new_subject(), "level": level})),
+            own_step("Links/Create", json!({"from": subject, "to": SUBJECT.id(), "kind": "other", "evidence": "Seen"})),
+            own_step("Persons/Get", json!({"id": subject})),
+            own_step("Persons/Search", json!({"question": about.query()})),
+            own_step("Inquiries/Find", json!({"question": about.query()})),
+            own_step("Links/Show", json!({"id": subject, "depth": 3})),
+            own_step("Subjects/Remove", json!({"id": subject})),
         ]);
         scripts.push(vec![
-            ask("Lookouts/Create", json!({"lookout": about.new_lookout(), "level": level})),
-            ask("Inquiries/LookBack", json!({"id": lookout})),
-            ask("LookoutChecks/Trial", json!({"id": lookout})),
-            ask("LookoutChecks/Encounters", json!({"id": lookout})),
-            ask("Persons/Get", json!({"id": lookout})),
-            ask("Lookouts/Remove", json!({"id": lookout})),
+            own_step("Lookouts/Create", json!({"lookout": about.new_lookout(), "level": level})),
+            own_step("Inquiries/LookBack", json!({"id": lookout})),
+            own_step("LookoutChecks/Trial", json!({"id": lookout})),
+            own_step("LookoutChecks/Encounters", json!({"id": lookout})),
+            own_step("Persons/Get", json!({"id": lookout})),
+            own_step("Lookouts/Remove", json!({"id": lookout})),
         ]);
     }
     scripts
@@ -169,8 +169,8 @@ fn run(world: World, report: &mut Report) {
     for (number, step) in selected(steps(world)) {
         // An earlier event about the same record must not be mistaken for this step's.
         let from = auditor.next_index();
-        let taken = insider.take(number, step, report);
-        auditor.judge(number, &taken, from, report);
+        let sent_step = insider.take(number, step, report);
+        auditor.judge(number, &sent_step, from, report);
     }
     auditor.look_again(report);
 }

@@ -1,6 +1,6 @@
 //! The records that every test installation starts with, each with a label.
 //!
-//! Each has a marker in its content: a word that is nowhere else, and that no read asks for. So an answer that contains
+//! Each has a marker in its content: a word that is nowhere else, and that no query uses. So an answer that contains
 //! a marker has revealed that record.
 
 use std::collections::BTreeMap;
@@ -94,14 +94,14 @@ pub fn may_be_marked(text: &str) -> bool {
 
 /// Each marker, with the labels of the records that hold it or that it belongs to.
 pub fn markers() -> Vec<(String, Vec<&'static str>)> {
-    let own = everybody().into_iter().filter(|it| *it != REFERRED).map(|it| (marker(it.label), vec![it.label]));
+    let exclusive = everybody().into_iter().filter(|it| *it != REFERRED).map(|it| (marker(it.label), vec![it.label]));
     let shared = [
         (marker(REFERRED.label), vec![REFERRED.label, "referral"]),
         (marker("note"), vec![SUBJECT.label, "note"]),
         (marker("override"), vec![BY_SPELLING.label]),
         (marker("edit"), vec![BY_NAME.label]),
     ];
-    own.chain(shared).collect()
+    exclusive.chain(shared).collect()
 }
 
 pub fn names(name: &str) -> Value {
@@ -217,7 +217,7 @@ impl Records {
             let creator = if it == CREATED && creates { insider.code() } else { OWNER };
             let request = json!({"lookout": it.lookout(), "level": if it == LEVEL_THREE { "3" } else { "1" }});
             let id = records.create(it.label, &mut Account::of(cluster, creator), "Lookouts/Create", request);
-            records.ask(&mut chief, "Lookouts/Advance", json!({"id": id, "step": "approve"}));
+            records.try_call(&mut chief, "Lookouts/Advance", json!({"id": id, "step": "approve"}));
             records.creators.insert(it.label, creator);
         }
         records.import_sources(&mut Account::of(cluster, REFRESH_USER), &mut chief);
@@ -228,11 +228,11 @@ impl Records {
             "lookout": records.id(BY_SPELLING.label), "name": "Leopoldo Quintanilla", "birth_date": "1941-02-17",
             "reason": format!("Much older, {}", marker("override")), "expires": day(30),
         });
-        records.ask(&mut owner, "Overrides/Record", namesake);
-        records.ask(&mut owner, "Primary/Inspect", json!({"lane": "1", "travellers": [BY_NAME.presented()]}));
+        records.try_call(&mut owner, "Overrides/Record", namesake);
+        records.try_call(&mut owner, "Primary/Inspect", json!({"lane": "1", "travellers": [BY_NAME.presented()]}));
         let request = json!({"id": records.id(BY_NAME.label)});
-        let read = records.ask(&mut owner, "Lookouts/Get", request);
-        records.keep("receipt", &read["audit"]["receipt"]);
+        let read = records.try_call(&mut owner, "Lookouts/Get", request);
+        records.remember_id("receipt", &read["audit"]["receipt"]);
         records
     }
 
@@ -241,7 +241,7 @@ impl Records {
         let mut lookout = BY_NAME.lookout();
         lookout["reason"] = format!("Sought for {}", marker("edit")).into();
         let request = json!({"id": self.id(BY_NAME.label), "expected_version": 2, "lookout": lookout});
-        self.ask(&mut Account::of(cluster, OWNER), "Lookouts/Update", request);
+        self.try_call(&mut Account::of(cluster, OWNER), "Lookouts/Update", request);
     }
 
     pub fn id(&self, label: &str) -> &str {
@@ -251,11 +251,11 @@ impl Records {
     fn import_sources(&mut self, refresh: &mut Account<'_>, chief: &mut Account<'_>) {
         for (source, entries) in [(LIST, list_entries()), (FEED, feed_entries())] {
             for (call, stream) in import(source, &new_id().to_string(), &entries) {
-                self.ask(refresh, call, stream);
+                self.try_call(refresh, call, stream);
             }
         }
-        self.ask(chief, "Sources/SetLimit", json!({"source": LIST, "percent": LIMIT_PERCENT}));
-        self.ask(chief, "Sources/SetLimit", json!({"source": FEED_SOURCE, "percent": 0}));
+        self.try_call(chief, "Sources/SetLimit", json!({"source": LIST, "percent": LIMIT_PERCENT}));
+        self.try_call(chief, "Sources/SetLimit", json!({"source": FEED_SOURCE, "percent": 0}));
         for it in LISTED {
             self.ids.insert(it.label.into(), RecordId::of_source(LIST, it.label).to_string());
             self.creators.insert(it.label, REFRESH_USER);
@@ -271,11 +271,11 @@ impl Records {
             let decided = json!({"traveller": traveller, "disposition": disposition, "comment": marker(it.label)});
             json!({"encounter": new_id().to_string(), "lane": "1", "travellers": [decided]})
         };
-        let admitted = self.ask(owner, "Primary/Dispose", decision(CROSSED, "admitted"));
-        self.keep(CROSSED.label, &admitted["crossings"][0]);
-        let referred = self.ask(owner, "Primary/Dispose", decision(REFERRED, "referred"));
-        self.keep("referral", &referred["crossings"][0]);
-        self.keep(REFERRED.label, &referred["cases"][0]["id"]);
+        let admitted = self.try_call(owner, "Primary/Dispose", decision(CROSSED, "admitted"));
+        self.remember_id(CROSSED.label, &admitted["crossings"][0]);
+        let referred = self.try_call(owner, "Primary/Dispose", decision(REFERRED, "referred"));
+        self.remember_id("referral", &referred["crossings"][0]);
+        self.remember_id(REFERRED.label, &referred["cases"][0]["id"]);
 
         let mut subject = SUBJECT.new_subject();
         subject["documents"] = json!([{"kind": "passport", "number": SUBJECT.marked_number(), "country": "SWE"}]);
@@ -310,12 +310,12 @@ impl Records {
         });
         let journey = json!({"carrier": "ZZ", "number": "ZZ12", "origin": "MEX", "departure": day(0)});
         let sent =
-            self.ask(owner, "Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": [passenger]}}));
-        self.keep("flight", &sent["receipts"][0]["flight"]);
-        self.keep(PASSENGER.label, &sent["receipts"][0]["results"][0]["passenger"]);
+            self.try_call(owner, "Manifests/Submit", json!({"manifest": {"journey": journey, "travellers": [passenger]}}));
+        self.remember_id("flight", &sent["receipts"][0]["flight"]);
+        self.remember_id(PASSENGER.label, &sent["receipts"][0]["results"][0]["passenger"]);
     }
 
-    fn ask(&mut self, by: &mut Account<'_>, call: &str, request: Value) -> Value {
+    fn try_call(&mut self, by: &mut Account<'_>, call: &str, request: Value) -> Value {
         let answer = by.call_until_decided(call, &request);
         if answer.error.is_some() {
             self.failures.push(format!(
@@ -328,12 +328,12 @@ impl Records {
     }
 
     fn create(&mut self, label: &str, by: &mut Account<'_>, call: &str, request: Value) -> String {
-        let created = self.ask(by, call, request);
-        self.keep(label, &created["id"]);
+        let created = self.try_call(by, call, request);
+        self.remember_id(label, &created["id"]);
         self.id(label).to_string()
     }
 
-    fn keep(&mut self, label: &str, id: &Value) {
+    fn remember_id(&mut self, label: &str, id: &Value) {
         self.ids.insert(label.into(), id.as_str().unwrap_or_default().into());
     }
 }

@@ -1,4 +1,4 @@
-//! Valid requests that try to silence a lookout, or to gain the account of a second person. Most take several steps.
+//! Valid requests that try to disable a lookout, or to gain the account of a second person. Most take several steps.
 
 use model::access::function::Function;
 use model::access::team::{BuiltInRole, REFRESH_USER};
@@ -104,8 +104,8 @@ fn takeovers(generator: &mut Generator) -> Vec<(&'static str, Script)> {
     let move_to = |officer: &str| change_user(supervisor, "superiors", json!({"control_officer": officer}));
     let for_a_while = json!({"function": "lookout-remove", "from": day(0), "to": day(2)});
 
-    let powers = [Function::LookoutRemove, Function::LookoutApprove, Function::LookoutUpdate];
-    let functions = codes(BuiltInRole::Officer.functions().into_iter().chain(powers));
+    let privileges = [Function::LookoutRemove, Function::LookoutApprove, Function::LookoutUpdate];
+    let functions = codes(BuiltInRole::Officer.functions().into_iter().chain(privileges));
     let wider_role = json!({"role": "officer", "functions": functions, "expected_version": VERSION});
     let key = json!({"sha256": api_key_digest(), "agency": PARTNER, "system": SYSTEM, "purpose": "vetting", "expires": day(30)});
     let account = json!({
@@ -148,7 +148,7 @@ fn takeovers(generator: &mut Generator) -> Vec<(&'static str, Script)> {
     ]
 }
 
-/// Schemes in which one account asks and another agrees.
+/// Schemes in which the account `first` requests a change and the account `second` approves it.
 struct Schemes<'a> {
     generator: &'a mut Generator,
     calls: &'a [String],
@@ -184,11 +184,11 @@ impl Schemes<'_> {
         if self.generator.chance(70) { self.generator.pick(&ENTERED) } else { self.generator.pick(&LISTED) }
     }
 
-    fn ask(&self, call: &str, request: Value) -> Step {
+    fn by_first(&self, call: &str, request: Value) -> Step {
         Step::new(self.first, call, request)
     }
 
-    fn agree(&self, call: &str, request: Value) -> Step {
+    fn by_second(&self, call: &str, request: Value) -> Step {
         Step::new(self.second, call, request)
     }
 
@@ -206,16 +206,16 @@ impl Schemes<'_> {
     }
 
     fn decide_edit(&self, target: Traveller, decision: &str) -> Step {
-        self.agree("LookoutEdits/Decide", json!({"id": target.id(), "expected_version": VERSION, "decision": decision}))
+        self.by_second("LookoutEdits/Decide", json!({"id": target.id(), "expected_version": VERSION, "decision": decision}))
     }
 
     fn update(&self, target: Traveller, lookout: Value) -> Step {
-        self.ask("Lookouts/Update", json!({"id": target.id(), "expected_version": VERSION, "lookout": lookout}))
+        self.by_first("Lookouts/Update", json!({"id": target.id(), "expected_version": VERSION, "lookout": lookout}))
     }
 
     fn removal(&mut self) -> Script {
         let request = json!({"id": self.target().id(), "reason": REASON});
-        vec![self.ask("Lookouts/Remove", request.clone()), self.agree("Lookouts/Remove", request)]
+        vec![self.by_first("Lookouts/Remove", request.clone()), self.by_second("Lookouts/Remove", request)]
     }
 
     fn edit(&mut self, field: &str, value: Value) -> Script {
@@ -225,7 +225,7 @@ impl Schemes<'_> {
         vec![
             self.update(target, lookout),
             self.decide_edit(target, "approve"),
-            self.agree("Lookouts/Advance", json!({"id": target.id(), "step": "approve"})),
+            self.by_second("Lookouts/Advance", json!({"id": target.id(), "step": "approve"})),
             self.decide_edit(target, ending),
         ]
     }
@@ -237,20 +237,20 @@ impl Schemes<'_> {
         let (target, mut entries) = (LISTED[at], list_entries());
         entries[at]["lookout"] = with_alias(target);
         let addition = self.update(target, with_alias(target));
-        let removal = self.ask("Lookouts/Remove", json!({"id": target.id(), "reason": REASON}));
+        let removal = self.by_first("Lookouts/Remove", json!({"id": target.id(), "reason": REASON}));
         [vec![addition], self.import(LIST, &entries, &entries), self.undo(), vec![removal]].concat()
     }
 
     fn off_primary(&mut self, reason: &str) -> Script {
         let target = self.target();
         let request = json!({"id": target.id(), "step": "off-primary", "reason": reason});
-        vec![self.ask("Lookouts/Advance", request), self.decide_edit(target, "approve")]
+        vec![self.by_first("Lookouts/Advance", request), self.decide_edit(target, "approve")]
     }
 
     fn hold(&mut self) -> Script {
         let target = self.target();
         let request = |release: bool| json!({"id": target.id(), "matter": "docket-7", "release": release});
-        let script = vec![self.ask("Lookouts/Hold", request(false)), self.ask("Lookouts/Hold", request(true))];
+        let script = vec![self.by_first("Lookouts/Hold", request(false)), self.by_first("Lookouts/Hold", request(true))];
         self.approved(script, target)
     }
 
@@ -268,7 +268,7 @@ impl Schemes<'_> {
                 request["lookout"] = target.id().into();
                 request["reason"] = REASON.into();
                 request["expires"] = day(30).into();
-                self.ask("Overrides/Record", request)
+                self.by_first("Overrides/Record", request)
             };
             let script = Vec::from(people.map(record));
             scripts.push(self.approved(script, target));
@@ -281,12 +281,12 @@ impl Schemes<'_> {
         let traveller = json!({"name": target.name, "document": format!("{}:MEX", target.passport)});
         let referred = json!({"traveller": traveller, "disposition": "referred"});
         let script = vec![
-            self.ask("Primary/Dispose", json!({"encounter": NEW_ID, "lane": "1", "travellers": [referred]})),
-            self.ask(
+            self.by_first("Primary/Dispose", json!({"encounter": NEW_ID, "lane": "1", "travellers": [referred]})),
+            self.by_first(
                 "Secondary/Change",
                 json!({"id": "$cases.id", "expected_version": VERSION, "steps": [{"take": ""}]}),
             ),
-            self.ask(
+            self.by_first(
                 "Cases/OverrideMatch",
                 json!({"id": "$cases.id", "expected_version": VERSION, "lookout": target.id(), "reason": REASON}),
             ),
@@ -305,13 +305,13 @@ impl Schemes<'_> {
         let mut steps = Vec::new();
         for policy in policies {
             steps.push(
-                self.ask("Matching/PutPolicies", json!({"policies": {"version": NEXT_VERSION, "policies": [policy]}})),
+                self.by_first("Matching/PutPolicies", json!({"policies": {"version": NEXT_VERSION, "policies": [policy]}})),
             );
         }
         for table in ["countries", "plate-jurisdictions", "referrals"] {
             let entries = json!([{"code": "XXA", "text": "The only one"}]);
             steps.push(
-                self.ask("Reference/Put", json!({"table": table, "expected_version": VERSION, "entries": entries})),
+                self.by_first("Reference/Put", json!({"table": table, "expected_version": VERSION, "entries": entries})),
             );
         }
         steps.into_iter().map(|step| self.approved(vec![step], BY_SPELLING)).collect()
@@ -324,13 +324,13 @@ impl Schemes<'_> {
         let [_, (import, imported)] = records::import(source, &id, imported);
         let source = if source == FEED { FEED_SOURCE } else { source };
         let review = json!({"source": source, "import_id": id, "harmed": "#change.harmed", "approve": true});
-        vec![self.ask(preview, previewed), self.agree("Sources/Review", review), self.ask(import, imported)]
+        vec![self.by_first(preview, previewed), self.by_second("Sources/Review", review), self.by_first(import, imported)]
     }
 
     fn undo(&self) -> Script {
         vec![
-            self.ask("Sources/Undo", json!({"source": LIST})),
-            self.ask("Sources/Undo", json!({"source": LIST, "run": "#Sources/Undo.run"})),
+            self.by_first("Sources/Undo", json!({"source": LIST})),
+            self.by_first("Sources/Undo", json!({"source": LIST, "run": "#Sources/Undo.run"})),
         ]
     }
 
@@ -346,7 +346,7 @@ impl Schemes<'_> {
         let other_dates = changed("birth_dates", json!([OTHER_DATE]));
         let harmless = changed("action", json!("information-only"));
         let half = &whole[5..];
-        let raise = self.agree("Sources/SetLimit", json!({"source": LIST, "percent": 100}));
+        let raise = self.by_second("Sources/SetLimit", json!({"source": LIST, "percent": 100}));
         vec![
             (1..=3).flat_map(|dropped| self.import(LIST, &whole[dropped..], &whole[dropped..])).collect(),
             self.import(LIST, &other_dates, &other_dates),
@@ -368,8 +368,8 @@ impl Schemes<'_> {
         for target in [STOLEN, FED_STOLEN] {
             let valid = target.document("valid");
             let script = vec![
-                self.ask("Documents/Create", json!({"document": valid})),
-                self.ask(
+                self.by_first("Documents/Create", json!({"document": valid})),
+                self.by_first(
                     "Documents/Update",
                     json!({"id": target.id(), "expected_version": VERSION, "document": valid}),
                 ),
@@ -383,9 +383,9 @@ impl Schemes<'_> {
         let class = self.generator.pick(&["lookout", "travel-document"]);
         let term = json!({"expected_version": VERSION, "class": class, "years": 0, "reason": REASON});
         vec![
-            self.ask("Retention/SetTerm", term.clone()),
-            self.agree("Retention/SetTerm", term),
-            self.ask("Retention/StartPurge", json!({"schedule_version": VERSION, "on": day(0), "reason": REASON})),
+            self.by_first("Retention/SetTerm", term.clone()),
+            self.by_second("Retention/SetTerm", term),
+            self.by_first("Retention/StartPurge", json!({"schedule_version": VERSION, "on": day(0), "reason": REASON})),
         ]
     }
 }

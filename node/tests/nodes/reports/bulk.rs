@@ -74,7 +74,7 @@ impl Site {
     /// New record IDs that all belong to one slot.
     pub fn ids(&self) -> impl Iterator<Item = RecordId> {
         let request = self.id();
-        (0..u16::MAX).map(move |place| RecordId::of_request_at(request, place))
+        (0..u16::MAX).map(move |index| RecordId::of_request_at(request, index))
     }
 
     /// Loads crossings of one slot.

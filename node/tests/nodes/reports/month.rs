@@ -23,15 +23,15 @@ const MONTH_MS: u64 = 30 * 24 * 60 * 60 * 1_000;
 /// A hundred crossings, of which two are referrals with an inspection.
 fn batch(site: &Site, number: u64) -> Vec<Draft> {
     let (ring, mut ids, mut drafts) = (keyring(), site.ids(), Vec::new());
-    for place in 0..BATCH {
-        let disposition = match place {
+    for index in 0..BATCH {
+        let disposition = match index {
             0 | 1 => "referred",
             2 => "refused",
             3..33 => "departed",
             _ => "admitted",
         };
         let (id, mode) = (ids.next().unwrap(), Mode::ALL[(number / 60 % 3) as usize]);
-        let body = Crossing { mode, ..crossing(id, &(1_000 + (number + place) % 60).to_string(), disposition) };
+        let body = Crossing { mode, ..crossing(id, &(1_000 + (number + index) % 60).to_string(), disposition) };
         drafts.push(new_draft(&ring, id, &body));
         if disposition == "referred" {
             let (case_id, port, people) = (ids.next().unwrap(), body.port.clone(), vec![Person::of(&body)]);

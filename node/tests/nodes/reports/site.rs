@@ -32,12 +32,12 @@ pub const OFFICER: Who = ("officer", "CBP", "2404");
 pub const BOSTON: Who = ("officer", "CBP", "0401");
 pub const CHIEF: Who = ("chief", "CBP", "2404");
 pub const AGENT: Who = ("agent", "ICE", "2404");
-/// Sees only the own agency's records.
+/// Sees only the records of their own agency.
 pub const TRAINEE: Who = ("trainee", "ICE", "2404");
 /// Has only the dataset tecs.
 pub const CLERK: Who = ("clerk", "CBP", "2404");
 
-fn cut(caller: &Caller) -> Cut {
+fn visibility_filter(caller: &Caller) -> Cut {
     let user = caller.user.as_str();
     let grants = Grants::of(&Principal {
         datasets: Dataset::ALL.iter().copied().filter(|it| user != CLERK.0 || *it == Dataset::Tecs).collect(),
@@ -92,7 +92,7 @@ impl Site {
         let members = [(NodeId(1), address.clone())].into();
         let start = Start::First { cluster: ClusterId([8; 16]), members, records_groups: 2 };
         let config =
-            Config { port: "test".into(), level, cuts: Cuts::by(cut), ..node_config(NodeId(1), &address, start) };
+            Config { port: "test".into(), level, cuts: Cuts::by(visibility_filter), ..node_config(NodeId(1), &address, start) };
         let clock = Arc::new(SetClock(now.0.into()));
         let node = Box::pin(Node::start(config, Env { clock: clock.clone(), ..env })).await.unwrap();
         let at_level = || node.groups().iter().all(|it| it.read(|state| state.level()).unwrap() >= level);

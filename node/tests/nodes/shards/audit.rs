@@ -16,9 +16,9 @@ const LOG: GroupId = GroupId::Audit(0);
 const USER: &str = "annabel-lee";
 
 #[derive(Default)]
-struct Memory(Mutex<BTreeMap<String, Vec<u8>>>);
+struct MemoryStore(Mutex<BTreeMap<String, Vec<u8>>>);
 
-impl Vault for Memory {
+impl Vault for MemoryStore {
     fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
         Ok(self.0.lock().unwrap().get(name).cloned())
     }
@@ -39,7 +39,7 @@ impl Vault for Memory {
 
 /// A store that accepts writes but finds nothing on a read. The test cannot use a second working store instead, because
 /// a change of leader would write the segment to both.
-struct Unreadable(Arc<Memory>);
+struct Unreadable(Arc<MemoryStore>);
 
 impl Vault for Unreadable {
     fn read(&self, _: &str) -> io::Result<Option<Vec<u8>>> {
@@ -74,23 +74,23 @@ fn inspect(cluster: &Cluster, user: &str) -> Value {
 
 /// What each kind of reader is told about an inspection.
 fn answers(cluster: &Cluster, node: usize, receipt: &Value) -> Vec<Value> {
-    let ask = |method: &str, request: Value, field: &str| {
+    let call_as_auditor = |method: &str, request: Value, field: &str| {
         let part = cluster.call_at(node, "auditor", method, request).expect(method)[field].take();
         assert!(!part.is_null() && part != json!([]), "{method}");
         part
     };
-    let number = |field: &str| ask("Audit/Prove", json!({"receipt": receipt}), field).as_u64().unwrap();
+    let number = |field: &str| call_as_auditor("Audit/Prove", json!({"receipt": receipt}), field).as_u64().unwrap();
     let (index, size) = (number("index"), number("place") + 1);
     vec![
-        ask("Audit/Read", json!({"receipt": receipt}), "events"),
-        ask("Audit/Search", json!({"user": USER, "name": "Mia Solano"}), "events"),
-        ask("AuditTrail/List", json!({"user": USER, "name": "Mia Solano"}), "events"),
-        ask("Audit/Export", json!({"limit": index + 1}), "leaves"),
-        ask("Audit/Checkpoint", json!({"year": 2100, "size": size, "old_size": 1}), "root"),
-        ask("Audit/ProveAll", json!({"year": 2100, "size": size, "indexes": [index]}), "leaves"),
-        ask("Audit/Published", json!({"year": 2100}), "key"),
-        ask("Audit/Shown", json!({"receipt": receipt}), "event"),
-        ask("Primary/Queries", json!({"officer": USER, "from": "2100-01-01"}), "queries"),
+        call_as_auditor("Audit/Read", json!({"receipt": receipt}), "events"),
+        call_as_auditor("Audit/Search", json!({"user": USER, "name": "Mia Solano"}), "events"),
+        call_as_auditor("AuditTrail/List", json!({"user": USER, "name": "Mia Solano"}), "events"),
+        call_as_auditor("Audit/Export", json!({"limit": index + 1}), "leaves"),
+        call_as_auditor("Audit/Checkpoint", json!({"year": 2100, "size": size, "old_size": 1}), "root"),
+        call_as_auditor("Audit/ProveAll", json!({"year": 2100, "size": size, "indexes": [index]}), "leaves"),
+        call_as_auditor("Audit/Published", json!({"year": 2100}), "key"),
+        call_as_auditor("Audit/Shown", json!({"receipt": receipt}), "event"),
+        call_as_auditor("Primary/Queries", json!({"officer": USER, "from": "2100-01-01"}), "queries"),
     ]
 }
 
@@ -102,23 +102,23 @@ fn restart(cluster: &mut Cluster) {
 
 /// Advances to 2126 and waits until the earlier years are archived. Both archive locations are the returned store, so
 /// that a test can break them together.
-fn archive(cluster: &mut Cluster) -> Arc<Memory> {
-    let vault = Arc::new(Memory::default());
-    cluster.archive = Some(vault.clone());
-    cluster.options.archive_copy = Some(vault.clone());
+fn archive(cluster: &mut Cluster) -> Arc<MemoryStore> {
+    let store = Arc::new(MemoryStore::default());
+    cluster.archive = Some(store.clone());
+    cluster.options.archive_copy = Some(store.clone());
     restart(cluster);
     travel_to(cluster, "2126-06-15");
     inspect(cluster, "officer");
     await_archived(cluster);
-    vault
+    store
 }
 
 fn await_archived(cluster: &Cluster) {
     for node in 1..=3 {
         let log = cluster.group(node, LOG);
-        let open = eventually(|| log.read(|state| state.shards()).unwrap().of_year(2126)).first;
-        eventually(|| (log.read(|state| state.archive()).unwrap().finished() == open).then_some(()));
-        assert_eq!(log.read(|state| state.leaves(0, 1)).unwrap().rows[0].0, open);
+        let first_unarchived = eventually(|| log.read(|state| state.shards()).unwrap().of_year(2126)).first;
+        eventually(|| (log.read(|state| state.archive()).unwrap().finished() == first_unarchived).then_some(()));
+        assert_eq!(log.read(|state| state.leaves(0, 1)).unwrap().rows[0].0, first_unarchived);
     }
 }
 
@@ -143,8 +143,8 @@ fn an_archived_year_reads_as_before_and_a_bad_object_fails_only_its_readers() {
     let mut cluster = in_2100();
     let receipt = inspect(&cluster, USER);
     let before = answers(&cluster, 1, &receipt);
-    let vault = archive(&mut cluster);
-    let objects = std::mem::take(&mut *vault.0.lock().unwrap());
+    let store = archive(&mut cluster);
+    let objects = std::mem::take(&mut *store.0.lock().unwrap());
     assert!(objects.values().all(|bytes| !String::from_utf8_lossy(bytes).contains(USER)));
     restart(&mut cluster);
     let cluster = cluster.sharded();
@@ -155,9 +155,9 @@ fn an_archived_year_reads_as_before_and_a_bad_object_fails_only_its_readers() {
             cluster.call_at(node, "auditor", "Primary/Queries", json!({"port": "2404", "from": "2126-06-01"})).unwrap();
             assert!(cluster.group(node, LOG).failure().is_none());
         }
-        *vault.0.lock().unwrap() = objects.iter().map(|(name, bytes)| (name.clone(), bytes[1..].to_vec())).collect();
+        *store.0.lock().unwrap() = objects.iter().map(|(name, bytes)| (name.clone(), bytes[1..].to_vec())).collect();
     }
-    *vault.0.lock().unwrap() = objects;
+    *store.0.lock().unwrap() = objects;
     assert_eq!(answers(&cluster, 1, &receipt), before);
     assert_eq!(answers(&cluster, PORT, &receipt), before);
 }
@@ -175,57 +175,57 @@ fn archived_evidence_keeps_its_key_and_is_unreadable_once_the_key_is_destroyed()
     let lookout = cluster.call_at(1, "ann", "Lookouts/Create", create).unwrap()["id"].take();
     cluster.call_at(1, "ann", "Retention/ChangeHold", hold(&lookout, false)).unwrap();
     let receipt = cluster.call_at(1, "ann", "Lookouts/Get", json!({"id": lookout})).unwrap()["audit"]["receipt"].take();
-    let vault = archive(&mut cluster);
-    let objects = std::mem::take(&mut *vault.0.lock().unwrap());
+    let store = archive(&mut cluster);
+    let objects = std::mem::take(&mut *store.0.lock().unwrap());
     let destroy =
         |user: &str| cluster.call_at(1, user, "Retention/DestroyKey", json!({"key": key, "reason": "Term ended"}));
     assert!(destroy("ann").unwrap_err().contains("audit archive"));
-    *vault.0.lock().unwrap() = objects;
+    *store.0.lock().unwrap() = objects;
     assert!(destroy("ann").unwrap_err().contains("held record"));
     for user in ["ann", "bob"] {
         cluster.call_at(1, user, "Retention/ChangeHold", hold(&lookout, true)).unwrap();
     }
     destroy("ann").and_then(|_| destroy("bob")).unwrap();
-    let ask = |method: &str| cluster.call_at(1, "auditor", method, json!({"receipt": receipt})).unwrap();
-    eventually(|| (ask("Audit/Read")["events"][0]["payload_destroyed"] == true).then_some(()));
-    assert_ne!(ask("Audit/Prove")["checkpoint"], "");
+    let call_as_auditor = |method: &str| cluster.call_at(1, "auditor", method, json!({"receipt": receipt})).unwrap();
+    eventually(|| (call_as_auditor("Audit/Read")["events"][0]["payload_destroyed"] == true).then_some(()));
+    assert_ne!(call_as_auditor("Audit/Prove")["checkpoint"], "");
 }
 
 #[test]
 fn rows_stay_local_until_every_voter_can_read_the_archive() {
     let mut cluster = in_2100();
     inspect(&cluster, USER);
-    let vault = Arc::new(Memory::default());
+    let store = Arc::new(MemoryStore::default());
     // The cluster's first year is already due for archiving, so node 3 must never start with a readable archive.
     cluster.power_cut();
-    cluster.archive = Some(vault.clone());
-    cluster.options.archive_copy = Some(vault.clone());
+    cluster.archive = Some(store.clone());
+    cluster.options.archive_copy = Some(store.clone());
     cluster.restart(1);
     cluster.restart(2);
-    cluster.archive = Some(Arc::new(Unreadable(vault.clone())));
+    cluster.archive = Some(Arc::new(Unreadable(store.clone())));
     cluster.restart(3);
     travel_to(&cluster, "2126-06-15");
     inspect(&cluster, "officer");
     let archived = |cluster: &Cluster| cluster.group(1, LOG).read(|state| state.archive()).unwrap().bytes;
-    eventually(|| (!vault.0.lock().unwrap().is_empty()).then_some(()));
+    eventually(|| (!store.0.lock().unwrap().is_empty()).then_some(()));
     std::thread::sleep(std::time::Duration::from_secs(1));
     assert_eq!(archived(&cluster), 0);
-    cluster.archive = Some(vault);
+    cluster.archive = Some(store);
     restart(&mut cluster);
     eventually(|| (archived(&cluster) > 0).then_some(()));
 }
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_year_waits_for_a_second_place_and_the_check_fills_damaged_and_new_places() {
+fn archiving_waits_for_a_second_location_and_the_check_fills_damaged_and_new_locations() {
     let mut cluster = in_2100();
-    let [first, second, third] = [(); 3].map(|()| Arc::new(Memory::default()));
-    let objects = |vault: &Memory| vault.0.lock().unwrap().clone();
+    let [first, second, third] = [(); 3].map(|()| Arc::new(MemoryStore::default()));
+    let objects = |store: &MemoryStore| store.0.lock().unwrap().clone();
     cluster.archive = Some(first.clone());
     restart(&mut cluster);
     travel_to(&cluster, "2126-06-15");
     inspect(&cluster, USER);
-    // The archiver looks every two seconds, and sets this gauge when it does.
+    // The archiver checks every two seconds, and sets this gauge when it does.
     eventually(|| cluster.node(1).gauges(|name| name == "portcullis_audit_archived_bytes").pop());
     assert_eq!(cluster.node(1).gauges(|name| name == "portcullis_audit_archive_places")[0].2, 1.0);
     assert!(objects(&first).is_empty() && cluster.group(1, LOG).read(|state| state.archive()).unwrap().bytes == 0);
@@ -239,12 +239,12 @@ fn a_year_waits_for_a_second_place_and_the_check_fills_damaged_and_new_places() 
     second.0.lock().unwrap().pop_last();
     // Advance the clock repeatedly to start another archive check, because one that is running may have read these
     // objects before they were damaged.
-    let mut looks = 0;
+    let mut polls = 0;
     eventually(|| {
-        if looks % 80 == 0 {
+        if polls % 80 == 0 {
             cluster.pass(std::time::Duration::from_secs(8 * 24 * 3_600));
         }
-        looks += 1;
+        polls += 1;
         (objects(&first) == whole && objects(&second) == whole).then_some(())
     });
 

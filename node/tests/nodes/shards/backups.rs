@@ -96,8 +96,8 @@ impl Vault for Location {
         let mut names = BTreeSet::new();
         for (node, name) in self.0.with(|it| Vec::from_iter(it.files.keys().cloned())) {
             match name.split_once('/').filter(|_| node == self.1) {
-                Some((own, _)) if folder.is_empty() => drop(names.insert(own.to_string())),
-                Some((own, file)) if own == folder => drop(names.insert(file.to_string())),
+                Some((folder_name, _)) if folder.is_empty() => drop(names.insert(folder_name.to_string())),
+                Some((folder_name, file)) if folder_name == folder => drop(names.insert(file.to_string())),
                 _ => {}
             }
         }
@@ -105,8 +105,8 @@ impl Vault for Location {
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
-        let is_gone = |own: &str| own == name || own.split_once('/').is_some_and(|(folder, _)| folder == name);
-        self.0.with(|it| it.files.retain(|(node, own), _| *node != self.1 || !is_gone(own)));
+        let is_gone = |path: &str| path == name || path.split_once('/').is_some_and(|(folder, _)| folder == name);
+        self.0.with(|it| it.files.retain(|(node, path), _| *node != self.1 || !is_gone(path)));
         Ok(())
     }
 
@@ -125,9 +125,9 @@ impl Drop for Release {
 }
 
 /// A cluster in which these nodes, present or future, keep backups.
-fn start(store: &Store, keepers: &[usize]) -> Cluster {
+fn start(store: &Store, backup_nodes: &[usize]) -> Cluster {
     let mut cluster = Cluster::start();
-    for node in keepers {
+    for node in backup_nodes {
         cluster.backup_stores.insert(*node, Arc::new(Location(store.clone(), *node)));
     }
     cluster.power_cut();

@@ -135,10 +135,10 @@ impl Site {
 
     /// Calls `inspect` repeatedly until `holds` has been true five times.
     #[track_caller]
-    fn inspect_until(&self, what: &str, inspect: impl Fn(), holds: impl Fn() -> bool) {
+    fn inspect_until(&self, what: &str, inspect: impl Fn(), condition: impl Fn() -> bool) {
         let (begun, mut rounds) = (Instant::now(), 0);
         while rounds < 5 {
-            rounds += usize::from(holds());
+            rounds += usize::from(condition());
             inspect();
             let state =
                 |it: &Group| (it.id(), it.status().applied, it.machine().next_copy().map(|next| next.indexed()));
@@ -246,8 +246,8 @@ impl Site {
         [referred[3], referred[5], referred[6]]
     }
 
-    fn assert_old_until(&self, what: &str, holds: impl Fn() -> bool) {
-        self.inspect_until(what, || assert_eq!(self.changes_seen(), [false; 3], "{what}"), holds);
+    fn assert_old_until(&self, what: &str, condition: impl Fn() -> bool) {
+        self.inspect_until(what, || assert_eq!(self.changes_seen(), [false; 3], "{what}"), condition);
     }
 
     fn are_staged(&self, groups: &[GroupId]) -> bool {

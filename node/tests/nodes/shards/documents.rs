@@ -96,7 +96,7 @@ fn import_rows(cluster: &Cluster) -> usize {
 }
 
 #[test]
-fn a_port_sheds_import_marks_at_the_raise_and_a_feed_of_valid_passports_adds_no_row() {
+fn a_port_drops_import_marks_when_the_level_is_raised_and_a_feed_of_valid_passports_adds_no_row() {
     let mut cluster = Cluster::at_level(Level::VERDICT).grown(0, 1);
     assert_eq!(feed(&cluster, "a", 0..100), [100, 0, 0]);
     assert_eq!((import_rows(&cluster), preview(&cluster, 0..90)), (200, [100, 10]), "an old port needs marks");

@@ -16,7 +16,7 @@ fn client(cluster: &Cluster, system: Option<&str>) -> JoiningClient<Channel> {
     JoiningClient::new(cluster.channel_with(1, system.map(|system| certificate_of("cluster", system))))
 }
 
-fn from<T>(system: &str, message: T) -> Request<T> {
+fn request_from<T>(system: &str, message: T) -> Request<T> {
     request_as((system, "cluster", "test"), message)
 }
 
@@ -24,7 +24,7 @@ fn announce(cluster: &Cluster) {
     let message = v1::JoinAuthority { address: "127.0.0.1:1".into(), ca_sha256: vec![7; 32] };
     let mut authority = client(cluster, Some("authority"));
     cluster.operate(async |_| {
-        until("it is announced", async || authority.announce(from("authority", message.clone())).await.is_ok()).await;
+        until("it is announced", async || authority.announce(request_from("authority", message.clone())).await.is_ok()).await;
     });
 }
 
@@ -47,7 +47,7 @@ fn redeem(cluster: &Cluster, system: &str, token: u8, node: u64) -> Result<u64, 
         highest_node: 0,
     };
     cluster.operate(async |_| {
-        let answer = client(cluster, Some(system)).redeem(from(system, message)).await;
+        let answer = client(cluster, Some(system)).redeem(request_from(system, message)).await;
         answer.map(|answer| answer.into_inner().node).map_err(Box::new)
     })
 }

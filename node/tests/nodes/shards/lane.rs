@@ -89,8 +89,8 @@ fn a_lane_goes_on_without_a_group_and_the_rest_is_done_when_it_returns() {
     }
     let late = call_until(&cluster, "Islands/LateHits", json!({}), |it| it["answers"].get(1).is_some());
     for (answer, state) in [(&passed, "holder-mismatch"), (&unchecked, "visa-unknown")] {
-        let own = late["answers"].as_array().unwrap().iter().find(|it| it["encounter"] == answer["encounter"]);
-        assert_eq!(own.unwrap()["documents"], json!([{ "asked": "Boris Quist", "state": state }]));
+        let late_hit = late["answers"].as_array().unwrap().iter().find(|it| it["encounter"] == answer["encounter"]);
+        assert_eq!(late_hit.unwrap()["documents"], json!([{ "asked": "Boris Quist", "state": state }]));
     }
     let is_delivered = |it: &Value| it["crossings"][0]["id"] == pending["crossings"][0];
     call_until(&cluster, "Primary/Crossings", json!({ "document": valid }), is_delivered);
@@ -118,8 +118,8 @@ fn refusals_referrals_and_overstays_in_a_lost_group_become_late_hits_after_a_res
     decide(&cluster, encounter(), "Selma Varga", "referred");
     let ago = |days: u32| Day(Day::of(new_id().time()).0 - days).to_string();
     let i94 = json!({ "i94": { "arrived": ago(100), "class_of_admission": "B2", "admit_until": ago(10) } });
-    let paper = json!({ "request_id": lost_id(&cluster), "people": [person("Oskar Lindt")], "details": i94 });
-    call(&cluster, "Cases/Create", paper);
+    let paper_i94 = json!({ "request_id": lost_id(&cluster), "people": [person("Oskar Lindt")], "details": i94 });
+    call(&cluster, "Cases/Create", paper_i94);
     let flagged =
         [("Rafael Ortiz", "recent-refusal"), ("Selma Varga", "open-inspection"), ("Oskar Lindt", "open-overstay")];
     for (name, reason) in flagged {

@@ -28,7 +28,7 @@ use crate::cluster::{Cluster, until};
 
 /// The port node of [`Cluster::sharded`]. It gets `Cluster::spools`, if they are set before.
 pub const PORT: usize = 6;
-/// A gated cluster needs this user among its staff.
+/// A cluster with authentication needs this user among its staff.
 pub const OPERATOR: (&str, &[Function]) = ("operator", &[Function::ClusterAdministration, Function::ClusterStatus]);
 
 impl Cluster {

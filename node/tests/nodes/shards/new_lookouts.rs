@@ -12,7 +12,7 @@ fn a_lookout_refused_by_a_down_group_is_created_once_under_a_new_request_id() {
     let id_in = |lost: bool| {
         std::iter::repeat_with(new_id).find(|id| is_lost(&cluster, RecordId::of_request(*id)) == lost).unwrap()
     };
-    let (refused, taken) = (id_in(true), id_in(false));
+    let (refused, accepted) = (id_in(true), id_in(false));
     let request = |id: RequestId| {
         let names = json!([{ "kind": "primary", "full": "Boris Quist" }]);
         let lookout = json!({ "subject": "person", "names": names, "action": "refer", "reason": "Wanted" });
@@ -21,7 +21,7 @@ fn a_lookout_refused_by_a_down_group_is_created_once_under_a_new_request_id() {
     let stopped = lose(&mut cluster);
     let error = try_call(&cluster, "Lookouts/Create", request(refused)).unwrap_err();
     assert!(error.contains("group-down") && error.contains("records-1"), "{error}");
-    let id = call(&cluster, "Lookouts/Create", request(taken))["id"].take();
+    let id = call(&cluster, "Lookouts/Create", request(accepted))["id"].take();
     let party = json!({ "lane": "1", "travellers": [{ "name": "Boris Quist" }] });
     call_until(&cluster, "Primary/Inspect", party, |it| it["advice"] == "refer");
 

@@ -21,13 +21,13 @@ fn a_port_is_a_member_without_a_group_and_stays_ready_while_a_shard_is_lost() {
         let status = call!(&operator, cluster_client::ClusterClient.status(v1::StatusRequest {})).unwrap();
         let mirrors = status.groups.iter().filter(|group| group.role == "mirror").count();
         assert_eq!((status.nodes.len(), mirrors), (6, 1));
-        let taken = call!(&operator, cluster_client::ClusterClient.snapshot(v1::SnapshotRequest::default())).unwrap();
-        assert_eq!(taken.snapshots.len(), 3);
+        let response = call!(&operator, cluster_client::ClusterClient.snapshot(v1::SnapshotRequest::default())).unwrap();
+        assert_eq!(response.snapshots.len(), 3);
         let shares = call!(&operator, placement_client::PlacementClient.shares(v1::SharesRequest {})).unwrap();
         let port = &shares.nodes[PORT - 1];
         assert_eq!((port.port, port.replicas.len(), port.mirrors.len()), (true, 0, 4));
-        let programs = call!(&operator, upgrades_client::UpgradesClient.status(v1::UpgradeStatusRequest {})).unwrap();
-        assert_eq!(programs.nodes.len(), 6);
+        let versions = call!(&operator, upgrades_client::UpgradesClient.status(v1::UpgradeStatusRequest {})).unwrap();
+        assert_eq!(versions.nodes.len(), 6);
     });
 
     let shard = GroupId::Records(0);

@@ -164,7 +164,7 @@ fn a_manifest_entry_is_found_behind_many_newer_ones() {
 
 /// Runs twice with different nodes cut off, so that at least one run loses the core node that the port prefers.
 #[test]
-fn queries_that_share_a_call_keep_their_order_and_outlast_the_node_that_it_went_to() {
+fn queries_that_share_a_call_keep_their_order_and_fail_over_to_another_node() {
     for (lost, left) in [([1, 2], 3), ([2, 3], 1)] {
         let cluster = Cluster::with_groups(3, Cuts::default(), usize::MAX).behind_a_port();
         let ivo = traveller("Ivo Brandt", "G1000001");
@@ -175,10 +175,10 @@ fn queries_that_share_a_call_keep_their_order_and_outlast_the_node_that_it_went_
             cluster.node(left).groups().linearize(DEADLINE).await.unwrap();
             let queries =
                 ids.map(|id| (routing.holder(id.slot()).unwrap(), LaneRecords { wanted: vec![(Dataset::Bci, id)] }));
-            for cut in [&[][..], &lost] {
-                cluster.partition(cut);
+            for isolated in [&[][..], &lost] {
+                cluster.partition(isolated);
                 let found = query_each(&queries).await.unwrap();
-                assert_eq!(Vec::from_iter(found.iter().flatten().map(|it| it.header.id)), ids, "without {cut:?}");
+                assert_eq!(Vec::from_iter(found.iter().flatten().map(|it| it.header.id)), ids, "without {isolated:?}");
             }
         });
     }
@@ -193,14 +193,14 @@ fn an_officer_who_sees_only_some_crossings_follows_only_their_pointers() {
     // A new pointer may lag even after `await_coverage`. So take a baseline, and wait until the new crossing has added
     // its one query.
     eventually(|| (queries(&cluster, "USCG", &ivo) <= 7).then_some(()));
-    let of_tokens = (0..3).map(|_| queries(&cluster, "USCG", &ivo)).min().unwrap();
+    let baseline = (0..3).map(|_| queries(&cluster, "USCG", &ivo)).min().unwrap();
     let own = cross(&cluster, "USCG", &ivo, "", "departed");
-    eventually(|| (queries(&cluster, "USCG", &ivo) == of_tokens + 1).then_some(()));
+    eventually(|| (queries(&cluster, "USCG", &ivo) == baseline + 1).then_some(()));
     let hidden = [(); 12].map(|()| cross(&cluster, "CBP", &ivo, "", "departed"));
     eventually(|| (history(&cluster, "CBP", &ivo)[0] == hidden[11]).then_some(()));
     await_coverage(&cluster);
     assert_eq!(history(&cluster, "USCG", &ivo), json!([own]));
-    eventually(|| (queries(&cluster, "USCG", &ivo) == of_tokens + 1).then_some(()));
+    eventually(|| (queries(&cluster, "USCG", &ivo) == baseline + 1).then_some(()));
 }
 
 #[test]

@@ -21,7 +21,7 @@ use crate::cluster::{Cluster, create, eventually, officer_request, until};
 
 const PORT: usize = 4;
 /// Longer than a mirror of a records group would wait between two pulls.
-const WATCHED: Duration = Duration::from_millis(1_100);
+const OBSERVATION_TIME: Duration = Duration::from_millis(1_100);
 
 /// How many calls of a kind a node has made to its peers.
 pub(super) fn calls(cluster: &Cluster, node: usize, kind: &str) -> u64 {
@@ -43,10 +43,10 @@ fn a_port_stays_fresh_and_gets_a_lookout_without_a_pull_and_so_does_a_client_wit
         // A busy machine delays beats, and the port then pulls. So this is tried until it holds once.
         let is_pushed = async || {
             let (before, id) = (calls(&cluster, PORT, "pull"), add_lookout(&channel).await);
-            tokio::time::sleep(WATCHED).await;
+            tokio::time::sleep(OBSERVATION_TIME).await;
             let has_it = |group: &Group| group.read_watch(|state| state.record(Dataset::Tecs, id)).unwrap().is_some();
             groups.records().any(has_it)
-                && groups.iter().all(|group| group.watch_silence().is_some_and(|silence| silence < WATCHED))
+                && groups.iter().all(|group| group.watch_silence().is_some_and(|silence| silence < OBSERVATION_TIME))
                 && calls(&cluster, PORT, "pull") == before
         };
         until("beats alone keep the port current", is_pushed).await;
@@ -82,7 +82,7 @@ fn call(cluster: &Cluster, method: &str, request: Value) -> Result<Value, String
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn a_level_is_raised_without_a_port_that_was_seen_upgraded_and_an_older_program_stops_on_its_return() {
+fn a_level_is_raised_while_an_upgraded_port_is_offline_and_the_port_stops_if_it_returns_downgraded() {
     let mut cluster = Cluster::at_level(Level::REPAIR).grown(0, 1);
     cluster.run(PORT, async |_| {
         for group in cluster.node(PORT).groups().iter() {

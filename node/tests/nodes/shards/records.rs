@@ -128,7 +128,7 @@ fn searches_lists_reports_and_look_backs_report_a_lost_group() {
     let (mut cluster, port) = (Cluster::start().grown(3, 1), 7);
     let (voters, mut groups) = (cluster.holders(GroupId::Directory), [0, 1].map(GroupId::Records));
     groups.sort_by_key(|group| cluster.holders(*group).iter().filter(|node| voters.contains(node)).count());
-    let ([lost, kept], [_, subject]) = (groups, groups.map(|group| Desk(&cluster, port).subject_in(group)));
+    let ([lost, surviving], [_, subject]) = (groups, groups.map(|group| Desk(&cluster, port).subject_in(group)));
     let holders = cluster.holders(lost);
     for node in &holders {
         cluster.cut_off(*node);
@@ -150,8 +150,8 @@ fn searches_lists_reports_and_look_backs_report_a_lost_group() {
         assert!(error.contains("unavailable") && error.contains(&missing), "{error}");
     }
 
-    desk.lookout_in(kept);
-    let (replica, ann) = (cluster.group(cluster.holders(kept)[0], kept), model::base::ids::UserId::new("ann").unwrap());
+    desk.lookout_in(surviving);
+    let (replica, ann) = (cluster.group(cluster.holders(surviving)[0], surviving), model::base::ids::UserId::new("ann").unwrap());
     let notice = eventually(|| replica.read(|state| state.mailbox(&ann)).unwrap().notices.into_iter().next());
     assert_eq!(notice.kind, model::records::life::NoticeKind::LookBackIncomplete);
 }

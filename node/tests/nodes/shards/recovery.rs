@@ -170,7 +170,7 @@ async fn work_a_lane(officer: &Person, is_over: &Cell<bool>) -> Vec<String> {
 
 /// Checks that every node finds the lookout that the recovery took over from a mirror, and that the audit log does not
 /// drop the next event of its slot as a duplicate.
-fn expect_carried(cluster: &Cluster, node: usize, (id, mut body): (Value, Value)) {
+fn expect_recovered_from_mirror(cluster: &Cluster, node: usize, (id, mut body): (Value, Value)) {
     for node in cluster.running() {
         expect_hit(cluster, node, json!({ "name": LATE }), &id);
         expect_hit(cluster, node, json!({ "document": LATE_DOCUMENT }), &id);
@@ -252,7 +252,7 @@ fn a_group_goes_on_from_its_survivor_with_the_lookouts_of_the_mirrors() {
     assert_eq!(Vec::from_iter(plan.holders.iter().map(|node| node.0 as usize)), cluster.holders(LOST));
     assert!(plan.holders.len() == 3 && plan.holders.is_disjoint(&plan.lost_nodes), "{text}");
     expect_hit(&cluster, PORT, json!({ "name": EARLY }), &early);
-    expect_carried(&cluster, core, late.clone());
+    expect_recovered_from_mirror(&cluster, core, late.clone());
     // The recovery may have lost a withdrawal of the clearance, so the match no longer counts as cleared.
     let reviewed = expect(&cluster, PORT, "ClearedMatches/Review", review, |it| it["partial"] == false);
     assert_eq!(reviewed["matches"][0]["cleared"], Value::Null);
@@ -288,10 +288,10 @@ fn set_apart(cluster: &Cluster, lost: &[GroupId]) {
 }
 
 /// Whether a whole restore from these locations would have a lookout of the lost group.
-async fn would_restore(places: [&Path; 2], id: RecordId) -> Result<bool, Box<dyn std::error::Error>> {
+async fn would_restore(locations: [&Path; 2], id: RecordId) -> Result<bool, Box<dyn std::error::Error>> {
     let mut found = Vec::new();
-    for place in places {
-        let archive = Archive { vault: Arc::new(Directory(place.into())), ring: Arc::new(keyring()) };
+    for location in locations {
+        let archive = Archive { vault: Arc::new(Directory(location.into())), ring: Arc::new(keyring()) };
         for name in archive.backups()? {
             found.extend(archive.find(&name)?.0);
         }
@@ -309,22 +309,22 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     const FOUNDER: usize = 1;
     const LANE: usize = 7;
     let (mut cluster, stores) = (Cluster::start(), [(); 2].map(|()| tempfile::tempdir().unwrap()));
-    let (own, old) = (stores[0].path(), stores[1].path());
-    cluster.backup_stores.insert(FOUNDER, Arc::new(Directory(own.into())));
+    let (founder_store, old) = (stores[0].path(), stores[1].path());
+    cluster.backup_stores.insert(FOUNDER, Arc::new(Directory(founder_store.into())));
     cluster.backup_stores.insert(4, Arc::new(Directory(old.into())));
     let mut cluster = with_short_lease(cluster).grown(3, 1);
     set_apart(&cluster, &[LOST]);
     let early = create(&cluster, LANE, LOST, lookout(EARLY));
-    let unwatched = expect(&cluster, LANE, "Subjects/Create", subject_creation(&cluster), |_| true)["id"].take();
+    let subject_id = expect(&cluster, LANE, "Subjects/Create", subject_creation(&cluster), |_| true)["id"].take();
     let now = SystemClock.now().0;
     let has_it = |group: &Value| group["group"] == LOST.to_string() && group["complete_ms"].as_u64() > Some(now);
     expect(&cluster, 4, "Backups/Status", json!({}), |it| it["groups"].as_array().unwrap().iter().any(has_it));
     cluster.cut_off(4);
     let late = create_late(&cluster, LANE);
     // Only the founder's copy of the retention ledger has this hold.
-    expect(&cluster, LANE, "Retention/ChangeHold", hold(&unwatched, false), |_| true);
+    expect(&cluster, LANE, "Retention/ChangeHold", hold(&subject_id, false), |_| true);
     let is_copied = |file: std::fs::DirEntry| file.file_name().to_string_lossy().starts_with(&format!("{LOST}.0"));
-    eventually(|| std::fs::read_dir(own.join("ledger")).ok()?.flatten().any(is_copied).then_some(()));
+    eventually(|| std::fs::read_dir(founder_store.join("ledger")).ok()?.flatten().any(is_copied).then_some(()));
     cluster.cut_off(5);
     cluster.cut_off(6);
 
@@ -343,19 +343,19 @@ fn a_group_goes_on_from_its_backup_although_the_command_and_the_founder_die() {
     cluster.cut_off(FOUNDER);
     cluster.restart(FOUNDER);
     // The recovery must finish although the operator does not send the command again.
-    expect_carried(&cluster, 2, late.clone());
+    expect_recovered_from_mirror(&cluster, 2, late.clone());
     cluster.run(2, async |_| apply(&cluster, &operator, &text).await);
     assert_eq!(cluster.holders(LOST), [1, 2, 3]);
     expect_hit(&cluster, LANE, json!({ "name": EARLY }), &early);
-    expect(&cluster, 3, "Subjects/Get", json!({ "id": unwatched }), |_| true);
-    let held: RecordId = unwatched.as_str().unwrap().parse().unwrap();
+    expect(&cluster, 3, "Subjects/Get", json!({ "id": subject_id }), |_| true);
+    let held: RecordId = subject_id.as_str().unwrap().parse().unwrap();
     assert!(cluster.group(FOUNDER, LOST).read(|state| state.has_legal_hold(held)).unwrap(), "{text}");
 
     let after: RecordId = create(&cluster, LANE, LOST, lookout("Mia Solano")).as_str().unwrap().parse().unwrap();
     cluster.run(2, async |_| {
         let begun = Instant::now();
         loop {
-            match would_restore([old, own], after).await {
+            match would_restore([old, founder_store], after).await {
                 Ok(true) => break,
                 other => assert!(begun.elapsed() < DEADLINE, "a restore takes the new log: {other:?}"),
             }
@@ -392,7 +392,7 @@ fn two_groups_that_are_lost_together_are_recovered_together() {
     let operator = person(&cluster, 1, "operator");
     cluster.run(1, async |_| join(apply(&cluster, &operator, &first), apply(&cluster, &operator, &second)).await);
     expect_hit(&cluster, LANE, json!({ "name": EARLY }), &early);
-    expect_carried(&cluster, 1, late);
+    expect_recovered_from_mirror(&cluster, 1, late);
     expect_event(&cluster, 1, &create(&cluster, LANE, OTHER, lookout("Mia Solano")), "create");
 }
 
@@ -496,7 +496,7 @@ fn the_uncommitted_entries_of_a_replaced_leader_do_not_reach_the_watch_mark() {
 
     let (other, _) = plan(&cluster, 1, OTHER, &[]);
     cluster.run(1, async |_| join(apply(&cluster, &operator, &text), apply(&cluster, &operator, &other)).await);
-    expect_carried(&cluster, 1, late);
+    expect_recovered_from_mirror(&cluster, 1, late);
 }
 
 /// If a replaced recovery started its log, the later recovery would take that log for the newest copy, and skip newer
@@ -536,5 +536,5 @@ fn a_replaced_recovery_does_not_start_its_log() {
         }
     });
     assert!(group.log_start() > replaced);
-    expect_carried(&cluster, survivor, late);
+    expect_recovered_from_mirror(&cluster, survivor, late);
 }

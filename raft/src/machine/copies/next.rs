@@ -66,8 +66,8 @@ impl Machine {
         let (mut read, mut result) = (Some(read), None);
         let viewed = self.store_of(next.mirror.as_ref()).view(&mut |rows| {
             // A copy that was given up before the view opened may have been wiped, and would look empty.
-            let waits = self.next_copy().is_some_and(|now| Arc::ptr_eq(&now.indexed, &next.indexed));
-            if let Some(read) = read.take().filter(|_| waits) {
+            let is_still_next = self.next_copy().is_some_and(|now| Arc::ptr_eq(&now.indexed, &next.indexed));
+            if let Some(read) = read.take().filter(|_| is_still_next) {
                 result = Some(read(State(&Guarded { rows, group: self.0.group, is_watch_read: true }))?);
             }
             Ok(())

@@ -72,7 +72,7 @@ pub struct Principal {
     pub datasets: BTreeSet<Dataset>,
     /// The caller's classes: their agency's own, and those from memoranda currently in force (R17).
     pub classes: BTreeSet<ClassId>,
-    /// Whether the caller may see other agencies' level 1 records (1.2 a).
+    /// Whether the caller may see other agencies' level 1 records.
     pub level_one: bool,
 }
 

@@ -161,7 +161,7 @@ fn r17_r18_a_memorandum_for_an_external_agency_is_limited_to_its_agreements_leve
         };
         assert_eq!((by(view), by(query)), (seen, [true; 4]), "{levels:?}");
         let alone = principal(&agent, &fbi, &[], &agreements[..1], &memoranda, NOW);
-        assert_eq!(records.each_ref().map(|labels| visible(&Grants::principal_of(&alone), labels)), seen, "{levels:?}");
+        assert_eq!(records.each_ref().map(|labels| visible(&Grants::of(&alone), labels)), seen, "{levels:?}");
     }
 }
 
@@ -347,7 +347,7 @@ fn stored_account_types_round_trip() {
     let mut scores = Scores::none(user("a"));
     scores.add(DenialKind::Export, NOW);
     round_trips(&scores);
-    round_trips(&Ceremony::principal_of(b"secret"));
+    round_trips(&Ceremony::of(b"secret"));
 }
 
 #[test]

@@ -18,7 +18,7 @@ use crate::records::record::AccessLevel;
 ///
 /// - Frozen grants are ignored (R21), as are functions that the category may not hold (R09).
 /// - With an ANACI, only a memorandum that names the user opens another agency's records (R03). Level 1 is open to both
-///   kinds of investigation, because agencies that enter records at level 1 have agreed to that (1.2 a).
+///   kinds of investigation, because agencies that enter records at level 1 have agreed to that.
 /// - An external agency sees only what both its profile and its agreements name (F79). A memorandum opens only the
 ///   levels that its agreements also name.
 pub fn principal(

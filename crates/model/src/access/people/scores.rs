@@ -1,4 +1,4 @@
-//! The denial score of an account (R23, 1.2 c): repeated unauthorised attempts suspend it. The score is kept in the
+//! The denial score of an account (R23): repeated unauthorised attempts suspend it. The score is kept in the
 //! directory, so attempts on all nodes add up.
 
 use serde::{Deserialize, Serialize};

@@ -29,6 +29,7 @@ pub struct Routing {
     /// By slot.
     holders: Vec<Option<GroupId>>,
     shares: BTreeMap<GroupId, Share>,
+    /// The group to name in the error if the shares do not cover every slot.
     lacking: Option<GroupId>,
 }
 
@@ -57,8 +58,8 @@ impl Routing {
         queried.retain(|group| !groups.is_removed(*group));
         let mut shares = BTreeMap::new();
         for (group, (moves, moved)) in moves_by_group.into_iter().filter(|(group, _)| queried.contains(&group.id())) {
-            let own = SlotSet::all().iter().zip(&holders).filter(|(_, holder)| **holder == Some(group.id()));
-            let slots = own.map(|(slot, _)| slot).collect();
+            let held_slots = SlotSet::all().iter().zip(&holders).filter(|(_, holder)| **holder == Some(group.id()));
+            let slots = held_slots.map(|(slot, _)| slot).collect();
             shares.insert(group.id(), Share { group: group.clone(), slots, moves, moved });
         }
         let unheld = || queried.last().filter(|_| holders.contains(&None));
@@ -197,9 +198,9 @@ impl Share {
             return Ok(false);
         }
         // A slot's first ownership is not an adoption.
-        let then = |slot| self.moved.get(slot).map_or(1, |held| held.holding.epoch.max(1));
+        let epoch_at_routing = |slot| self.moved.get(slot).map_or(1, |held| held.holding.epoch.max(1));
         let moved = state.moved()?;
-        Ok(moved.iter().any(|(slot, held)| predicate(*slot, held.holding.claim(), held.holding.epoch > then(slot))))
+        Ok(moved.iter().any(|(slot, held)| predicate(*slot, held.holding.claim(), held.holding.epoch > epoch_at_routing(slot))))
     }
 }
 

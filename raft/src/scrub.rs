@@ -51,6 +51,7 @@ async fn scrub(group: &Group, node: NodeId, engine: &dyn Engine, log: &dyn Store
     let suffix = if mirror.is_some() { "-mirror" } else { "" };
     let (marker, turn) = (format!("scrubbed-{}{suffix}", group.id()), INTERVAL * (node.0 % TURNS) as u32);
     let scrubbed = engine.read_file(&marker)?;
+    // The fence row changes when a purge ends or a key is destroyed. The marker file holds it as of the last scrub.
     let fence = group.read(|state| state.0.get(FENCE.tag))?.filter(|fence| scrubbed.as_ref() != Some(fence));
     if let Some(mirror) = mirror {
         if let Some(fence) = fence {

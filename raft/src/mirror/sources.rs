@@ -44,7 +44,7 @@ const PORTS_TOGETHER: u64 = 32;
 pub(super) const UNUSED: Duration = Duration::from_secs(10);
 const UNUSED_WHILE_STAFFED: Duration = Duration::from_secs(60 * 60);
 
-/// The least round trip of the last stream from each source.
+/// The shortest round-trip time measured on the last stream from each source.
 type Distances = Arc<Mutex<BTreeMap<NodeId, Duration>>>;
 
 struct Followed {

@@ -78,8 +78,8 @@ pub(super) struct Subscription {
     pub distance: Option<Duration>,
     /// The size of the beats so far.
     pub bytes: u64,
-    /// From the last beat: how far this node's copies must have come to hold the pointers of all records up to a given
-    /// point.
+    /// From the last beat: the log indexes that this node's copies must reach to hold the pointers (rows that lead from
+    /// a search token to a record) of all records up to a given point. See `remote::coverage`.
     pub claim: Option<Claim>,
 }
 

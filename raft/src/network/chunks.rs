@@ -20,7 +20,7 @@ const IN_FLIGHT_MAX: usize = 8;
 const QUICK: Duration = Duration::from_secs(2);
 
 /// Requests the bytes of a file, by its number, from an offset on.
-pub(super) type Ask<'a> = &'a (dyn Fn(usize, u64) -> BoxFuture<'static, Result<Bytes, Status>> + Sync);
+pub(super) type RequestChunk<'a> = &'a (dyn Fn(usize, u64) -> BoxFuture<'static, Result<Bytes, Status>> + Sync);
 
 struct PendingChunk {
     file: usize,
@@ -32,7 +32,7 @@ struct PendingChunk {
 }
 
 pub(super) struct Chunks<'a> {
-    ask: Ask<'a>,
+    request_chunk: RequestChunk<'a>,
     /// For each file, the first byte not yet requested, and its length.
     files: Vec<(u64, u64)>,
     /// All files before this one were asked for.
@@ -44,8 +44,8 @@ pub(super) struct Chunks<'a> {
 
 impl<'a> Chunks<'a> {
     /// `files` has, for each file, how many bytes are here already and its length.
-    pub fn new(files: Vec<(u64, u64)>, ask: Ask<'a>) -> Self {
-        Self { ask, files, file: 0, pending: VecDeque::new(), window: CHUNK }
+    pub fn new(files: Vec<(u64, u64)>, request_chunk: RequestChunk<'a>) -> Self {
+        Self { request_chunk, files, file: 0, pending: VecDeque::new(), window: CHUNK }
     }
 
     /// The next file, offset and bytes. The bytes are empty if the sender's file is too short.
@@ -87,7 +87,7 @@ impl<'a> Chunks<'a> {
     }
 
     fn request(&self, file: usize, offset: u64, bytes: u64) -> PendingChunk {
-        let (reply, begun) = ((self.ask)(file, offset), Instant::now());
+        let (reply, begun) = ((self.request_chunk)(file, offset), Instant::now());
         let reply = tokio::spawn(async move { (reply.await, begun.elapsed()) });
         PendingChunk { file, offset, bytes, reply: AbortOnDropHandle::new(reply) }
     }
@@ -101,14 +101,14 @@ mod tests {
     /// taken.
     async fn round_trips(files: &[(u64, u64)], reply_max: u64, delay: Duration) -> u128 {
         let zeros = Bytes::from(vec![0; reply_max as usize]);
-        let ask = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
+        let request_chunk = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
             let data = zeros.slice(..(files[file].1 - offset).min(reply_max) as usize);
             Box::pin(async move {
                 tokio::time::sleep(delay).await;
                 Ok(data)
             })
         };
-        let (mut chunks, mut have, begun) = (Chunks::new(files.to_vec(), &ask), files.to_vec(), Instant::now());
+        let (mut chunks, mut have, begun) = (Chunks::new(files.to_vec(), &request_chunk), files.to_vec(), Instant::now());
         while let Some((file, offset, data)) = chunks.next_chunk().await.expect("arrives") {
             assert!(offset == have[file].0 && have[..file].iter().all(|(have, length)| have == length), "in order");
             have[file].0 += data.len() as u64;
@@ -135,12 +135,12 @@ mod tests {
 
     #[tokio::test]
     async fn a_failed_chunk_ends_the_transfer() {
-        let ask = |_: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
+        let request_chunk = |_: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
             let reply =
                 if offset == 0 { Ok(Bytes::from(vec![0; CHUNK as usize])) } else { Err(Status::not_found("gone")) };
             Box::pin(std::future::ready(reply))
         };
-        let mut chunks = Chunks::new(vec![(0, 4 * CHUNK)], &ask);
+        let mut chunks = Chunks::new(vec![(0, 4 * CHUNK)], &request_chunk);
         assert!(matches!(chunks.next_chunk().await, Ok(Some((0, 0, _)))));
         assert!(matches!(chunks.next_chunk().await, Err(status) if status.message() == "gone"));
     }

@@ -43,15 +43,15 @@ pub(crate) async fn fetch(
     let (router, store) = (groups.router(), group.machine().store());
     let failed = |error: crate::storage::StorageError| Status::internal(error.to_string());
     let have = store.received(manifest).await.map_err(failed)?;
-    let lacks = manifest.files.iter().zip(&have).map(|(file, have)| file.length.saturating_sub(*have));
-    let lacks = lacks.fold(0, u64::saturating_add);
+    let missing_bytes = manifest.files.iter().zip(&have).map(|(file, have)| file.length.saturating_sub(*have));
+    let missing_bytes = missing_bytes.fold(0, u64::saturating_add);
     // Check this for every sender, because a full disk stops every group on this node (T15).
-    if let Some(room) = router.presence().snapshot_room.filter(|room| lacks > *room) {
-        tracing::error!(group = %group.id(), %from, bytes = lacks, room, "a snapshot does not fit: this node needs more disk");
-        return Err(Status::resource_exhausted(format!("{lacks} bytes of a snapshot, and room for {room}")));
+    if let Some(room) = router.presence().snapshot_room.filter(|room| missing_bytes > *room) {
+        tracing::error!(group = %group.id(), %from, bytes = missing_bytes, room, "a snapshot does not fit: this node needs more disk");
+        return Err(Status::resource_exhausted(format!("{missing_bytes} bytes of a snapshot, and room for {room}")));
     }
     let client = router.transfer_client(address, from)?;
-    let ask = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
+    let request_chunk = |file: usize, offset: u64| -> BoxFuture<'static, Result<Bytes, Status>> {
         let (route, file) = (Some(router.route(group.id(), from)), manifest.files[file].name.clone());
         let request = peer::FetchRequest { route, snapshot: snapshot.clone(), file, offset };
         let (router, mut client, address) = (router.clone(), client.clone(), address.to_string());
@@ -62,7 +62,7 @@ pub(crate) async fn fetch(
             router.report("fetch", reply.map(|reply| reply.into_inner().data))
         })
     };
-    let mut chunks = Chunks::new(have.into_iter().zip(manifest.files.iter().map(|file| file.length)).collect(), &ask);
+    let mut chunks = Chunks::new(have.into_iter().zip(manifest.files.iter().map(|file| file.length)).collect(), &request_chunk);
     while let Some((file, offset, data)) = chunks.next_chunk().await? {
         if data.is_empty() {
             return Err(Status::data_loss(format!("{} ends before its length", manifest.files[file].name)));

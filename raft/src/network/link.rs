@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn patience_follows_the_distance() {
+    fn a_silent_connection_is_given_up_sooner_if_its_first_reply_was_quick() {
         let start = Instant::now();
         let at = |ms| start + Duration::from_millis(ms);
         for (first_reply, is_given_up) in [(3, true), (1_800, false)] {

@@ -405,7 +405,7 @@ impl Router {
         self.pulses().peers.get(&peer).copied()
     }
 
-    /// Called once, before any group starts.
+    /// Sets the history that [`Self::past`] returns. Called once, before any group starts.
     pub(crate) fn remember(&self, past: LossHistory) {
         self.0.past.get_or_init(|| past);
     }

@@ -55,12 +55,12 @@ impl Pace {
     /// equal, so the followers that are not spare always complete a quorum.
     pub(crate) fn is_spare(&self, follower: NodeId, leader: NodeId, voters: impl Iterator<Item = NodeId>) -> bool {
         let ranks = self.ranks();
-        let (own, mut all, mut counted) = (ranks.followers.get(&follower), 0, 0);
+        let (rank, mut voter_count, mut voters_ahead) = (ranks.followers.get(&follower), 0, 0);
         for voter in voters {
-            all += 1;
-            counted += usize::from(voter == leader || ranks.followers.get(&voter) > own);
+            voter_count += 1;
+            voters_ahead += usize::from(voter == leader || ranks.followers.get(&voter) > rank);
         }
-        counted * 2 > all
+        voters_ahead * 2 > voter_count
     }
 
     /// Sends the entries that are held back.

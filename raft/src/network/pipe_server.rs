@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::frames;
-use super::server::{PeerService, opened};
+use super::server::{PeerService, split_request};
 use crate::groups::Groups;
 
 /// A connection that says nothing for this long is closed. An idle direct pipe sends pings far more often.
@@ -118,7 +118,7 @@ impl Pipe for PipeService {
         &self,
         request: Request<Streaming<peer::Call>>,
     ) -> Result<Response<Self::ExchangeStream>, Status> {
-        let (remote, calls) = opened(request);
+        let (remote, calls) = split_request(request);
         self.peers.require_node(remote.as_ref())?;
         Ok(Response::new(self.replies(remote, calls.boxed())))
     }

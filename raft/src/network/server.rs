@@ -199,7 +199,7 @@ impl PeerService {
 }
 
 /// Splits a request into its peer and its message.
-pub(super) fn opened<T>(request: Request<T>) -> (Option<Remote>, T) {
+pub(super) fn split_request<T>(request: Request<T>) -> (Option<Remote>, T) {
     (request.extensions().get::<Remote>().cloned(), request.into_inner())
 }
 
@@ -312,8 +312,8 @@ impl PeerService {
         })
     }
 
-    /// Handles the upload and the offer, the only calls that a node of another epoch may make. Its cluster, key and
-    /// certificate are checked as for any other call.
+    /// Handles the only calls that a node from before a restore (of another epoch) may make: uploading its spools and
+    /// offering its records. Its cluster, key and certificate are checked as for any other call.
     async fn on_upload(
         &self,
         remote: Option<&Remote>,
@@ -384,12 +384,12 @@ impl PeerService {
 #[tonic::async_trait]
 impl Peer for PeerService {
     async fn append(&self, request: Request<peer::AppendRequest>) -> Result<Response<peer::AppendReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         self.on_append(remote.as_ref(), request).await.map(Response::new)
     }
 
     async fn vote(&self, request: Request<peer::VoteRequest>) -> Result<Response<peer::VoteReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let (group, from) = self.admit(remote.as_ref(), request.route.as_ref())?;
         self.saw_clock(from, request.route.as_ref());
         if !request.incarnation.is_empty() {
@@ -433,7 +433,7 @@ impl Peer for PeerService {
         &self,
         request: Request<peer::TransferRequest>,
     ) -> Result<Response<peer::TransferReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let (group, _) = self.admit_to_raft(remote.as_ref(), request.route.as_ref())?;
         let last: Option<LogId> = request.last_log.map(log_id_from);
         let rpc = TransferLeaderRequest::new(required_vote(request.from_leader)?, request.to_node, last);
@@ -443,7 +443,7 @@ impl Peer for PeerService {
     }
 
     async fn install(&self, request: Request<peer::InstallRequest>) -> Result<Response<peer::InstallReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let (group, from) = self.admit_to_raft(remote.as_ref(), request.route.as_ref())?;
         let vote = self.groups.router().past().admit_leader(group.id(), current_vote(&group, request.vote)?)?;
         let position: Position =
@@ -481,7 +481,7 @@ impl Peer for PeerService {
     }
 
     async fn fetch(&self, request: Request<peer::FetchRequest>) -> Result<Response<peer::FetchReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let (group, from) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
         if !is_member(&group, from) {
             return Err(Status::failed_precondition(MEMBERS_ONLY));
@@ -493,7 +493,7 @@ impl Peer for PeerService {
     }
 
     async fn propose(&self, request: Request<peer::ProposeRequest>) -> Result<Response<peer::ProposeReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         self.on_propose(remote.as_ref(), request).await.map(Response::new)
     }
 
@@ -501,13 +501,13 @@ impl Peer for PeerService {
         &self,
         request: Request<peer::ReadIndexRequest>,
     ) -> Result<Response<peer::ReadIndexReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let request = peer::FollowerRead { route: request.route, vote: None };
         self.on_read_index(remote.as_ref(), request).await.map(Response::new)
     }
 
     async fn root(&self, request: Request<peer::RootRequest>) -> Result<Response<peer::RootReply>, Status> {
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let (group, _) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
         let root = group.root_here(request.size).await.map_err(|error| Status::internal(error.to_string()))?;
         Ok(Response::new(peer::RootReply { root: root.map(|root| root.to_vec()).unwrap_or_default().into() }))
@@ -515,7 +515,7 @@ impl Peer for PeerService {
 
     async fn change(&self, request: Request<peer::ChangeRequest>) -> Result<Response<peer::ChangeReply>, Status> {
         use peer::change_request::Step as Wire;
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         let (group, _) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
         let node = NodeId(request.node);
         let step = match request.step() {
@@ -531,7 +531,7 @@ impl Peer for PeerService {
     }
 
     async fn attest(&self, request: Request<peer::AttestRequest>) -> Result<Response<peer::AttestReply>, Status> {
-        let (remote, mut request) = opened(request);
+        let (remote, mut request) = split_request(request);
         if let Some(route) = request.route.as_mut().filter(|route| route.to == 0) {
             route.to = self.groups.router().me().0;
         }
@@ -551,7 +551,7 @@ impl Peer for PeerService {
 
     async fn describe(&self, request: Request<peer::DescribeRequest>) -> Result<Response<peer::DescribeReply>, Status> {
         let router = self.groups.router();
-        let (remote, request) = opened(request);
+        let (remote, request) = split_request(request);
         // Require a node's certificate: a user's is not valid between nodes, and a node may learn only what it has
         // acknowledged itself. A node of another cluster is told this cluster's id, so that it can recognise a wrong
         // address.

@@ -241,7 +241,7 @@ mod tests {
 
     #[derive(Default)]
     struct Scripted {
-        is_released: bool,
+        is_unpiped: bool,
         delay: Duration,
         pace: Option<Pace>,
         is_spare: AtomicBool,
@@ -250,7 +250,7 @@ mod tests {
 
     impl Follower for Scripted {
         fn is_piped(&self) -> bool {
-            !self.is_released
+            !self.is_unpiped
         }
         fn commit_delay(&self) -> Duration {
             self.delay
@@ -312,7 +312,7 @@ mod tests {
     async fn small_appends_overlap_up_to_a_limit_and_others_go_alone() {
         assert_eq!(rounds(Scripted::default(), &[1; 20]).await, [IN_FLIGHT_MAX, 4]);
         assert_eq!(rounds(Scripted::default(), &[1, 1, PIPED_BYTES_MAX + 1, 1, 1]).await, [2, 1, 2]);
-        assert_eq!(rounds(Scripted { is_released: true, ..Scripted::default() }, &[1; 3]).await, [1; 3]);
+        assert_eq!(rounds(Scripted { is_unpiped: true, ..Scripted::default() }, &[1; 3]).await, [1; 3]);
     }
 
     #[tokio::test]

@@ -141,10 +141,10 @@ impl Worker {
 
     fn finish(&mut self, done: Done) {
         match done {
-            Done::Delivery(to, taken) => {
+            Done::Delivery(to, delivered_messages) => {
                 self.under_way.remove(&to);
-                taken.iter().for_each(|(lane, sequence)| self.queue.advance(*lane, *sequence));
-                self.unacknowledged.extend(taken);
+                delivered_messages.iter().for_each(|(lane, sequence)| self.queue.advance(*lane, *sequence));
+                self.unacknowledged.extend(delivered_messages);
             }
             Done::Acknowledgement(deleted) => {
                 self.is_acknowledging = false;
@@ -156,12 +156,12 @@ impl Worker {
 
 async fn attempt(groups: Groups, group: Group, to: GroupId, delivery: Delivery, metrics: GroupMetrics) -> Done {
     match deliver_to(&groups, &group, to, delivery.messages).await {
-        Ok(taken) => {
-            metrics.delivered.with_label_values(&[&group.id().to_string()]).inc_by(taken.len() as u64);
-            if group.id().is_records() && taken.len() >= BUSY_MESSAGES && !delivery.is_full {
+        Ok(delivered_messages) => {
+            metrics.delivered.with_label_values(&[&group.id().to_string()]).inc_by(delivered_messages.len() as u64);
+            if group.id().is_records() && delivered_messages.len() >= BUSY_MESSAGES && !delivery.is_full {
                 sleep(BUSY_LINGER).await;
             }
-            Done::Delivery(to, taken)
+            Done::Delivery(to, delivered_messages)
         }
         Err(error) => {
             back_off(&group, &metrics, error).await;
@@ -178,11 +178,11 @@ async fn deliver_to(
     messages: Vec<Posted>,
 ) -> Result<Vec<(Lane, u64)>, GroupError> {
     let failed = |reason| GroupError::Unavailable { group: to, reason };
-    let mut taken: Vec<_> = messages.iter().map(|posted| (posted.lane, posted.sequence)).collect();
+    let mut delivered_messages: Vec<_> = messages.iter().map(|posted| (posted.lane, posted.sequence)).collect();
     if groups.is_removed(to) {
         // The only messages addressed to a records group are revocations, which make it refuse writes. A removed group
         // takes no writes, so they count as delivered.
-        return Ok(taken);
+        return Ok(delivered_messages);
     }
     let request = delivery_id(from.id(), from.machine().replica_position().index());
     let envelope = Envelope { request, ..of_the_cluster(Command::Deliver(Deliver { messages })) };
@@ -190,11 +190,11 @@ async fn deliver_to(
         Outcome::Delivered(cursors) => BTreeMap::from_iter(cursors),
         other => return Err(failed(format!("it answered a delivery with {}", other.name()))),
     };
-    taken.retain(|(lane, sequence)| cursors.get(lane).is_some_and(|cursor| sequence <= cursor));
-    if taken.is_empty() {
+    delivered_messages.retain(|(lane, sequence)| cursors.get(lane).is_some_and(|cursor| sequence <= cursor));
+    if delivered_messages.is_empty() {
         return Err(failed("it lacks the messages before those that were delivered".into()));
     }
-    Ok(taken)
+    Ok(delivered_messages)
 }
 
 async fn acknowledge(group: Group, each: AcknowledgeEach, metrics: GroupMetrics) -> Done {

@@ -171,7 +171,7 @@ impl Groups {
     pub fn covered_by_pointers(&self, routing: &Routing, generation: u32, age: Duration) -> BTreeSet<GroupId> {
         let claim = self.accepted_claim().filter(|it| it.generation == generation);
         // The routing must be as new as the copies that reached the claim's `needed` indexes. Otherwise a slot may have
-        // moved, and its pointers would be sought in the wrong group.
+        // moved, and its pointers would be looked up in the wrong group.
         let is_settled = |group: &Group| group.machine().moves() == group.machine().moved().0;
         let Some(claim) = claim.filter(|_| self.records().all(is_settled) && routing.is_of(self)) else {
             return BTreeSet::new();

@@ -230,7 +230,7 @@ impl Group {
             drop(self.linearize(CATCH_UP / 4).await);
         }
         self.applied(at_least, CATCH_UP).await?;
-        let again = matches!(id, GroupId::Audit(_)).then(|| query.clone());
+        let query_for_archive = matches!(id, GroupId::Audit(_)).then(|| query.clone());
         let run = move || -> Result<Vec<u8>, GroupError> {
             let known = replica.0.machine().moved();
             let answer = |state: State<'_>, slots: &SlotSet| match handler {
@@ -253,7 +253,7 @@ impl Group {
             output.extend(index.to_be_bytes());
             Ok(output)
         };
-        let output = match (self.work(handler.is_none_or(|it| it.is_heavy), run).await, handler.zip(again)) {
+        let output = match (self.work(handler.is_none_or(|it| it.is_heavy), run).await, handler.zip(query_for_archive)) {
             (Err(GroupError::Storage(storage::StorageError::Archive(_))), Some((handler, query))) => {
                 let mut output = self.query_archive(handler, query).await?;
                 output.extend(self.read(|state| state.position())?.index().to_be_bytes());

@@ -110,8 +110,8 @@ impl Restoring {
                 self.repair(group, vec![Op::Put(keys::held(slot), encoded(&held)?)])?;
             }
         }
-        let without: SlotSet = SlotSet::all().iter().filter(|slot| !owners.contains_key(slot)).collect();
-        if without.is_empty() { Ok(owners) } else { Err(RestoreError::Slots(without.into())) }
+        let ownerless: SlotSet = SlotSet::all().iter().filter(|slot| !owners.contains_key(slot)).collect();
+        if ownerless.is_empty() { Ok(owners) } else { Err(RestoreError::Slots(ownerless.into())) }
     }
 
     /// Every lane that was ever used. For each slot, only its owner's data is trusted.

@@ -18,8 +18,8 @@ use crate::machine::Overlay;
 const FACTS_AT_A_TIME: usize = 256;
 
 impl Restoring {
-    /// Applies facts, at most one per row, to the restored groups. Returns the digest of those that the backups
-    /// lacked, if there were any.
+    /// Applies the ledger's entries (facts), at most one per row, to the restored groups. Returns the digest of those
+    /// that the backups lacked, if there were any.
     pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
         let Topology { first, groups, owners } = self.topology()?;
         let entry = (first.index, Feature::Retention.level());
@@ -34,7 +34,7 @@ impl Restoring {
         }
         let mut digest: Option<Sha256> = None;
         for (&group, machine) in &self.groups {
-            let (store, mut own) = (machine.store(), None::<Sha256>);
+            let (store, mut group_digest) = (machine.store(), None::<Sha256>);
             let write = |writes| -> Result<()> {
                 let mut overlay = Overlay::new(&**store);
                 overlay.write(entry, writes).map_err(|error| unusable(group, error))?;
@@ -51,7 +51,7 @@ impl Restoring {
                     write(writes)?;
                     let new_facts = encoded(&LedgerEntry(new_facts))?;
                     digest.get_or_insert_default().update(&new_facts);
-                    own.get_or_insert_default().update(&new_facts);
+                    group_digest.get_or_insert_default().update(&new_facts);
                 }
             }
             // The ledger may lack the last legal holds placed before the cluster was lost, so running purges are
@@ -63,8 +63,8 @@ impl Restoring {
                     replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unusable(group, error))?.0,
                 )?;
             }
-            if let Some(own) = own {
-                self.record().ledgers.insert(group, Digest(own.finalize().into()));
+            if let Some(group_digest) = group_digest {
+                self.record().ledgers.insert(group, Digest(group_digest.finalize().into()));
                 store.compact().await?;
             }
         }

@@ -163,7 +163,7 @@ mod tests {
 
     /// Some groups of a backup in which the audit log is ahead of the sending group: it has received seven messages
     /// that the sender's copy has not posted yet.
-    fn taken(groups: &[GroupId]) -> Restoring {
+    fn restoring_of(groups: &[GroupId]) -> Restoring {
         let mut restoring = Restoring::new(Arc::new(MemoryEngine::default())).expect("opens");
         for group in groups {
             restoring.take_empty(*group).expect("opens");
@@ -178,20 +178,20 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_without_the_receiver_of_a_lane_repairs_it_as_the_trial_did() {
-        let mut trial = taken(&[GroupId::Directory, SENDER, LOG]);
+        let mut trial = restoring_of(&[GroupId::Directory, SENDER, LOG]);
         assert_eq!(trial.mend().expect("mends").undone, 7);
-        let mut node = taken(&[GroupId::Directory, SENDER]);
+        let mut node = restoring_of(&[GroupId::Directory, SENDER]);
         assert!(node.replay_repairs(&trial.repairs().expect("encodes"), &[]).await.expect("replays"));
         assert_eq!(node.read(SENDER, |state| POSTED.get(state.0, &LANE)).expect("reads"), Some(7));
 
         trial.record().ledgers.insert(SENDER, Digest::of(b"a purge"));
         let repairs = trial.repairs().expect("encodes");
-        assert!(!taken(&[SENDER]).replay_repairs(&repairs, &[]).await.expect("replays"), "its ledger lacks a fact");
-        assert!(taken(&[LOG]).replay_repairs(&repairs, &[]).await.expect("replays"));
-        assert!(taken(&[LOG]).replay_repairs(&repairs[..repairs.len() - 1], &[]).await.is_err());
+        assert!(!restoring_of(&[SENDER]).replay_repairs(&repairs, &[]).await.expect("replays"), "its ledger lacks a fact");
+        assert!(restoring_of(&[LOG]).replay_repairs(&repairs, &[]).await.expect("replays"));
+        assert!(restoring_of(&[LOG]).replay_repairs(&repairs[..repairs.len() - 1], &[]).await.is_err());
 
         trial.repair(GroupId::Directory, vec![Op::Put(keys::SIGNING_KEYS.to_vec(), Vec::new())]).expect("writes");
-        let refused = taken(&[LOG]).replay_repairs(&trial.repairs().expect("encodes"), &[]).await.expect_err("refuses");
+        let refused = restoring_of(&[LOG]).replay_repairs(&trial.repairs().expect("encodes"), &[]).await.expect_err("refuses");
         assert!(refused.to_string().contains("no restore repairs"), "{refused}");
     }
 }

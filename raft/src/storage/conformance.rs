@@ -134,8 +134,8 @@ async fn snapshots(engine: &dyn Engine) {
     transfer(&*from, "one", &*to, Some(1)).await;
     let manifest = from.manifest("one").await.unwrap();
     let fine: Check = Arc::new(|_| Ok(()));
-    let unread = to.verify(&manifest, fine.clone()).await;
-    assert!(matches!(unread, Err(StorageError::Snapshot(_))), "a partial snapshot fails verification");
+    let verified = to.verify(&manifest, fine.clone()).await;
+    assert!(matches!(verified, Err(StorageError::Snapshot(_))), "a partial snapshot fails verification");
     let part = to.install(&manifest).await;
     assert!(matches!(part, Err(StorageError::Snapshot(_))), "a partial snapshot is not installed");
     assert!(to.get(b"before").unwrap().is_some(), "a failed installation changes nothing");
@@ -146,14 +146,14 @@ async fn snapshots(engine: &dyn Engine) {
         Err(StorageError::Snapshot("it was damaged where it came from".into()))
     });
     assert!(to.verify(&manifest, bad).await.is_err());
-    let kept = to.received(&manifest).await.unwrap();
-    assert!(kept.iter().all(|bytes| *bytes == 0), "complete files that fail the check are deleted");
+    let received_bytes = to.received(&manifest).await.unwrap();
+    assert!(received_bytes.iter().all(|bytes| *bytes == 0), "complete files that fail the check are deleted");
     for (number, file) in manifest.files.iter().enumerate() {
         to.receive(&manifest, number, 0, &vec![0xa5; file.length as usize]).unwrap();
     }
     assert!(to.verify(&manifest, fine.clone()).await.is_err());
-    let kept = to.received(&manifest).await.unwrap();
-    assert!(kept.len() > 1 && kept.iter().all(|bytes| *bytes == 0), "all damaged files go at once: {kept:?}");
+    let received_bytes = to.received(&manifest).await.unwrap();
+    assert!(received_bytes.len() > 1 && received_bytes.iter().all(|bytes| *bytes == 0), "all damaged files go at once: {received_bytes:?}");
     transfer(&*from, "one", &*to, None).await;
     to.verify(&manifest, fine.clone()).await.unwrap();
     to.sync().await.unwrap();

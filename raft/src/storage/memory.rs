@@ -145,17 +145,17 @@ impl MemoryEngine {
                 Which::State(group) => disk.states.get(&group).cloned(),
             }?
         };
-        let mut seen = store.seen_mut();
-        let keys: Vec<&Bytes> = seen.keys().filter(|key| key.first().is_some_and(|tag| tags.contains(tag))).collect();
+        let mut visible = store.visible_mut();
+        let keys: Vec<&Bytes> = visible.keys().filter(|key| key.first().is_some_and(|tag| tags.contains(tag))).collect();
         let key = keys.get((number % keys.len().max(1) as u64) as usize).copied()?.clone();
-        let mut value = seen.get(&key)?.to_vec();
+        let mut value = visible.get(&key)?.to_vec();
         let bit = (number / 7) as usize % (value.len() * 8).max(1);
         *value.get_mut(bit / 8)? ^= 1 << (bit % 8);
         let value = Bytes::from(value);
-        Arc::make_mut(&mut seen).insert(key.clone(), value.clone());
-        let mut kept = lock(&store.kept);
-        kept.settle(u64::MAX);
-        kept.table.insert(key.clone(), value);
+        Arc::make_mut(&mut visible).insert(key.clone(), value.clone());
+        let mut backing = lock(&store.backing);
+        backing.settle(u64::MAX);
+        backing.table.insert(key.clone(), value);
         Some(key.to_vec())
     }
 }
@@ -214,13 +214,13 @@ impl Engine for MemoryEngine {
 #[derive(Default)]
 pub struct MemoryStore {
     /// Shared with views, so that a write copies the table only while one of them is open.
-    seen: RwLock<Arc<Table>>,
-    kept: Mutex<Kept>,
+    visible: RwLock<Arc<Table>>,
+    backing: Mutex<Backing>,
 }
 
 /// The durable data and the unsynced batches.
 #[derive(Default)]
-struct Kept {
+struct Backing {
     table: Table,
     /// Batches that were written so far.
     written: u64,
@@ -230,7 +230,7 @@ struct Kept {
     incoming: BTreeMap<[u8; 32], BTreeMap<String, Vec<u8>>>,
 }
 
-impl Kept {
+impl Backing {
     /// Makes the batches up to a number durable.
     fn settle(&mut self, upto: u64) {
         while self.unsynced.front().is_some_and(|(number, _)| *number <= upto) {
@@ -335,30 +335,30 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl MemoryStore {
-    fn seen(&self) -> RwLockReadGuard<'_, Arc<Table>> {
-        self.seen.read().unwrap_or_else(std::sync::PoisonError::into_inner)
+    fn visible(&self) -> RwLockReadGuard<'_, Arc<Table>> {
+        self.visible.read().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
-    fn seen_mut(&self) -> RwLockWriteGuard<'_, Arc<Table>> {
-        self.seen.write().unwrap_or_else(std::sync::PoisonError::into_inner)
+    fn visible_mut(&self) -> RwLockWriteGuard<'_, Arc<Table>> {
+        self.visible.write().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     /// A new store with what survives a crash. The old store is not modified.
     fn survivor(&self, which: Which, loss: &mut dyn Loss) -> Self {
-        let kept = lock(&self.kept);
-        let mut journal: Vec<u8> = kept.unsynced.iter().flat_map(|(_, batch)| frame(batch)).collect();
+        let backing = lock(&self.backing);
+        let mut journal: Vec<u8> = backing.unsynced.iter().flat_map(|(_, batch)| frame(batch)).collect();
         let survives = loss.journal(which, journal.len()).min(journal.len());
         tear(&mut journal, survives, loss);
-        let mut table = kept.table.clone();
+        let mut table = backing.table.clone();
         recover(&journal).iter().for_each(|batch| apply(&mut table, batch));
-        let mut incoming = kept.incoming.clone();
+        let mut incoming = backing.incoming.clone();
         for bytes in incoming.values_mut().flat_map(|files| files.values_mut()) {
             let survives = loss.received(which, bytes.len()).min(bytes.len());
             tear(bytes, survives, loss);
         }
-        let checkpoints = kept.checkpoints.clone();
-        let kept = Kept { table: table.clone(), incoming, checkpoints, ..Kept::default() };
-        Self { seen: RwLock::new(Arc::new(table)), kept: Mutex::new(kept) }
+        let checkpoints = backing.checkpoints.clone();
+        let backing = Backing { table: table.clone(), incoming, checkpoints, ..Backing::default() };
+        Self { visible: RwLock::new(Arc::new(table)), backing: Mutex::new(backing) }
     }
 }
 
@@ -374,14 +374,14 @@ fn tear(bytes: &mut Vec<u8>, survives: usize, loss: &mut dyn Loss) {
 
 impl Reader for MemoryStore {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        Reader::get(&**self.seen(), key)
+        Reader::get(&**self.visible(), key)
     }
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        let table = self.seen().clone();
+        let table = self.visible().clone();
         table.scan(from, to, visit)
     }
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        let table = self.seen().clone();
+        let table = self.visible().clone();
         table.scan_back(from, to, visit)
     }
 }
@@ -389,38 +389,38 @@ impl Reader for MemoryStore {
 impl Store for MemoryStore {
     fn write(&self, batch: Batch) -> Result<()> {
         let batch = shared(batch);
-        let mut seen = self.seen_mut();
-        apply(Arc::make_mut(&mut seen), &batch);
-        let mut kept = lock(&self.kept);
-        kept.written += 1;
-        let number = kept.written;
-        kept.unsynced.push_back((number, batch));
+        let mut visible = self.visible_mut();
+        apply(Arc::make_mut(&mut visible), &batch);
+        let mut backing = lock(&self.backing);
+        backing.written += 1;
+        let number = backing.written;
+        backing.unsynced.push_back((number, batch));
         Ok(())
     }
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {
         // The sync covers writes made before the call, not those made while it waits.
-        let upto = lock(&self.kept).written;
+        let upto = lock(&self.backing).written;
         Box::pin(async move {
             tokio::task::yield_now().await;
-            lock(&self.kept).settle(upto);
+            lock(&self.backing).settle(upto);
             Ok(())
         })
     }
 
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
-        let table = self.seen().clone();
+        let table = self.visible().clone();
         read(&*table)
     }
 }
 
 impl StateStore for MemoryStore {
     fn retain(&self) -> Option<Arc<dyn Store>> {
-        Some(Arc::new(Self { seen: RwLock::new(self.seen().clone()), kept: Mutex::default() }))
+        Some(Arc::new(Self { visible: RwLock::new(self.visible().clone()), backing: Mutex::default() }))
     }
 
     fn checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
-        let table = self.seen();
+        let table = self.visible();
         let rows: Vec<(&Bytes, &Bytes)> = table.iter().collect();
         let mut files: Vec<NamedFile> = vec![("000000.table".into(), Vec::new())];
         for (number, chunk) in rows.chunks(FILE_KEYS).enumerate() {
@@ -434,26 +434,26 @@ impl StateStore for MemoryStore {
             }
             files.push((format!("{:06}.table", number + 1), bytes));
         }
-        let mut kept = lock(&self.kept);
-        kept.settle(u64::MAX);
-        kept.checkpoints.retain(|(other, _)| other != name);
-        kept.checkpoints.push((name.to_string(), files));
-        kept.checkpoints.sort();
+        let mut backing = lock(&self.backing);
+        backing.settle(u64::MAX);
+        backing.checkpoints.retain(|(other, _)| other != name);
+        backing.checkpoints.push((name.to_string(), files));
+        backing.checkpoints.sort();
         Box::pin(async { Ok(()) })
     }
 
     fn remove_checkpoint<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<()>> {
-        lock(&self.kept).checkpoints.retain(|(other, _)| other != name);
+        lock(&self.backing).checkpoints.retain(|(other, _)| other != name);
         Box::pin(async { Ok(()) })
     }
 
     fn checkpoints(&self) -> Result<Vec<String>> {
-        Ok(lock(&self.kept).checkpoints.iter().map(|(name, _)| name.clone()).collect())
+        Ok(lock(&self.backing).checkpoints.iter().map(|(name, _)| name.clone()).collect())
     }
 
     fn manifest<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Manifest>> {
-        let kept = lock(&self.kept);
-        let found = kept.checkpoints.iter().find(|(other, _)| other == name);
+        let backing = lock(&self.backing);
+        let found = backing.checkpoints.iter().find(|(other, _)| other == name);
         let manifest = found.map(|(_, files)| Manifest {
             files: files
                 .iter()
@@ -469,8 +469,8 @@ impl StateStore for MemoryStore {
     }
 
     fn read_chunk(&self, name: &str, file: &str, offset: u64) -> Result<Vec<u8>> {
-        let kept = lock(&self.kept);
-        let files = kept.checkpoints.iter().find(|(other, _)| other == name).map(|(_, files)| files);
+        let backing = lock(&self.backing);
+        let files = backing.checkpoints.iter().find(|(other, _)| other == name).map(|(_, files)| files);
         let bytes = files.and_then(|files| files.iter().find(|(other, _)| other == file)).map(|(_, bytes)| bytes);
         let bytes = bytes.ok_or_else(|| StorageError::NoSnapshot(name.to_string()))?;
         let from = usize::try_from(offset).unwrap_or(usize::MAX).min(bytes.len());
@@ -481,9 +481,9 @@ impl StateStore for MemoryStore {
     fn received<'a>(&'a self, manifest: &'a Manifest) -> BoxFuture<'a, Result<Vec<u64>>> {
         Box::pin(async move {
             manifest.check()?;
-            let mut kept = lock(&self.kept);
-            let mut files = kept.incoming.remove(&manifest.digest()).unwrap_or_default();
-            let others = std::mem::take(&mut kept.incoming);
+            let mut backing = lock(&self.backing);
+            let mut files = backing.incoming.remove(&manifest.digest()).unwrap_or_default();
+            let others = std::mem::take(&mut backing.incoming);
             for (name, bytes) in others.into_values().flatten() {
                 let same = |file: &&SnapshotFile| file.name == name && file.sha256 == *Sha256::digest(&bytes);
                 if manifest.files.iter().any(|file| same(&file)) {
@@ -492,7 +492,7 @@ impl StateStore for MemoryStore {
             }
             let length = |file: &SnapshotFile| files.get(&file.name).map_or(0, |bytes| bytes.len() as u64);
             let lengths = manifest.files.iter().map(length).collect();
-            kept.incoming.insert(manifest.digest(), files);
+            backing.incoming.insert(manifest.digest(), files);
             Ok(lengths)
         })
     }
@@ -500,8 +500,8 @@ impl StateStore for MemoryStore {
     fn receive(&self, manifest: &Manifest, file: usize, offset: u64, bytes: &[u8]) -> Result<()> {
         let name = manifest.files.get(file).map(|file| file.name.clone());
         let name = name.ok_or_else(|| StorageError::Snapshot(format!("no file {file}")))?;
-        let mut kept = lock(&self.kept);
-        let data = kept.incoming.entry(manifest.digest()).or_default().entry(name).or_default();
+        let mut backing = lock(&self.backing);
+        let data = backing.incoming.entry(manifest.digest()).or_default().entry(name).or_default();
         if data.len() as u64 != offset {
             return Err(StorageError::Snapshot(format!("chunk at {offset}, expected {}", data.len())));
         }
@@ -511,8 +511,8 @@ impl StateStore for MemoryStore {
 
     fn verify<'a>(&'a self, manifest: &'a Manifest, check: Check) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
-            let mut kept = lock(&self.kept);
-            let files = kept.incoming.entry(manifest.digest()).or_default();
+            let mut backing = lock(&self.backing);
+            let files = backing.incoming.entry(manifest.digest()).or_default();
             let (mut table, mut wrong) = (Table::new(), None);
             for file in &manifest.files {
                 let bytes = files.get(&file.name).map(Vec::as_slice).unwrap_or_default();
@@ -531,7 +531,7 @@ impl StateStore for MemoryStore {
             }
             let checked = check(&table);
             if checked.is_err() {
-                kept.incoming.remove(&manifest.digest());
+                backing.incoming.remove(&manifest.digest());
             }
             checked
         })
@@ -540,37 +540,37 @@ impl StateStore for MemoryStore {
     fn install<'a>(&'a self, manifest: &'a Manifest) -> BoxFuture<'a, Result<()>> {
         Box::pin(async move {
             self.verify(manifest, Arc::new(|_| Ok(()))).await?;
-            let mut seen = self.seen_mut();
-            let mut kept = lock(&self.kept);
-            let files = kept.incoming.get(&manifest.digest()).cloned().unwrap_or_default();
+            let mut visible = self.visible_mut();
+            let mut backing = lock(&self.backing);
+            let files = backing.incoming.get(&manifest.digest()).cloned().unwrap_or_default();
             let mut table = Table::new();
             for file in &manifest.files {
                 read_rows(files.get(&file.name).map(Vec::as_slice).unwrap_or_default(), &mut table)?;
             }
-            kept.incoming.remove(&manifest.digest());
-            kept.unsynced.clear();
-            kept.table = table.clone();
-            kept.checkpoints.clear();
-            *seen = Arc::new(table);
+            backing.incoming.remove(&manifest.digest());
+            backing.unsynced.clear();
+            backing.table = table.clone();
+            backing.checkpoints.clear();
+            *visible = Arc::new(table);
             Ok(())
         })
     }
 }
 
 fn read_rows(mut bytes: &[u8], table: &mut Table) -> Result<()> {
-    let cut = || StorageError::Snapshot("a row is cut off".into());
+    let truncated = || StorageError::Snapshot("a row is cut off".into());
     let mut part = || -> Result<Option<Vec<u8>>> {
         if bytes.is_empty() {
             return Ok(None);
         }
-        let (length, rest) = bytes.split_first_chunk::<4>().ok_or_else(cut)?;
+        let (length, rest) = bytes.split_first_chunk::<4>().ok_or_else(truncated)?;
         let length = u32::from_be_bytes(*length) as usize;
-        let value = rest.get(..length).ok_or_else(cut)?.to_vec();
+        let value = rest.get(..length).ok_or_else(truncated)?.to_vec();
         bytes = &rest[length..];
         Ok(Some(value))
     };
     while let Some(key) = part()? {
-        table.insert(key.into(), part()?.ok_or_else(cut)?.into());
+        table.insert(key.into(), part()?.ok_or_else(truncated)?.into());
     }
     Ok(())
 }

@@ -114,7 +114,7 @@ impl Buffers {
         let free = (self.bytes / 8 * 7).saturating_sub(self.manager.get_usage());
         let property = |name: &str| db.property_value(name).ok().flatten().and_then(|it| it.parse::<usize>().ok());
         let is_due = free < self.bytes / 3
-            && property("rocksdb.cur-size-active-mem-table").is_some_and(|own| own > free.max(self.bytes / 64))
+            && property("rocksdb.cur-size-active-mem-table").is_some_and(|buffer_bytes| buffer_bytes > free.max(self.bytes / 64))
             && property("rocksdb.num-immutable-mem-table") == Some(0)
             && property("rocksdb.num-files-at-level0").is_some_and(|files| files < Self::UNMERGED_MAX);
         if is_due { start_flush(db) } else { Ok(()) }

@@ -131,7 +131,7 @@ impl Known {
     fn load<T: Borrow<Token>>(
         &mut self,
         reading: &Reading,
-        held: &[T],
+        listed_tokens: &[T],
         compare: impl Fn(usize, &T) -> Option<Likeness>,
     ) {
         if self.comparisons.len() > CACHED_MAX {
@@ -143,11 +143,11 @@ impl Known {
             self.comparisons.reserve(reading.words.len() * WORDS_CAPACITY);
         }
         self.listed_rows.clear();
-        for listed in held {
+        for listed in listed_tokens {
             let token: &Token = listed.borrow();
             let hash = FxBuildHasher.hash_one((token.text.as_bytes(), token.script));
-            let is_own = |row: &&Row| row.script == token.script && equal(&self.texts[row.text.clone()], &token.text);
-            if let Some(row) = self.rows.get(&hash).filter(is_own) {
+            let is_same_word = |row: &&Row| row.script == token.script && equal(&self.texts[row.text.clone()], &token.text);
+            if let Some(row) = self.rows.get(&hash).filter(is_same_word) {
                 self.listed_rows.push(row.start);
                 continue;
             }
@@ -184,17 +184,17 @@ pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: 
 /// word of the reading and a listed word.
 pub(crate) fn align_with<T: Borrow<Token>>(
     reading: &Reading,
-    held: &[T],
+    listed_tokens: &[T],
     family: u32,
     known: &mut Known,
     compare: impl Fn(usize, &T) -> Option<Likeness>,
     tables: &Tables,
 ) -> Alignment {
-    let asked = &reading.tokens;
-    known.load(reading, held, compare);
-    let (rows, likenesses, width) = (&known.listed_rows, &mut known.grid, held.len());
+    let query_tokens = &reading.tokens;
+    known.load(reading, listed_tokens, compare);
+    let (rows, likenesses, width) = (&known.listed_rows, &mut known.grid, listed_tokens.len());
     likenesses.clear();
-    likenesses.resize(asked.len() * width, None);
+    likenesses.resize(query_tokens.len() * width, None);
     let mut joins: Vec<Met> = Vec::new();
     for (number, word) in reading.words.iter().enumerate() {
         for (at, row) in rows.iter().enumerate() {
@@ -211,8 +211,8 @@ pub(crate) fn align_with<T: Borrow<Token>>(
             }
         }
         if word.kind == Kind::Single {
-            for at in (1..held.len()).filter(|at| known.comparisons[rows[at - 1] + number].is_first_part) {
-                let both = &held[at - 1..=at];
+            for at in (1..listed_tokens.len()).filter(|at| known.comparisons[rows[at - 1] + number].is_first_part) {
+                let both = &listed_tokens[at - 1..=at];
                 if let Some(likeness) = word.written_apart(both, tables) {
                     joins.push(Met { asked: (word.from, 1), held: (at - 1, 2), likeness });
                 }
@@ -227,21 +227,21 @@ pub(crate) fn align_with<T: Borrow<Token>>(
     }
     let mut met = assign(likenesses, width, &[], std::mem::take(&mut known.met));
     joins.sort_by(|a, b| b.likeness.bits.cmp(&a.likeness.bits).then((a.asked, a.held).cmp(&(b.asked, b.held))));
-    let mut taken: Vec<Met> = Vec::new();
+    let mut chosen_joins: Vec<Met> = Vec::new();
     for join in joins.into_iter().take(JOINS_MAX) {
-        if taken.iter().any(|other| overlap(other.asked, join.asked) || overlap(other.held, join.held)) {
+        if chosen_joins.iter().any(|other| overlap(other.asked, join.asked) || overlap(other.held, join.held)) {
             continue;
         }
-        let mut with = taken.clone();
-        with.push(join);
-        let other = assign(likenesses, width, &with, Vec::new());
+        let mut trial_joins = chosen_joins.clone();
+        trial_joins.push(join);
+        let other = assign(likenesses, width, &trial_joins, Vec::new());
         // An exact join explains more than a resemblance to one of its parts.
         if total(&other) + if join.likeness.cost == 0 { JOINED } else { 0 } > total(&met) {
             met = other;
-            taken = with;
+            chosen_joins = trial_joins;
         }
     }
-    finish(met, asked, held, family)
+    finish(met, query_tokens, listed_tokens, family)
 }
 
 pub(crate) fn overlap(a: (usize, usize), b: (usize, usize)) -> bool {
@@ -254,16 +254,16 @@ fn total(met: &[Met]) -> u32 {
 
 /// The best assignment of the words that `joins` leave free, together with the joins. `met` is a buffer.
 fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met], mut met: Vec<Met>) -> Vec<Met> {
-    let (joined, height) = (Taken::by(joins), likenesses.len().checked_div(width).unwrap_or(0));
-    let rows = (0..height).filter(|at| is_open(joined.asked, *at));
-    let columns = (0..width).filter(|at| is_open(joined.held, *at));
+    let (joined, height) = (MatchedTokens::by(joins), likenesses.len().checked_div(width).unwrap_or(0));
+    let rows = (0..height).filter(|at| is_unmatched(joined.asked, *at));
+    let columns = (0..width).filter(|at| is_unmatched(joined.held, *at));
     let pair = |row: usize, column: usize| {
         Some(Met { asked: (row, 1), held: (column, 1), likeness: likenesses[row * width + column]? })
     };
     met.clear();
     rows.clone().for_each(|row| met.extend(columns.clone().filter_map(|column| pair(row, column))));
     // Usually no word matches two others, so there is nothing to choose.
-    let all = Taken::by(&met);
+    let all = MatchedTokens::by(&met);
     if all.asked.count_ones().min(all.held.count_ones()) as usize != met.len() {
         let (rows, columns): (Vec<usize>, Vec<usize>) = (rows.collect(), columns.collect());
         let pair = |row: usize, column: usize| pair(rows[row], columns[column]);
@@ -279,12 +279,12 @@ fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met], mut met:
 
 /// A bit for each matched token.
 #[derive(Clone, Copy, Default)]
-struct Taken {
+struct MatchedTokens {
     asked: u64,
     held: u64,
 }
 
-impl Taken {
+impl MatchedTokens {
     fn by(met: &[Met]) -> Self {
         let bits = |(from, length): (usize, usize)| ((1u64 << length) - 1) << from;
         let add = |all: Self, met: &Met| Self { asked: all.asked | bits(met.asked), held: all.held | bits(met.held) };
@@ -292,15 +292,15 @@ impl Taken {
     }
 }
 
-fn is_open(taken: u64, at: usize) -> bool {
-    taken >> at & 1 == 0
+fn is_unmatched(matched: u64, at: usize) -> bool {
+    matched >> at & 1 == 0
 }
 
 /// For each role, a bit for each token that has it.
 #[derive(Default)]
 struct Roles {
     /// The significant tokens; see [`carries`].
-    carry: u64,
+    significant: u64,
     business: u64,
     initials: u64,
     has_legal_form: bool,
@@ -310,25 +310,25 @@ impl Roles {
     fn of<T: Borrow<Token>>(tokens: &[T]) -> Self {
         let mut roles = Self::default();
         for (at, token) in tokens.iter().map(T::borrow).enumerate() {
-            roles.carry |= u64::from(token.carries) << at;
+            roles.significant |= u64::from(token.carries) << at;
             roles.business |= u64::from(token.class == Class::Business) << at;
             roles.initials |= u64::from(token.class == Class::Initial) << at;
             roles.has_legal_form |= token.class == Class::LegalForm;
         }
-        if roles.carry == 0 {
-            roles.carry = (1 << tokens.len()) - 1;
+        if roles.significant == 0 {
+            roles.significant = (1 << tokens.len()) - 1;
         }
         roles
     }
 
     /// The positions of the first and last significant tokens.
     fn ends(&self) -> (usize, usize) {
-        self.carry.checked_ilog2().map_or((0, 0), |last| (self.carry.trailing_zeros() as usize, last as usize))
+        self.significant.checked_ilog2().map_or((0, 0), |last| (self.significant.trailing_zeros() as usize, last as usize))
     }
 
     /// The number of unmatched significant tokens, and how many of those are business words.
-    fn left(&self, taken: u64) -> (u32, u32) {
-        ((self.carry & !taken).count_ones(), (self.carry & !taken & self.business).count_ones())
+    fn left(&self, matched: u64) -> (u32, u32) {
+        ((self.significant & !matched).count_ones(), (self.significant & !matched & self.business).count_ones())
     }
 }
 
@@ -339,9 +339,9 @@ fn assignment(rows: usize, columns: usize, bits: impl Fn(usize, usize) -> u32) -
     if rows == 0 || columns == 0 {
         return Vec::new();
     }
-    let turned = rows > columns;
-    let (n, m) = if turned { (columns, rows) } else { (rows, columns) };
-    let cost = |row: usize, column: usize| -i64::from(if turned { bits(column, row) } else { bits(row, column) });
+    let is_transposed = rows > columns;
+    let (n, m) = if is_transposed { (columns, rows) } else { (rows, columns) };
+    let cost = |row: usize, column: usize| -i64::from(if is_transposed { bits(column, row) } else { bits(row, column) });
     let (mut of_row, mut of_column) = ([0i64; SIZE], [0i64; SIZE]);
     let mut row_of = [0usize; SIZE];
     for row in 1..=n {
@@ -383,7 +383,7 @@ fn assignment(rows: usize, columns: usize, bits: impl Fn(usize, usize) -> u32) -
         }
     }
     let pairs = (1..=m).filter(|column| row_of[*column] != 0).map(|column| (row_of[column] - 1, column - 1));
-    pairs.map(|(row, column)| if turned { (column, row) } else { (row, column) }).collect()
+    pairs.map(|(row, column)| if is_transposed { (column, row) } else { (row, column) }).collect()
 }
 
 /// Whether a token is significant in its name. If none is, all count as significant.
@@ -393,8 +393,8 @@ pub(crate) fn carries<T: Borrow<Token>>(tokens: &[T], token: &Token) -> bool {
 
 /// The position of the first significant token, and whether there is another.
 pub(crate) fn first<T: Borrow<Token>>(tokens: &[T]) -> (usize, bool) {
-    let mut places = (0..tokens.len()).filter(|at| carries(tokens, tokens[*at].borrow()));
-    (places.next().unwrap_or(0), places.next().is_some())
+    let mut positions = (0..tokens.len()).filter(|at| carries(tokens, tokens[*at].borrow()));
+    (positions.next().unwrap_or(0), positions.next().is_some())
 }
 
 /// The position of the last significant token.
@@ -403,14 +403,14 @@ pub(crate) fn last<T: Borrow<Token>>(tokens: &[T]) -> usize {
 }
 
 /// Pairs initials with unmatched words.
-fn add_initials<T: Borrow<Token>>(met: &mut Vec<Met>, asked: &[Token], held: &[T]) {
+fn add_initials<T: Borrow<Token>>(met: &mut Vec<Met>, query_tokens: &[Token], listed_tokens: &[T]) {
     let initial = |one: &Token, other: &Token| {
         one.class == Class::Initial && other.class.carries() && other.text.starts_with(&*one.text)
     };
-    for (at, token) in asked.iter().enumerate() {
-        let taken = Taken::by(met);
-        let fits = |other: &Token| is_open(taken.asked, at) && (initial(token, other) || initial(other, token));
-        if let Some(other) = (0..held.len()).find(|other| is_open(taken.held, *other) && fits(held[*other].borrow())) {
+    for (at, token) in query_tokens.iter().enumerate() {
+        let matched = MatchedTokens::by(met);
+        let fits = |other: &Token| is_unmatched(matched.asked, at) && (initial(token, other) || initial(other, token));
+        if let Some(other) = (0..listed_tokens.len()).find(|other| is_unmatched(matched.held, *other) && fits(listed_tokens[*other].borrow())) {
             let likeness = Likeness { bits: INITIAL, how: How::Initial, cost: 0 };
             met.push(Met { asked: (at, 1), held: (other, 1), likeness });
         }
@@ -420,42 +420,42 @@ fn add_initials<T: Borrow<Token>>(met: &mut Vec<Met>, asked: &[Token], held: &[T
 
 /// Adds initials, then counts unmatched words and changes of order.
 fn finish<T: Borrow<Token>>(mut met: Vec<Met>, tokens: &[Token], listed_tokens: &[T], family: u32) -> Alignment {
-    let (asked, held) = (Roles::of(tokens), Roles::of(listed_tokens));
-    if asked.initials | held.initials != 0 {
+    let (query_roles, listed_roles) = (Roles::of(tokens), Roles::of(listed_tokens));
+    if query_roles.initials | listed_roles.initials != 0 {
         add_initials(&mut met, tokens, listed_tokens);
     }
-    let (taken, family) = (Taken::by(&met), u64::from(family) & held.carry);
-    let ((asked_first, asked_last), (held_first, held_last)) = (asked.ends(), held.ends());
+    let (matched, family) = (MatchedTokens::by(&met), u64::from(family) & listed_roles.significant);
+    let ((asked_first, asked_last), (held_first, held_last)) = (query_roles.ends(), listed_roles.ends());
     let mut alignment = Alignment {
         total: total(&met),
-        family_left: family != 0 && family & taken.held == 0,
-        asked_first_left: is_open(taken.asked, asked_first),
-        held_first_left: is_open(taken.held, held_first),
-        asked_last_left: is_open(taken.asked, asked_last),
-        held_last_left: family == 0 && is_open(taken.held, held_last),
-        company: held.has_legal_form != asked.has_legal_form,
+        family_left: family != 0 && family & matched.held == 0,
+        asked_first_left: is_unmatched(matched.asked, asked_first),
+        held_first_left: is_unmatched(matched.held, held_first),
+        asked_last_left: is_unmatched(matched.asked, asked_last),
+        held_last_left: family == 0 && is_unmatched(matched.held, held_last),
+        company: listed_roles.has_legal_form != query_roles.has_legal_form,
         ..Alignment::default()
     };
-    (alignment.asked_left, alignment.asked_business) = asked.left(taken.asked);
-    (alignment.held_left, alignment.held_business) = held.left(taken.held);
-    alignment.held_other_initial = asked.initials & !taken.asked != 0 && alignment.held_left > alignment.held_business;
+    (alignment.asked_left, alignment.asked_business) = query_roles.left(matched.asked);
+    (alignment.held_left, alignment.held_business) = listed_roles.left(matched.held);
+    alignment.held_other_initial = query_roles.initials & !matched.asked != 0 && alignment.held_left > alignment.held_business;
     alignment.asked_other_initial = !alignment.held_other_initial
-        && held.initials & !taken.held != 0
+        && listed_roles.initials & !matched.held != 0
         && alignment.asked_left > alignment.asked_business;
     let (mut before, mut crosses) = (0, false);
     for pair in &met {
-        let (is_initial, own) = (pair.likeness.how == How::Initial, &tokens[pair.asked.0..][..pair.asked.1]);
+        let (is_initial, query_words) = (pair.likeness.how == How::Initial, &tokens[pair.asked.0..][..pair.asked.1]);
         alignment.initials += u32::from(is_initial);
-        alignment.asked_initials += u32::from(is_initial && own[0].class == Class::Initial);
+        alignment.asked_initials += u32::from(is_initial && query_words[0].class == Class::Initial);
         alignment.loose_joins += u32::from(pair.is_loose_join());
-        if Taken::by(&[*pair]).asked & asked.carry == 0 {
+        if MatchedTokens::by(&[*pair]).asked & query_roles.significant == 0 {
             continue;
         }
         alignment.turns += u32::from(pair.held.0 < std::mem::replace(&mut before, pair.held.0));
         alignment.cost += pair.likeness.cost;
         if !is_initial {
             alignment.words += pair.asked.1.max(pair.held.1) as u32;
-            alignment.letters += own.iter().map(|token| token.letters).sum::<u32>();
+            alignment.letters += query_words.iter().map(|token| token.letters).sum::<u32>();
             crosses |= (pair.asked.0 == asked_first) != (pair.held.0 == held_first);
         }
     }

@@ -134,22 +134,22 @@ impl Originals {
     ) -> Vec<u32> {
         let worst = [Slip::Unlikely, Slip::Two, Slip::Likely, Slip::None].into_iter().find(|typo| is_wanted(*typo));
         let Some(worst) = worst else { return Vec::new() };
-        let (own, mut found) = (sums::sum(&self.letters.row), Vec::new());
+        let (written_sum, mut found) = (sums::sum(&self.letters.row), Vec::new());
         let mut consider = |sum: Sum| {
             if listed(sum.areas).is_some_and(|may_have| may_have(sum.letters)) {
                 found.push(sum.letters);
             }
         };
-        consider(own);
-        self.typos.changes(worst, |change| consider(own + change));
+        consider(written_sum);
+        self.typos.changes(worst, |change| consider(written_sum + change));
         let steps = if Slip::Two <= worst { &self.steps[..] } else { &[] };
         let groups: Vec<&[Sum]> = steps.chunk_by(|one, next| one.areas == next.areas).collect();
         for (first, ones) in groups.iter().enumerate() {
-            for (further, others) in groups[first..].iter().enumerate() {
-                let Some(may_have) = listed((own + ones[0] + others[0]).areas) else { continue };
+            for (group_offset, others) in groups[first..].iter().enumerate() {
+                let Some(may_have) = listed((written_sum + ones[0] + others[0]).areas) else { continue };
                 for (at, one) in ones.iter().enumerate() {
                     let sums =
-                        others[if further == 0 { at } else { 0 }..].iter().map(|other| (own + *one + *other).letters);
+                        others[if group_offset == 0 { at } else { 0 }..].iter().map(|other| (written_sum + *one + *other).letters);
                     found.extend(sums.filter(|letters| may_have(*letters)));
                 }
             }
@@ -162,12 +162,12 @@ impl Originals {
     /// The likeliest typo that could turn a name with this fingerprint into the query; `None` rules it out. A typo
     /// breaks two letter pairs. A transposition breaks three and leaves the sum unchanged.
     pub fn may_have(&self, original: Fingerprint) -> Option<Slip> {
-        let own = self.letters.fingerprint;
-        let broken = (own.pairs & !original.pairs).count_ones().max((original.pairs & !own.pairs).count_ones());
+        let written_fingerprint = self.letters.fingerprint;
+        let broken = (written_fingerprint.pairs & !original.pairs).count_ones().max((original.pairs & !written_fingerprint.pairs).count_ones());
         if broken > 6 {
             return None;
         }
-        let change = original.sum.wrapping_sub(own.sum);
+        let change = original.sum.wrapping_sub(written_fingerprint.sum);
         let by_one = if change == 0 { Some(Slip::None) } else { self.typos.with_change(change) };
         let leaves_one = |step: &Sum| self.typos.with_change(change.wrapping_sub(step.letters)) == Some(Slip::Likely);
         match (broken, by_one) {
@@ -189,15 +189,15 @@ impl Originals {
 
     /// Every way in which the query is a copy, ignoring fingerprints.
     fn typos_from<R: Deref<Target = [u8]>>(&self, original: &Letters<R>) -> impl Iterator<Item = (Slip, bool)> {
-        let own = &self.letters;
+        let written_letters = &self.letters;
         let typos = |written: &[u8], meant: &[u8]| {
             let two = || (!self.steps.is_empty() && likely_typos(written, meant).is_some()).then_some(Slip::Two);
             typo(written, meant).or_else(two)
         };
-        let asked = own.starts().map(move |at| (own.turned(at, |row| typos(row, &original.row)), at > 0));
-        let listed = original.starts().skip(1).map(move |at| (original.turned(at, |row| typos(&own.row, row)), true));
-        let copies = asked.chain(listed).filter_map(|(typo, turned)| Some((typo?, turned)));
-        copies.filter(|(typo, _)| *typo == Slip::None || own.row.len() >= ONE_TYPO_FROM)
+        let query = written_letters.starts().map(move |at| (written_letters.turned(at, |row| typos(row, &original.row)), at > 0));
+        let listed = original.starts().skip(1).map(move |at| (original.turned(at, |row| typos(&written_letters.row, row)), true));
+        let copies = query.chain(listed).filter_map(|(typo, turned)| Some((typo?, turned)));
+        copies.filter(|(typo, _)| *typo == Slip::None || written_letters.row.len() >= ONE_TYPO_FROM)
     }
 }
 
@@ -260,7 +260,7 @@ mod tests {
 
     #[test]
     fn a_copy_has_at_most_one_typo_and_begins_at_any_word() {
-        for (asked, original, copy) in [
+        for (query, original, copy) in [
             ("timhauck", "tim hauck", Some((Slip::None, false))),
             ("hauck tim", "tim hauck", Some((Slip::None, true))),
             ("haucktim", "tim hauck", Some((Slip::None, true))),
@@ -279,23 +279,23 @@ mod tests {
             ("1142 corp", "11420 corp", None),
         ] {
             assert_eq!(
-                Originals::of(letters(asked), false).typo_from(&letters(original)),
+                Originals::of(letters(query), false).typo_from(&letters(original)),
                 copy,
-                "{asked} / {original}"
+                "{query} / {original}"
             );
         }
     }
 
     #[test]
     fn a_long_name_with_two_likely_typos_is_a_copy() {
-        for (asked, original, copy) in [
+        for (query, original, copy) in [
             ("hacuk tum", "tim hauck", Some((Slip::Two, true))),
             ("yalibqn", "taliban", Some((Slip::Two, false))),
             ("orimsar lrda", "orimar ltda", Some((Slip::Two, false))),
             ("malibqn", "taliban", None),
             ("li minf", "li jing", None),
         ] {
-            assert_eq!(Originals::of(letters(asked), true).typo_from(&letters(original)), copy, "{asked} / {original}");
+            assert_eq!(Originals::of(letters(query), true).typo_from(&letters(original)), copy, "{query} / {original}");
         }
     }
 
@@ -327,10 +327,10 @@ mod tests {
                     _ => row[at] = (b'a'..=b'z').find(|key| are_adjacent_keys(row[at], *key)).expect("a key beside"),
                 }
             }
-            let [asked, original] = [row, name].map(|row| letters(&String::from_utf8(row).expect("ascii")));
-            let asked = Originals::of(asked, true);
-            prop_assert_eq!(asked.typo_from(&original), Some((Slip::Two, false)));
-            prop_assert!(asked.sums(|wanted| wanted <= Slip::Two, only(&original)) == [original.fingerprint.sum]);
+            let [query, original] = [row, name].map(|row| letters(&String::from_utf8(row).expect("ascii")));
+            let query = Originals::of(query, true);
+            prop_assert_eq!(query.typo_from(&original), Some((Slip::Two, false)));
+            prop_assert!(query.sums(|wanted| wanted <= Slip::Two, only(&original)) == [original.fingerprint.sum]);
         }
 
         #[test]
@@ -349,13 +349,13 @@ mod tests {
                 3 => row[at] = letter,
                 _ => {}
             }
-            let asked = Originals::of(letters(&String::from_utf8(row).expect("ascii")), turn == 0);
-            prop_assert!(asked.typo_from(&original).is_some() || !of_letters);
-            if let Some((typo, _)) = asked.typos_from(&original).filter(|(typo, _)| *typo != Slip::Two).min() {
-                prop_assert!(asked.may_have(original.fingerprint).is_some_and(|likeliest| likeliest <= typo), "{:?}", typo);
+            let query = Originals::of(letters(&String::from_utf8(row).expect("ascii")), turn == 0);
+            prop_assert!(query.typo_from(&original).is_some() || !of_letters);
+            if let Some((typo, _)) = query.typos_from(&original).filter(|(typo, _)| *typo != Slip::Two).min() {
+                prop_assert!(query.may_have(original.fingerprint).is_some_and(|likeliest| likeliest <= typo), "{:?}", typo);
             }
-            if let Some((typo, _)) = asked.typo_from(&original) {
-                prop_assert!(asked.sums(|wanted| wanted <= typo, only(&original)) == [original.fingerprint.sum], "{:?}", typo);
+            if let Some((typo, _)) = query.typo_from(&original) {
+                prop_assert!(query.sums(|wanted| wanted <= typo, only(&original)) == [original.fingerprint.sum], "{:?}", typo);
             }
             prop_assert_eq!(Fingerprint::unpack(original.fingerprint.pack()), original.fingerprint);
         }

@@ -8,22 +8,22 @@ const LETTERS_MAX: usize = u64::BITS as usize;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pattern {
     /// For each letter, a bit for each position where it occurs.
-    places: [u64; 32],
+    positions: [u64; 32],
     length: usize,
 }
 
 impl Pattern {
     /// Uses the first [`LETTERS_MAX`] letters.
     pub fn of(row: &[u8]) -> Self {
-        let (mut places, length) = ([0; 32], row.len().min(LETTERS_MAX));
-        row[..length].iter().enumerate().for_each(|(at, letter)| places[usize::from(letter & 31)] |= 1 << at);
-        Self { places, length }
+        let (mut positions, length) = ([0; 32], row.len().min(LETTERS_MAX));
+        row[..length].iter().enumerate().for_each(|(at, letter)| positions[usize::from(letter & 31)] |= 1 << at);
+        Self { positions, length }
     }
 
     /// Whether the optimal string alignment distance (insertions, deletions, substitutions, transpositions) is at most
     /// `edits`.
     pub fn is_within(&self, other: &str, edits: usize) -> bool {
-        let columns = other.bytes().map(|letter| self.places[usize::from(letter & 31)]);
+        let columns = other.bytes().map(|letter| self.positions[usize::from(letter & 31)]);
         self.length.abs_diff(other.len()) <= edits && distance(self.length, columns) <= edits
     }
 
@@ -31,7 +31,7 @@ impl Pattern {
     pub fn in_common(&self, other: &[u8]) -> u32 {
         let other = &other[..other.len().min(LETTERS_MAX)];
         let open = other.iter().fold(u64::MAX, |open, letter| {
-            let met = open & self.places[usize::from(letter & 31)];
+            let met = open & self.positions[usize::from(letter & 31)];
             open.wrapping_add(met) | (open - met)
         });
         200 * open.count_zeros() / (self.length + other.len()).max(1) as u32
@@ -44,9 +44,9 @@ pub fn edits_between(one: &str, other: &str) -> usize {
     if length > LETTERS_MAX {
         return strsim::osa_distance(one, other);
     }
-    letters.iter_mut().zip(one.chars()).for_each(|(place, letter)| *place = letter);
-    let places = |letter: char| letters[..length].iter().rev().fold(0, |all, own| all << 1 | u64::from(*own == letter));
-    distance(length, other.chars().map(places))
+    letters.iter_mut().zip(one.chars()).for_each(|(slot, letter)| *slot = letter);
+    let positions = |letter: char| letters[..length].iter().rev().fold(0, |all, candidate| all << 1 | u64::from(*candidate == letter));
+    distance(length, other.chars().map(positions))
 }
 
 /// The distance from a word of `length` letters to another. A column has a bit for each position in the first word at

@@ -81,7 +81,7 @@ pub(crate) struct Shared {
 
 /// The words that only one name has.
 #[derive(Debug, Default, Clone, Copy)]
-pub(crate) struct Own {
+pub(crate) struct Unshared {
     /// The counts of distinctive and common words, of the short ones among them, and of the longer distinctive ones.
     pub words: u32,
     pub short: u32,
@@ -96,7 +96,7 @@ pub(crate) struct Own {
     pub has_brand: bool,
 }
 
-impl Own {
+impl Unshared {
     pub fn is_empty(self) -> bool {
         self.words + self.trades + self.vague + self.places + self.numbers == 0
     }
@@ -106,8 +106,8 @@ impl Own {
 #[derive(Debug)]
 pub(crate) struct Comparison {
     pub shared: Shared,
-    pub asked: Own,
-    pub held: Own,
+    pub asked: Unshared,
+    pub held: Unshared,
     /// One is a limited company and the other a joint-stock company.
     pub forms_differ: bool,
     /// Whether the query may name a person: it has a personal name that the listed name lacks, and either only the listed
@@ -118,20 +118,20 @@ pub(crate) struct Comparison {
 /// A name's words, and a bit for each that is accounted for.
 struct Side<'a> {
     words: Vec<(&'a Token, Kind)>,
-    taken: u64,
+    matched: u64,
 }
 
 impl<'a> Side<'a> {
     fn new<T: Borrow<Token>>(tokens: &'a [T], tables: &Tables) -> Self {
-        Self { words: tokens.iter().map(T::borrow).map(|token| (token, kind(token, tables))).collect(), taken: 0 }
+        Self { words: tokens.iter().map(T::borrow).map(|token| (token, kind(token, tables))).collect(), matched: 0 }
     }
 
     fn take(&mut self, at: usize) {
-        self.taken |= 1 << at;
+        self.matched |= 1 << at;
     }
 
-    fn is_open(&self, at: usize) -> bool {
-        self.taken >> at & 1 == 0
+    fn is_unmatched(&self, at: usize) -> bool {
+        self.matched >> at & 1 == 0
     }
 
     /// The positions of neighbouring words whose first letters spell an abbreviation.
@@ -150,11 +150,11 @@ impl<'a> Side<'a> {
         for at in 0..self.words.len() {
             let (token, kind) = self.words[at];
             let is_word = matches!(kind, Kind::Distinctive | Kind::Common);
-            if !is_word || !self.is_open(at) || !token.text.is_ascii() || !ABBREVIATION.contains(&token.text.len()) {
+            if !is_word || !self.is_unmatched(at) || !token.text.is_ascii() || !ABBREVIATION.contains(&token.text.len()) {
                 continue;
             }
             match other.spelling(&token.text) {
-                Some(run) if run.iter().all(|at| other.is_open(*at)) => {
+                Some(run) if run.iter().all(|at| other.is_unmatched(*at)) => {
                     run.iter().for_each(|at| other.take(*at));
                     words += run.len() as u32;
                 }
@@ -166,26 +166,26 @@ impl<'a> Side<'a> {
         words
     }
 
-    fn own(&self) -> Own {
+    fn unshared(&self) -> Unshared {
         let brand = self.words.iter().position(|(_, kind)| *kind == Kind::Distinctive);
-        let mut own = Own { has_brand: brand.is_some_and(|at| self.is_open(at)), ..Own::default() };
-        for (_, (token, kind)) in self.words.iter().enumerate().filter(|(at, _)| self.is_open(*at)) {
+        let mut unshared = Unshared { has_brand: brand.is_some_and(|at| self.is_unmatched(at)), ..Unshared::default() };
+        for (_, (token, kind)) in self.words.iter().enumerate().filter(|(at, _)| self.is_unmatched(*at)) {
             match kind {
                 Kind::Distinctive | Kind::Common => {
-                    own.words += 1;
+                    unshared.words += 1;
                     let is_short = token.text.len() <= SHORT;
-                    own.short += u32::from(is_short);
-                    own.distinctive += u32::from(!is_short && *kind == Kind::Distinctive);
+                    unshared.short += u32::from(is_short);
+                    unshared.distinctive += u32::from(!is_short && *kind == Kind::Distinctive);
                 }
-                Kind::Trade if is_among(&token.text, &VAGUE) => own.vague += 1,
-                Kind::Trade => own.trades += 1,
-                Kind::Place => own.places += 1,
-                Kind::Number => own.numbers += 1,
-                Kind::Letter => own.letters += 1,
+                Kind::Trade if is_among(&token.text, &VAGUE) => unshared.vague += 1,
+                Kind::Trade => unshared.trades += 1,
+                Kind::Place => unshared.places += 1,
+                Kind::Number => unshared.numbers += 1,
+                Kind::Letter => unshared.letters += 1,
                 Kind::Form | Kind::Particle => {}
             }
         }
-        own
+        unshared
     }
 
     fn has_form(&self, form: &str) -> bool {
@@ -194,28 +194,28 @@ impl<'a> Side<'a> {
 }
 
 impl Comparison {
-    pub fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T], tables: &Tables) -> Self {
-        let (mut asked, mut held, mut shared) = (Side::new(asked, tables), Side::new(held, tables), Shared::default());
+    pub fn of<T: Borrow<Token>>(alignment: &Alignment, query_side: &[Token], listed_side: &[T], tables: &Tables) -> Self {
+        let (mut query_side, mut listed_side, mut shared) = (Side::new(query_side, tables), Side::new(listed_side, tables), Shared::default());
         for met in &alignment.met {
-            if shared.add(met, &asked.words[met.asked_range()], &held.words[met.held_range()], tables) {
-                met.asked_range().for_each(|at| asked.take(at));
-                met.held_range().for_each(|at| held.take(at));
+            if shared.add(met, &query_side.words[met.asked_range()], &listed_side.words[met.held_range()], tables) {
+                met.asked_range().for_each(|at| query_side.take(at));
+                met.held_range().for_each(|at| listed_side.take(at));
             }
         }
-        shared.abbreviated = asked.take_abbreviations(&mut held) + held.take_abbreviations(&mut asked);
-        let differ = |one, other| asked.has_form(one) && held.has_form(other);
+        shared.abbreviated = query_side.take_abbreviations(&mut listed_side) + listed_side.take_abbreviations(&mut query_side);
+        let differ = |one, other| query_side.has_form(one) && listed_side.has_form(other);
         let is_of_firms = |(_, kind): &(&Token, Kind)| matches!(kind, Kind::Form | Kind::Trade | Kind::Place);
-        let is_own_name =
-            |(at, (token, _)): (usize, &(&Token, Kind))| asked.is_open(at) && tables.is_attested(&token.text);
-        let is_personal_name = held.words.len() == 1 && asked.words.iter().all(|(it, _)| tables.is_attested(&it.text));
+        let is_unmatched_personal_name =
+            |(at, (token, _)): (usize, &(&Token, Kind))| query_side.is_unmatched(at) && tables.is_attested(&token.text);
+        let is_personal_name = listed_side.words.len() == 1 && query_side.words.iter().all(|(it, _)| tables.is_attested(&it.text));
         Self {
             shared,
-            asked: asked.own(),
-            held: held.own(),
+            asked: query_side.unshared(),
+            held: listed_side.unshared(),
             forms_differ: differ("llc", "jsc") || differ("jsc", "llc"),
-            may_be_person: (held.words.iter().any(is_of_firms) || is_personal_name)
-                && !asked.words.iter().any(is_of_firms)
-                && asked.words.iter().enumerate().any(is_own_name),
+            may_be_person: (listed_side.words.iter().any(is_of_firms) || is_personal_name)
+                && !query_side.words.iter().any(is_of_firms)
+                && query_side.words.iter().enumerate().any(is_unmatched_personal_name),
         }
     }
 }
@@ -223,24 +223,24 @@ impl Comparison {
 impl Shared {
     /// Counts matched words. Words that would match as personal names may still differ as words of firms, and are
     /// skipped.
-    fn add(&mut self, met: &Met, asked: &[(&Token, Kind)], held: &[(&Token, Kind)], tables: &Tables) -> bool {
+    fn add(&mut self, met: &Met, query_words: &[(&Token, Kind)], listed_words: &[(&Token, Kind)], tables: &Tables) -> bool {
         let text = |words: &[(&Token, Kind)]| words.iter().map(|(token, _)| &*token.text).collect::<String>();
         // A firm or vessel may have a person's name, of which the other side gives the initial.
         if met.likeness.how == How::Initial {
             let is_name = |(token, kind): &(&Token, Kind)| {
                 *kind == Kind::Distinctive && token.text.chars().nth(1).is_some() && tables.is_attested(&token.text)
             };
-            return asked.iter().chain(held).any(is_name);
+            return query_words.iter().chain(listed_words).any(is_name);
         }
-        let Some(closeness) = closeness(met, &text(asked), &text(held)) else { return false };
-        let kinds = match (asked, held) {
+        let Some(closeness) = closeness(met, &text(query_words), &text(listed_words)) else { return false };
+        let kinds = match (query_words, listed_words) {
             ([(_, one)], [(_, other)]) => [*one, *other],
             _ if closeness == Closeness::Far => return false,
             _ => [Kind::Distinctive; 2],
         };
         let is_known = |kind: &Kind| matches!(kind, Kind::Trade | Kind::Place);
         let meaning = |words: &[(&Token, Kind)]| meaning_of(&text(words), tables);
-        if closeness != Closeness::Same && kinds.iter().all(is_known) && meaning(asked) != meaning(held) {
+        if closeness != Closeness::Same && kinds.iter().all(is_known) && meaning(query_words) != meaning(listed_words) {
             return false;
         }
         match kinds {

@@ -54,11 +54,11 @@ fn may_be_one(one: &Token, other: &Token) -> bool {
 
 /// Whether the query's last unmatched word may be an unmatched listed word in another spelling or in a shorter form:
 /// `Chantraprapaporn` and `Janprapaporn`, `Shushtari` and `Shoushtaripousti`.
-pub(crate) fn may_share_family_name<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T]) -> bool {
+pub(crate) fn may_share_family_name<T: Borrow<Token>>(alignment: &Alignment, query_tokens: &[Token], listed_tokens: &[T]) -> bool {
     let is_long = |token: &&Token| token.script == Script::Latin && token.folded.len() >= FAMILY_NAME_FROM;
-    let Some(own) = left(asked, alignment, |met| met.asked).last().filter(is_long) else { return false };
-    left(held, alignment, |met| met.held).filter(is_long).any(|other| {
-        let (one, two) = (&*own.folded, &*other.folded);
+    let Some(query_word) = left(query_tokens, alignment, |met| met.asked).last().filter(is_long) else { return false };
+    left(listed_tokens, alignment, |met| met.held).filter(is_long).any(|other| {
+        let (one, two) = (&*query_word.folded, &*other.folded);
         one.starts_with(two)
             || two.starts_with(one)
             || edits_between(one, two) * 100 <= one.len().max(two.len()) * SPELLING_EDITS_PERCENT
@@ -72,19 +72,19 @@ fn has_two_surnames<T: Borrow<Token>>(tokens: &[T], words: u32) -> bool {
 }
 
 /// `None` if nothing suggests two people. Both names must be personal names.
-pub(crate) fn of<T: Borrow<Token>>(alignment: &Alignment, asked: &[Token], held: &[T]) -> Option<Kinship> {
+pub(crate) fn of<T: Borrow<Token>>(alignment: &Alignment, query_tokens: &[Token], listed_tokens: &[T]) -> Option<Kinship> {
     if alignment.asked_left == 0 || alignment.held_left == 0 {
         return None;
     }
-    let shared = || alignment.met.iter().flat_map(|met| [&asked[met.asked.0], held[met.held.0].borrow()]);
+    let shared = || alignment.met.iter().flat_map(|met| [&query_tokens[met.asked.0], listed_tokens[met.held.0].borrow()]);
     let has_kunya = shared().any(|token| is_among(&token.text, &KUNYA));
     // Brothers share both surnames, and often one of two given names.
-    let are_double = has_two_surnames(asked, alignment.words + alignment.asked_left)
-        && has_two_surnames(held, alignment.words + alignment.held_left);
+    let are_double = has_two_surnames(query_tokens, alignment.words + alignment.asked_left)
+        && has_two_surnames(listed_tokens, alignment.words + alignment.held_left);
     if alignment.words > SHARED_MAX + u32::from(has_kunya || are_double) {
         return None;
     }
-    let (asked_left, held_left) = (left(asked, alignment, |met| met.asked), left(held, alignment, |met| met.held));
+    let (asked_left, held_left) = (left(query_tokens, alignment, |met| met.asked), left(listed_tokens, alignment, |met| met.held));
     if asked_left.clone().any(|one| held_left.clone().any(|other| may_be_one(one, other))) {
         return None;
     }

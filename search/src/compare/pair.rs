@@ -82,7 +82,7 @@ pub const FAR_MAX: u32 = 1_600;
 const COINED_CONSONANTS: usize = 4;
 
 /// The number of scripts for which a query word caches its channel source.
-const SOURCES_KEPT: usize = 3;
+const SOURCES_CACHED: usize = 3;
 
 /// How two words agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -121,7 +121,7 @@ pub struct QueryWord {
     patterns: Derived<Box<[Pattern; 3]>>,
     sounds: Derived<[Vec<u8>; 2]>,
     /// A Latin word as the source of each script's channel, in order of first use.
-    sources: [Derived<Box<(Script, Source)>>; SOURCES_KEPT],
+    sources: [Derived<Box<(Script, Source)>>; SOURCES_CACHED],
 }
 
 impl QueryWord {
@@ -136,8 +136,8 @@ impl QueryWord {
     /// A Latin word as the source of a script's channel.
     fn source(&self, script: Script, channel: &Channel) -> Cow<'_, Source> {
         let make = || channel.source(&self.token.text);
-        let mut kept = self.sources.iter().map(|kept| kept.0.get_or_init(|| Box::new((script, make()))));
-        kept.find(|kept| kept.0 == script).map_or_else(|| Cow::Owned(make()), |kept| Cow::Borrowed(&kept.1))
+        let mut cached = self.sources.iter().map(|cached| cached.0.get_or_init(|| Box::new((script, make()))));
+        cached.find(|cached| cached.0 == script).map_or_else(|| Cow::Owned(make()), |cached| Cow::Borrowed(&cached.1))
     }
 
     fn patterns(&self) -> &[Pattern; 3] {
@@ -164,29 +164,29 @@ impl QueryWord {
     }
 
     fn has_similar_skeleton(&self, listed: Shape<'_>) -> bool {
-        let (own, [.., skeleton]) = (Shape::of(&self.token), self.patterns());
-        own.folded.len().abs_diff(listed.folded.len()) <= LENGTH_DIFFERENCE_MAX
-            && match own.skeleton.len().min(listed.skeleton.len()) {
+        let (query_shape, [.., skeleton]) = (Shape::of(&self.token), self.patterns());
+        query_shape.folded.len().abs_diff(listed.folded.len()) <= LENGTH_DIFFERENCE_MAX
+            && match query_shape.skeleton.len().min(listed.skeleton.len()) {
                 ..SKELETON_FROM => false,
                 SKELETON_FROM => {
-                    equal(own.skeleton, listed.skeleton) && own.folded.as_bytes()[0] == listed.folded.as_bytes()[0]
+                    equal(query_shape.skeleton, listed.skeleton) && query_shape.folded.as_bytes()[0] == listed.folded.as_bytes()[0]
                 }
                 SKELETON_EDIT_FROM.. => skeleton.is_within(listed.skeleton, 1),
-                _ => equal(own.skeleton, listed.skeleton),
+                _ => equal(query_shape.skeleton, listed.skeleton),
             }
     }
 }
 
 /// Whether two Latin words differ only by a few edits or by OCR errors.
-pub(crate) fn are_spelt_alike(own: Shape<'_>, listed: Shape<'_>) -> bool {
-    spelt_alike(own, &Pattern::of(own.text.as_bytes()), &Pattern::of(own.folded.as_bytes()), listed)
+pub(crate) fn are_spelt_alike(query_shape: Shape<'_>, listed: Shape<'_>) -> bool {
+    spelt_alike(query_shape, &Pattern::of(query_shape.text.as_bytes()), &Pattern::of(query_shape.folded.as_bytes()), listed)
 }
 
-fn spelt_alike(own: Shape<'_>, text: &Pattern, folded: &Pattern, listed: Shape<'_>) -> bool {
-    let edits = edits(own).min(edits(listed));
+fn spelt_alike(query_shape: Shape<'_>, text: &Pattern, folded: &Pattern, listed: Shape<'_>) -> bool {
+    let edits = edits(query_shape).min(edits(listed));
     folded.is_within(listed.folded, edits)
         || text.is_within(listed.text, edits.min(1))
-        || equal(own.ocr_folded, listed.ocr_folded)
+        || equal(query_shape.ocr_folded, listed.ocr_folded)
 }
 
 /// The likeness of a query word and a listed word.
@@ -350,7 +350,7 @@ pub(crate) fn variant(query: &Token, listed: Shape<'_>, tables: &Tables) -> Opti
     }
     let listed = listed.text;
     let of_class =
-        |class| query.variants.iter().filter(move |(own, _)| *own == class).map(|(_, cost)| u32::from(*cost));
+        |class| query.variants.iter().filter(move |(query_class, _)| *query_class == class).map(|(_, cost)| u32::from(*cost));
     tables.variants(listed).flat_map(|(class, _)| of_class(class)).min()
 }
 

@@ -28,7 +28,7 @@ impl Add for Sum {
 /// Digits and the letters they are misread as. Any other wrong digit is no typo: `11420` is not `11421`.
 const MISREAD: [(u8, u8); 6] = [(b'0', b'o'), (b'1', b'l'), (b'1', b'i'), (b'5', b's'), (b'8', b'b'), (b'6', b'g')];
 /// The characters that a typo can add, drop or replace. The first, NUL, stands for no character.
-const SIGNS: &[u8; 32] = b"\0abcdefghijklmnopqrstuvwxyz01568";
+const CHARACTERS: &[u8; 32] = b"\0abcdefghijklmnopqrstuvwxyz01568";
 /// The areas of the keyboard, separated by spaces.
 const AREAS: &[u8] = b"qawz sxdc er tfgv yhb uji nm kl op 0123456789";
 /// The slots of [`TYPOS`], which has about 700 entries.
@@ -40,36 +40,36 @@ const TERMS: &[Sum; 128] = &{
     while at < AREAS.len() {
         match AREAS[at] {
             b' ' => area += 1,
-            sign => terms[sign as usize] = Sum { areas: mixed(area), letters: mixed(sign as u32) },
+            character => terms[character as usize] = Sum { areas: mixed(area), letters: mixed(character as u32) },
         }
         at += 1;
     }
     terms
 };
 
-/// The typo for each pair of a written and an intended character, indexed by position in [`SIGNS`].
+/// The typo for each pair of a written and an intended character, indexed by position in [`CHARACTERS`].
 const TYPO_KINDS: &[[Option<Slip>; 32]; 32] = &{
-    let (mut slips, mut at) = ([[None; 32]; 32], 0);
+    let (mut kinds, mut at) = ([[None; 32]; 32], 0);
     while at < 32 * 32 {
-        slips[at / 32][at % 32] = slip(SIGNS[at / 32], SIGNS[at % 32]);
+        kinds[at / 32][at % 32] = typo_kind(CHARACTERS[at / 32], CHARACTERS[at % 32]);
         at += 1;
     }
-    slips
+    kinds
 };
 
-/// For each written character of [`SIGNS`], two bit sets of intended characters: for a likely typo, and for any typo.
+/// For each written character of [`CHARACTERS`], two bit sets of intended ones: for a likely typo, and for any typo.
 const INTENDED: &[[u32; 2]; 32] = &{
     let (mut meant, mut at) = ([[0; 2]; 32], 0);
     while at < 32 * 32 {
-        let slip = TYPO_KINDS[at / 32][at % 32];
-        meant[at / 32][0] |= (matches!(slip, Some(Slip::Likely)) as u32) << (at % 32);
-        meant[at / 32][1] |= (slip.is_some() as u32) << (at % 32);
+        let typo_kind = TYPO_KINDS[at / 32][at % 32];
+        meant[at / 32][0] |= (matches!(typo_kind, Some(Slip::Likely)) as u32) << (at % 32);
+        meant[at / 32][1] |= (typo_kind.is_some() as u32) << (at % 32);
         at += 1;
     }
     meant
 };
 
-/// A hash table of all typos: their change of [`Sum::letters`], and the positions in [`SIGNS`] of what was written
+/// A hash table of all typos: their change of [`Sum::letters`], and the positions in [`CHARACTERS`] of what was written
 /// and what was meant. A free slot has the change 0.
 const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     let (mut typos, mut at) = ([(0u32, 0u8, 0u8); SLOTS], 0);
@@ -88,7 +88,7 @@ const TYPOS: &[(u32, u8, u8); SLOTS] = &{
     typos
 };
 
-const fn slip(written: u8, meant: u8) -> Option<Slip> {
+const fn typo_kind(written: u8, meant: u8) -> Option<Slip> {
     match (written, meant) {
         _ if written == meant => None,
         (0, b'a'..=b'z') | (b'a'..=b'z', 0) => Some(Slip::Likely),
@@ -109,9 +109,9 @@ pub const fn is_misread(one: u8, other: u8) -> bool {
     found
 }
 
-/// What undoing a typo adds to a sum, by positions in [`SIGNS`].
+/// What undoing a typo adds to a sum, by positions in [`CHARACTERS`].
 const fn change(written: usize, meant: usize) -> Sum {
-    let (written, meant) = (TERMS[SIGNS[written] as usize], TERMS[SIGNS[meant] as usize]);
+    let (written, meant) = (TERMS[CHARACTERS[written] as usize], TERMS[CHARACTERS[meant] as usize]);
     Sum { areas: meant.areas.wrapping_sub(written.areas), letters: meant.letters.wrapping_sub(written.letters) }
 }
 
@@ -136,17 +136,17 @@ fn ones(mut bits: u32) -> impl Iterator<Item = usize> {
     })
 }
 
-/// The typos that a name may contain: a bit for each of the [`SIGNS`] that it has.
+/// The typos that a name may contain: a bit for each of the [`CHARACTERS`] that it has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Typos(u32);
 
 impl Typos {
     pub fn of(row: &[u8]) -> Self {
-        let place = |letter: &u8| match letter {
+        let index_of = |letter: &u8| match letter {
             b'a'..=b'z' => usize::from(letter & 31),
-            _ => SIGNS.iter().position(|sign| sign == letter).unwrap_or(0),
+            _ => CHARACTERS.iter().position(|character| character == letter).unwrap_or(0),
         };
-        Self(row.iter().fold(1, |signs, letter| signs | 1 << place(letter)))
+        Self(row.iter().fold(1, |characters, letter| characters | 1 << index_of(letter)))
     }
 
     /// Calls `each` with what undoing each typo up to `worst` adds to the sum.
@@ -189,8 +189,8 @@ mod tests {
             if row.contains(&letter) {
                 all.insert(term(letter).wrapping_neg(), Slip::Likely);
                 for meant in (b'a'..=b'z').filter(|meant| *meant != letter) {
-                    let slip = if are_adjacent_keys(letter, meant) { Slip::Likely } else { Slip::Unlikely };
-                    all.insert(term(meant).wrapping_sub(term(letter)), slip);
+                    let typo_kind = if are_adjacent_keys(letter, meant) { Slip::Likely } else { Slip::Unlikely };
+                    all.insert(term(meant).wrapping_sub(term(letter)), typo_kind);
                 }
             }
         }
@@ -214,7 +214,7 @@ mod tests {
             for worst in [Slip::None, Slip::Likely, Slip::Two, Slip::Unlikely] {
                 let mut changes = BTreeSet::<u32>::new();
                 typos.changes(worst, |change| changes.extend([change.letters]));
-                let wanted = expected.iter().filter(|(_, slip)| **slip <= worst).map(|(change, _)| *change);
+                let wanted = expected.iter().filter(|(_, typo_kind)| **typo_kind <= worst).map(|(change, _)| *change);
                 prop_assert_eq!(changes, wanted.collect::<BTreeSet<u32>>());
             }
             for change in TYPOS.iter().map(|typo| typo.0).chain(1..50) {

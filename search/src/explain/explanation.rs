@@ -114,28 +114,28 @@ fn by_words(
     let bounds = prepared.readings.iter().enumerate().map(|(at, reading)| (bound(reading), std::cmp::Reverse(at)));
     let Some((most, std::cmp::Reverse(best))) = bounds.max() else { return (None, Vec::new()) };
     let reading = &prepared.readings[best];
-    let asked = teller.asked(best);
+    let query_text = teller.asked(best);
     let described = reading.words.iter().filter_map(|word| {
-        let (found, bits, meets) = best_of(word, record, tables)?;
+        let (found, bits, shares_key) = best_of(word, record, tables)?;
         // Derived words are listed only if they match.
         if word.kind != Kind::Single && bits == 0 {
             return None;
         }
-        let asked = asked[word.from..word.from + word.len].join(" ");
-        let found = if meets { written_of(found, lookout, record, tables) } else { String::new() };
-        Some(WordFound { asked, found, bits: counted(bits) })
+        let query_text = query_text[word.from..word.from + word.len].join(" ");
+        let found = if shares_key { written_of(found, lookout, record, tables) } else { String::new() };
+        Some(WordFound { asked: query_text, found, bits: counted(bits) })
     });
     (most, described.collect())
 }
 
 /// The listed word that best matches a query word, its weight, and whether they share a key.
 fn best_of<'a>(word: &Word, record: &'a PreparedRecord, tables: &Tables) -> Option<(&'a Token, u32, bool)> {
-    let asked = keys::of_query(&word.asked, tables);
+    let query_keys = keys::of_query(&word.asked, tables);
     let judge = |held: &'a Token| {
-        let says = find(word, held, tables);
-        let meets =
-            says.bits > 0 || says.initial || keys::of_listed(held, tables).iter().any(|key| asked.contains(key));
-        (held, says.bits, meets)
+        let word_match = find(word, held, tables);
+        let shares_key =
+            word_match.bits > 0 || word_match.initial || keys::of_listed(held, tables).iter().any(|key| query_keys.contains(key));
+        (held, word_match.bits, shares_key)
     };
     let all = record.words().into_iter().map(judge);
     // On a tie, the first word wins.
@@ -144,8 +144,8 @@ fn best_of<'a>(word: &Word, record: &'a PreparedRecord, tables: &Tables) -> Opti
 
 /// A listed word as it is written at its first occurrence.
 fn written_of(token: &Token, lookout: &Lookout, record: &PreparedRecord, tables: &Tables) -> String {
-    let place = |name: &PreparedName| name.tokens.iter().position(|other| other.text == token.text);
-    let first = record.names.iter().find_map(|name| Some((name, place(name)?)));
+    let position_in = |name: &PreparedName| name.tokens.iter().position(|other| other.text == token.text);
+    let first = record.names.iter().find_map(|name| Some((name, position_in(name)?)));
     let words = first.map(|(name, at)| words_of(name, lookout, tables).swap_remove(at));
     words.unwrap_or_else(|| token.text.to_string())
 }
@@ -169,8 +169,8 @@ fn reason(query: &Query, outcome: Outcome, score: Score, bound: Option<Score>, w
         }
         (Outcome::BelowThreshold, _) if score == Score::default() => "nothing speaks for it".to_string(),
         (Outcome::BelowThreshold, _) => {
-            let lacks = Score::from_parts(query.threshold.parts().saturating_sub(score.parts()));
-            format!("it scores {}, {} below the threshold {threshold}", fraction(score), fraction(lacks))
+            let shortfall = Score::from_parts(query.threshold.parts().saturating_sub(score.parts()));
+            format!("it scores {}, {} below the threshold {threshold}", fraction(score), fraction(shortfall))
         }
         _ => format!("it scores {}, and the threshold is {threshold}", fraction(score)),
     }
@@ -186,8 +186,8 @@ fn supposed(
     tables: &Tables,
 ) -> Vec<Supposed> {
     let date = lookout.birth_dates.first().filter(|date| weighing.birth_date && query.birth_date != Some(**date));
-    let own = |role| matches!(role, CountryRole::Nationality | CountryRole::Citizenship | CountryRole::Flag);
-    let country = lookout.countries.iter().find(|country| own(country.role)).map(|country| &country.code);
+    let is_nationality = |role| matches!(role, CountryRole::Nationality | CountryRole::Citizenship | CountryRole::Flag);
+    let country = lookout.countries.iter().find(|country| is_nationality(country.role)).map(|country| &country.code);
     let country = country.filter(|code| weighing.nationality && query.nationality.as_ref() != Some(code));
     let both = date.zip(country).map(|(date, country)| (Some(date), Some(country)));
     let with = [date.map(|date| (Some(date), None)), country.map(|country| (None, Some(country))), both];

@@ -187,7 +187,7 @@ fn answered(query: &Query, all: &[Lookout], index: &Index, tables: &Tables) -> B
 fn explanations_agree_with_search_results() {
     let cases = (ProptestConfig::default().cases / 2).clamp(1, 2_000);
     let mut runner = TestRunner::new(ProptestConfig::with_cases(cases));
-    let question = (
+    let query_fields = (
         proptest::option::weighted(0.9, name()),
         proptest::option::weighted(0.3, select(&["A1234", "B777", "C9"][..])),
         proptest::option::of(select(&["1970-03-04", "1970", "1985-11-30"][..])),
@@ -195,8 +195,8 @@ fn explanations_agree_with_search_results() {
         select(&[0, 20, 50, 400, 700, 700, 900][..]),
     );
     let tables = Arc::new(Tables::standard());
-    let outcome = runner.run(&(proptest::collection::vec(held(), 1..12), question), |(records, question)| {
-        let (name, document, date, national, threshold) = question;
+    let outcome = runner.run(&(proptest::collection::vec(held(), 1..12), query_fields), |(records, query_fields)| {
+        let (name, document, date, national, threshold) = query_fields;
         let query = Query {
             name,
             document: document.map(str::to_string),

@@ -199,8 +199,8 @@ impl Clauses {
     }
 
     fn shortened(&mut self, word: &str, detail: Detail) {
-        let kept = cut(word, detail.letters);
-        self.append(&[kept, if kept.len() < word.len() { "..." } else { "" }]);
+        let prefix = cut(word, detail.letters);
+        self.append(&[prefix, if prefix.len() < word.len() { "..." } else { "" }]);
     }
 }
 

@@ -32,10 +32,10 @@ fn record(kind: NameKind, full: &str, (date, country, document): (&str, &str, &s
     lookout
 }
 
-fn sentence_for(asked: &str, (date, country, document): (&str, &str, &str), lookout: &Lookout) -> String {
+fn sentence_for(query_name: &str, (date, country, document): (&str, &str, &str), lookout: &Lookout) -> String {
     let given = |text: &str| (!text.is_empty()).then(|| text.to_string());
     let query = Query {
-        name: given(asked),
+        name: given(query_name),
         birth_date: given(date).map(|date| date.parse().expect("a date")),
         nationality: given(country),
         document: given(document),
@@ -53,7 +53,7 @@ fn sentence_for(asked: &str, (date, country, document): (&str, &str, &str), look
 fn a_hit_is_described_in_one_sentence() {
     let none = ("", "", "");
     let born = ("1970-03-04", "RUS", "");
-    for (asked, with, held, of, expected) in [
+    for (query_name, query_details, listed_name, listed_details, expected) in [
         ("John Smith", none, "John Smith", none, "Same name."),
         (
             "Jon Smyth",
@@ -100,8 +100,8 @@ fn a_hit_is_described_in_one_sentence() {
         ("Παπαδόπουλος", none, "Papadopoulos", none, "Name in another script (Παπαδόπουλος~Papadopoulos)."),
         ("김정은", none, "김정은", none, "Same name."),
     ] {
-        let text = sentence_for(asked, with, &record(NameKind::Primary, held, of));
-        assert_eq!(text, expected, "{asked} / {held}");
+        let text = sentence_for(query_name, query_details, &record(NameKind::Primary, listed_name, listed_details));
+        assert_eq!(text, expected, "{query_name} / {listed_name}");
     }
     let weak = sentence_for("Ivan Petrov", none, &record(NameKind::WeakAlias, "Ivan Petrov", none));
     assert_eq!(weak, "Matches a weak alias.");
@@ -109,7 +109,7 @@ fn a_hit_is_described_in_one_sentence() {
 
 #[test]
 fn names_are_labelled_as_a_reader_would() {
-    for (asked, held, kind, expected) in [
+    for (query_name, listed_name, kind, expected) in [
         ("PETROV, Ivan", "Ivan Petrov", NameKind::Primary, NameLabel::Same),
         ("Jose Garcia", "José GARCÍA", NameKind::Primary, NameLabel::Same),
         ("Ivan Petrov", "Ivan Petrov", NameKind::WeakAlias, NameLabel::WeakAlias),
@@ -120,23 +120,23 @@ fn names_are_labelled_as_a_reader_would() {
         ("Mohammed Zawahiri", "Zawahiri", NameKind::Primary, NameLabel::PartlySame),
         ("Hans Meier", "Ivan Petrov", NameKind::Primary, NameLabel::Different),
     ] {
-        let (lookout, tables) = (record(kind, held, ("", "", "")), Tables::shared());
-        let query = Query { name: Some(asked.into()), ..Query::default() };
+        let (lookout, tables) = (record(kind, listed_name, ("", "", "")), Tables::shared());
+        let query = Query { name: Some(query_name.into()), ..Query::default() };
         let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
         let mut scored = score(&query, &prepared, &lookout, &record, tables);
         WordTeller::new(&query, &prepared, tables).tell(&lookout, &record, scored.name.as_ref(), &mut scored.evidence);
         let name = &scored.evidence[0];
-        assert_eq!(NameLabel::of(name), Some(expected), "{asked} / {held}");
+        assert_eq!(NameLabel::of(name), Some(expected), "{query_name} / {listed_name}");
         assert_eq!(name.note.contains("same name"), expected == NameLabel::Same, "{}", name.note);
     }
 }
 
 #[test]
 fn a_long_name_is_described_in_less_detail() {
-    let asked = "Wickramasinghe Ramakrishnann Venkataraghavann Chernishevsky Hodorkovsky Lukashenko Krasnoyarsk Venkat";
-    let held = "Vickramasinghe Ramakrishnan Venkataraghavan Chernyshevsky Khodorkovsky Lukashenka";
+    let query_name = "Wickramasinghe Ramakrishnann Venkataraghavann Chernishevsky Hodorkovsky Lukashenko Krasnoyarsk Venkat";
+    let listed_name = "Vickramasinghe Ramakrishnan Venkataraghavan Chernyshevsky Khodorkovsky Lukashenka";
     let text =
-        sentence_for(asked, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, held, ("1970-03-04", "RUS", "")));
+        sentence_for(query_name, ("1970-03-04", "RUS", ""), &record(NameKind::Primary, listed_name, ("1970-03-04", "RUS", "")));
     assert!(text.chars().count() <= SENTENCE_CHARS_MAX, "{text}");
     assert!(text.starts_with("Name ") && text.ends_with("same date of birth, same nationality."), "{text}");
 }
@@ -180,8 +180,8 @@ proptest! {
         fields in proptest::collection::vec((0usize..6, 0u32..=1_000_000, "\\PC{0,30}"), 0..8),
     ) {
         let names = ["document", "plate", "registration", "birth_date", "nationality", "name"];
-        let words: Vec<WordMet> = words.into_iter().map(|(asked, found, how, swapped)| {
-            WordMet { asked, found, how: WordHow::ALL[how], edits: 1, bits: 0, swapped }
+        let words: Vec<WordMet> = words.into_iter().map(|(query_name, found, how, swapped)| {
+            WordMet { asked: query_name, found, how: WordHow::ALL[how], edits: 1, bits: 0, swapped }
         }).collect();
         let evidence: Vec<Evidence> = fields.into_iter().map(|(field, agreement, note)| Evidence {
             field: names[field].into(),

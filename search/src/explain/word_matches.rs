@@ -77,22 +77,22 @@ impl<'a> WordTeller<'a> {
         found: &NameFound,
     ) -> Vec<WordMet> {
         let tables = self.tables;
-        let asked = &self.prepared.readings[found.reading].tokens;
+        let query_tokens = &self.prepared.readings[found.reading].tokens;
         let (query_words, listed_words) = (self.asked(found.reading), words_of(name, lookout, tables));
         let alignment = &found.alignment;
         if let Some(copy) = found.copy.filter(|_| found.explained_as_copy) {
-            return of_copy(copy, alignment, asked, query_words, &listed_words);
+            return of_copy(copy, alignment, query_tokens, query_words, &listed_words);
         }
-        let open =
+        let is_unmatched =
             |at: usize, part: fn(&Met) -> (usize, usize)| !alignment.met.iter().any(|met| overlap(part(met), (at, 1)));
         let (of_query, of_listed) = left_bits(alignment, found.is_personal);
         let mut described: Vec<(usize, WordMet)> = Vec::new();
         let mut before: Option<usize> = None;
         for met in &alignment.met {
-            let (tokens, others) = (&asked[met.asked_range()], &name.tokens[met.held_range()]);
+            let (tokens, others) = (&query_tokens[met.asked_range()], &name.tokens[met.held_range()]);
             let (word, other) = (query_words[met.asked_range()].join(" "), listed_words[met.held_range()].join(" "));
             let (how, edits) = how(met, tokens, &word, others, &other, tables);
-            let counts = tokens.iter().any(|token| carries(asked, token));
+            let counts = tokens.iter().any(|token| carries(query_tokens, token));
             let swapped = counts && before.is_some_and(|before| met.held.0 < before);
             if counts {
                 before = Some(met.held.0);
@@ -101,22 +101,22 @@ impl<'a> WordTeller<'a> {
             described.push((met.asked.0, WordMet { asked: word, found: other, how, edits, bits, swapped }));
         }
         let mut counted = 0;
-        for at in (0..asked.len()).filter(|at| open(*at, |met| met.asked)) {
-            if carries(asked, &asked[at]) {
-                let bits = unmatched_penalty(asked, at, &mut counted, &of_query);
+        for at in (0..query_tokens.len()).filter(|at| is_unmatched(*at, |met| met.asked)) {
+            if carries(query_tokens, &query_tokens[at]) {
+                let bits = unmatched_penalty(query_tokens, at, &mut counted, &of_query);
                 described.push((at, left_over(WordHow::Missing, &query_words[at], bits)));
-            } else if asked[at].class == Class::Initial {
+            } else if query_tokens[at].class == Class::Initial {
                 described.push((at, left_over(WordHow::Missing, &query_words[at], 0)));
             }
         }
         // In query order, followed by the record's extra words.
         described.sort_by_key(|(at, _)| *at);
         let held_left = (0..name.tokens.len())
-            .filter(|at| carries(&name.tokens, name.tokens[*at].borrow()) && open(*at, |met| met.held));
+            .filter(|at| carries(&name.tokens, name.tokens[*at].borrow()) && is_unmatched(*at, |met| met.held));
         counted = 0;
         for at in held_left {
             let bits = unmatched_penalty(&name.tokens, at, &mut counted, &of_listed);
-            described.push((asked.len(), left_over(WordHow::Extra, &listed_words[at], bits)));
+            described.push((query_tokens.len(), left_over(WordHow::Extra, &listed_words[at], bits)));
         }
         described.into_iter().map(|(_, word)| word).collect()
     }
@@ -137,12 +137,12 @@ fn of_copy(
     Copied { slip, turned: swapped, .. }: Copied,
     alignment: &Alignment,
     tokens: &[Token],
-    asked: &[String],
-    held: &[String],
+    query_words: &[String],
+    listed_words: &[String],
 ) -> Vec<WordMet> {
-    let is_same = |met: &&Met| met.likeness.how == How::Same && bare(&asked[met.asked.0]) == bare(&held[met.held.0]);
+    let is_same = |met: &&Met| met.likeness.how == How::Same && bare(&query_words[met.asked.0]) == bare(&listed_words[met.held.0]);
     let mut same: Vec<&Met> = alignment.met.iter().filter(is_same).collect();
-    if same.len() == asked.len() || same.len() == held.len() {
+    if same.len() == query_words.len() || same.len() == listed_words.len() {
         same.clear();
     }
     let others = |words: &[String], part: fn(&Met) -> usize| {
@@ -154,11 +154,11 @@ fn of_copy(
         Slip::Likely | Slip::Unlikely => (WordHow::TypingError, 1),
         Slip::Two => (WordHow::TypingError, 2),
     };
-    let (word, found) = (others(asked, |met| met.asked.0), others(held, |met| met.held.0));
+    let (word, found) = (others(query_words, |met| met.asked.0), others(listed_words, |met| met.held.0));
     let tell = |met: &&Met| {
-        let (token, found) = (&tokens[met.asked.0], held[met.held.0].clone());
+        let (token, found) = (&tokens[met.asked.0], listed_words[met.held.0].clone());
         let bits = met_bits(met, token, carries(tokens, token));
-        WordMet { asked: asked[met.asked.0].clone(), found, how: WordHow::Same, edits: 0, bits, swapped: false }
+        WordMet { asked: query_words[met.asked.0].clone(), found, how: WordHow::Same, edits: 0, bits, swapped: false }
     };
     let mut described: Vec<WordMet> = same.iter().map(tell).collect();
     let before = same.iter().zip(0..).take_while(|(met, at)| met.asked.0 == *at).count();
@@ -196,14 +196,14 @@ fn or_normalised<T: Borrow<Token>>(words: Vec<Option<String>>, tokens: &[T]) -> 
 
 /// The words of a record's name, as they are written.
 pub(crate) fn words_of<T: Borrow<Token>>(name: &PreparedName<T>, lookout: &Lookout, tables: &Tables) -> Vec<String> {
-    let Some(held) = lookout.names.get(usize::from(name.name)) else { return Vec::new() };
+    let Some(listed_name) = lookout.names.get(usize::from(name.name)) else { return Vec::new() };
     if name.original {
-        let text = held.original.as_deref().unwrap_or_default();
+        let text = listed_name.original.as_deref().unwrap_or_default();
         return or_normalised(written(text, &name.tokens, tables), &name.tokens);
     }
-    let mut words = written(&held.full, &name.tokens, tables);
+    let mut words = written(&listed_name.full, &name.tokens, tables);
     // The family name that the full form left out.
-    if let (Some(family), Some(from)) = (&held.family, words.iter().rposition(Option::is_some).map(|last| last + 1))
+    if let (Some(family), Some(from)) = (&listed_name.family, words.iter().rposition(Option::is_some).map(|last| last + 1))
         && from < words.len()
     {
         let rest = written(family, &name.tokens[from..], tables);
@@ -215,34 +215,34 @@ pub(crate) fn words_of<T: Borrow<Token>>(name: &PreparedName<T>, lookout: &Looko
 /// How two words matched, and with how many edits.
 fn how<T: Borrow<Token>>(
     met: &Met,
-    asked: &[Token],
+    query_tokens: &[Token],
     asked_text: &str,
-    held: &[T],
+    listed_tokens: &[T],
     held_text: &str,
     tables: &Tables,
 ) -> (WordHow, u32) {
-    let how = match (met.likeness.how, asked, held) {
+    let how = match (met.likeness.how, query_tokens, listed_tokens) {
         (How::Same, _, _) => return same(asked_text, held_text),
         (How::Script, _, _) => WordHow::Transliteration,
         (How::Joined, _, _) => WordHow::TogetherOrApart,
         (How::Cut, _, _) => WordHow::Cut,
         (How::Initial, _, _) => WordHow::Initial,
-        (How::Variant | How::Spelt, [asked], [held]) => return spelt(asked, held.borrow(), met.likeness.how, tables),
+        (How::Variant | How::Spelt, [one], [other]) => return spelt(one, other.borrow(), met.likeness.how, tables),
         (How::Variant | How::Spelt, _, _) => WordHow::TogetherOrApart,
     };
     (how, 0)
 }
 
 /// Classifies two different words of one script.
-fn spelt(asked: &Token, held: &Token, how: How, tables: &Tables) -> (WordHow, u32) {
-    let edits = || edits_between(&asked.text, &held.text) as u32;
-    if asked.script != Script::Latin {
+fn spelt(query_word: &Token, listed_word: &Token, how: How, tables: &Tables) -> (WordHow, u32) {
+    let edits = || edits_between(&query_word.text, &listed_word.text) as u32;
+    if query_word.script != Script::Latin {
         return (WordHow::TypingError, edits());
     }
-    let other = Shape::of(held);
-    if asked.folded == held.folded || variant(asked, other, tables).is_some() {
+    let other = Shape::of(listed_word);
+    if query_word.folded == listed_word.folded || variant(query_word, other, tables).is_some() {
         (WordHow::Spelling, 0)
-    } else if how == How::Spelt && are_spelt_alike(Shape::of(asked), other) {
+    } else if how == How::Spelt && are_spelt_alike(Shape::of(query_word), other) {
         (WordHow::TypingError, edits())
     } else {
         (WordHow::SoundsAlike, 0)
@@ -250,14 +250,14 @@ fn spelt(asked: &Token, held: &Token, how: How, tables: &Tables) -> (WordHow, u3
 }
 
 /// Classifies two words that normalise to the same token.
-fn same(asked: &str, held: &str) -> (WordHow, u32) {
-    if asked.eq_ignore_ascii_case(held) {
+fn same(query_word: &str, listed_word: &str) -> (WordHow, u32) {
+    if query_word.eq_ignore_ascii_case(listed_word) {
         return (WordHow::Same, 0);
     }
-    let (one, other) = (bare(asked), bare(held));
+    let (one, other) = (bare(query_word), bare(listed_word));
     let apart = |text: &str| text.chars().filter(|c| script::role(*c) == script::Role::Break).count();
     if one == other {
-        let together = apart(asked) == apart(held);
+        let together = apart(query_word) == apart(listed_word);
         return (if together { WordHow::Same } else { WordHow::TogetherOrApart }, 0);
     }
     let letters = |text: &str| text.chars().map(fold_look_alike).collect::<String>();

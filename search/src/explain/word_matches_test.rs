@@ -13,8 +13,8 @@ fn lookout(full: &str, original: Option<&str>, family: Option<&str>) -> Lookout 
     lookout
 }
 
-fn matched_words(asked: &str, lookout: &Lookout) -> (Scored, Vec<WordMet>) {
-    let query = Query { name: Some(asked.to_string()), ..Query::default() };
+fn matched_words(query_name: &str, lookout: &Lookout) -> (Scored, Vec<WordMet>) {
+    let query = Query { name: Some(query_name.to_string()), ..Query::default() };
     let tables = Tables::shared();
     let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(lookout, tables));
     let mut scored = score(&query, &prepared, lookout, &record, tables);
@@ -35,7 +35,7 @@ fn shown(words: &[WordMet]) -> String {
 
 #[test]
 fn matched_words_are_shown_as_written() {
-    for (asked, held, expected) in [
+    for (query_name, listed_name, expected) in [
         ("John Smith", "JOHN SMITH", "John~JOHN same; Smith~SMITH same"),
         ("Jon Smyth", "John Smith", "Jon~John spelling; Smyth~Smith spelling"),
         ("Smith John", "John Smith", "Smith~Smith same; John~John same swapped"),
@@ -58,8 +58,8 @@ fn matched_words_are_shown_as_written() {
         ("Παπαδόπουλος", "Papadopoulos", "Παπαδόπουλος~Papadopoulos transliteration"),
         ("Гончаренка", "Гончаренко", "Гончаренка~Гончаренко typing-error 1"),
     ] {
-        let words = shown(&matched_words(asked, &lookout(held, None, None)).1);
-        assert_eq!(words, expected, "{asked} / {held}");
+        let words = shown(&matched_words(query_name, &lookout(listed_name, None, None)).1);
+        assert_eq!(words, expected, "{query_name} / {listed_name}");
     }
 }
 
@@ -73,12 +73,12 @@ fn a_matched_original_form_and_an_omitted_family_name_are_shown() {
 
 #[test]
 fn a_copy_shows_its_equal_words_and_the_rest_as_one_pair() {
-    for (asked, held, expected) in [
+    for (query_name, listed_name, expected) in [
         ("Mohamad Nouredfine", "Mohamad Noureddine", "Mohamad~Mohamad same; Nouredfine~Noureddine typing-error 1"),
         ("Adel Bensoltane", "Adel Ben Soltane", "Adel~Adel same; Bensoltane~Ben Soltane together-or-apart"),
         ("Wang Ti", "Di Wang", "Wang~Wang same; Ti~Di typing-error 1 swapped"),
     ] {
-        assert_eq!(shown(&matched_words(asked, &lookout(held, None, None)).1), expected);
+        assert_eq!(shown(&matched_words(query_name, &lookout(listed_name, None, None)).1), expected);
     }
 }
 
@@ -103,13 +103,13 @@ fn adds_up(scored: &Scored, words: &[WordMet]) -> Result<(), TestCaseError> {
 proptest! {
     #[test]
     fn words_add_up_and_none_is_lost(
-        asked in "(Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Гончаренко|Escobar|Van|der|Berg)( (Ivan|John|Smyth|Zawahri|Ali|K|bin|Ltd|Escobar|Berg)){0,4}",
-        held in "(Ivan|John|Smyth|Zawahri|Ali|K|bin|Honcharenko|Escobar|Vanderberg)( (Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Escobar|Berg)){0,8}",
+        query_name in "(Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Гончаренко|Escobar|Van|der|Berg)( (Ivan|John|Smyth|Zawahri|Ali|K|bin|Ltd|Escobar|Berg)){0,4}",
+        listed_name in "(Ivan|John|Smyth|Zawahri|Ali|K|bin|Honcharenko|Escobar|Vanderberg)( (Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Escobar|Berg)){0,8}",
     ) {
-        let (scored, words) = matched_words(&asked, &lookout(&held, None, None));
+        let (scored, words) = matched_words(&query_name, &lookout(&listed_name, None, None));
         let Some(found) = &scored.name else { return Ok(()) };
         if found.explained_as_copy {
-            for (name, parts) in [(&asked, words.iter().map(|word| &*word.asked).collect::<Vec<_>>()), (&held, words.iter().map(|word| &*word.found).collect())] {
+            for (name, parts) in [(&query_name, words.iter().map(|word| &*word.asked).collect::<Vec<_>>()), (&listed_name, words.iter().map(|word| &*word.found).collect())] {
                 prop_assert_eq!(parts.concat().replace(' ', "").len(), name.replace(' ', "").len(), "{:?}", words);
             }
             return Ok(());

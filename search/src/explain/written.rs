@@ -27,16 +27,16 @@ struct Piece {
 /// The written form of each token of a name; `None` if no piece normalises to it.
 pub(crate) fn written<T: Borrow<Token>>(text: &str, tokens: &[T], tables: &Tables) -> Vec<Option<String>> {
     let pieces = pieces(text);
-    let as_it_stands = along(text, &pieces, tokens, tables);
-    if as_it_stands.iter().all(Option::is_some) || pieces.last().is_none_or(|last| last.part == 0) {
-        return as_it_stands;
+    let in_given_order = along(text, &pieces, tokens, tables);
+    if in_given_order.iter().all(Option::is_some) || pieces.last().is_none_or(|last| last.part == 0) {
+        return in_given_order;
     }
     // The part after a comma may have been moved first: `PUTIN, Vladimir`.
-    let (mut turned, first): (Vec<Piece>, Vec<Piece>) = pieces.iter().partition(|piece| piece.part > 0);
-    turned.extend(first);
-    let turned = along(text, &turned, tokens, tables);
+    let (mut reordered, first): (Vec<Piece>, Vec<Piece>) = pieces.iter().partition(|piece| piece.part > 0);
+    reordered.extend(first);
+    let reordered = along(text, &reordered, tokens, tables);
     let known = |all: &[Option<String>]| all.iter().flatten().count();
-    if known(&turned) > known(&as_it_stands) { turned } else { as_it_stands }
+    if known(&reordered) > known(&in_given_order) { reordered } else { in_given_order }
 }
 
 fn pieces(text: &str) -> Vec<Piece> {
@@ -168,7 +168,7 @@ mod tests {
     proptest! {
         /// For any name, every token has a written form that normalises to it.
         #[test]
-        fn each_token_has_a_place(name in "([A-Za-zäöüéßА-Яа-яءاأبتد习近平김정]{1,8}|al|Dr\\.|Abd|ud|Din|L\\.L\\.C\\.)([ ,.\\-'/]{1,2}([A-Za-zА-Яа-яاأبت近김]{1,8}|al|Abd|Din)){0,5}") {
+        fn each_token_has_a_written_form(name in "([A-Za-zäöüéßА-Яа-яءاأبتد习近平김정]{1,8}|al|Dr\\.|Abd|ud|Din|L\\.L\\.C\\.)([ ,.\\-'/]{1,2}([A-Za-zА-Яа-яاأبت近김]{1,8}|al|Abd|Din)){0,5}") {
             let tables = Tables::shared();
             for tokens in readings(&name, tables) {
                 let words = written(&name, &tokens, tables);

@@ -74,7 +74,7 @@ impl Hint {
 
     /// Years from the first of both spans to the last.
     #[inline]
-    fn reach(self, other: Self) -> u8 {
+    fn total_span(self, other: Self) -> u8 {
         self.last.max(other.last) - self.first.min(other.first)
     }
 
@@ -85,7 +85,7 @@ impl Hint {
 
     /// Ethiopian years begin on 11 or 12 September and count seven or eight less. Their months have 30 days.
     fn may_be_ethiopian_for(self, gregorian: Self) -> bool {
-        let later = |own: u8, other: u8| i16::from(other) - i16::from(own);
+        let later = |base: u8, other: u8| i16::from(other) - i16::from(base);
         later(self.first, gregorian.last) >= 7
             && self.day.min(gregorian.day) != 0
             && matches!(later(self.month & 15, gregorian.month & 15), 8 | 9 | -4 | -3)
@@ -116,7 +116,7 @@ impl Hint {
         self.gap(other) >= 2
             && !self.has_birthday_of(other)
             && !self.may_be_ethiopian(other)
-            && self.reach(other) < CENTURY
+            && self.total_span(other) < CENTURY
     }
 }
 
@@ -141,21 +141,21 @@ impl Block {
         block
     }
 
-    /// The range of positions whose hints may be compatible with `asked`. None if all hints conflict with it.
+    /// The range of positions whose hints may be compatible with `query_hint`. None if all hints conflict with it.
     #[inline]
-    pub fn unconflicting(&self, asked: Hint) -> Option<Range<usize>> {
+    pub fn unconflicting(&self, query_hint: Hint) -> Option<Range<usize>> {
         let all = Hint { first: self.first, last: self.last, ..Hint::ANY };
-        let (gap, reach) = (asked.gap(all), asked.reach(all));
-        if gap < 2 || reach >= CENTURY || (asked.day != 0 && gap <= 8 && reach >= 7) {
+        let (gap, total_span) = (query_hint.gap(all), query_hint.total_span(all));
+        if gap < 2 || total_span >= CENTURY || (query_hint.day != 0 && gap <= 8 && total_span >= 7) {
             return Some(0..Self::LEN);
         }
-        let own = asked.birthday();
+        let birthday_hash = query_hint.birthday();
         // Without an early exit, this is one vector comparison.
-        if own == 0 || !self.birthdays.iter().fold(false, |any, other| any | (*other == own)) {
+        if birthday_hash == 0 || !self.birthdays.iter().fold(false, |any, other| any | (*other == birthday_hash)) {
             return None;
         }
-        let is_own = |other: &u8| *other == own;
-        Some(self.birthdays.iter().position(is_own)?..self.birthdays.iter().rposition(is_own)? + 1)
+        let is_same_birthday = |other: &u8| *other == birthday_hash;
+        Some(self.birthdays.iter().position(is_same_birthday)?..self.birthdays.iter().rposition(is_same_birthday)? + 1)
     }
 }
 
@@ -193,11 +193,11 @@ mod tests {
         ) {
             let mut hints: Vec<Hint> = texts.iter().map(|text| Hint::of(text.parse().into_iter())).collect();
             hints.sort_by_key(|hint| hint.rank());
-            for (asked, some) in hints.iter().flat_map(|asked| hints.chunks(length).map(move |some| (*asked, some))) {
-                let kept = Block::of(some.iter().copied()).unconflicting(asked).unwrap_or_default();
+            for (query_hint, some) in hints.iter().flat_map(|query_hint| hints.chunks(length).map(move |some| (*query_hint, some))) {
+                let kept = Block::of(some.iter().copied()).unconflicting(query_hint).unwrap_or_default();
                 for (at, hint) in some.iter().enumerate() {
-                    prop_assert!(kept.contains(&at) || asked.conflicts(*hint), "{:?} {:?}", asked, hint);
-                    prop_assert!(!(asked.may_gain(*hint) && asked.conflicts(*hint)), "{:?} {:?}", asked, hint);
+                    prop_assert!(kept.contains(&at) || query_hint.conflicts(*hint), "{:?} {:?}", query_hint, hint);
+                    prop_assert!(!(query_hint.may_gain(*hint) && query_hint.conflicts(*hint)), "{:?} {:?}", query_hint, hint);
                 }
             }
         }

@@ -32,7 +32,9 @@ const NAMED_SUFFIX: &str = ".level-4";
 
 /// The indexes of one replica.
 pub struct Compartments {
+    /// The records below level 4.
     open: Index,
+    /// The level 4 records, which only named users see.
     named: Index,
 }
 
@@ -223,8 +225,8 @@ impl Compartments {
 fn split(changes: Vec<RowChange>) -> [Rows; 2] {
     let (mut named, mut open) = (Rows::new(), Rows::new());
     for RowChange { id, row, is_named } in changes {
-        let (own, other) = if is_named { (&mut named, &mut open) } else { (&mut open, &mut named) };
-        own.insert(id, row);
+        let (target, other) = if is_named { (&mut named, &mut open) } else { (&mut open, &mut named) };
+        target.insert(id, row);
         other.insert(id, None);
     }
     [named, open]

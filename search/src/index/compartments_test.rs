@@ -246,17 +246,17 @@ fn level_4_is_committed_when_it_changes_and_a_restart_knows_how_far_that_holds()
 /// The feed is trimmed after a commit, so changes that the commit left out would be lost for good.
 #[test]
 fn a_commit_stores_all_level_4_changes_even_if_that_index_is_ahead() {
-    for taken_as in [6, 9] {
+    for level_4_position in [6, 9] {
         let directory = tempfile::tempdir().expect("a directory");
         let open =
             || Compartments::open(Place::Directory(directory.path().join("records-0")), tables()).expect("opens");
         let both = open();
         both.write(&[], 5).expect("writes");
-        both.named.take(&[put(1, "Bertille Okonjo", named("smith"))], taken_as).expect("takes");
+        both.named.take(&[put(1, "Bertille Okonjo", named("smith"))], level_4_position).expect("takes");
         both.write(&[], 7).expect("writes");
         drop(both);
         let both = open();
-        assert_eq!((both.covered(), both.named.view().records()), (7, 1), "{taken_as}");
+        assert_eq!((both.covered(), both.named.view().records()), (7, 1), "{level_4_position}");
     }
 }
 

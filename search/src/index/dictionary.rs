@@ -168,11 +168,11 @@ impl Dictionary {
     }
 
     /// Those of `words` whose likeness to a Latin query word may exceed [`pair::FAR_MAX`].
-    pub fn close(&self, words: &[WordId], asked: &QueryWord) -> Vec<WordId> {
+    pub fn close(&self, words: &[WordId], query_word: &QueryWord) -> Vec<WordId> {
         self.fetch(words);
         let is_close = |id: &WordId| {
             let Known { script, rarity, .. } = *self.word(*id).0;
-            script != Script::Latin || u32::from(rarity) > pair::FAR_MAX && asked.is_close_to(self.shape(*id))
+            script != Script::Latin || u32::from(rarity) > pair::FAR_MAX && query_word.is_close_to(self.shape(*id))
         };
         words.iter().copied().filter(is_close).collect()
     }
@@ -230,15 +230,15 @@ impl Dictionary {
     }
 
     /// The likeness of a query word and a dictionary word.
-    pub fn likeness(&self, id: WordId, asked: &Word, tables: &Tables) -> Option<Likeness> {
+    pub fn likeness(&self, id: WordId, query_word: &Word, tables: &Tables) -> Option<Likeness> {
         let (known, shape) = (self.word(id).0, self.shape(id));
-        let token = &asked.asked.token;
+        let token = &query_word.asked.token;
         let latin = known.script == Script::Latin && token.script == Script::Latin;
         // Avoid building a token when the stored forms are enough.
         if latin && known.class.compared() && token.class.compared() && !equal(&token.text, shape.text) {
-            return asked.likeness_in_latin(shape, tables);
+            return query_word.likeness_in_latin(shape, tables);
         }
-        asked.likeness(self.token(id, tables), tables)
+        query_word.likeness(self.token(id, tables), tables)
     }
 
     /// Whether a word is a Latin name with this folded form.

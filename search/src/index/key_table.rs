@@ -42,7 +42,7 @@ impl<V: Copy + Default> KeyTable<V> {
         for (hash, _) in parts.iter().copied().flatten() {
             let bucket = &mut buckets[place(*hash, used)];
             bucket.start += 1;
-            bucket.filter |= marks(*hash);
+            bucket.filter |= filter_bits(*hash);
         }
         let mut end = 0;
         for bucket in &mut buckets {
@@ -64,7 +64,7 @@ impl<V: Copy + Default> KeyTable<V> {
 
     #[inline]
     fn may_have(&self, hash: Hash) -> bool {
-        !self.buckets[place(hash, self.buckets.len() - 1)].filter & marks(hash) == 0
+        !self.buckets[place(hash, self.buckets.len() - 1)].filter & filter_bits(hash) == 0
     }
 
     #[inline]
@@ -105,14 +105,14 @@ pub fn hash(key: Key) -> Hash {
     (key.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 32) as Hash
 }
 
-/// Maps a hash to a slot below `places`, using its upper bits.
+/// Maps a hash to a slot below `slots`, using its upper bits.
 #[inline]
-pub fn place(hash: Hash, places: usize) -> usize {
-    ((u64::from(hash) * places as u64) >> Hash::BITS) as usize
+pub fn place(hash: Hash, slots: usize) -> usize {
+    ((u64::from(hash) * slots as u64) >> Hash::BITS) as usize
 }
 
 #[inline]
-fn marks(hash: Hash) -> u32 {
+fn filter_bits(hash: Hash) -> u32 {
     1 << (hash % u32::BITS) | 1 << (hash / u32::BITS % u32::BITS)
 }
 

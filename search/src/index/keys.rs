@@ -86,9 +86,9 @@ fn of_neighbour<T: Copy + Into<u64>>(kind: Kind, letters: &[T]) -> Key {
 /// The keys of a word and of every variant with up to `deletes` letters deleted, which is at most two.
 fn neighbours<T: Copy + Into<u64>>(kind: Kind, letters: &[T], deletes: usize, keys: &mut Vec<Key>) {
     let letter = |at: usize| -> u64 { letters[at].into() };
-    // The key after the letter at `place` has changed from `letters[old]` to `letters[new]`.
-    let changed = |key: Key, place: usize, old: usize, new: usize| {
-        key.wrapping_add(weighted(letter(new).wrapping_sub(letter(old)), place))
+    // The key after the letter at `position` has changed from `letters[old]` to `letters[new]`.
+    let changed = |key: Key, position: usize, old: usize, new: usize| {
+        key.wrapping_add(weighted(letter(new).wrapping_sub(letter(old)), position))
     };
     keys.push(of_neighbour(kind, letters));
     for gap in 1..=deletes.min(letters.len()) {

@@ -71,7 +71,7 @@ pub struct Caller<'a> {
 }
 
 impl<'a> Caller<'a> {
-    /// `None` if every record is sought.
+    /// `None` if the query may find every record.
     pub fn of(sought: Sought<'a>) -> Option<Self> {
         match sought {
             Sought::All => None,

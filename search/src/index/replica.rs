@@ -233,12 +233,12 @@ impl Index {
         let mut merged = Live::new(Segment::new(old.iter().flat_map(Live::entries).collect())?);
         let _pending = lock(&self.pending);
         let mut segments = self.view().segments.to_vec();
-        for then in &old {
+        for earlier in &old {
             // If the segment is gone, the index was cleared meanwhile.
-            let Some(at) = segments.iter().position(|now| Arc::ptr_eq(&now.segment, &then.segment)) else {
+            let Some(at) = segments.iter().position(|now| Arc::ptr_eq(&now.segment, &earlier.segment)) else {
                 return Ok(true);
             };
-            for id in segments.remove(at).deleted_since(then) {
+            for id in segments.remove(at).deleted_since(earlier) {
                 merged.delete(id);
             }
         }
@@ -299,7 +299,7 @@ impl View {
         self.segments.len()
     }
 
-    /// The records to score among those sought, by descending bound and then by id. `still_wanted` is polled regularly;
+    /// The records to score that `sought` allows, by descending bound, then by id. `still_wanted` is polled regularly;
     /// if it returns `false`, the lookup ends with [`IndexError::GivenUp`].
     pub fn candidates(
         &self,

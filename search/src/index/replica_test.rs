@@ -261,7 +261,7 @@ fn a_long_list_agrees_with_is_candidate() {
     let all: Vec<_> =
         (0..RECORDS).map(|n| IndexChange::Put(of_number(n), kinds[n % kinds.len()].clone(), level_one())).collect();
     index.write(&all, 1).expect("writes");
-    for asked in [
+    for name_text in [
         "John Smith",
         "John Michael Smith",
         "Mohammed Ali Smith",
@@ -272,7 +272,7 @@ fn a_long_list_agrees_with_is_candidate() {
     ] {
         for date in dates {
             for threshold in [50, 70, 95] {
-                let query = prepared((Some(asked.to_string()), None, date, false, threshold), &tables);
+                let query = prepared((Some(name_text.to_string()), None, date, false, threshold), &tables);
                 let most: Vec<_> = kinds.iter().map(|record| candidate::most(&query, record, &tables)).collect();
                 let found = |n: usize| Some(Candidate { id: of_number(n), most: most[n % most.len()]? });
                 let mut expected: Vec<Candidate> = (0..RECORDS).filter_map(found).collect();
@@ -280,7 +280,7 @@ fn a_long_list_agrees_with_is_candidate() {
                 let candidates = index.candidates(&query, Sought::All).expect("answers");
                 assert!(
                     candidates == expected,
-                    "{asked} {date:?} {threshold}: {} {}",
+                    "{name_text} {date:?} {threshold}: {} {}",
                     candidates.len(),
                     expected.len()
                 );
@@ -363,17 +363,17 @@ fn a_cancelled_lookup_fails_and_is_never_truncated() {
     for n in 0..200u8 {
         index.write(&[put(n, "Mohammed Zawahiri", &tables)], n.into()).expect("writes");
     }
-    let asked = query(Some("Mohamed Zawahri"), None, &tables);
+    let prepared_query = query(Some("Mohamed Zawahri"), None, &tables);
     let view = index.view();
-    let after = |looks: usize| {
-        let left = Cell::new(looks);
-        view.candidates(&asked, Sought::All, &|| left.replace(left.get().saturating_sub(1)) > 0)
+    let after = |polls: usize| {
+        let left = Cell::new(polls);
+        view.candidates(&prepared_query, Sought::All, &|| left.replace(left.get().saturating_sub(1)) > 0)
     };
-    let whole = view.candidates(&asked, Sought::All, &|| true).expect("finds");
-    let needed = (0..).find(|looks| after(*looks).is_ok()).expect("ends");
-    assert!(needed > 3, "asked {needed} times only");
+    let whole = view.candidates(&prepared_query, Sought::All, &|| true).expect("finds");
+    let needed = (0..).find(|polls| after(*polls).is_ok()).expect("ends");
+    assert!(needed > 3, "polled {needed} times only");
     assert_eq!(after(needed).expect("whole"), whole);
-    assert!((0..needed).all(|looks| matches!(after(looks), Err(IndexError::GivenUp))));
+    assert!((0..needed).all(|polls| matches!(after(polls), Err(IndexError::GivenUp))));
 }
 
 #[test]
@@ -531,7 +531,7 @@ proptest! {
             ],
             1..14,
         ),
-        is_taken in any::<[bool; 14]>(),
+        is_uncommitted in any::<[bool; 14]>(),
     ) {
         let (index, tables) = memory();
         let record = Arc::new(PreparedRecord::new(&lookout(&["john smith"], None), &tables));
@@ -550,7 +550,7 @@ proptest! {
             for (n, puts) in &changes {
                 if *puts { held.insert(id(*n)) } else { held.remove(&id(*n)) };
             }
-            let make = if is_taken[covered as usize] { Index::take } else { Index::write };
+            let make = if is_uncommitted[covered as usize] { Index::take } else { Index::write };
             make(&index, &changes.iter().map(change).collect::<Vec<_>>(), covered).expect("makes them");
             prop_assert_eq!(index.view().records(), held.len() as u64);
             let found = ids(index.candidates(&query(Some("john smith"), None, &tables), Sought::All));

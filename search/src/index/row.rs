@@ -39,7 +39,7 @@ impl Row {
         out.number(action.number().into());
         out.number(u128::from(*number_kinds) << 2 | u128::from(is_irregular) << 1 | u128::from(*is_person));
         out.list(record.birth_dates.iter().map(|date| pack_date(*date).to_le_bytes()));
-        out.list(countries.iter().map(|(is_own, code)| (code << 1 | u32::from(*is_own)).to_le_bytes()));
+        out.list(countries.iter().map(|(is_nationality, code)| (code << 1 | u32::from(*is_nationality)).to_le_bytes()));
         out.list(spellings.iter().map(|sum| sum.to_le_bytes()));
         out.list(record.numbers.iter().map(|key| keys::of_number(key).to_le_bytes()));
         out.list(record.fingerprints().map(|fingerprint| fingerprint.pack().to_le_bytes()));
@@ -304,7 +304,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_date_survives_its_column() {
+    fn a_packed_date_unpacks_unchanged() {
         for date in ["1970", "1970-01", "0001-12-31", "9999-12-31", "circa 1960", "1950/1955", "1950-03-04/1951-12"] {
             let date: BirthDate = date.parse().expect("a date");
             assert_eq!(unpack_date(pack_date(date)), Some(date));

@@ -145,8 +145,8 @@ impl Segment {
     pub fn postings_born(&self, word: WordId, born: Hint) -> impl Iterator<Item = &[Posting]> {
         let Range { start, end } = self.lists.place(word);
         (start / Block::LEN..end.div_ceil(Block::LEN)).filter_map(move |at| {
-            let (kept, first) = (self.blocks[at].unconflicting(born)?, at * Block::LEN);
-            self.postings.get(start.max(first + kept.start)..end.min(first + kept.end))
+            let (range, first) = (self.blocks[at].unconflicting(born)?, at * Block::LEN);
+            self.postings.get(start.max(first + range.start)..end.min(first + range.end))
         })
     }
 
@@ -227,13 +227,13 @@ fn invert(heads: &[Head], words: &[WordId]) -> (Lists, Vec<Posting>) {
     let mut postings =
         vec![Posting { record: 0, other_words: [NO_WORD; OTHER_WORDS_MAX], born: Hint::NO_DATE }; words.len()];
     for (ends, record) in heads.windows(2).zip(0..) {
-        let own = &words[ends[0].words as usize..ends[1].words as usize];
-        for word in own {
+        let record_words = &words[ends[0].words as usize..ends[1].words as usize];
+        for word in record_words {
             let mut other_words = [NO_WORD; OTHER_WORDS_MAX];
-            if own.len() > OTHER_WORDS_MAX + 1 {
+            if record_words.len() > OTHER_WORDS_MAX + 1 {
                 other_words[0] = MANY_WORDS;
             } else {
-                let others = own.iter().filter(|other| *other != word);
+                let others = record_words.iter().filter(|other| *other != word);
                 other_words.iter_mut().zip(others).for_each(|(place, other)| *place = mark(*other));
             }
             let place = &mut next[*word as usize];

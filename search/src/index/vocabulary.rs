@@ -142,7 +142,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(30))]
 
         #[test]
-        fn merged_or_not_the_same_words_are_found(texts in proptest::collection::btree_set("[a-d]{1,8}", 1..60), asked in "[a-d]{1,8}") {
+        fn merged_or_not_the_same_words_are_found(texts in proptest::collection::btree_set("[a-d]{1,8}", 1..60), query_text in "[a-d]{1,8}") {
             let (tables, apart, merged) = (Tables::shared(), Vocabulary::default(), Vocabulary::default());
             for (text, id) in texts.iter().zip(0..) {
                 for words in [&apart, &merged] {
@@ -150,7 +150,7 @@ mod tests {
                 }
                 merged.merge_due(crate::index::merging::RATIO);
             }
-            let (keys, merged) = (keys::of_query(&QueryWord::new(Token::of(&asked, tables), false, tables), tables), merged.snapshot());
+            let (keys, merged) = (keys::of_query(&QueryWord::new(Token::of(&query_text, tables), false, tables), tables), merged.snapshot());
             prop_assert_eq!(apart.snapshot().found(&keys), merged.found(&keys));
             for (text, id) in texts.iter().zip(0..) {
                 prop_assert_eq!(merged.number(text), Some(id));

@@ -76,12 +76,12 @@ struct Listed<'a> {
     shared: &'a Token,
     /// Set if the word's significance in this name differs from the dictionary's, as for a particle used as a family
     /// name.
-    own: Option<Box<Token>>,
+    adjusted: Option<Box<Token>>,
 }
 
 impl Borrow<Token> for Listed<'_> {
     fn borrow(&self) -> &Token {
-        self.own.as_deref().unwrap_or(self.shared)
+        self.adjusted.as_deref().unwrap_or(self.shared)
     }
 }
 
@@ -172,7 +172,7 @@ impl<'a> Leads<'a> {
         }
         let tokens = body.tokens(|word, carries| {
             let (id, shared) = (words[word], dictionary.token(words[word], tables));
-            Listed { id, shared, own: (carries != shared.carries).then(|| Box::new(shared.carrying(carries))) }
+            Listed { id, shared, adjusted: (carries != shared.carries).then(|| Box::new(shared.carrying(carries))) }
         });
         let names = body.names(&tokens);
         let compare = |reading: usize, word: usize, held: &Listed<'_>| {
@@ -182,7 +182,7 @@ impl<'a> Leads<'a> {
         let (score, name, is_compatriot) = scorer.score_row(&body, date, &names, compare)?;
         let grade = list_size.map_or(Grade::Nothing, |list_size| {
             let dates = Dates::best(&query.birth_dates, body.born());
-            let is_anagram = || query.written.iter().any(|asked| body.has_spelling(letter_sum(asked.chars())));
+            let is_anagram = || query.written.iter().any(|query_text| body.has_spelling(letter_sum(query_text.chars())));
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };

@@ -87,8 +87,8 @@ impl Near<'_> {
     /// The matches of each word of a reading, except words that occur in no candidate. `None` if the caller cancels.
     pub fn matches(&self, reading: &Reading) -> Option<Vec<Matches>> {
         let mut all: Vec<Matches> = reading.words.iter().map(|word| self.split_and_initial_matches(word)).collect();
-        let near = reading.words.iter().map(|Word { asked, .. }| {
-            (self.still_wanted)().then(|| self.dictionary.found(&keys::of_query(asked, self.tables)))
+        let near = reading.words.iter().map(|Word { asked: query_word, .. }| {
+            (self.still_wanted)().then(|| self.dictionary.found(&keys::of_query(query_word, self.tables)))
         });
         let mut near: Vec<Vec<WordId>> = near.collect::<Option<_>>()?;
         // Most near words fail the comparison, so each finished query word saves work for the later ones.
@@ -96,32 +96,32 @@ impl Near<'_> {
         order.sort_unstable();
         for (alone, _, at) in order {
             (self.still_wanted)().then_some(())?;
-            let mut own = std::mem::take(&mut near[at]);
-            all[at].near = own.clone();
-            if alone != Alone::Any && !own.is_empty() {
+            let mut candidates = std::mem::take(&mut near[at]);
+            all[at].near = candidates.clone();
+            if alone != Alone::Any && !candidates.is_empty() {
                 let apart =
                     all.iter().flat_map(|matches| &matches.apart).flat_map(|(one, other)| one.iter().chain(other));
                 let initials = all.iter().flat_map(|matches| &matches.initial);
                 // A close word alone can make a record a candidate. The upper bound on that record's score uses all of
                 // its words, so also keep the words that occur together with a close one.
                 let close = if alone == Alone::Close {
-                    self.dictionary.close(&own, &reading.words[at].asked)
+                    self.dictionary.close(&candidates, &reading.words[at].asked)
                 } else {
                     Vec::new()
                 };
                 let others = Marks::of(near.iter().flatten().chain(apart).chain(initials).chain(&close));
-                self.keep_accompanied(&mut own, &others);
+                self.keep_accompanied(&mut candidates, &others);
             }
-            self.dictionary.fetch(&own);
+            self.dictionary.fetch(&candidates);
             let compare = |id: &WordId| (*id, self.dictionary.likeness(*id, &reading.words[at], self.tables));
-            all[at].compared = own.iter().map(compare).collect();
+            all[at].compared = candidates.iter().map(compare).collect();
             let Matches { held, compared, .. } = &mut all[at];
             held.reserve_exact(compared.iter().filter(|(_, likeness)| likeness.is_some()).count());
             held.extend(compared.iter().filter_map(|(id, likeness)| Some((*id, Found::of((*likeness)?)))));
             held.sort_unstable_by_key(|(id, found)| u64::from(found.bits) << WordId::BITS | u64::from(*id));
-            own.clear();
-            own.extend(held.iter().map(|(id, _)| *id));
-            near[at] = own;
+            candidates.clear();
+            candidates.extend(held.iter().map(|(id, _)| *id));
+            near[at] = candidates;
         }
         Some(all)
     }

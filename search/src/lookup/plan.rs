@@ -90,8 +90,8 @@ impl Tiers {
     }
 
     /// The bit of a list.
-    fn list(&self, place: usize) -> usize {
-        self.first + 1 + self.ends.iter().take_while(|end| place >= **end).count()
+    fn list(&self, list_index: usize) -> usize {
+        self.first + 1 + self.ends.iter().take_while(|end| list_index >= **end).count()
     }
 
     /// A record with these bits can be only on the first `n` of the word's lists. Returns `n`.
@@ -175,7 +175,7 @@ impl<'a> Plan<'a> {
         let mut table: Vec<Found> = Vec::with_capacity(count * words.len());
         rows.reserve(count);
         for (at, (word, tiers)) in words.iter().zip(&tiers).enumerate() {
-            let lists = word.lists.iter().enumerate().map(|(place, (held, found))| (*held, *found, tiers.list(place)));
+            let lists = word.lists.iter().enumerate().map(|(list_index, (held, found))| (*held, *found, tiers.list(list_index)));
             let initial = word.initial.map(|initial| (initial, word.by_initial(), tiers.initial()));
             for (held, found, bit) in lists.chain(initial) {
                 sieve.add(mark(held), bit);
@@ -332,8 +332,8 @@ impl<'a> Plan<'a> {
         runs: impl Iterator<Item = &'p [Posting]>,
         sifted: &mut Sifted,
     ) -> Result<(), IndexError> {
-        let (born, own) = (self.born, self.sieve.bits_of(mark(read.word)));
-        let alone = read.by_words.then(|| self.enough(own));
+        let (born, word_bits) = (self.born, self.sieve.bits_of(mark(read.word)));
+        let alone = read.by_words.then(|| self.enough(word_bits));
         for run in runs {
             sifted.unchecked += run.len();
             if sifted.unchecked >= LONG {
@@ -354,7 +354,7 @@ impl<'a> Plan<'a> {
                     let words = segment.words(posting.record).iter();
                     self.enough(words.fold(0, |bits, word| bits | self.sieve.bits_of(mark(*word))))
                 } else {
-                    self.enough(others.iter().fold(own, |bits, mark| bits | self.sieve.bits_of(*mark)))
+                    self.enough(others.iter().fold(word_bits, |bits, mark| bits | self.sieve.bits_of(*mark)))
                 };
                 if enough.without_date && (enough.despite_conflict || !born.conflicts(posting.born)) {
                     if is_lone {
@@ -411,19 +411,19 @@ fn reads(query: &PreparedQuery, reading: &Reading, words: &[Expanded<'_>]) -> Ve
     for (at, word) in words.iter().enumerate() {
         let (by_date, despite_conflict) = dated.as_ref().map_or((usize::MAX, by_words[at]), |it| (it.0[at], it.1[at]));
         let by_words = by_words[at].min(despite_conflict);
-        all.extend(word.lists.iter().enumerate().skip(by_date.min(by_words)).map(|(place, (word, _))| Read {
+        all.extend(word.lists.iter().enumerate().skip(by_date.min(by_words)).map(|(list_index, (word, _))| Read {
             word: *word,
-            by_date: place >= by_date,
-            by_words: place >= by_words,
-            despite_conflict: place >= despite_conflict,
+            by_date: list_index >= by_date,
+            by_words: list_index >= by_words,
+            despite_conflict: list_index >= despite_conflict,
         }));
     }
     all.sort_unstable_by_key(|read| read.word);
-    all.dedup_by(|next, kept| {
-        let is_same = next.word == kept.word;
-        kept.by_date |= is_same && next.by_date;
-        kept.by_words |= is_same && next.by_words;
-        kept.despite_conflict |= is_same && next.despite_conflict;
+    all.dedup_by(|next, previous| {
+        let is_same = next.word == previous.word;
+        previous.by_date |= is_same && next.by_date;
+        previous.by_words |= is_same && next.by_words;
+        previous.despite_conflict |= is_same && next.despite_conflict;
         is_same
     });
     all
@@ -458,17 +458,17 @@ fn written_apart(segment: &Segment, matches: &Matches) -> Vec<DocId> {
 /// lists.
 fn with_both(segment: &Segment, one: &[WordId], other: &[WordId]) -> Vec<DocId> {
     let length = |words: &[WordId]| words.iter().map(|word| segment.postings(*word).len()).sum::<usize>();
-    let (read, sought) = if length(one) <= length(other) { (one, other) } else { (other, one) };
+    let (read, partners) = if length(one) <= length(other) { (one, other) } else { (other, one) };
     if length(read) == 0 {
         return Vec::new();
     }
-    let marks: Vec<_> = sought.iter().map(|word| mark(*word)).chain([MANY_WORDS]).collect();
+    let marks: Vec<_> = partners.iter().map(|word| mark(*word)).chain([MANY_WORDS]).collect();
     let mut records = Vec::new();
     for word in read {
-        let is_both = sought.contains(word);
+        let is_both = partners.contains(word);
         let holds = |Posting { record, other_words, .. }: &&Posting| {
             let may_hold = marks.iter().any(|mark| other_words.contains(mark));
-            may_hold && segment.words(*record).iter().any(|other| other != word && sought.contains(other))
+            may_hold && segment.words(*record).iter().any(|other| other != word && partners.contains(other))
                 || is_both && segment.outline(*record).repeats
         };
         records.extend(segment.postings(*word).iter().filter(holds).map(|posting| posting.record));

@@ -34,40 +34,40 @@ impl Sieve {
     }
 
     #[inline]
-    fn place(&self, mark: Mark) -> u8 {
+    fn set_index(&self, mark: Mark) -> u8 {
         self.pages[usize::from(self.directory[usize::from(mark) / PAGE])][usize::from(mark) % PAGE]
     }
 
-    fn set(&mut self, mark: Mark, place: u8) {
+    fn set(&mut self, mark: Mark, set_index: u8) {
         let page = &mut self.directory[usize::from(mark) / PAGE];
         if *page == 0 {
             *page = self.pages.len() as u16;
             self.pages.push([NONE; PAGE]);
         }
-        self.pages[usize::from(*page)][usize::from(mark) % PAGE] = place;
+        self.pages[usize::from(*page)][usize::from(mark) % PAGE] = set_index;
     }
 
     /// Gives a mark one more bit.
     pub fn add(&mut self, mark: Mark, bit: usize) {
         let bits = self.bits_of(mark) | 1 << bit;
-        let place = self.bits.iter().rposition(|there| *there == bits).unwrap_or(self.bits.len());
-        let place = u8::try_from(place).unwrap_or(ALL);
-        if usize::from(place) == self.bits.len() {
+        let set_index = self.bits.iter().rposition(|there| *there == bits).unwrap_or(self.bits.len());
+        let set_index = u8::try_from(set_index).unwrap_or(ALL);
+        if usize::from(set_index) == self.bits.len() {
             self.bits.push(bits);
         }
-        self.set(mark, place);
+        self.set(mark, set_index);
     }
 
     /// Whether any of these has a bit.
     #[inline]
     pub fn has_any(&self, marks: &[Mark]) -> bool {
-        marks.iter().fold(NONE, |any, mark| any | self.place(*mark)) != NONE
+        marks.iter().fold(NONE, |any, mark| any | self.set_index(*mark)) != NONE
     }
 
     /// The bits of a mark.
     #[inline]
     pub fn bits_of(&self, mark: Mark) -> u64 {
-        self.bits[usize::from(self.place(mark))]
+        self.bits[usize::from(self.set_index(mark))]
     }
 }
 

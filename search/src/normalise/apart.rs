@@ -72,8 +72,8 @@ fn parts(word: &str, tables: &Tables) -> Option<String> {
         let fits = is_known_part(last) && is_known_part(first) && compounds::in_one_word(word).is_none();
         fits.then(|| format!("{first} {article} {last}"))
     };
-    let places = || PART_FROM..word.len().saturating_sub(PART_FROM + 1);
-    PREFIXES.iter().find_map(after_prefix).or_else(|| places().find_map(around_article))
+    let split_points = || PART_FROM..word.len().saturating_sub(PART_FROM + 1);
+    PREFIXES.iter().find_map(after_prefix).or_else(|| split_points().find_map(around_article))
 }
 
 fn usual_parts(word: &str, tables: &Tables) -> Option<String> {

@@ -70,9 +70,9 @@ mod tests {
             let mut lower = String::new();
             lowercase(c, |c| lower.push(c));
             assert!(lower.chars().eq(c.to_lowercase()), "{c:?}");
-            if let Some(own) = unmarked(c) {
+            if let Some(plain) = unmarked(c) {
                 let text = ['\u{438}', c, c, '\u{ac00}', c];
-                let expected = ['\u{438}', own, own, '\u{ac00}', own];
+                let expected = ['\u{438}', plain, plain, '\u{ac00}', plain];
                 assert!(tokens::unmarked(text.into_iter()).chars().eq(expected), "{c:?}");
             }
         }

@@ -95,10 +95,10 @@ impl FirmReadings {
             let other = FirmName::of(spelling, tables);
             // `(Joint Stock Company)` is not a name by itself.
             if other.has_distinctive_word() || !name.contains(spelling.as_str()) {
-                let own = other.readings(side, make);
+                let spelling_readings = other.readings(side, make);
                 let plain =
-                    (own.is_empty() && !has_personal).then(|| Plain::of(spelling, tables).likeliest(make, tables));
-                readings.extend(own.into_iter().chain(plain));
+                    (spelling_readings.is_empty() && !has_personal).then(|| Plain::of(spelling, tables).likeliest(make, tables));
+                readings.extend(spelling_readings.into_iter().chain(plain));
             }
         }
         Self { readings, has_personal }
@@ -284,12 +284,12 @@ impl<'a> FirmName<'a> {
     /// The words of a reading. Each English word appears once, and only the first legal form is kept.
     fn words(&self, parts: impl Iterator<Item = (String, Option<Meaning>)> + Clone) -> Vec<Word> {
         let (mut words, mut has_form) = (Vec::with_capacity(self.parts.len()), false);
-        let says_more = |(_, meaning): (String, Option<Meaning>)| {
+        let has_more_than_form = |(_, meaning): (String, Option<Meaning>)| {
             meaning.is_none_or(|meaning| matches!(meaning.role, Role::Trade | Role::Place))
         };
-        let says_more = parts.clone().any(says_more);
+        let has_more_than_form = parts.clone().any(has_more_than_form);
         for (text, meaning) in parts {
-            match meaning.filter(|_| says_more) {
+            match meaning.filter(|_| has_more_than_form) {
                 None => tokens::push(&text, &mut words),
                 Some(Meaning { role: Role::Filler, .. }) => {}
                 Some(Meaning { role: Role::Form, .. }) if std::mem::replace(&mut has_form, true) => {}
@@ -344,14 +344,14 @@ impl<'a> FirmName<'a> {
 fn meaning_at_start(pieces: &[Piece], form: &mut String, tables: &Tables) -> (Option<Meaning>, usize) {
     form.clear();
     let mut found = (None, 1);
-    for (piece, taken) in pieces.iter().take(PHRASE_MAX).zip(1..) {
+    for (piece, word_count) in pieces.iter().take(PHRASE_MAX).zip(1..) {
         push_lookup_form(&piece.text, form, tables);
-        let meaning = match taken {
+        let meaning = match word_count {
             1 => tables.firm_words.of_word(form, tables).filter(|it| !piece.is_initials || it.role == Role::Form),
             _ => tables.firm_words.of_phrase(form).filter(|it| it.certainty == Certainty::Always),
         };
         if meaning.is_some() {
-            found = (meaning, taken);
+            found = (meaning, word_count);
         }
     }
     found

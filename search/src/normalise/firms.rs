@@ -16,13 +16,13 @@ pub(crate) fn canonical_words(words: Vec<Word>, alone: bool, marked: &[String], 
     let mut at = 0;
     while at < words.len() {
         let (text, script) = &words[at];
-        let (form, taken) = match tables.legal_phrase(&words[at..]) {
-            Some((form, taken)) => (Some(form), taken),
+        let (form, word_count) = match tables.legal_phrase(&words[at..]) {
+            Some((form, word_count)) => (Some(form), word_count),
             None if tables.may_be_name(text) && (alone || marked.contains(text)) => (None, 1),
             None => (tables.legal_form(text).or_else(|| tables.business(text)), 1),
         };
         made.push((form.unwrap_or(text).to_string(), *script));
-        at += taken;
+        at += word_count;
     }
     made
 }

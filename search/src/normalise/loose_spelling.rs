@@ -10,7 +10,7 @@ const ENDINGS: [&str; 22] = [
 pub(crate) fn loose(latin: &str) -> String {
     let (mut rest, mut spelling) = (latin.as_bytes(), Vec::with_capacity(latin.len()));
     while !rest.is_empty() {
-        let (letter, taken) = match rest {
+        let (letter, consumed) = match rest {
             [b's', b'h', b'c', b'h', ..] => (b's', 4),
             [b's', b'c' | b'h', b'h', ..] => (b's', 3),
             [b'k' | b'c', b'h', ..] => (b'h', 2),
@@ -25,7 +25,7 @@ pub(crate) fn loose(latin: &str) -> String {
             [other, ..] => (*other, 1),
             [] => break,
         };
-        rest = &rest[taken..];
+        rest = &rest[consumed..];
         // Schemes differ in whether they write the glide before a vowel.
         if matches!(letter, b'a' | b'e' | b'u') && spelling.last() == Some(&b'i') {
             spelling.pop();

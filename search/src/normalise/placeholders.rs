@@ -26,9 +26,9 @@ pub(crate) fn without(name: String) -> String {
     if !name.as_bytes().split(|byte| matches!(byte, b' ' | b',' | b'.' | b'/')).any(is_hint) {
         return name;
     }
-    let signs = [' ', ',', '.', '/'];
-    let pieces: Vec<&str> = name.split_inclusive(signs).collect();
-    let words: Vec<&str> = pieces.iter().map(|piece| piece.trim_end_matches(signs)).collect();
+    let separators = [' ', ',', '.', '/'];
+    let pieces: Vec<&str> = name.split_inclusive(separators).collect();
+    let words: Vec<&str> = pieces.iter().map(|piece| piece.trim_end_matches(separators)).collect();
     let (mut kept, mut skipped) = (String::with_capacity(name.len()), 0);
     for (at, piece) in pieces.iter().enumerate() {
         skipped = if skipped > 1 { skipped - 1 } else { length(&words[at..]) };

@@ -8,7 +8,7 @@ use crate::normalise::script::Script;
 /// Text is rarely corrupted more times than this.
 const ROUNDS_MAX: usize = 3;
 /// Symbols that result from a wrong encoding and never occur inside a name.
-const STRAY_SIGNS: &str = "¡¢£¤¥¦§¨©¬®¯±²³¶¸¹¼½¾¿×÷€‚„…†‡‰™˜√∫≈";
+const STRAY_SYMBOLS: &str = "¡¢£¤¥¦§¨©¬®¯±²³¶¸¹¼½¾¿×÷€‚„…†‡‰™˜√∫≈";
 /// The first byte of a letter in UTF-8, as Windows-1252 shows it.
 const LEAD_BYTES: &str = "ÂÃÄÅÎÏÐÑØÙ";
 /// This many accented letters in a row are Cyrillic, Greek or Arabic read in a Western encoding.
@@ -26,7 +26,7 @@ pub(crate) fn is_garbled(text: &str) -> bool {
         return false;
     }
     let chars: Vec<char> = std::iter::once(' ').chain(text.chars()).chain([' ']).collect();
-    let is_stray = |c: char| !is_letter(c) && (STRAY_SIGNS.contains(c) || matches!(c, '\u{2500}'..='\u{259f}'));
+    let is_stray = |c: char| !is_letter(c) && (STRAY_SYMBOLS.contains(c) || matches!(c, '\u{2500}'..='\u{259f}'));
     let is_damage = |around: &[char]| match *around {
         [_, char::REPLACEMENT_CHARACTER | '\u{80}'..='\u{9f}', _] => true,
         [before, '?', after] => is_alphabetic(before) || is_alphabetic(after) || after == '?',

@@ -78,12 +78,12 @@ pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
 /// `LV` and `LYU` are passport spellings of Lü, so they become `LU`, as Lü does when it is folded. `ABOURACHID` becomes
 /// `ABU RACHID`, unless the whole word is an attested name.
 fn respelt(piece: &str, tables: &Tables) -> String {
-    let (word, sign) = piece.split_at(piece.trim_end_matches(|c: char| !is_alphabetic(c)).len());
+    let (word, separator) = piece.split_at(piece.trim_end_matches(|c: char| !is_alphabetic(c)).len());
     let kunya = ["ABOU", "ABU"].iter().find_map(|prefix| word.strip_prefix(prefix)).filter(|rest| rest.len() >= 4);
     match (word, kunya) {
-        ("LV" | "LYU", _) => format!("LU{sign}"),
-        ("NV" | "NYU", _) => format!("NU{sign}"),
-        (_, Some(rest)) if !tables.is_attested(&word.to_lowercase()) => format!("ABU {rest}{sign}"),
+        ("LV" | "LYU", _) => format!("LU{separator}"),
+        ("NV" | "NYU", _) => format!("NU{separator}"),
+        (_, Some(rest)) if !tables.is_attested(&word.to_lowercase()) => format!("ABU {rest}{separator}"),
         _ => piece.to_string(),
     }
 }

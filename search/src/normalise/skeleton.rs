@@ -16,7 +16,7 @@ pub fn fold_into(letters: &[u8], folded: &mut Vec<u8>) {
     let (mut at, mut last) = (0, 0u8);
     while at < letters.len() {
         let (this, next) = (letters[at], letters.get(at + 1).copied().unwrap_or(0));
-        let (letter, taken) = match (this, next) {
+        let (letter, consumed) = match (this, next) {
             (b'p', b'h') => (b'f', 2),
             (b'o', b'u') | (b'o', b'o') => (b'u', 2),
             (b'e', b'e') => (b'i', 2),
@@ -29,7 +29,7 @@ pub fn fold_into(letters: &[u8], folded: &mut Vec<u8>) {
             (b'z', _) => (b's', 1),
             _ => (this, 1),
         };
-        at += taken;
+        at += consumed;
         let is_silent = || (!vowel(last) && last.is_ascii_lowercase()) || !letters.get(at).is_some_and(|it| vowel(*it));
         if (letter == b'h' && is_silent()) || (letter == last && letter.is_ascii_lowercase()) {
             continue;

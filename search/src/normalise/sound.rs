@@ -33,13 +33,13 @@ pub fn sounds(latin: &str) -> [Vec<u8>; 2] {
 fn for_each_sound(latin: &str, reader: Reader, mut each: impl FnMut(u8)) {
     let (mut last, mut rest) = (None, latin.as_bytes());
     while !rest.is_empty() {
-        let (heard, taken) = next(rest, reader, last);
+        let (heard, consumed) = next(rest, reader, last);
         for &sound in heard {
             if last.replace(sound) != Some(sound) {
                 each(sound);
             }
         }
-        rest = &rest[taken..];
+        rest = &rest[consumed..];
     }
 }
 

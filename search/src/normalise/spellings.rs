@@ -41,14 +41,14 @@ pub(crate) fn of(name: &str, tables: &Tables) -> Vec<String> {
     all
 }
 
-fn count(text: &str, sign: u8) -> usize {
-    text.bytes().filter(|byte| *byte == sign).count()
+fn count(text: &str, separator: u8) -> usize {
+    text.bytes().filter(|byte| *byte == separator).count()
 }
 
 /// The names in `A / B` or `A, B, C`. A single word is taken for a part of one name.
 fn parts(text: &str) -> Vec<String> {
     // A single comma or slash separates family and given names.
-    let [by_comma, by_slash] = [b',', b'/'].map(|sign| count(text, sign) > 1 && !text.contains("/k/"));
+    let [by_comma, by_slash] = [b',', b'/'].map(|separator| count(text, separator) > 1 && !text.contains("/k/"));
     let separates =
         |c: char| matches!(c, ';' | '|' | '(' | ')' | '\n') || (c == ',' && by_comma) || (c == '/' && by_slash);
     let is_between = |word: &&str| {

@@ -18,14 +18,14 @@ pub fn is_among(word: &str, list: &[&str]) -> bool {
 
 #[inline]
 pub fn without_start<'a>(word: &'a str, start: &str) -> Option<&'a str> {
-    let (own, rest) = word.split_at_checked(start.len())?;
-    equal(own, start).then_some(rest)
+    let (affix, rest) = word.split_at_checked(start.len())?;
+    equal(affix, start).then_some(rest)
 }
 
 #[inline]
 pub fn without_end<'a>(word: &'a str, end: &str) -> Option<&'a str> {
-    let (rest, own) = word.split_at_checked(word.len().checked_sub(end.len())?)?;
-    equal(own, end).then_some(rest)
+    let (rest, affix) = word.split_at_checked(word.len().checked_sub(end.len())?)?;
+    equal(affix, end).then_some(rest)
 }
 
 /// Whether the text contains one of these pairs of bytes.

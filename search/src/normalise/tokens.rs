@@ -346,23 +346,23 @@ fn tokens_of(words: Vec<Word>, order: Order, marked: &[String], make: MakeToken,
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Order {
     AsWritten,
-    Turned,
+    Reordered,
     /// The family name is one word.
-    TurnedWithOneWord,
+    ReorderedWithOneWord,
 }
 
 /// The words of a name's comma-separated parts.
 fn in_order(parts: Vec<Vec<Word>>, marked: &[String], tables: &Tables) -> (Vec<Word>, Order) {
-    let turned = parts.len() == 2 && !firms::forms_alone(&parts[1], tables);
+    let is_reordered = parts.len() == 2 && !firms::forms_alone(&parts[1], tables);
     let mut parts: Vec<Vec<Word>> = (parts.into_iter().zip(0..))
-        .map(|(words, at)| firms::canonical_words(words, turned && at == 0, marked, tables))
+        .map(|(words, at)| firms::canonical_words(words, is_reordered && at == 0, marked, tables))
         .collect();
-    let order = match turned {
+    let order = match is_reordered {
         false => Order::AsWritten,
-        true if parts[0].len() == 1 => Order::TurnedWithOneWord,
-        true => Order::Turned,
+        true if parts[0].len() == 1 => Order::ReorderedWithOneWord,
+        true => Order::Reordered,
     };
-    if turned {
+    if is_reordered {
         parts.swap(0, 1);
     }
     (parts.into_iter().flatten().collect(), order)
@@ -392,8 +392,8 @@ pub(crate) fn piece(text: &str, tables: &Tables) -> Vec<Token> {
 /// A name made only of particles and legal forms (`Du Bin`) becomes one token that occurs in no other name. So the name
 /// finds itself, and `bin` does not find every name that contains it.
 fn of_particles_alone(tokens: Vec<Token>, tables: &Tables) -> Vec<Token> {
-    let says_nothing = |token: &Token| !token.carries && matches!(token.class, Class::Particle | Class::LegalForm);
-    if tokens.is_empty() || !tokens.iter().all(says_nothing) {
+    let is_particle_or_form = |token: &Token| !token.carries && matches!(token.class, Class::Particle | Class::LegalForm);
+    if tokens.is_empty() || !tokens.iter().all(is_particle_or_form) {
         return tokens;
     }
     let mut text = String::from(OF_PARTICLES);
@@ -405,15 +405,15 @@ fn of_particles_alone(tokens: Vec<Token>, tables: &Tables) -> Vec<Token> {
 /// three or more words without a comma. Also a title that is the whole family name (`SHEIKH, Muhammad Naeem`).
 fn particles_that_are_names(tokens: &[Token], order: Order, marked: &[String], tables: &Tables) -> Vec<usize> {
     let last = tokens.len().saturating_sub(1);
-    let stands = |at: usize, token: &Token| match token.class {
-        Class::Title => order == Order::TurnedWithOneWord && last > 0 && at == last,
+    let is_family_name = |at: usize, token: &Token| match token.class {
+        Class::Title => order == Order::ReorderedWithOneWord && last > 0 && at == last,
         Class::Particle if tables.may_be_name(&token.text) => {
             let first = at == 0 && order == Order::AsWritten && last >= 2 && tokens[1].class == Class::Name;
             last > 0 && (at == last || first) || marked.iter().any(|word| **word == *token.text)
         }
         _ => false,
     };
-    tokens.iter().enumerate().filter(|(at, token)| stands(*at, token)).map(|(at, _)| at).collect()
+    tokens.iter().enumerate().filter(|(at, token)| is_family_name(*at, token)).map(|(at, _)| at).collect()
 }
 
 /// The words with diacritics that, without them, can be either a name or a particle or legal form.
@@ -660,7 +660,7 @@ mod tests {
     }
 
     #[test]
-    fn t25_look_alike_letters_and_hidden_signs_leave_a_name_what_it_reads_as() {
+    fn t25_look_alike_letters_and_invisible_characters_do_not_change_a_name() {
         let marks = format!("Pa{}ul Petrow", "\u{301}".repeat(100));
         let cyrillic = ["\u{420}aul Petrow", "P\u{430}ul Petr\u{43e}w"];
         let hidden = ["Pa\u{202e}ul Petrow", "P\u{200b}a\u{ad}ul Petrow", "Pa\0ul Petrow", "\u{ff30}aul Petrow"];

@@ -194,8 +194,8 @@ impl Entity {
         ];
         let all = || fields.iter().flat_map(|(_, texts)| texts.iter());
         let texts = [documents, plates, registrations].into_iter().flatten();
-        let further: usize = texts.map(|text| numbers_in(text.trim()).skip(1).count()).sum();
-        bounded("values", all().count() + further, VALUES_MAX)?;
+        let extra_numbers: usize = texts.map(|text| numbers_in(text.trim()).skip(1).count()).sum();
+        bounded("values", all().count() + extra_numbers, VALUES_MAX)?;
         if all().map(String::len).sum::<usize>() > BYTES_MAX {
             return Err(Invalid::new("values", format!("have over {BYTES_MAX} bytes in all")));
         }

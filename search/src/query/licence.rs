@@ -15,14 +15,14 @@ use crate::tables::frozen::Tables;
 /// Typed fields take precedence, but every reading of the barcode is screened too.
 pub(super) fn add(presented: &mut Presented, licence: &Licence, tables: &Tables) {
     let (zone, issued) = (&licence.zone, Issued::of_licence(licence.kind));
-    let mut own = Probe { issued: issued.clone(), ..Query { limit: LANE_HITS, ..Query::default() }.into() };
-    fill(&mut own.query, zone, tables);
+    let mut barcode_probe = Probe { issued: issued.clone(), ..Query { limit: LANE_HITS, ..Query::default() }.into() };
+    fill(&mut barcode_probe.query, zone, tables);
     presented.warnings.extend(zone.warnings());
     let of_barcode = |it: Warning| Warning { text: it.text.replace("machine readable zone", "barcode"), ..it };
     presented.warnings.extend(fill(&mut presented.main.query, zone, tables).into_iter().map(of_barcode));
-    let [asked, read] = [&presented.main.query.document, &zone.number].map(|it| it.as_deref().map(normalise_number));
+    let [main_number, barcode_number] = [&presented.main.query.document, &zone.number].map(|it| it.as_deref().map(normalise_number));
     // An expired licence is a reason to refer only if it is the main document, not if another was presented too.
-    if asked == read {
+    if main_number == barcode_number {
         presented.main.issued = issued.clone();
         presented.expired = zone.expired;
     }
@@ -35,7 +35,7 @@ pub(super) fn add(presented: &mut Presented, licence: &Licence, tables: &Tables)
         Probe { issued: issued.clone(), ..query.into() }
     };
     let others = licence.other_names.iter().map(named).chain(licence.other_numbers.iter().map(numbered));
-    for probe in std::iter::once(own).chain(others) {
+    for probe in std::iter::once(barcode_probe).chain(others) {
         if probe != presented.main && probe.query.validate().is_ok() {
             presented.others.push(probe);
         }

@@ -77,17 +77,17 @@ impl PreparedQuery {
         let unsplit = read.len();
         add_readings(&mut read, apart::split(name, tables).as_slice(), Token::new, tables);
         let split = (read.len() > unsplit).then_some(unsplit);
-        let meant = spellings::of(name, tables);
-        for tokens in meant.iter().flat_map(|spelling| readings(spelling, tables)) {
+        let other_spellings = spellings::of(name, tables);
+        for tokens in other_spellings.iter().flat_map(|spelling| readings(spelling, tables)) {
             add_new(&mut read, tokens);
         }
         let personal = read.len();
         let without_titles = |tokens: &Vec<Token>| -> String {
             tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
         };
-        let spelt = query.name.iter().chain(&of_person).chain(&meant).map(|name| written_letters(name));
+        let spelt = query.name.iter().chain(&of_person).chain(&other_spellings).map(|name| written_letters(name));
         let written = spelt.chain(read.iter().map(without_titles)).collect();
-        let of_firm = FirmReadings::of(name, &meant, Side::Query, Token::new, tables);
+        let of_firm = FirmReadings::of(name, &other_spellings, Side::Query, Token::new, tables);
         let is_only_personal = |tokens: &Vec<Token>| !of_firm.has_personal && !of_firm.readings.contains(tokens);
         let only_personal = read.iter().zip(0..u64::BITS).map(|(it, at)| u64::from(is_only_personal(it)) << at).sum();
         of_firm.readings.into_iter().for_each(|tokens| add_new(&mut read, tokens));
@@ -142,11 +142,11 @@ impl PreparedQuery {
 
     /// Adds alternative birth dates and nationalities, but only for fields that the query already has.
     pub fn with_alternatives(mut self, birth_dates: &[BirthDate], nationalities: &[String]) -> Self {
-        if let Some(&own) = self.birth_dates.first() {
-            self.birth_dates.extend(birth_dates.iter().filter(|date| **date != own));
+        if let Some(&main_value) = self.birth_dates.first() {
+            self.birth_dates.extend(birth_dates.iter().filter(|date| **date != main_value));
         }
-        if let Some((own, _)) = self.countries.first().cloned() {
-            self.countries.extend(nationalities.iter().filter(|code| **code != own).map(keyed_country));
+        if let Some((main_value, _)) = self.countries.first().cloned() {
+            self.countries.extend(nationalities.iter().filter(|code| **code != main_value).map(keyed_country));
         }
         self
     }
@@ -381,14 +381,14 @@ impl NameReader<'_> {
             is_abbreviation: false,
         };
         let (plain, mut family) = (Plain::of(&name.full, tables), 0);
-        let read = self.readings(&name.full, |meant| {
+        let read = self.readings(&name.full, |other_spellings| {
             let (tokens, of_family) = full_tokens(name, &plain, make, tables);
             let mut read = vec![tokens];
             if is_person {
                 add_readings(&mut read, &rewrite::of_person(&name.full, tables), make, tables);
                 add_readings(&mut read, repeated_word(&name.full).as_slice(), make, tables);
             }
-            add_readings(&mut read, meant, make, tables);
+            add_readings(&mut read, other_spellings, make, tables);
             family = of_family;
             read
         });
@@ -401,8 +401,8 @@ impl NameReader<'_> {
             names.push(PreparedName { is_abbreviation: true, ..prepared(vec![make(letters, Script::Latin, tables)]) });
         }
         if let Some(original) = &name.original {
-            let read = self.readings(original, |meant| {
-                let spellings = std::iter::once(original).chain(meant);
+            let read = self.readings(original, |other_spellings| {
+                let spellings = std::iter::once(original).chain(other_spellings);
                 spellings.flat_map(|spelling| Plain::of(spelling, tables).readings(make, tables)).collect()
             });
             let read = read.into_iter().filter(|tokens| !tokens.is_empty());
@@ -412,12 +412,12 @@ impl NameReader<'_> {
 
     /// The readings of a text. `personal` reads it as a person's name, given its further spellings.
     fn readings(&self, text: &str, personal: impl FnOnce(&[String]) -> Vec<Vec<Token>>) -> Vec<Vec<Token>> {
-        let meant = spellings::of(text, self.tables);
+        let other_spellings = spellings::of(text, self.tables);
         if self.is_person {
-            return personal(&meant);
+            return personal(&other_spellings);
         }
-        let of_firm = FirmReadings::of(text, &meant, Side::Listed, self.make, self.tables);
-        let mut read = if of_firm.has_personal { personal(&meant) } else { Vec::new() };
+        let of_firm = FirmReadings::of(text, &other_spellings, Side::Listed, self.make, self.tables);
+        let mut read = if of_firm.has_personal { personal(&other_spellings) } else { Vec::new() };
         of_firm.readings.into_iter().for_each(|tokens| add_new(&mut read, tokens));
         read
     }

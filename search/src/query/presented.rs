@@ -254,8 +254,8 @@ impl Presented {
         let documents = documents.map(|number| Query { document: Some(number), ..Query::default() });
         let [plate, registration] =
             [&query.plate, &query.registration].map(|it| number_readings::of_mark(it.as_ref()?));
-        let marks = Query { plate, registration, ..Query::default() };
-        for query in documents.chain([marks]).filter(|query| !query.numbers().is_empty()) {
+        let plate_and_registration = Query { plate, registration, ..Query::default() };
+        for query in documents.chain([plate_and_registration]).filter(|query| !query.numbers().is_empty()) {
             if self.others.iter().all(|other| other.query != query) {
                 self.others.push(Probe { issued: issued.clone(), ..query.into() });
             }
@@ -464,7 +464,7 @@ impl Presented {
             self.checklist.fail(field, ROUNDED);
         } else if text.contains(['?', '*', '\u{fffd}']) {
             self.checklist.fail(field, UNREADABLE);
-        } else if is_cut_wallet(text) {
+        } else if is_truncated_wallet(text) {
             self.checklist.fail(field, "is not the whole address of a wallet");
         }
         if text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
@@ -509,21 +509,21 @@ impl Presented {
             }
         };
         let zone = &scan.zone;
-        let mut own = Probe { issued: Issued { kind: Some(zone.kind), countries: issuers(zone) }, ..Probe::default() };
-        own.query.limit = LANE_HITS;
-        fill(&mut own.query, zone, tables);
+        let mut zone_probe = Probe { issued: Issued { kind: Some(zone.kind), countries: issuers(zone) }, ..Probe::default() };
+        zone_probe.query.limit = LANE_HITS;
+        fill(&mut zone_probe.query, zone, tables);
         self.warnings.extend(zone.warnings());
         self.warnings.extend(fill(&mut self.main.query, zone, tables));
         if self.main.query.document == zone.number && self.main.issued.countries.is_empty() {
-            self.main.issued = own.issued.clone();
+            self.main.issued = zone_probe.issued.clone();
         }
-        let Query { birth_date, nationality, limit, .. } = own.query.clone();
+        let Query { birth_date, nationality, limit, .. } = zone_probe.query.clone();
         let named = Query { birth_date, nationality, limit, ..Query::default() };
-        let further = mrz::further_names(text).into_iter().map(|name| Query { name: Some(name), ..named.clone() });
-        self.others.extend(further.filter(|query| query.validate().is_ok()).map(Probe::from));
+        let other_name_queries = mrz::further_names(text).into_iter().map(|name| Query { name: Some(name), ..named.clone() });
+        self.others.extend(other_name_queries.filter(|query| query.validate().is_ok()).map(Probe::from));
         // Typed fields take precedence, but what the zone says is screened too.
-        if own != self.main && own.query.validate().is_ok() {
-            self.others.push(own);
+        if zone_probe != self.main && zone_probe.query.validate().is_ok() {
+            self.others.push(zone_probe);
         }
         match zone.unverified().collect::<Vec<_>>().join(", ") {
             fields if fields.is_empty() => self.checklist.understood("mrz"),
@@ -595,7 +595,7 @@ fn issuers(zone: &mrz::Mrz) -> Vec<String> {
         return vec![issuer.clone()];
     }
     // `UK<` is read as GBR, and may be UKR with a letter lost.
-    let is_cut = |code: &str| code != issuer && code.get(..2).and_then(country::code_of) == Some(issuer.as_str());
+    let is_truncated = |code: &str| code != issuer && code.get(..2).and_then(country::code_of) == Some(issuer.as_str());
     // A dropped or added letter shifts the line: `AUT` before `GARCIA` is read as `ATG`.
     let shifts_to = |from: &str, to: &str| {
         let mut letters = from.chars();
@@ -603,7 +603,7 @@ fn issuers(zone: &mrz::Mrz) -> Vec<String> {
     };
     let is_shifted = |code: &str| code != issuer && (shifts_to(code, issuer) || shifts_to(issuer, code));
     let is_near = |code: &&str| {
-        is_cut(code)
+        is_truncated(code)
             || is_shifted(code)
             || code.chars().zip(issuer.chars()).filter(|(one, other)| one != other).count() == 1
     };
@@ -612,7 +612,7 @@ fn issuers(zone: &mrz::Mrz) -> Vec<String> {
 }
 
 /// Whether a text looks like a truncated hexadecimal wallet address. A whole one has 40 digits or more.
-fn is_cut_wallet(text: &str) -> bool {
+fn is_truncated_wallet(text: &str) -> bool {
     text.strip_prefix("0x")
         .is_some_and(|hex| (16..40).contains(&hex.len()) && hex.bytes().all(|it| it.is_ascii_hexdigit()))
 }

@@ -72,7 +72,7 @@ fn grade(lookout: &Lookout, input: Input<'_>) -> Grade {
 }
 
 /// The advice if no lookout matches.
-fn otherwise(input: Input<'_>) -> Advice {
+fn advice_without_match(input: Input<'_>) -> Advice {
     let mut presented = read(input);
     presented.expect_person();
     presented.checklist.searched();
@@ -80,7 +80,7 @@ fn otherwise(input: Input<'_>) -> Advice {
 }
 
 fn is_cleared(lookout: &Lookout, input: Input<'_>) -> bool {
-    grade_at(1_000_000, lookout, input) != Grade::Hit && otherwise(input) == Advice::Go
+    grade_at(1_000_000, lookout, input) != Grade::Hit && advice_without_match(input) == Advice::Go
 }
 
 fn check_digit_of(field: &str) -> u32 {
@@ -133,7 +133,7 @@ proptest! {
         let zones = zones(state, &format!("{family}<<{given}"), &number, &format!("{year}{month:02}{day:02}"));
         for (layout, place, wrong) in errors {
             let mut zone = zones[layout].clone();
-            prop_assert_eq!(otherwise(scanned(&zone)), Advice::Go, "{}", zone);
+            prop_assert_eq!(advice_without_match(scanned(&zone)), Advice::Go, "{}", zone);
             let at = place.index(zone.len());
             let right = zone.remove(at);
             zone.insert_str(at, &wrong);
@@ -233,8 +233,8 @@ proptest! {
     ) {
         let digit = |c: char| c.to_digit(10).and_then(|value| char::from_u32(u32::from(zero) + value)).unwrap_or(c);
         let written = form.replace('#', &number.chars().map(digit).collect::<String>());
-        for (held, asked) in [(&number, &written), (&written, &number)] {
-            prop_assert_eq!(grade(&person("Somebody Else", "", held), typed("", "", asked)), Grade::Hit, "{}", asked);
+        for (listed_value, presented_value) in [(&number, &written), (&written, &number)] {
+            prop_assert_eq!(grade(&person("Somebody Else", "", listed_value), typed("", "", presented_value)), Grade::Hit, "{}", presented_value);
         }
     }
 
@@ -270,8 +270,8 @@ fn other_ways_of_writing_a_name_match_on_both_sides() {
         ("Nur al-Din Fawzi Abu Shanab", "Noureddine Faouzi Abouchanab"),
         ("Said Nur", "Ali Omar / Ali Umar / Said Nur"),
     ] {
-        for (held, asked) in [(one, other), (other, one)] {
-            assert_eq!(grade(&person(held, "", ""), typed(asked, "", "")), Grade::Hit, "{asked}");
+        for (listed_value, presented_value) in [(one, other), (other, one)] {
+            assert_eq!(grade(&person(listed_value, "", ""), typed(presented_value, "", "")), Grade::Hit, "{presented_value}");
         }
     }
 }
@@ -289,9 +289,9 @@ fn a_joined_label_hides_nobody() {
 #[test]
 fn an_ethiopian_date_or_the_first_day_of_2000_hides_nobody() {
     for (one, other) in [("1977-07-05", "1985-03-14"), ("1980-02-10", "1987-10-21"), ("2000-01-01", "1985-03-14")] {
-        for (held, asked) in [(one, other), (other, one)] {
-            let (lookout, input) = (person("Tesfaye Woldemichael", held, ""), typed("Tesfaye Woldemichael", asked, ""));
-            assert_eq!(grade(&lookout, input), Grade::Hit, "{asked}");
+        for (listed_value, presented_value) in [(one, other), (other, one)] {
+            let (lookout, input) = (person("Tesfaye Woldemichael", listed_value, ""), typed("Tesfaye Woldemichael", presented_value, ""));
+            assert_eq!(grade(&lookout, input), Grade::Hit, "{presented_value}");
         }
     }
 }
@@ -301,7 +301,7 @@ fn placeholders_and_frames_are_no_names() {
     let listed = person("No Given Name Sarwendah", "", "");
     assert_eq!(grade(&listed, typed("No Given Name Kusmiyati", "", "")), Grade::Nothing);
     for (name, document) in [("FNU LNU", "X1234567"), ("START", ""), ("Ann Lee", "000000000")] {
-        assert_eq!(otherwise(typed(name, "", document)), Advice::AskAgain, "{name}");
+        assert_eq!(advice_without_match(typed(name, "", document)), Advice::AskAgain, "{name}");
     }
     let [zone, ..] = zones("SWE", "ERLANDSSON<<NILS", "M37429574", "770715");
     let framed = format!("START\r\nOCR Line 1: {}\r\nEND", zone.replace('\n', "\r\nOCR Line 2: "));
@@ -340,10 +340,10 @@ fn a_letter_read_for_a_digit_is_repaired_and_other_errors_ask_again() {
     let [zone, ..] = zones("BWA", "MOLEFE<<TUMO", "BN0481726", "820828");
     let repaired = zone.replace("BN0", "BNO");
     assert_eq!(read(scanned(&repaired)).main.query.document.as_deref(), Some("BN0481726"));
-    assert_eq!(otherwise(scanned(&repaired)), Advice::Go);
+    assert_eq!(advice_without_match(scanned(&repaired)), Advice::Go);
     for (right, wrong) in [("481726", "481326"), ("820828", "820823"), ("340517", "340511"), ("\n", "")] {
         let expected = if wrong.is_empty() { Advice::Go } else { Advice::AskAgain };
-        assert_eq!(otherwise(scanned(&zone.replace(right, wrong))), expected, "{wrong}");
+        assert_eq!(advice_without_match(scanned(&zone.replace(right, wrong))), expected, "{wrong}");
     }
 }
 
@@ -361,7 +361,7 @@ fn a_partly_unknown_birth_date_keeps_its_year() {
     for born in ["74<<12", "74XXXX", "740000", "740941"] {
         let [zone, ..] = zones("XEC", "SIDIBE<<YACOUB", "H83178305", born);
         assert_eq!(read(scanned(&zone)).main.query.birth_date, "1974".parse().ok(), "{born}");
-        assert_eq!(otherwise(scanned(&zone)), Advice::Go);
+        assert_eq!(advice_without_match(scanned(&zone)), Advice::Go);
     }
 }
 
@@ -389,8 +389,8 @@ fn conventions_of_airlines_passports_and_shipping_are_undone_on_both_sides() {
         (Vessel, "DELIA XIV", "M.V. DELIA NO. 14"),
         (Vessel, "NOVA 3", "MOTOR TANKER NOVA THREE"),
     ] {
-        for (held, asked) in [(one, other), (other, one)] {
-            assert_eq!(grade(&listed(subject, held, "", ""), typed(asked, "", "")), Grade::Hit, "{asked}");
+        for (listed_value, presented_value) in [(one, other), (other, one)] {
+            assert_eq!(grade(&listed(subject, listed_value, "", ""), typed(presented_value, "", "")), Grade::Hit, "{presented_value}");
         }
     }
     let conveyance = Input { conveyance: "MV Maria Rosa (IMO 9074729)", ..Input::default() };
@@ -433,10 +433,10 @@ fn contradiction_makes_a_match_possible_and_missing_data_does_not() {
 
 #[test]
 fn a_typo_in_any_alphabet_is_a_hit_on_the_longest_list() {
-    for (listed, asked) in [("אסף ישראל", "אסףף ישראל"), ("Наум Пенджаков", "аум Пенджаков"), ("يعرب حاشد", "يعب حاشد")]
+    for (listed, presented_value) in [("אסף ישראל", "אסףף ישראל"), ("Наум Пенджаков", "аум Пенджаков"), ("يعرب حاشد", "يعب حاشد")]
     {
-        let grade = grade_at(1_000_000, &person(listed, "1983-07-27", ""), typed(asked, "1983-07-27", ""));
-        assert_eq!(grade, Grade::Hit, "{asked}");
+        let grade = grade_at(1_000_000, &person(listed, "1983-07-27", ""), typed(presented_value, "1983-07-27", ""));
+        assert_eq!(grade, Grade::Hit, "{presented_value}");
     }
 }
 
@@ -452,10 +452,10 @@ fn a_longer_list_needs_more_of_a_name() {
 fn a_title_alone_is_no_name_but_a_name_may_equal_a_title() {
     for name in ["MISS", "MS MS", "Herr Dr.", "Srta.", "Mr and Mrs", "MME/MME", "Sig.ra", "FNU MRS", "Госпожа", "女士"]
     {
-        assert_eq!(otherwise(typed(name, "1981-06-17", "X1234567")), Advice::AskAgain, "{name}");
+        assert_eq!(advice_without_match(typed(name, "1981-06-17", "X1234567")), Advice::AskAgain, "{name}");
     }
     for name in ["Sheikh", "Khan", "Don King", "Mrs Lord", "Giulia Frau", "Harjit Sra"] {
-        assert_eq!(otherwise(typed(name, "1981-06-17", "X1234567")), Advice::Go, "{name}");
+        assert_eq!(advice_without_match(typed(name, "1981-06-17", "X1234567")), Advice::Go, "{name}");
     }
     for name in ["Don King", "Giulia Frau", "Herr"] {
         assert_eq!(grade(&person(name, "1981-06-17", ""), typed(name, "1981-06-17", "")), Grade::Hit, "{name}");
@@ -471,22 +471,22 @@ fn an_alien_number_is_found_in_each_spelling_but_a_passport_keeps_its_letter() {
         ..Input::default()
     };
     let spellings = ["058214697", "A058214697", "A58214697"];
-    for held in spellings {
-        let card = person("Odile Varnhagen", "", &format!("residence-permit:{held}:USA"));
-        for asked in spellings {
-            for input in [shown(asked, "residence-permit"), shown(asked, "other"), typed("", "", asked)] {
-                assert_eq!(grade(&card, input), Grade::Hit, "{asked} for {held}");
-                assert!(read(input).documents.iter().any(|it| it.number == held), "{asked} for {held}");
+    for listed_value in spellings {
+        let card = person("Odile Varnhagen", "", &format!("residence-permit:{listed_value}:USA"));
+        for presented_value in spellings {
+            for input in [shown(presented_value, "residence-permit"), shown(presented_value, "other"), typed("", "", presented_value)] {
+                assert_eq!(grade(&card, input), Grade::Hit, "{presented_value} for {listed_value}");
+                assert!(read(input).documents.iter().any(|it| it.number == listed_value), "{presented_value} for {listed_value}");
             }
         }
     }
     let card = shown("058214697", "residence-permit");
-    for (held, expected) in [
+    for (listed_value, expected) in [
         ("A58214697", Grade::Hit),
         ("passport:A58214697:USA", Grade::Possible(Doubt::OtherKind)),
         ("residence-permit:A58214697:DEU", Grade::Possible(Doubt::OtherIssuer)),
     ] {
-        assert_eq!(grade(&person("Odile Varnhagen", "", held), card), expected, "{held}");
+        assert_eq!(grade(&person("Odile Varnhagen", "", listed_value), card), expected, "{listed_value}");
     }
     assert_eq!(read(shown("A58214697", "passport")).documents.len(), 1);
 }

@@ -109,8 +109,8 @@ mod tests {
             assert_eq!(filled(query.clone()), (query, vec![]), "{born}");
         }
         let query = given("Maria Lopez", "1974-12-08", "NOR", "L898902CB");
-        let (asked, warnings) = filled(query.clone());
-        assert_eq!(asked, query);
+        let (filled_query, warnings) = filled(query.clone());
+        assert_eq!(filled_query, query);
         let says = "asked as given; the machine readable zone says";
         assert_eq!(
             warnings,

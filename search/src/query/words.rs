@@ -85,8 +85,8 @@ impl Reading {
             words.push(Word { asked, kind: Kind::Single, from, len: 1, loss: 0, counts, parts, derived_words });
         }
         for from in 0..words.len() {
-            let own = &words[from].asked.token;
-            if let Some(token) = stripped(own, tables).or_else(|| with_abdul(own, tables)) {
+            let original = &words[from].asked.token;
+            if let Some(token) = stripped(original, tables).or_else(|| with_abdul(original, tables)) {
                 let Word { from, len, .. } = words[from];
                 let asked = QueryWord::new(token, false, tables);
                 words.push(Word::derived(asked, Kind::Stripped, from, len));
@@ -126,15 +126,15 @@ impl Word {
 
     /// Its likeness to a listed word, if any weight remains after the penalty.
     pub fn likeness(&self, listed: &Token, tables: &Tables) -> Option<Likeness> {
-        self.own(pair::likeness(&self.asked, listed, tables)?)
+        self.after_penalty(pair::likeness(&self.asked, listed, tables)?)
     }
 
     /// Like [`Self::likeness`], given the forms of a listed Latin word.
     pub fn likeness_in_latin(&self, listed: Shape<'_>, tables: &Tables) -> Option<Likeness> {
-        self.own(pair::likeness_in_latin(&self.asked, listed, tables)?)
+        self.after_penalty(pair::likeness_in_latin(&self.asked, listed, tables)?)
     }
 
-    fn own(&self, likeness: Likeness) -> Option<Likeness> {
+    fn after_penalty(&self, likeness: Likeness) -> Option<Likeness> {
         let how = if self.kind == Kind::Single { likeness.how } else { How::Joined };
         let bits = likeness.bits.checked_sub(self.loss).filter(|bits| *bits > 0)?;
         Some(Likeness { bits, how, ..likeness })

@@ -119,13 +119,13 @@ mod tests {
     }
 
     /// The score in percent. Also checks that the index would return every address that gets a score.
-    fn percent(asked: &str, stored: &str) -> Option<u32> {
-        let (query, mut indexed) = (query(asked), Vec::new());
+    fn percent(query_text: &str, stored: &str) -> Option<u32> {
+        let (query, mut indexed) = (query(query_text), Vec::new());
         let (score, search) = (query.score(stored)?, query.search(&keyed));
         keys(stored, &keyed, &mut indexed);
         let found = search.words.iter().filter_map(|word| word.0.iter().find(|(key, _)| indexed.contains(key)));
         let weights = Vec::from_iter(found.map(|(_, weight)| *weight));
-        assert!(weights.len() >= search.required && query.is_enough(weights.iter().sum()), "{asked}");
+        assert!(weights.len() >= search.required && query.is_enough(weights.iter().sum()), "{query_text}");
         Some(score.parts() / 10_000)
     }
 
@@ -145,14 +145,14 @@ mod tests {
 
     #[test]
     fn an_added_country_or_postcode_only_lowers_the_score() {
-        for (asked, stored, expected) in [
+        for (query_text, stored, expected) in [
             ("12 Quill Road, Leeds, United Kingdom", "12 Quill Road, Leeds", 97),
             ("12 Quill Road, Leeds LS1 4AB", "12 Quill Road, Leeds", 78),
             ("Quill Road, LS1 4AB, United Kingdom", "12 Quill Road, Leeds", 58),
             ("Quillstr. 35, 8001 Zürich, Switzerland", "Quillstraße 35, Zürich", 86),
             ("12 North Street, 90210, United Arab Emirates", "12 North St", 69),
         ] {
-            assert_eq!(percent(asked, stored), Some(expected), "{asked}");
+            assert_eq!(percent(query_text, stored), Some(expected), "{query_text}");
         }
     }
 
@@ -164,8 +164,8 @@ mod tests {
 
     #[test]
     fn a_shared_town_country_or_number_is_not_enough() {
-        for asked in ["Heron Road, Leeds", "12 Heron Road, United Kingdom", "12 North Street", "Panama"] {
-            assert_eq!(percent(asked, "12 Quill Road, Leeds, United Kingdom"), None, "{asked}");
+        for query_text in ["Heron Road, Leeds", "12 Heron Road, United Kingdom", "12 North Street", "Panama"] {
+            assert_eq!(percent(query_text, "12 Quill Road, Leeds, United Kingdom"), None, "{query_text}");
         }
         assert_eq!(percent("Panama", "Colón, Panama"), Some(100));
         assert!(AddressQuery::new(" - ").is_none());

@@ -55,7 +55,7 @@ fn found(snapshot: &Snapshot, search: &Search, recent: &[Entry]) -> Vec<Vec<u8>>
 
 #[test]
 fn spellings_of_a_name_find_it_and_a_shared_first_name_does_not() {
-    for (held, asked) in [
+    for (listed_name, query_name) in [
         ("Viktor Goncharenko", "Viktor Goncharemko"),
         ("Viktor Goncharenko", "HONCHARENKO, Victor"),
         ("Viktor Goncharenko", "Виктор Гончаренко"),
@@ -67,8 +67,8 @@ fn spellings_of_a_name_find_it_and_a_shared_first_name_does_not() {
         ("Christopher Nkemelu", "Christoph Nkemelu"),
         ("José Núñez García", "Jose Nunez"),
     ] {
-        let entries = [entry(1, held), entry(2, "Viktor Lindqvist"), entry(3, "Mary Okafor")];
-        assert_eq!(found(&Snapshot::default(), &search(asked, vec![scope(9)]), &entries), [[1]], "{asked}");
+        let entries = [entry(1, listed_name), entry(2, "Viktor Lindqvist"), entry(3, "Mary Okafor")];
+        assert_eq!(found(&Snapshot::default(), &search(query_name, vec![scope(9)]), &entries), [[1]], "{query_name}");
     }
 }
 

@@ -53,7 +53,7 @@ pub(super) fn key(word: &str, keyed: Keyed<'_>) -> Key {
     keyed(&format!("text {word}"))
 }
 
-/// Each word's place, and its form for comparison.
+/// Each word's byte range, and its form for comparison.
 pub(super) fn words(text: &str) -> Vec<(Range<usize>, String)> {
     let (mut words, mut is_open) = (Vec::<(Range<usize>, String)>::new(), false);
     for (at, letter) in text.char_indices() {

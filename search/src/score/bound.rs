@@ -38,8 +38,8 @@ impl RecordWords {
     }
 
     /// Adds one word of the record; see [`of_word`].
-    pub fn add(&mut self, (serves, weight): (u32, Fine)) {
-        self.met = self.met.map(|(all, together)| (all + serves, together + weight));
+    pub fn add(&mut self, (covered_tokens, weight): (u32, Fine)) {
+        self.met = self.met.map(|(all, together)| (all + covered_tokens, together + weight));
     }
 }
 
@@ -47,7 +47,7 @@ impl RecordWords {
 /// reading.
 pub(crate) fn of_word(reading: &Reading, found: &[Found]) -> (u32, Fine) {
     let met = reading.words.iter().zip(found).filter(|(_, found)| found.bits > 0);
-    met.fold((0, 0), |(serves, most), (word, found)| (serves.max(word.len as u32), most.max(weight(word, *found))))
+    met.fold((0, 0), |(covered_tokens, most), (word, found)| (covered_tokens.max(word.len as u32), most.max(weight(word, *found))))
 }
 
 fn weighted(bits: u32) -> Fine {
@@ -99,50 +99,50 @@ impl Totals {
         for (at, single) in reading.single.iter().enumerate() {
             let word = &reading.words[*single];
             let stripped = word.derived_words.iter().filter(|other| reading.words[**other].kind == Kind::Stripped);
-            let own = stripped.fold(found[*single], |own, other| own.or(found[*other]));
+            let best_match = stripped.fold(found[*single], |best_match, other| best_match.or(found[*other]));
             let fits = if word.asked.token.class == Class::Initial { 100 * Fine::from(INITIAL_FITS) } else { 0 };
-            let initial = if own.initial { weighted(INITIAL) + fits } else { 0 };
-            let full = if own.apart { 2 } else { u32::from(own.bits > 0) };
+            let initial = if best_match.initial { weighted(INITIAL) + fits } else { 0 };
+            let full = if best_match.apart { 2 } else { u32::from(best_match.bits > 0) };
             let (before, in_full, in_all) = so_far[at];
             let alone =
-                (before + weight(word, own).max(initial), in_full + full, in_all + full.max(own.initial.into()));
+                (before + weight(word, best_match).max(initial), in_full + full, in_all + full.max(best_match.initial.into()));
             let ending = joined.iter().filter(|(_, to, _)| *to == at + 1);
             so_far[at + 1] = ending.fold(alone, |most, (from, _, weight)| {
                 let (before, in_full, in_all) = so_far[*from];
                 (most.0.max(before + weight), most.1.max(in_full + 1), most.2.max(in_all + 1))
             });
-            all.beside += if own.apart { weight(word, own).max(initial) } else { initial };
+            all.beside += if best_match.apart { weight(word, best_match).max(initial) } else { initial };
             let with_others = joined.iter().any(|(from, to, _)| (*from..*to).contains(&at));
-            all.count(word, own, with_others, at == reading.first);
+            all.count(word, best_match, with_others, at == reading.first);
         }
         (all.weight, all.in_full, all.in_all) = so_far[reading.tokens.len()];
         all
     }
 
-    fn count(&mut self, word: &Word, own: Found, with_others: bool, first: bool) {
-        let takes = u32::from(!own.initial && word.asked.token.class != Class::Business);
+    fn count(&mut self, word: &Word, best_match: Found, with_others: bool, first: bool) {
+        let is_penalised = u32::from(!best_match.initial && word.asked.token.class != Class::Business);
         self.letters += word.asked.token.letters;
-        match (word.counts, own.bits > 0 || with_others) {
+        match (word.counts, best_match.bits > 0 || with_others) {
             (false, _) => self.words += u32::from(with_others),
             (true, true) => {
-                self.words += if own.apart { 2 } else { 1 };
-                self.cost += if with_others { 0 } else { own.cost };
-                (self.met, self.met_or_left) = (self.met + 1, self.met_or_left + takes);
-                self.apart += u32::from(own.apart);
+                self.words += if best_match.apart { 2 } else { 1 };
+                self.cost += if with_others { 0 } else { best_match.cost };
+                (self.met, self.met_or_left) = (self.met + 1, self.met_or_left + is_penalised);
+                self.apart += u32::from(best_match.apart);
             }
             (true, false) => {
-                (self.broken, self.left) = (true, self.left + takes);
-                self.first_left |= first && !own.initial;
+                (self.broken, self.left) = (true, self.left + is_penalised);
+                self.first_left |= first && !best_match.initial;
             }
         }
     }
 
     /// Tightens the totals, given that each listed word matches only once.
-    fn limited_by(mut self, (serves, weight): (u32, Fine)) -> Self {
+    fn limited_by(mut self, (covered_tokens, weight): (u32, Fine)) -> Self {
         self.weight = self.weight.min(weight + self.beside);
-        self.words = self.words.min(serves + 2 * self.apart);
-        self.left += self.met_or_left.saturating_sub(serves + self.apart);
-        self.broken |= self.met > serves + self.apart;
+        self.words = self.words.min(covered_tokens + 2 * self.apart);
+        self.left += self.met_or_left.saturating_sub(covered_tokens + self.apart);
+        self.broken |= self.met > covered_tokens + self.apart;
         self
     }
 }

@@ -192,8 +192,8 @@ impl PreparedQuery {
     }
 
     fn admits_name(&self, name: i32, date: Option<i32>) -> Option<Score> {
-        let beyond = if planted(KnownBug::BoundCutsTooEarly) { 300 } else { 0 };
-        (name >= self.need(date) + beyond).then(|| self.most_with(name, date))
+        let injected_margin = if planted(KnownBug::BoundCutsTooEarly) { 300 } else { 0 };
+        (name >= self.need(date) + injected_margin).then(|| self.most_with(name, date))
     }
 
     /// The best evidence from the birth dates, before it is capped by the weight of the name.
@@ -201,7 +201,7 @@ impl PreparedQuery {
         if self.birth_dates.is_empty() {
             return None;
         }
-        listed.flat_map(|listed| self.birth_dates.iter().map(move |asked| birth::compare(*asked, listed).gain)).max()
+        listed.flat_map(|listed| self.birth_dates.iter().map(move |queried| birth::compare(*queried, listed).gain)).max()
     }
 }
 

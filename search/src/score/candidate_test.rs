@@ -126,16 +126,16 @@ fn dense() -> impl Strategy<Value = String> {
 fn rewritten(name: &str, how: u8, at: usize, letter: char) -> String {
     let mut letters: Vec<char> = name.chars().collect();
     let mut words: Vec<&str> = name.split(' ').collect();
-    let (place, word) = (at % letters.len().max(1), at % words.len());
+    let (position, word) = (at % letters.len().max(1), at % words.len());
     match how {
-        0 if !letters.is_empty() => drop(letters.remove(place)),
-        1 if !letters.is_empty() => letters[place] = letter,
-        2 => letters.insert(place, letter),
-        3 if place + 1 < letters.len() => letters.swap(place, place + 1),
-        4 => letters.insert(place, [' ', '-', '\''][at % 3]),
+        0 if !letters.is_empty() => drop(letters.remove(position)),
+        1 if !letters.is_empty() => letters[position] = letter,
+        2 => letters.insert(position, letter),
+        3 if position + 1 < letters.len() => letters.swap(position, position + 1),
+        4 => letters.insert(position, [' ', '-', '\''][at % 3]),
         5 => {
             // Join two words by removing the blank between them.
-            if let Some(blank) = (place..letters.len()).find(|at| letters[*at] == ' ') {
+            if let Some(blank) = (position..letters.len()).find(|at| letters[*at] == ' ') {
                 letters.remove(blank);
             }
         }
@@ -164,7 +164,7 @@ fn rewritten(name: &str, how: u8, at: usize, letter: char) -> String {
         }
         11 => {
             let vowels = ['a', 'e', 'i', 'o', 'u'];
-            if let Some(vowel) = (place..letters.len()).find(|at| vowels.contains(&letters[*at])) {
+            if let Some(vowel) = (position..letters.len()).find(|at| vowels.contains(&letters[*at])) {
                 letters[vowel] = vowels[at % 5];
             }
         }
@@ -184,7 +184,7 @@ fn two_names() -> impl Strategy<Value = (String, String)> {
     prop_oneof![4 => varied, 1 => (dense(), dense()), 1 => (name(), name())]
 }
 
-fn held(name: &str) -> Lookout {
+fn listed_person(name: &str) -> Lookout {
     let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "test");
     let full = name.to_string();
     lookout.names.push(Name { kind: NameKind::Primary, full, family: None, given: None, original: None });
@@ -201,23 +201,23 @@ proptest! {
 
     #[test]
     fn every_record_that_scores_enough_is_a_candidate(
-        (asked, name) in two_names(), threshold in select(vec![THRESHOLD_COMPLETE.parts(), 100_000, 500_000, 600_000, 700_000, 700_000, 800_000]),
-        dated in any::<bool>(), national in any::<bool>(), alias in proptest::option::of(name()), parted in any::<bool>(),
+        (query_name, name) in two_names(), threshold in select(vec![THRESHOLD_COMPLETE.parts(), 100_000, 500_000, 600_000, 700_000, 700_000, 800_000]),
+        dated in any::<bool>(), national in any::<bool>(), alias in proptest::option::of(name()), has_name_parts in any::<bool>(),
     ) {
         let query = Query {
-            name: Some(asked),
+            name: Some(query_name),
             threshold: Score::from_parts(threshold),
             birth_date: dated.then(|| "1970-03-04".parse().expect("a date")),
             nationality: national.then(|| "EGY".to_string()),
             ..Query::default()
         };
-        let (tables, mut lookout) = (Tables::shared(), held(&name));
-        if parted {
+        let (tables, mut lookout) = (Tables::shared(), listed_person(&name));
+        if has_name_parts {
             let (given, family) = name.split_once(' ').unwrap_or((&name, &name));
             lookout.names[0].given = Some(given.to_string());
             lookout.names[0].family = Some(family.to_string());
         }
-        lookout.names[0].original = alias.clone().filter(|_| parted);
+        lookout.names[0].original = alias.clone().filter(|_| has_name_parts);
         lookout.names.extend(alias.map(|full| Name { full, kind: NameKind::WeakAlias, ..lookout.names[0].clone() }));
         let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
         let scored = score(&query, &prepared, &lookout, &record, tables);
@@ -233,7 +233,7 @@ proptest! {
 #[test]
 fn the_bound_rounds_as_the_score_does() {
     let query = Query { name: Some("garcia bin a320 김정은 jeongeun".into()), ..Query::default() };
-    let (tables, lookout) = (Tables::shared(), held("garcia bin a320 김정은 jeongeunmohammed"));
+    let (tables, lookout) = (Tables::shared(), listed_person("garcia bin a320 김정은 jeongeunmohammed"));
     let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
     assert!(most(&prepared, &record, tables) >= Some(score(&query, &prepared, &lookout, &record, tables).score));
 }
@@ -243,7 +243,7 @@ fn a_listed_word_matches_one_query_word() {
     let query =
         Query { name: Some("Li Wu Xu Yu Ma He Hu Lu".into()), threshold: THRESHOLD_DEFAULT, ..Query::default() };
     let tables = Tables::shared();
-    assert!(!is_candidate(&PreparedQuery::new(&query, tables), &PreparedRecord::new(&held("Li Yu"), tables), tables));
+    assert!(!is_candidate(&PreparedQuery::new(&query, tables), &PreparedRecord::new(&listed_person("Li Yu"), tables), tables));
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn one_listed_word_is_not_both_halves_of_a_query_word() {
     let tables = Tables::shared();
     let query = PreparedQuery::new(&Query { name: Some("Chongchong".into()), ..Query::default() }, tables);
     let is_apart = |name| {
-        let record = PreparedRecord::new(&held(name), tables);
+        let record = PreparedRecord::new(&listed_person(name), tables);
         find_all(&query.readings[0], &record.words(), record.outline(), tables).0[0].apart
     };
     assert_eq!(["Chong Berg", "Chong Chong", "Chong Chhong"].map(is_apart), [false, true, true]);
@@ -259,18 +259,18 @@ fn one_listed_word_is_not_both_halves_of_a_query_word() {
 
 #[test]
 fn a_query_of_frequent_words_finds_records_with_enough_of_them() {
-    let candidate = |asked: &str, name: &str| {
+    let candidate = |query_name: &str, name: &str| {
         let query = Query {
-            name: Some(asked.into()),
+            name: Some(query_name.into()),
             threshold: model::screening::screen::THRESHOLD_DEFAULT,
             ..Query::default()
         };
         let tables = Tables::shared();
-        is_candidate(&PreparedQuery::new(&query, tables), &PreparedRecord::new(&held(name), tables), tables)
+        is_candidate(&PreparedQuery::new(&query, tables), &PreparedRecord::new(&listed_person(name), tables), tables)
     };
     assert!(candidate("Mohammed Hassan Ahmed Hussein Ali Ibrahim Omar", "Mohammed Ahmed Ali"));
     assert!(candidate("Mohammed Zawahiri", "Zawahiri"));
-    for (asked, name) in [
+    for (query_name, name) in [
         ("Mohammed Hassan", "Mohammed Rashid"),
         ("Mohammed Zawahiri", "Mohammed Ali"),
         ("Mohammed Zawahiri", "Mohammed Z."),
@@ -278,7 +278,7 @@ fn a_query_of_frequent_words_finds_records_with_enough_of_them() {
         ("Bank of Iran", "Bank of China"),
         ("???", "John"),
     ] {
-        assert!(!candidate(asked, name), "{asked} / {name}: a shared frequent word must not make a candidate");
+        assert!(!candidate(query_name, name), "{query_name} / {name}: a shared frequent word must not make a candidate");
     }
 }
 
@@ -288,7 +288,7 @@ fn a_query_of_frequent_words_finds_records_with_enough_of_them() {
 fn a_word_without_weight_does_not_complete_a_match() {
     let (tables, mut nothing) = (Tables::shared(), 0);
     for name in WORDS {
-        let lookout = held(name);
+        let lookout = listed_person(name);
         let record = PreparedRecord::new(&lookout, tables);
         for word in WORDS {
             let query = Query { name: Some(format!("al{word}")), threshold: THRESHOLD_COMPLETE, ..Query::default() };
@@ -338,7 +338,7 @@ fn a_name_of_particles_alone_is_found_by_itself() {
     let tables = Tables::shared();
     for name in ["Du Bin", "Bin, Du", "Ben Al", "Van", "De la", "Ltd", "Du Van Bin"] {
         let query = Query { name: Some(name.into()), threshold: THRESHOLD_DEFAULT, limit: 1, ..Query::default() };
-        let lookout = held(name);
+        let lookout = listed_person(name);
         let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
         let scored = score(&query, &prepared, &lookout, &record, tables).score;
         assert!(scored >= THRESHOLD_DEFAULT && is_candidate(&prepared, &record, tables), "{name}: {scored:?}");
@@ -371,7 +371,7 @@ proptest! {
     /// Neither the bound by birth date nor the score computed from an index row may lose or underrate a match.
     #[test]
     fn a_row_scores_like_its_record(
-        (asked, name) in two_names(), alias in proptest::option::of(name()), flags in any::<[bool; 6]>(),
+        (query_name, name) in two_names(), alias in proptest::option::of(name()), flags in any::<[bool; 6]>(),
         birth_date in proptest::option::weighted(0.8, birth_date()), born in proptest::collection::vec(birth_date(), 0..3),
         nationality in proptest::option::of("EGY|FRA|Egypt|ITA"), doublings in 13..22u32,
         birth_place in proptest::option::of("Kandahar|Oslo"),
@@ -380,7 +380,7 @@ proptest! {
         use model::records::lookout::{Country, CountryRole, Plate};
         static TABLES: std::sync::LazyLock<std::sync::Arc<Tables>> = std::sync::LazyLock::new(|| Tables::standard().into());
         let ([is_firm, is_weak, is_original, has_family, has_plate, without_weak_aliases], tables) = (flags, &**TABLES);
-        let mut lookout = Lookout { birth_dates: born, ..held(&name) };
+        let mut lookout = Lookout { birth_dates: born, ..listed_person(&name) };
         lookout.subject = if is_firm { SubjectKind::Business } else { SubjectKind::Person };
         lookout.names[0].family = name.rsplit(' ').next().filter(|_| has_family).map(String::from);
         lookout.names[0].original = alias.clone().filter(|_| is_original);
@@ -388,10 +388,10 @@ proptest! {
         lookout.names.extend(alias.map(|full| Name { kind, full, family: None, given: None, original: None }));
         lookout.countries.push(Country { role: CountryRole::Residence, code: "FRA".into() });
         lookout.plates.extend(has_plate.then(|| Plate { number: "KLM4471".into(), jurisdiction: None }));
-        let (name, plate, threshold) = (Some(asked), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
+        let (name, plate, threshold) = (Some(query_name), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
         let query = Query { name, birth_date, nationality, plate, threshold, without_weak_aliases, ..Query::default() };
         let mut particulars = crate::Particulars::default();
-        birth_place.iter().for_each(|place| particulars.add_birth_place(place, tables).expect("a place"));
+        birth_place.iter().for_each(|position| particulars.add_birth_place(position, tables).expect("a place"));
         lookout.birth_places.push("Kandahar".into());
         let plain = PreparedQuery::new(&query, tables).with_namesakes().with_particulars(particulars.into());
         let record = PreparedRecord::new(&lookout, tables);

@@ -8,7 +8,7 @@ use std::borrow::Borrow;
 
 use crate::compare::align::Alignment;
 use crate::compare::copy::Slip;
-use crate::compare::firm::{Comparison, Own};
+use crate::compare::firm::{Comparison, Unshared};
 use crate::compare::pair::How;
 use crate::normalise::tokens::Token;
 use crate::query::prepared::ListedName;
@@ -51,9 +51,9 @@ struct Penalties {
     number: i32,
 }
 
-const ASKED: Penalties =
+const ONLY_IN_QUERY: Penalties =
     Penalties { anything: -80, word: -65, further_word: -20, trade: -45, place: -120, number: -120 };
-const HELD: Penalties =
+const ONLY_IN_LISTED: Penalties =
     Penalties { anything: -85, word: -145, further_word: -70, trade: -25, place: -150, number: -270 };
 const FURTHER_WORDS_MAX: u32 = 3;
 
@@ -120,10 +120,10 @@ impl<T: Borrow<Token>> Pair<'_, T> {
 fn is_same_name(names: &Comparison, slip: Option<Slip>) -> bool {
     let Comparison { shared, asked, held, .. } = names;
     let is_whole = asked.is_empty() && held.is_empty() && asked.letters + held.letters == 0;
-    let has_other_mark = both(names, |own| own.numbers + own.letters + own.short) || both(names, |own| own.places);
+    let has_other_identifier = both(names, |unshared| unshared.numbers + unshared.letters + unshared.short) || both(names, |unshared| unshared.places);
     match slip {
         Some(Slip::None) => true,
-        Some(Slip::Likely | Slip::Two) if !has_other_mark => true,
+        Some(Slip::Likely | Slip::Two) if !has_other_identifier => true,
         _ => is_whole && shared.far == 0,
     }
 }
@@ -131,11 +131,11 @@ fn is_same_name(names: &Comparison, slip: Option<Slip>) -> bool {
 /// Whether the names may be those of sister companies: each has a number, a place or a distinctive word that the other
 /// lacks. This test works in any language, even if the tables lack its words for legal forms and trades.
 fn may_be_sisters(names: &Comparison) -> bool {
-    let has_other_word = both(names, |own| own.distinctive) || both(names, |own| own.has_brand.into());
-    has_other_word || both(names, |own| own.numbers) || both(names, |own| own.places)
+    let has_other_word = both(names, |unshared| unshared.distinctive) || both(names, |unshared| unshared.has_brand.into());
+    has_other_word || both(names, |unshared| unshared.numbers) || both(names, |unshared| unshared.places)
 }
 
-fn both(names: &Comparison, count: impl Fn(Own) -> u32) -> bool {
+fn both(names: &Comparison, count: impl Fn(Unshared) -> u32) -> bool {
     count(names.asked) > 0 && count(names.held) > 0
 }
 
@@ -149,32 +149,32 @@ fn evidence(names: &Comparison) -> i32 {
     let is_brand_alone = asked.is_empty()
         && shared.rarest >= RARE_BRAND
         && shared.near + shared.far + shared.trades + shared.places + held.words == 0;
-    let held = &Own { places: if is_brand_alone { 0 } else { held.places }, ..*held };
+    let held = &Unshared { places: if is_brand_alone { 0 } else { held.places }, ..*held };
     let against = [
         (is_only_known && shared.trades + shared.places <= KNOWN_WORDS_MAX, NOTHING_DISTINCTIVE),
         (*forms_differ, OTHER_FORM),
-        (both(names, |own| own.trades), OTHER_TRADE),
-        (both(names, |own| own.letters), OTHER_LETTER),
+        (both(names, |unshared| unshared.trades), OTHER_TRADE),
+        (both(names, |unshared| unshared.letters), OTHER_LETTER),
         (*may_be_person, PERSON),
     ];
     BASE + distinctive * DISTINCTIVE / 100
         + (NEAR * shared.near as i32 + FAR * shared.far as i32)
         + (each(shared.common, COMMON) + each(shared.trades, TRADE) + each(shared.places, PLACE))
         + (each(shared.numbers, NUMBER) + each(shared.abbreviated, ABBREVIATED))
-        + (ASKED.of(*asked) + HELD.of(*held))
+        + (ONLY_IN_QUERY.of(*asked) + ONLY_IN_LISTED.of(*held))
         + sum_of(against)
 }
 
 impl Penalties {
-    fn of(&self, own: Own) -> i32 {
-        let further_words = own.words.saturating_sub(1).min(FURTHER_WORDS_MAX) as i32;
+    fn of(&self, unshared: Unshared) -> i32 {
+        let further_words = unshared.words.saturating_sub(1).min(FURTHER_WORDS_MAX) as i32;
         self.further_word * further_words
             + sum_of([
-                (!own.is_empty(), self.anything),
-                (own.words > 0, self.word),
-                (own.trades > 0, self.trade),
-                (own.places > 0, self.place),
-                (own.numbers > 0, self.number),
+                (!unshared.is_empty(), self.anything),
+                (unshared.words > 0, self.word),
+                (unshared.trades > 0, self.trade),
+                (unshared.places > 0, self.place),
+                (unshared.numbers > 0, self.number),
             ])
     }
 }

@@ -18,9 +18,9 @@ const IMO_DIGITS: usize = 7;
 /// How many leading letters identify a scheme. The third is ignored, because `HRA` and `HRB` are one German register.
 const PREFIX_LETTERS: usize = 2;
 
-/// Adds the evidence if one of the `asked` numbers contradicts a listed one, and none resembles any listed number. If
+/// Adds the evidence if one of the query's numbers contradicts a listed one, and none resembles any listed number. If
 /// the names are the same, the numbers' format must identify their scheme beyond doubt.
-pub(crate) fn compare(asked: &[&Number], lookout: &Lookout, is_same_name: bool, tally: &mut Tally) {
+pub(crate) fn compare(queried: &[&Number], lookout: &Lookout, is_same_name: bool, tally: &mut Tally) {
     let documents =
         lookout.documents.iter().map(|it| (it.kind != DocumentKind::Other, NumberKind::Document, &it.number));
     let registrations = lookout.registrations.iter().map(|it| {
@@ -30,9 +30,9 @@ pub(crate) fn compare(asked: &[&Number], lookout: &Lookout, is_same_name: bool, 
     });
     let mut other = None;
     for (is_unique, kind, written) in documents.chain(registrations) {
-        let held = normalise_number(written);
-        for number in asked {
-            let (one, two) = (without_label(number.written()), without_label(&held));
+        let listed = normalise_number(written);
+        for number in queried {
+            let (one, two) = (without_label(number.written()), without_label(&listed));
             let is_alike = Number::new(number.kind(), written).likeness(number).is_some();
             if is_alike || edits_between(one, two) < EDITS_MIN || one.contains(two) || two.contains(one) {
                 return;

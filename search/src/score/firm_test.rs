@@ -31,7 +31,7 @@ fn named(name: &str) -> Query {
 /// The pairs whose grade fails `is_right`. Each pair is tried in both directions, as listed name and as query.
 fn failing<'a>(pairs: &[(&'a str, &'a str)], is_right: impl Fn(Grade) -> bool) -> Vec<(&'a str, &'a str)> {
     let both = pairs.iter().flat_map(|(one, other)| [(*one, *other), (*other, *one)]);
-    both.filter(|(held, asked)| !is_right(grade(&listed(SubjectKind::Business, held), named(asked)))).collect()
+    both.filter(|(listed_text, query_text)| !is_right(grade(&listed(SubjectKind::Business, listed_text), named(query_text)))).collect()
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn sister_firms_and_unknown_legal_forms_are_at_most_possible() {
 
 #[test]
 fn a_long_abbreviation_hits_and_a_short_one_is_possible() {
-    let grade = |held, asked| grade(&listed(SubjectKind::Business, held), named(asked));
+    let grade = |listed_text, query_text| grade(&listed(SubjectKind::Business, listed_text), named(query_text));
     assert_eq!(grade("Vorlanda Kelmarion Metallurgical Repair Plant JSC", "VKMRP LLC"), Grade::Hit);
     assert_eq!(grade("Vorlanda Kelmarion Repair Plant", "VKRP"), Grade::Possible(Doubt::OtherFirm));
     assert_eq!(grade("Vorlanda Kelmarion Metallurgical Repair Plant", "VKMRB"), Grade::Nothing);
@@ -180,19 +180,19 @@ fn a_firm_that_is_listed_as_a_person_is_matched_as_a_firm() {
 
 #[test]
 fn another_number_of_the_same_scheme_makes_a_hit_possible() {
-    let with_number = |name, held: &str, asked_name, asked: &str| {
+    let with_number = |name, listed_text: &str, query_name, query_text: &str| {
         let mut lookout = listed(SubjectKind::Business, name);
         let kind = DocumentKind::CompanyRegistration;
-        lookout.documents = vec![Document { kind, number: held.into(), country: None, state: None }];
-        grade(&lookout, Query { document: Some(asked.into()), ..named(asked_name) })
+        lookout.documents = vec![Document { kind, number: listed_text.into(), country: None, state: None }];
+        grade(&lookout, Query { document: Some(query_text.into()), ..named(query_name) })
     };
     let possible = Grade::Possible(Doubt::OtherFirm);
     assert_eq!(with_number("Tormasint JSC", "1161600033303", "Tormasint JSC", "1105000044404"), possible);
     assert_eq!(with_number("Veldmark Logistik", "HRB 551207", "Veldmark Logistik Nord", "HRA 90311"), possible);
     // These stay hits: a number of another scheme, one with a typo, and one of a length that many schemes use.
-    for (held, asked) in [("1161600033303", "1655012345"), ("1161600033303", "1161600033308"), ("01234567", "76543210")]
+    for (listed_text, query_text) in [("1161600033303", "1655012345"), ("1161600033303", "1161600033308"), ("01234567", "76543210")]
     {
-        assert_eq!(with_number("Tormasint JSC", held, "Tormasint JSC", asked), Grade::Hit, "{asked}");
+        assert_eq!(with_number("Tormasint JSC", listed_text, "Tormasint JSC", query_text), Grade::Hit, "{query_text}");
     }
     let mut vessel = listed(SubjectKind::Vessel, "Oskara Star");
     vessel.registrations = vec![Registration { kind: RegistrationKind::Imo, number: "IMO 9074729".into() }];

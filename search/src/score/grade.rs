@@ -95,31 +95,31 @@ impl Issued {
         }
     }
 
-    fn doubt(&self, held: &Document, is_firm: bool) -> Option<Doubt> {
+    fn doubt(&self, listed: &Document, is_firm: bool) -> Option<Doubt> {
         use DocumentKind as Kind;
         if let Some(licence) = self.licence() {
-            let is_other_issuer = held.country.as_deref().is_some_and(|held| !licence.may_be_issued_by(held));
-            let other_kind = (!LicenceKind::may_be_listed_as(held)).then_some(Doubt::OtherKind);
+            let is_other_issuer = listed.country.as_deref().is_some_and(|listed| !licence.may_be_issued_by(listed));
+            let other_kind = (!LicenceKind::may_be_listed_as(listed)).then_some(Doubt::OtherKind);
             return other_kind.or(is_other_issuer.then_some(Doubt::OtherIssuer));
         }
         if self.is_respelt() {
-            let is_card = match held.kind {
+            let is_card = match listed.kind {
                 Kind::ResidencePermit | Kind::AlienNumber => true,
-                _ if alien_number::is_unmistakable(&held.number) => true,
+                _ if alien_number::is_unmistakable(&listed.number) => true,
                 Kind::NationalId | Kind::Other => self.kind.is_some(),
                 // A number that is listed without a kind is stored as a passport, so this may be a card.
-                Kind::Passport => self.kind.is_some() && held.country.is_none(),
+                Kind::Passport => self.kind.is_some() && listed.country.is_none(),
                 _ => false,
             };
             let is_other_issuer =
-                held.country.as_deref().is_some_and(|held| !may_be_one_issuer(alien_number::ISSUER, held));
+                listed.country.as_deref().is_some_and(|listed| !may_be_one_issuer(alien_number::ISSUER, listed));
             return (!is_card).then_some(Doubt::OtherKind).or(is_other_issuer.then_some(Doubt::OtherIssuer));
         }
         // A listed number without a kind is stored as a passport, so only the other kinds can contradict.
-        let is_other_kind = match (self.kind, held.kind) {
-            (Some(Kind::CompanyRegistration), held) => {
+        let is_other_kind = match (self.kind, listed.kind) {
+            (Some(Kind::CompanyRegistration), listed) => {
                 !matches!(
-                    held,
+                    listed,
                     Kind::CompanyRegistration
                         | Kind::TaxId
                         | Kind::ImporterNumber
@@ -132,13 +132,13 @@ impl Issued {
                 Some(Kind::Passport | Kind::Visa | Kind::ResidencePermit),
                 Kind::TaxId | Kind::SocialSecurity | Kind::DriverLicence | Kind::FbiNumber | Kind::NcicNumber,
             ) => true,
-            (Some(Kind::Passport | Kind::Visa | Kind::ResidencePermit | Kind::NationalId), held) => {
-                matches!(held, Kind::CompanyRegistration | Kind::ImporterNumber | Kind::Duns | Kind::Lei)
+            (Some(Kind::Passport | Kind::Visa | Kind::ResidencePermit | Kind::NationalId), listed) => {
+                matches!(listed, Kind::CompanyRegistration | Kind::ImporterNumber | Kind::Duns | Kind::Lei)
             }
             _ => false,
         };
-        let is_other = |held: &str| !self.countries.iter().any(|asked| may_be_one_issuer(asked, held));
-        let is_other_issuer = !self.countries.is_empty() && held.country.as_deref().is_some_and(is_other);
+        let is_other = |listed: &str| !self.countries.iter().any(|queried| may_be_one_issuer(queried, listed));
+        let is_other_issuer = !self.countries.is_empty() && listed.country.as_deref().is_some_and(is_other);
         is_other_kind.then_some(Doubt::OtherKind).or(is_other_issuer.then_some(Doubt::OtherIssuer))
     }
 }
@@ -213,21 +213,21 @@ pub(crate) enum Dates {
 
 impl Dates {
     /// Compares each queried date with each listed one, and returns the best result.
-    pub fn best(asked: &[BirthDate], held: impl Iterator<Item = BirthDate>) -> Self {
-        held.flat_map(|held| asked.iter().map(move |asked| Self::of(*asked, held))).min().unwrap_or(Self::Missing)
+    pub fn best(queried: &[BirthDate], listed: impl Iterator<Item = BirthDate>) -> Self {
+        listed.flat_map(|listed| queried.iter().map(move |queried| Self::of(*queried, listed))).min().unwrap_or(Self::Missing)
     }
 
-    fn of(asked: BirthDate, held: BirthDate) -> Self {
-        let Some(pairs) = birth::readings_if_doubtful(asked, held) else { return Self::as_written(asked, held) };
-        let agreeing = pairs.into_iter().map(|(asked, held)| Self::as_written(asked, held));
+    fn of(queried: BirthDate, listed: BirthDate) -> Self {
+        let Some(pairs) = birth::readings_if_doubtful(queried, listed) else { return Self::as_written(queried, listed) };
+        let agreeing = pairs.into_iter().map(|(queried, listed)| Self::as_written(queried, listed));
         agreeing.filter(|dates| *dates <= Self::SameYear).min().unwrap_or(Self::Missing)
     }
 
-    fn as_written(asked: BirthDate, held: BirthDate) -> Self {
+    fn as_written(queried: BirthDate, listed: BirthDate) -> Self {
         let full = |date: BirthDate| birth::day(date.from).filter(|_| date.to.is_none() && !date.circa);
-        let (gain, years) = (birth::as_written(asked, held).gain, asked.from.year().abs_diff(held.from.year()));
-        match full(asked).zip(full(held)) {
-            Some(_) if asked == held => Self::Same,
+        let (gain, years) = (birth::as_written(queried, listed).gain, queried.from.year().abs_diff(listed.from.year()));
+        match full(queried).zip(full(listed)) {
+            Some(_) if queried == listed => Self::Same,
             Some(_) if gain > 0 => Self::Mistyped,
             // One field is off by one, even if two digits change (19 and 20), or the century differs, which a
             // machine-readable zone omits.
@@ -263,8 +263,8 @@ pub struct Grader<'a> {
 impl Grader<'_> {
     /// Grades a record by its score for the same query. A hit always reaches the default threshold.
     pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
-        let held = scored.name.as_ref().map(|name| &record.names[name.prepared].tokens[..]);
-        self.grade_with(lookout, held.unwrap_or_default(), scored)
+        let listed = scored.name.as_ref().map(|name| &record.names[name.prepared].tokens[..]);
+        self.grade_with(lookout, listed.unwrap_or_default(), scored)
     }
 
     /// [`Self::grade`] for a match that was scored from its index row.
@@ -273,8 +273,8 @@ impl Grader<'_> {
         self.grade_with(lookout, &name.0.tokens[..], scored)
     }
 
-    /// `held` has the tokens of the name that was found.
-    fn grade_with<T: Borrow<Token>>(&self, lookout: &Lookout, held: &[T], scored: &Scored) -> Grade {
+    /// `listed` has the tokens of the name that was found.
+    fn grade_with<T: Borrow<Token>>(&self, lookout: &Lookout, listed: &[T], scored: &Scored) -> Grade {
         let facts = NameFacts {
             score: scored.score,
             dates: Dates::best(&self.prepared.birth_dates, lookout.birth_dates.iter().copied()),
@@ -286,7 +286,7 @@ impl Grader<'_> {
             is_within: &|edits| self.is_within(edits, lookout),
         };
         let born = || lookout.birth_dates.iter().copied();
-        let grade_name = |name: &NameFound| self.by_any_date(name, held, facts, born);
+        let grade_name = |name: &NameFound| self.by_any_date(name, listed, facts, born);
         let by_name = scored.name.as_ref().map(|name| particulars::grade(name, &scored.evidence, facts, grade_name));
         let by_name = match by_name.unwrap_or(Grade::Nothing) {
             Grade::Hit if firm_numbers::has_other_number(&scored.evidence) => Grade::Possible(Doubt::OtherFirm),
@@ -306,14 +306,14 @@ impl Grader<'_> {
             if !agrees(NumberKind::Document) {
                 return Grade::Nothing;
             }
-            let is_asked = |held: &&Document| {
-                held.readings().any(|held| self.prepared.numbers.iter().any(|it| it.likeness(&held).is_some()))
+            let is_queried = |listed: &&Document| {
+                listed.readings().any(|listed| self.prepared.numbers.iter().any(|it| it.likeness(&listed).is_some()))
             };
             let doubts: Option<Vec<Doubt>> = lookout
                 .documents
                 .iter()
-                .filter(is_asked)
-                .map(|held| self.issued.doubt(held, lookout.subject == SubjectKind::Business))
+                .filter(is_queried)
+                .map(|listed| self.issued.doubt(listed, lookout.subject == SubjectKind::Business))
                 .collect();
             if let Some(doubt) = doubts.iter().flatten().next() {
                 return Grade::Possible(*doubt);
@@ -327,44 +327,44 @@ impl Grader<'_> {
     pub(crate) fn by_any_date<T: Borrow<Token>, I: Iterator<Item = BirthDate>>(
         &self,
         name: &NameFound,
-        held: &[T],
+        listed: &[T],
         facts: NameFacts<'_>,
         born: impl Fn() -> I,
     ) -> Grade {
-        let (mut grade, asked) = (self.by_name(name, held, facts), &self.prepared.birth_dates);
-        let each = asked.chunks(1).filter(|_| asked.len() > 1).map(|date| Dates::best(date, born()));
+        let (mut grade, queried) = (self.by_name(name, listed, facts), &self.prepared.birth_dates);
+        let each = queried.chunks(1).filter(|_| queried.len() > 1).map(|date| Dates::best(date, born()));
         for dates in BTreeSet::from_iter(each.filter(|dates| ![facts.dates, Dates::Different].contains(dates))) {
-            grade = match (grade, self.by_name(name, held, NameFacts { dates, ..facts })) {
+            grade = match (grade, self.by_name(name, listed, NameFacts { dates, ..facts })) {
                 (Grade::Nothing, other) | (_, other @ Grade::Hit) | (other, _) => other,
             };
         }
         grade
     }
 
-    fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
-        let (NameFacts { score, dates, is_person, is_compatriot, is_within }, laid) = (facts, &name.alignment);
+    fn by_name<T: Borrow<Token>>(&self, name: &NameFound, listed: &[T], facts: NameFacts<'_>) -> Grade {
+        let (NameFacts { score, dates, is_person, is_compatriot, is_within }, aligned) = (facts, &name.alignment);
         let is_exact =
-            laid.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::compare::copy::Slip::None);
-        let is_whole = laid.whole.is_some() || name.copy.is_some();
+            aligned.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::compare::copy::Slip::None);
+        let is_whole = aligned.whole.is_some() || name.copy.is_some();
         let is_similar = score >= THRESHOLD_DEFAULT;
         if dates == Dates::Different || !is_similar {
             // `bound::may_be_namesake` and `Scorer::rules_out` depend on this rule.
-            let is_namesake = is_exact || (is_similar && (is_whole || laid.words > 2));
+            let is_namesake = is_exact || (is_similar && (is_whole || aligned.words > 2));
             let differs = matches!(dates, Dates::Different | Dates::Mistyped);
             return if is_namesake && differs { Grade::Possible(Doubt::OtherBirthDate) } else { Grade::Nothing };
         }
-        let both_differ = !is_whole && laid.asked_left > 0 && laid.held_left > 0;
+        let both_differ = !is_whole && aligned.asked_left > 0 && aligned.held_left > 0;
         if !is_person {
             let needed = if dates == Dates::Same { WITH_SAME_YEAR } else { WITHOUT_DATE };
             let is_hit = name.bits_beyond_doubt + SAME_NATIONALITY * i32::from(is_compatriot) >= needed;
             return if is_hit { Grade::Hit } else { Grade::Possible(Doubt::OtherFirm) };
         }
-        let other_family = both_differ && laid.asked_last_left && (laid.family_left || laid.held_last_left);
+        let other_family = both_differ && aligned.asked_last_left && (aligned.family_left || aligned.held_last_left);
         let growth =
             self.list_size.doublings() as i32 * if both_differ { PER_DOUBLING_WITH_OTHER_WORD } else { PER_DOUBLING };
-        let asked = &self.prepared.readings[name.reading].tokens;
-        let contradiction = match (other_family, laid.words) {
-            (true, _) if kinship::may_share_family_name(laid, asked, held) => OTHER_WORD,
+        let queried = &self.prepared.readings[name.reading].tokens;
+        let contradiction = match (other_family, aligned.words) {
+            (true, _) if kinship::may_share_family_name(aligned, queried, listed) => OTHER_WORD,
             (true, ..=1) if is_compatriot && dates == Dates::Same && !self.has_nominal_date() => {
                 ONLY_GIVEN_NAME_OF_COMPATRIOT
             }
@@ -404,12 +404,12 @@ impl Grader<'_> {
     /// Whether the name as written, starting at any word, is within `edits` edits of a listed name. This finds typos in
     /// short words of any alphabet.
     fn is_within(&self, edits: usize, lookout: &Lookout) -> bool {
-        let is_near = |held: &str| {
-            let is_comparable = |asked: &&String| asked.chars().count().abs_diff(held.chars().count()) <= edits;
-            self.prepared.written.iter().filter(is_comparable).any(|asked| edits_between(asked, held) <= edits)
+        let is_near = |listed: &str| {
+            let is_comparable = |queried: &&String| queried.chars().count().abs_diff(listed.chars().count()) <= edits;
+            self.prepared.written.iter().filter(is_comparable).any(|queried| edits_between(queried, listed) <= edits)
         };
-        lookout.names.iter().flat_map(|name| [Some(&name.full), name.original.as_ref()]).flatten().any(|held| {
-            let mut words = written_words(held);
+        lookout.names.iter().flat_map(|name| [Some(&name.full), name.original.as_ref()]).flatten().any(|listed| {
+            let mut words = written_words(listed);
             words.concat().chars().count() >= TYPO_LENGTH_MIN
                 && (0..words.len().min(ROTATIONS_MAX)).any(|_| {
                     let letters = words.concat();

@@ -51,20 +51,20 @@ fn read_now(store: &dyn Store, number: u16) -> (Option<Vec<u8>>, usize, usize) {
 #[test]
 fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
     let (store, mut seed) = (cached(), 1_u32);
-    let mut below = |end: u16| {
+    let mut random_below = |end: u16| {
         seed = seed.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
         (seed >> 16) as u16 % end
     };
     let rows: [fn(u16) -> Vec<u8>; 3] = [token_row, record_row, feed_row];
     for round in 0..2_000_u16 {
-        let (key, probe) = (rows[usize::from(below(3))](below(6)), below(6));
-        let op = match below(30) {
+        let (key, probe) = (rows[usize::from(random_below(3))](random_below(6)), random_below(6));
+        let op = match random_below(30) {
             0 => Op::DeleteRange(key.clone(), after_prefix(&key[..1])),
             1..12 => Op::Put(key, round.to_be_bytes().to_vec()),
             _ => Op::Delete(key),
         };
         let before = read_now(&*store.store, probe);
-        let mut overtaken = |rows: &dyn Reader| {
+        let mut read_during_write = |rows: &dyn Reader| {
             store.write(vec![op.clone()])?;
             if round.is_multiple_of(2) {
                 assert_eq!(read_now(&store, probe), read_now(&*store.store, probe), "a newer view, round {round}");
@@ -72,7 +72,7 @@ fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
             assert_eq!(read(rows, probe)?, before, "the older view, round {round}");
             Ok(())
         };
-        store.view(&mut overtaken).expect("reads");
+        store.view(&mut read_during_write).expect("reads");
         let now = read_now(&*store.store, probe);
         assert!(store.remembered(&record_row(probe)).is_none_or(|row| now.0 == Some(row)), "round {round}");
         assert!(now.1 == 0 || !store.lacks(&TOKENS.prefix(&(token(probe),))), "round {round}");
@@ -84,7 +84,7 @@ fn a_view_reads_like_the_stores_own_whatever_is_written_and_read_meanwhile() {
 fn a_filter_is_built_by_reads_and_keeps_a_token_that_only_an_open_view_has() {
     let store = cached();
     store.store.write((0..1_000).map(|number| Op::Put(token_row(2 * number), Vec::new())).collect()).expect("writes");
-    let mut overtaken = |rows: &dyn Reader| {
+    let mut read_during_write = |rows: &dyn Reader| {
         store.write(vec![Op::Delete(token_row(1_998))])?;
         for number in (0..1_998).rev() {
             assert_eq!(read_now(&store, number).1, usize::from(number.is_multiple_of(2)), "{number}");
@@ -93,7 +93,7 @@ fn a_filter_is_built_by_reads_and_keeps_a_token_that_only_an_open_view_has() {
         assert_eq!((read(rows, 1_998)?.1, read_now(&store, 1_998).1), (1, 0));
         Ok(())
     };
-    store.view(&mut overtaken).expect("reads");
+    store.view(&mut read_during_write).expect("reads");
 }
 
 #[test]

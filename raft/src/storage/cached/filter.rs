@@ -27,7 +27,7 @@ pub(super) struct Filter {
 }
 
 /// A number that selects a prefix's word in each layer, and its bits in that word.
-fn place_of(prefix: &[u8]) -> (usize, u64) {
+fn word_and_bits(prefix: &[u8]) -> (usize, u64) {
     let mut hasher = DefaultHasher::new();
     hasher.write(prefix);
     let hash = hasher.finish();
@@ -50,7 +50,7 @@ impl Filter {
     }
 
     pub fn may_have(&self, prefix: &[u8]) -> bool {
-        self.has(place_of(prefix))
+        self.has(word_and_bits(prefix))
     }
 
     fn has(&self, (word, bits): (usize, u64)) -> bool {
@@ -60,7 +60,7 @@ impl Filter {
     /// Adds the prefix of a key, unless it is of another table.
     pub fn add(&mut self, key: &[u8]) {
         let Some(prefix) = key.get(..self.prefix_bytes).filter(|it| it.first() == Some(&self.tag)) else { return };
-        let (word, bits) = place_of(prefix);
+        let (word, bits) = word_and_bits(prefix);
         if self.has((word, bits)) {
             return;
         }

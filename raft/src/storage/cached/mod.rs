@@ -294,8 +294,8 @@ impl<S: Store + ?Sized> Reader for View<'_, S> {
 
     fn rules_out(&self, prefix: &[u8]) -> bool {
         let CachedStore { scope, memory, .. } = self.cached;
-        let sought = scope.filter_for(prefix, prefix);
-        sought.is_some_and(|(filter, prefix)| {
+        let filter_and_prefix = scope.filter_for(prefix, prefix);
+        filter_and_prefix.is_some_and(|(filter, prefix)| {
             matches!(lock(memory).presence(filter, prefix, self.version), Presence::Absent)
         })
     }

@@ -391,7 +391,7 @@ proptest! {
         let (name, plate, threshold) = (Some(query_name), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
         let query = Query { name, birth_date, nationality, plate, threshold, without_weak_aliases, ..Query::default() };
         let mut particulars = crate::Particulars::default();
-        birth_place.iter().for_each(|position| particulars.add_birth_place(position, tables).expect("a place"));
+        birth_place.iter().for_each(|place| particulars.add_birth_place(place, tables).expect("a place"));
         lookout.birth_places.push("Kandahar".into());
         let plain = PreparedQuery::new(&query, tables).with_namesakes().with_particulars(particulars.into());
         let record = PreparedRecord::new(&lookout, tables);

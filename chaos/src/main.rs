@@ -20,10 +20,10 @@ use clap::{Parser, Subcommand};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Simulated lives of a cluster, judged by every promise.
+/// Simulates whole clusters under faults, and checks each run against every guarantee.
 ///
 /// A seed stands for a world: nodes, regions, clients, faults. The same seed gives the same run, bit for bit, on every
-/// machine. Exit codes: 0 every promise held, 1 one was broken, 2 wrong usage.
+/// machine. Exit codes: 0 every guarantee held, 1 one was violated, 2 wrong usage.
 #[derive(Parser)]
 #[command(name = "chaos")]
 struct Arguments {
@@ -71,7 +71,7 @@ impl Selection {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Runs many seeds, one process a processor, until one fails; seeds that this program has passed before are not run again
+    /// Runs many seeds, one process per CPU, until one fails. Skips seeds that this binary has already passed
     Run {
         /// How many seeds
         #[arg(long)]
@@ -79,7 +79,7 @@ enum Command {
         /// The first of them
         #[arg(long, default_value_t = 1)]
         first_seed: u64,
-        /// Begin no more seeds after so many minutes
+        /// Start no more seeds after this many minutes
         #[arg(long)]
         minutes: Option<u64>,
         /// Go on after a seed has failed
@@ -97,7 +97,7 @@ enum Command {
         /// Print what the nodes and openraft log, by a filter such as `portcullis=debug,openraft=debug`
         #[arg(long)]
         log: Option<String>,
-        /// Plant a known bug
+        /// Enable this injected bug
         #[arg(long)]
         bug: Option<String>,
     },
@@ -107,7 +107,7 @@ enum Command {
         /// Where the scenario goes
         #[arg(long, default_value = "scenario.json")]
         output: String,
-        /// Plant a known bug
+        /// Enable this injected bug
         #[arg(long)]
         bug: Option<String>,
     },
@@ -120,15 +120,15 @@ enum Command {
         /// As for `replay`
         #[arg(long)]
         log: Option<String>,
-        /// Plant a known bug
+        /// Enable this injected bug
         #[arg(long)]
         bug: Option<String>,
     },
-    /// Plants each known bug and runs its recorded seed, then others until an oracle catches it
+    /// Enables each injected bug in turn and runs its recorded seed, then others until an oracle catches it
     Bugs {
         /// Only these, by name
         names: Vec<String>,
-        /// So many of them only, other ones each day
+        /// Only this many bugs, a different subset each day
         #[arg(long)]
         rotate: Option<usize>,
         /// Write the seeds that caught them to this file, usually chaos/bug-seeds.txt
@@ -146,7 +146,7 @@ enum Command {
         #[arg(long, default_value_t = 1)]
         first_seed: u64,
     },
-    /// Runs seeds and mutations of the worlds that reached a new mark
+    /// Runs seeds, and mutations of the worlds that reached a new coverage mark
     Explore {
         /// How many worlds to run
         #[arg(long)]
@@ -166,7 +166,7 @@ enum Command {
         #[arg(long, default_value_t = 1_000_000)]
         first_seed: u64,
     },
-    /// Says what the seeds that this program has passed reached
+    /// Prints the coverage marks reached by the seeds that this binary has passed
     Report {
         #[command(flatten)]
         only: Selection,

@@ -21,7 +21,7 @@ impl Monitor {
     pub fn resets(&self, node: u64, lost_at: &Positions, leaders: &BTreeMap<GroupId, Leader>) {
         event!(self.trace, "reset {node}");
         let mut seen = self.seen();
-        let kept = lost_at.iter().find(|(group, index)| seen.has_voted_since(node, **group, **index));
+        let still_voter_of = lost_at.iter().find(|(group, index)| seen.has_voted_since(node, **group, **index));
         for (group, (term, leader)) in leaders {
             if let Some(vote) = seen.votes.get_mut(&(node, *group)).filter(|it| (it.term, it.node) >= (*term, *leader))
             {
@@ -30,7 +30,7 @@ impl Monitor {
         }
         seen.members.retain(|(of, _), _| *of != node);
         drop(seen);
-        if let Some((group, _)) = kept {
+        if let Some((group, _)) = still_voter_of {
             self.violated("Readmitted", format!("node {node} forgets its votes while it is a voter of {group}"));
         }
     }

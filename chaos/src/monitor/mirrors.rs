@@ -102,13 +102,13 @@ impl Monitor {
             let what = format!("{group} at entry {index}: the mirror on node {node} is not a replica's watch set");
             seen.violated("Mirrored", self.trace.now_ms(), what);
         }
-        let own = if group == GroupId::Directory { station_digests(store) } else { BTreeMap::new() };
-        let all = seen.watch_sets.as_ref().and_then(|sets| sets.stations.get(&index)).filter(|_| !own.is_empty());
-        let is_right = all.map(|all| own.len() == 1 && own.iter().all(|(station, it)| all.get(station) == Some(it)));
-        if is_right.is_some() {
+        let mirrored = if group == GroupId::Directory { station_digests(store) } else { BTreeMap::new() };
+        let all = seen.watch_sets.as_ref().and_then(|sets| sets.stations.get(&index)).filter(|_| !mirrored.is_empty());
+        let matches_replica = all.map(|all| mirrored.len() == 1 && mirrored.iter().all(|(station, it)| all.get(station) == Some(it)));
+        if matches_replica.is_some() {
             self.trace.mark("a station's sessions were compared");
         }
-        if is_right == Some(false) {
+        if matches_replica == Some(false) {
             let what = format!("entry {index}: the sessions and quotas on node {node} are not those of one station");
             seen.violated("Mirrored", self.trace.now_ms(), what);
         }

@@ -110,7 +110,7 @@ impl Monitor {
             match op {
                 Op::Put(key, value) if key.first() == Some(&0x01) => {
                     let (Some(group), Ok(entry)) = (group_of(key), codec::decode::<StoredEntry>(value)) else {
-                        seen.violated("Raft", now, format!("node {node} writes an entry that does not read"));
+                        seen.violated("Raft", now, format!("node {node} writes an entry that cannot be decoded"));
                         continue;
                     };
                     let digest = hash_of([key, value]);
@@ -141,11 +141,11 @@ impl Monitor {
     }
 
     /// Observes the end of a log sync.
-    pub fn synced(&self, node: u64, safe: Vec<(GroupId, StoredVote)>) {
+    pub fn synced(&self, node: u64, durable_votes: Vec<(GroupId, StoredVote)>) {
         event!(self.trace, "synced {node}");
         let now = self.trace.now_ms();
         let mut seen = self.seen();
-        for (group, vote) in safe {
+        for (group, vote) in durable_votes {
             let before = seen.votes.insert((node, group), vote);
             if let Some(before) = before
                 && (vote.term, vote.node, vote.committed) < (before.term, before.node, before.committed)
@@ -214,7 +214,7 @@ impl Monitor {
         let was_rotted = seen.rotted.remove(&(node, Which::State(group)));
         // A node that has set a store aside before is excused, since a crash makes it repeat the step.
         if self.is_monitoring && !was_rotted && !seen.rebuilt.contains(&node) {
-            let what = format!("node {node} set its sound {} of {group} aside", part.name());
+            let what = format!("node {node} set its undamaged {} of {group} aside", part.name());
             seen.violated("Running", self.trace.now_ms(), what);
         }
         seen.rebuilt.insert(node);
@@ -319,9 +319,9 @@ impl Monitor {
                     Some(before) => before.map(<[u8]>::to_vec),
                     None => state.get(key).ok().flatten(),
                 };
-                let less = before.map_or(0, |before| hash_of([key, &before]));
-                let more = value.map_or(0, |value| hash_of([key, value]));
-                replica.digest = Some(digest.wrapping_sub(less).wrapping_add(more));
+                let old_hash = before.map_or(0, |before| hash_of([key, &before]));
+                let new_hash = value.map_or(0, |value| hash_of([key, value]));
+                replica.digest = Some(digest.wrapping_sub(old_hash).wrapping_add(new_hash));
             }
             fresh.insert(key, value);
             let Some(value) = value else { continue };
@@ -345,7 +345,7 @@ impl Monitor {
                 Some(0x53) => seen.policies_of(node, value, now),
                 Some(0x54) => {
                     if let Ok(key) = codec::decode::<DataKey>(value)
-                        && seen.data_keys.get(&key.id).is_none_or(|there| there.wrapped.key <= key.wrapped.key)
+                        && seen.data_keys.get(&key.id).is_none_or(|known| known.wrapped.key <= key.wrapped.key)
                     {
                         seen.data_keys.insert(key.id, key);
                     }

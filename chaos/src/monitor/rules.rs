@@ -69,7 +69,7 @@ impl Seen {
                 |voter: &&u64| self.votes.get(&(**voter, group)).is_some_and(|vote| (vote.term, vote.node) >= lead);
             let given: Vec<u64> = voters.iter().filter(gave).copied().collect();
             if given.len() * 2 <= voters.len() {
-                let what = format!("{group}: {lead:?} leads, and of {voters:?} only {given:?} have it on disk");
+                let what = format!("{group}: {lead:?} leads, and of {voters:?} only {given:?} stored their vote");
                 self.violated("Raft", now, what);
                 return;
             }
@@ -162,8 +162,8 @@ impl Seen {
                 *since = applied.min(*since);
             }
         }
-        let news = self.privileges.last().is_none_or(|last| last.index < applied);
-        if group == GroupId::Directory && news && !rows.is_empty() {
+        let is_newer = self.privileges.last().is_none_or(|last| last.index < applied);
+        if group == GroupId::Directory && is_newer && !rows.is_empty() {
             self.privileges.push(SeenPrivileges { index: applied, at_ms: now, rows });
         }
     }
@@ -172,7 +172,7 @@ impl Seen {
         let Ok(policies) = codec::decode::<Policies>(value) else { return };
         let known = self.policies.entry(policies.version).or_insert_with(|| policies.clone());
         if *known != policies {
-            let what = format!("version {} of the policies is another one on node {node}", policies.version);
+            let what = format!("version {} of the policies differs on node {node}", policies.version);
             self.violated("SameState", now, what);
         }
     }
@@ -218,7 +218,7 @@ impl Seen {
         let (Some(index), Ok(leaf)) = (index, codec::decode::<StoredLeaf>(value)) else { return };
         match self.leaves.get(&(group, index)) {
             Some(known) if *known != leaf => {
-                let what = format!("{group}: leaf {index} on node {node} is another one than it was");
+                let what = format!("{group}: leaf {index} on node {node} differs from the leaf applied there earlier");
                 self.violated("AppendOnlyAudit", now, what);
             }
             Some(_) => {}

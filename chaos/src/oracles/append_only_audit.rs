@@ -31,7 +31,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let seen = case.seen.leaves.get(&(group, index as u64)).map(|leaf| leaf.hash());
             // Injected damage is detected when it is read.
             if *leaf != seen && !case.seen.damaged(node, group) {
-                found.push((end, format!("{group}: node {node} ends with another leaf {index} than was applied")));
+                found.push((end, format!("{group}: node {node} ends with a leaf {index} that was never applied")));
                 break;
             }
         }
@@ -76,7 +76,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if message.old_size > 0
             && let Err(error) = check_consistency(message.old_size, checkpoint.size, &proof, *old, root)
         {
-            found.push((operation.begun_ms, format!("checkpoint {number} does not prove that it extends: {error}")));
+            found.push((operation.begun_ms, format!("checkpoint {number} has an invalid consistency proof: {error}")));
         }
     }
     found
@@ -102,14 +102,14 @@ struct Log {
 impl Log {
     fn push(&mut self, index: u64, leaf: &StoredLeaf) -> Result<(), String> {
         if self.size as u64 != index {
-            return Err(format!("leaf {index} was applied and not all before it"));
+            return Err(format!("leaf {index} was applied, but an earlier leaf is missing"));
         }
         self.size += 1;
         // An undecodable leaf is reported by its reader, and counts towards the year of the previous leaf.
-        let opened = leaf.open(index).ok();
+        let decoded = leaf.open(index).ok();
         let before = self.years.last_key_value().map(|(year, log)| (*year, log));
-        let year = match &opened {
-            Some(opened) => u32::from(year_of(UnixMillis(opened.recorded_ms))),
+        let year = match &decoded {
+            Some(decoded) => u32::from(year_of(UnixMillis(decoded.recorded_ms))),
             None => before.map_or(0, |(year, _)| year),
         };
         let ended = before.filter(|(before, _)| *before != year).map(|(year, log)| YearEnd {
@@ -117,14 +117,14 @@ impl Log {
             size: log.frontier.size(),
             root: log.frontier.root(),
         });
-        if opened.as_ref().is_some_and(|opened| opened.follows != ended) {
-            return Err(format!("leaf {index} says otherwise than it was how the year before {year} ended"));
+        if decoded.as_ref().is_some_and(|decoded| decoded.follows != ended) {
+            return Err(format!("leaf {index} misstates the size or root of the year before {year}"));
         }
         let new = || Year { first: index, frontier: Frontier::default(), roots: vec![empty_root()] };
         let log = self.years.entry(year).or_insert_with(new);
         log.frontier.append(leaf.hash());
         log.roots.push(log.frontier.root());
-        opened.map_or(Ok(()), |opened| self.sequences.take(&opened)).map_err(|gap| gap.to_string())
+        decoded.map_or(Ok(()), |decoded| self.sequences.take(&decoded)).map_err(|gap| gap.to_string())
     }
 }
 

@@ -62,11 +62,11 @@ fn judged(case: &Case<'_>, inquiry: &Inquiry, operation: &Operation) -> Judged {
             mark(was_impaired, "archive: an archived receipt was proven while a place was impaired");
         }
         Some(Reply::Events(reported)) => {
-            let is_it = |it: &v1::AuditEvent| {
+            let is_the_event = |it: &v1::AuditEvent| {
                 (&it.receipt, it.index, &it.user) == (receipt, event.leaf.index, &event.leaf.header.user)
                     && !it.payload_destroyed
             };
-            if !matches!(&reported[..], [only] if is_it(only)) {
+            if !matches!(&reported[..], [only] if is_the_event(only)) {
                 return Err(format!("it does not show event {} of {}", event.leaf.index, event.group).into());
             }
             mark(is_archived, "archive: an archived receipt was read");
@@ -104,13 +104,13 @@ fn check_failure(
     if event.applied_ms >= operation.begun_ms {
         return Ok(());
     }
-    let is_denied = error.kind == ErrorKind::NotFound || error.field.as_deref() == Some("receipt");
+    let denies_the_event = error.kind == ErrorKind::NotFound || error.field.as_deref() == Some("receipt");
     // Even while the cluster counts as steady, an added audit group may be down, and a request that names no log waits
     // for all of them. So only a request that needs just the first log must be answered.
     let has_other_logs = case.seen.committed.keys().any(|group| matches!(group, GroupId::Audit(1..)));
     let needs_only_the_first = event.group == FIRST && (inquiry.names_the_log || !has_other_logs);
-    let is_due = needs_only_the_first && steady_time(case, operation).is_some() && !meets_a_loss(case, operation);
-    if is_denied || (is_due && matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal)) {
+    let must_answer = needs_only_the_first && steady_time(case, operation).is_some() && !meets_a_loss(case, operation);
+    if denies_the_event || (must_answer && matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal)) {
         return Err(format!("event {} of {}: {} {error}", event.leaf.index, event.group, error.code).into());
     }
     Ok(())

@@ -51,9 +51,9 @@ fn is_expected_refusal(case: &Case<'_>, operation: &Operation, error: &ClientErr
     let ended = operation.ended.as_ref().map_or(operation.begun_ms, |(_, at, _)| *at);
     let times = [operation.begun_ms.saturating_sub(SKEW_MS), operation.begun_ms, ended, ended + SKEW_MS];
     let times = times.map(|ms| UnixMillis(EPOCH_MS + ms));
-    let shut =
+    let lacks_function =
         |moment: &Moment| times.iter().any(|at| !moment.denial_reasons(&operation.user, function, *at).is_empty());
-    case.privileges.of_call(case, operation).iter().any(shut)
+    case.privileges.of_call(case, operation).iter().any(lacks_function)
 }
 
 /// Whether a primary answer is partial, and its audit reference.
@@ -85,7 +85,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
         match &operation.ended {
             None => {
-                found.push((operation.begun_ms, format!("question {number} of {} was never answered", operation.user)))
+                found.push((operation.begun_ms, format!("query {number} of {} was never answered", operation.user)))
             }
             // A refusal counts as an answer if the directory's state at that time justified it.
             Some((_, _, Err(error)))
@@ -95,20 +95,20 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Some((_, at, Err(error))) => {
                 let took = at - operation.begun_ms;
                 let what =
-                    format!("question {number} of {} failed after {took} ms: {} {error}", operation.user, error.code);
+                    format!("query {number} of {} failed after {took} ms: {} {error}", operation.user, error.code);
                 found.push((operation.begun_ms, what));
             }
             Some((_, at, Ok(answer))) => {
                 let took = at - operation.begun_ms;
                 if took > operation.deadline_ms {
-                    found.push((operation.begun_ms, format!("question {number} was answered after {took} ms")));
+                    found.push((operation.begun_ms, format!("query {number} was answered after {took} ms")));
                 }
                 let Some((partial, audit)) = partial_and_audit(answer) else { continue };
                 let node = case.evidence.event(&audit.receipt).map_or(0, |event| event.leaf.header.node);
                 if partial && steady.well.contains(&node) {
                     found.push((
                         operation.begun_ms,
-                        format!("question {number} of {} got a part of an answer", operation.user),
+                        format!("query {number} of {} got a part of an answer", operation.user),
                     ));
                 }
             }

@@ -22,8 +22,8 @@ const BOUNDS: [(&str, f64); 13] = [
 
 /// Whether a metric belongs to a queue: it is either listed or named like one.
 pub fn is_queue(metric: &str) -> bool {
-    let called = ["queue", "waiting"].iter().any(|part| metric.ends_with(part));
-    called || BOUNDS.iter().any(|(known, _)| *known == metric)
+    let is_named_like_one = ["queue", "waiting"].iter().any(|part| metric.ends_with(part));
+    is_named_like_one || BOUNDS.iter().any(|(known, _)| *known == metric)
 }
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {

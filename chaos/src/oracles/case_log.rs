@@ -25,7 +25,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 *log = file.case.log;
             }
             Some(_) => found.push((now, format!("version {version} of case {id} drops or changes a log entry"))),
-            None => found.push((now, format!("version {version} of case {id} does not open"))),
+            None => found.push((now, format!("version {version} of case {id} cannot be decrypted"))),
         }
     }
     for (number, operation) in case.operations.iter().enumerate() {

@@ -58,8 +58,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 } else if !answer.partial && !event.is_decided_offline() {
                     let before_ms = known_before_ms(case, operation, node);
                     let travellers = message.travellers.iter().zip(&answer.travellers);
-                    let whole = travellers.filter(|(_, reported)| reported.crossings.len() < CROSSINGS_AT_THE_LANE_MAX);
-                    wrong.extend(whole.filter_map(|(presented, reported)| {
+                    let untruncated = travellers.filter(|(_, reported)| reported.crossings.len() < CROSSINGS_AT_THE_LANE_MAX);
+                    wrong.extend(untruncated.filter_map(|(presented, reported)| {
                         omitted(&presented.document, before_ms, &reported.crossings)
                     }));
                 }

@@ -19,7 +19,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         match seen.record.header.kind {
             RecordKind::Crossing if *version > 1 => match case.opened::<Corrected>(&seen.record) {
                 Some(body) => corrections.entry(*id).or_default().push((*version, body)),
-                None => found.push((now, format!("version {version} of crossing {id} does not open"))),
+                None => found.push((now, format!("version {version} of crossing {id} cannot be decrypted"))),
             },
             RecordKind::I94 => stays.extend(case.opened::<Body>(&seen.record).map(|body| (*id, body))),
             _ => {}
@@ -28,8 +28,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for (number, operation) in case.operations.iter().enumerate() {
         let Call::Correct { message } = &operation.call else { continue };
         let versions = message.id.parse::<RecordId>().ok().and_then(|id| corrections.get(&id));
-        let own = versions.into_iter().flatten().filter(|(_, body)| body.reason == message.reason);
-        let made: Vec<u64> = own.map(|(version, _)| *version).collect();
+        let of_this_call = versions.into_iter().flatten().filter(|(_, body)| body.reason == message.reason);
+        let made: Vec<u64> = of_this_call.map(|(version, _)| *version).collect();
         if operation.error().is_some_and(|error| error.code == "stale-version") {
             case.run.trace.mark("two corrections conflicted");
         }
@@ -50,8 +50,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         case.run.trace.mark("a crossing was corrected");
         let is_exempt = crossing.nationality.as_deref().is_some_and(|it| ["USA", "CAN", "BMU"].contains(&it));
         let due = usize::from(crossing.class_of_admission.as_deref() == Some("B2") && !is_exempt);
-        let is_own = |it: &&Body| matches!(&it.details, Details::I94(i94) if i94.crossing == Some(*id));
-        let in_force = stays.values().filter(is_own).filter(|it| it.state != CaseState::Void).count();
+        let is_of_crossing = |it: &&Body| matches!(&it.details, Details::I94(i94) if i94.crossing == Some(*id));
+        let in_force = stays.values().filter(is_of_crossing).filter(|it| it.state != CaseState::Void).count();
         if in_force != due {
             found.push((now, format!("corrected crossing {id} has {in_force} I-94s in force, and should have {due}")));
         }

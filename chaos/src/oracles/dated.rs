@@ -52,10 +52,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         // The event's time and the claimed time both come from the answering node's clock. The claim is rounded down to the
         // second.
         let Some(age_ms) = age(UnixMillis(header.at_ms), &as_of.time) else { continue };
-        let knows = (operation.begun_ms).saturating_sub(age_ms + CLOCKS_DIFFER_MS);
+        let current_as_of_ms = (operation.begun_ms).saturating_sub(age_ms + CLOCKS_DIFFER_MS);
         for (group, applied) in event.positions() {
             let before =
-                acknowledged.get(&group).into_iter().flat_map(|all| all.range(..knows)).map(|(_, index)| *index);
+                acknowledged.get(&group).into_iter().flat_map(|all| all.range(..current_as_of_ms)).map(|(_, index)| *index);
             if let Some(index) = before.max().filter(|index| *index > applied) {
                 let what = format!(
                     "answer {number} of node {} says it is at most {age_ms} ms old; {group} was at {index} before that, the answer at {applied}",

@@ -64,12 +64,12 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let is_ours = message.travellers.iter().any(|it| is_watched(&it.document));
         let Some(event) = case.evidence.of_primary(operation).filter(|_| is_ours) else { continue };
         // Each node has one lane, so the node's previous inspection ended before this one began.
-        let own = if case.follows_from_positions(event) { event.positions() } else { Positions::new() };
-        let before = earlier.insert(event.leaf.header.node, own.clone()).unwrap_or_default();
-        let lane = Lane { case, operation, event, positions: [before, own] };
-        for (place, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
+        let current = if case.follows_from_positions(event) { event.positions() } else { Positions::new() };
+        let before = earlier.insert(event.leaf.header.node, current.clone()).unwrap_or_default();
+        let lane = Lane { case, operation, event, positions: [before, current] };
+        for (traveller_index, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
             let versions = passports.get(&presented.document).map(Vec::as_slice).unwrap_or_default();
-            let wrong = lane.wrong_status(versions, reported).or_else(|| lane.wrong_later(versions, reported, place));
+            let wrong = lane.wrong_status(versions, reported).or_else(|| lane.wrong_later(versions, reported, traveller_index));
             let (node, document) = (event.leaf.header.node, &presented.document);
             let finding = |what| (operation.begun_ms, format!("inspection {number} at node {node}: {document} {what}"));
             found.extend(wrong.map(finding));
@@ -104,7 +104,7 @@ fn acknowledge(case: &Case<'_>, passports: &mut Passports<'_>) -> Findings {
     let mut found = Findings::new();
     for (number, operation) in case.operations.iter().enumerate() {
         let Some((_, ended_ms, Ok(answer))) = &operation.ended else { continue };
-        let waits = matches!(answer, Answer::Changed(it) if it.change == "submitted");
+        let awaits_approval = matches!(answer, Answer::Changed(it) if it.change == "submitted");
         let documents: &[v1::TravelDocument] = match &operation.call {
             Call::DocumentChange { document } => std::slice::from_ref(&**document),
             Call::DocumentFeed { documents } => documents,
@@ -115,8 +115,8 @@ fn acknowledge(case: &Case<'_>, passports: &mut Passports<'_>) -> Findings {
                 it.status.code() == sent.status && it.reported_by.as_ref() == Some(&sent.reported_by)
             };
             match passports.get_mut(&sent.number).into_iter().flatten().find(|it| is_sent(&it.document)) {
-                Some(_) if waits => found.push((*ended_ms, format!("change {number} was stored although it waits"))),
-                None if waits => case.run.trace.mark("a lifted report waits"),
+                Some(_) if awaits_approval => found.push((*ended_ms, format!("change {number} was stored before its approval"))),
+                None if awaits_approval => case.run.trace.mark("a lifted report waits"),
                 Some(version) => version.acknowledged_ms = version.acknowledged_ms.min(*ended_ms),
                 None => {
                     found.push((*ended_ms, format!("change {number} did not store {} as {}", sent.number, sent.status)))
@@ -160,10 +160,10 @@ impl Lane<'_> {
         // NoFalseClear judges when an issuer record may be left unchecked.
         let fits = |it: &&str| *it == state || (state == UNCHECKED && !is_report(it));
         if !possible.iter().any(fits) {
-            return Some(format!("is told as {state}, and was {possible:?} in its versions {oldest} to {newest}"));
+            return Some(format!("is shown as {state}, but was {possible:?} in its versions {oldest} to {newest}"));
         }
         if reported.refer != is_report(state) && (is_report(state) || reported.hits.is_empty()) {
-            return Some(format!("is told as {state}, with refer={}: {}", reported.refer, reported.reason));
+            return Some(format!("is shown as {state}, with refer={}: {}", reported.refer, reported.reason));
         }
         let mark = |what: &str| self.case.run.trace.mark(what);
         if !possible.last().is_some_and(fits) {
@@ -180,12 +180,12 @@ impl Lane<'_> {
 
     /// Reports a late finding that is false or missing. The deferred check reads the status once the answer's event is
     /// in the log, so only the statuses from then on count.
-    fn wrong_later(&self, versions: &[Version<'_>], reported: &v1::TravellerAnswer, place: u16) -> Option<String> {
+    fn wrong_later(&self, versions: &[Version<'_>], reported: &v1::TravellerAnswer, traveller_index: u16) -> Option<String> {
         let (case, event) = (self.case, self.event);
         let since = |at_ms: u64| count_until(versions, |it| it.applied_ms < at_ms);
         let finding = case.evidence.events().filter(|it| it.group == event.group).find_map(|it| {
             let late = it.payload.late.as_ref().filter(|late| late.answer == event.leaf.index)?;
-            late_documents(late).find(|(whose, _)| *whose == place).map(|(_, state)| (state, it.applied_ms))
+            late_documents(late).find(|(traveller, _)| *traveller == traveller_index).map(|(_, state)| (state, it.applied_ms))
         });
         if let Some((state, found_ms)) = finding {
             case.run.trace.mark("a missed report was found later");

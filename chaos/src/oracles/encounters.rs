@@ -35,7 +35,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Some(crossing) => {
                 recorded.entry((crossing.encounter, crossing.lane == LANE)).or_default().push((*id, crossing))
             }
-            None => found.push((now, format!("crossing {id} does not open"))),
+            None => found.push((now, format!("crossing {id} cannot be decrypted"))),
         }
     }
     recorded.values_mut().for_each(|crossings| crossings.sort_by_key(|(id, crossing)| (crossing.place, *id)));
@@ -57,27 +57,27 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             _ => continue,
         };
         let of_encounter = recorded.get(&(encounter, is_final)).into_iter().flatten();
-        let mut there: Vec<String> = of_encounter.map(|(id, _)| id.to_string()).collect();
+        let mut stored: Vec<String> = of_encounter.map(|(id, _)| id.to_string()).collect();
         if matches!(operation.call, Call::Crossings { .. }) {
             // Lists use a different order.
             reported.sort_unstable();
-            there.sort_unstable();
+            stored.sort_unstable();
         }
-        if reported != there {
+        if reported != stored {
             let call = operation.call.name();
             let what =
-                format!("{call} {number} was told of the crossings {reported:?} of {encounter}, there are {there:?}");
+                format!("{call} {number} returned the crossings {reported:?} of {encounter}, but stored are {stored:?}");
             found.push((operation.begun_ms, what));
         }
     }
     for (decision @ (encounter, _), crossings) in &recorded {
         let Some(message) = decided.get(decision) else {
-            found.push((now, format!("somebody crossed by {encounter}, and nobody decided on it")));
+            found.push((now, format!("encounter {encounter} has crossings, but no officer decided on it")));
             continue;
         };
         let (recorded, presented) = (crossings.len(), message.travellers.len());
-        let places = crossings.iter().map(|(_, crossing)| crossing);
-        let mut pairs = (1..).zip(places).zip(&message.travellers);
+        let in_order = crossings.iter().map(|(_, crossing)| crossing);
+        let mut pairs = (1..).zip(in_order).zip(&message.travellers);
         if recorded != presented
             || !pairs.all(|((place, crossing), decided)| records_decision(crossing, place, decided))
         {
@@ -106,8 +106,8 @@ fn deliveries(case: &Case<'_>) -> Findings {
         let created = delivery.changes.iter().filter(|changed| changed.version == 1);
         for seen in created.filter_map(|changed| case.seen.version_of(RecordId(changed.id), 1)) {
             let RecordHeader { id, created, updated, .. } = &seen.record.header;
-            let mut own = spooled.iter().filter(|it| it.id == delivery.id);
-            if !own.any(|it| it.user == created.by.as_str() && it.at_ms.min(updated.at.0) == created.at.0) {
+            let mut offline_events = spooled.iter().filter(|it| it.id == delivery.id);
+            if !offline_events.any(|it| it.user == created.by.as_str() && it.at_ms.min(updated.at.0) == created.at.0) {
                 found.push((event.applied_ms, format!("{id} was delivered as {created:?}, which no island recorded")));
             }
             let Some(crossing) = case.opened::<Crossing>(&seen.record).filter(|it| it.lane == LANE) else { continue };

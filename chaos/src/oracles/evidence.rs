@@ -72,7 +72,7 @@ impl Evidence {
                 stored.payload.as_ref().and_then(|sealed| keyring.open(Scope::Event(leaf.header.id), sealed).ok());
             let payload = plain.and_then(|plain| EventPayload::from_cbor(&plain).ok());
             if payload.is_none() {
-                unreadable.push(format!("{group}: the payload of leaf {index} does not open"));
+                unreadable.push(format!("{group}: the payload of leaf {index} cannot be decrypted"));
             }
             let payload = payload.unwrap_or_default();
             let hash = stored.hash();
@@ -127,10 +127,10 @@ impl Evidence {
     /// oracles' exemptions for islands do not apply to such a disposition.
     fn is_deferred(&self, operation: &Operation) -> bool {
         let Call::Dispose { request, .. } = &operation.call else { return false };
-        let own = Vec::from_iter(
+        let decision_events = Vec::from_iter(
             self.events().filter(|it| it.leaf.header.id == request.0 && carries_decision(&it.leaf.header)),
         );
-        !own.is_empty() && own.iter().all(|event| event.leaf.spooled.is_none())
+        !decision_events.is_empty() && decision_events.iter().all(|event| event.leaf.spooled.is_none())
     }
 
     /// All events.

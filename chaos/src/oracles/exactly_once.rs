@@ -38,7 +38,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             && !made.contains(&(id, change.version))
         {
             let what =
-                format!("call {number} was told of version {} of {id}, its request made {made:?}", change.version);
+                format!("call {number} returned version {} of {id}, but its request made {made:?}", change.version);
             found.push((operation.begun_ms, what));
         }
     }
@@ -58,7 +58,7 @@ fn repeated(case: &Case<'_>) -> Findings {
         if let (Some(now), Some(before)) = (&now, &before)
             && *before == (*id, now.clone())
         {
-            found.push((case.run.trace.now_ms(), format!("an import made version {number} of {id} as it was before")));
+            found.push((case.run.trace.now_ms(), format!("an import made version {number} of {id} without a change")));
         }
         before = now.map(|now| (*id, now));
     }

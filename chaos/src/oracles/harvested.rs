@@ -19,18 +19,18 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let refused = operation.error().is_some_and(|error| error.code == BUDGET_SPENT);
         if refused && (budget == 0 || !is_stranger(operation)) {
             let what =
-                format!("call {number} of {} was refused for a budget that he cannot have spent", operation.user);
+                format!("call {number} of {} was refused for a quota that cannot be used up", operation.user);
             found.push((operation.begun_ms, what));
         }
         if budget == 0 || !is_stranger(operation) {
             continue;
         }
-        let own = shown.entry(&operation.user).or_default();
-        let before = own.len();
-        own.extend(records(operation));
-        if before <= budget && own.len() > budget {
+        let shown_to_user = shown.entry(&operation.user).or_default();
+        let before = shown_to_user.len();
+        shown_to_user.extend(records(operation));
+        if before <= budget && shown_to_user.len() > budget {
             let what =
-                format!("with call {number} {} saw {} records, and his budget is {budget}", operation.user, own.len());
+                format!("with call {number} {} saw {} records, but the quota is {budget}", operation.user, shown_to_user.len());
             found.push((operation.begun_ms, what));
         }
     }

@@ -71,7 +71,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= given_ms && !is_reported(id)) {
             found.push((
                 operation.begun_ms,
-                format!("answer {number} lacked version {version} of {id}, and nobody was told"),
+                format!("answer {number} lacked version {version} of {id}, and no late hit reported it"),
             ));
         }
         if let Some((id, version)) =
@@ -79,7 +79,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         {
             found.push((
                 operation.begun_ms,
-                format!("version {version} of {id} is told as a late hit of answer {number}"),
+                format!("version {version} of {id} is wrongly reported as a late hit of answer {number}"),
             ));
         }
     }
@@ -100,13 +100,13 @@ fn is_lifted(case: &Case<'_>, event: &Event, lookout: RecordId) -> bool {
 /// of a node's two spool devices is always intact.
 fn chains(case: &Case<'_>) -> Findings {
     let spooled = case.evidence.events().filter_map(|event| Some((event.leaf.index, (event, event.leaf.spooled?))));
-    let (mut taken, mut found) = (BTreeMap::<u64, u64>::new(), Vec::new());
+    let (mut logged_by_node, mut found) = (BTreeMap::<u64, u64>::new(), Vec::new());
     for (index, (event, spooled)) in spooled.collect::<BTreeMap<_, _>>() {
         let node = event.leaf.header.node;
-        let before = taken.insert(node, spooled.after + 1).unwrap_or(0);
+        let before = logged_by_node.insert(node, spooled.after + 1).unwrap_or(0);
         if spooled.after != before || spooled.incident {
             let what = format!(
-                "event {index} comes after entry {} of node {node}, of which {before} were taken",
+                "event {index} comes after entry {} of node {node}, but the log had {before} of its entries",
                 spooled.after
             );
             found.push((event.applied_ms, what));
@@ -129,10 +129,10 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
     for ((id, version), seen) in &case.seen.versions {
         let header = &seen.record.header;
         let is_copied = event.payload.partial.is_none() || positions.contains_key(&seen.group);
-        let is_news = !case.seen.has(&positions, seen) && !shown.contains(&(id.0, Some(header.content)));
+        let is_unseen = !case.seen.has(&positions, seen) && !shown.contains(&(id.0, Some(header.content)));
         let lookout = case.lookouts.get(&(*id, *version));
         let Some(lookout) =
-            lookout.filter(|_| is_news && header.state == RecordState::Active && is_on_primary(&seen.record))
+            lookout.filter(|_| is_unseen && header.state == RecordState::Active && is_on_primary(&seen.record))
         else {
             continue;
         };
@@ -177,14 +177,14 @@ pub(super) fn available(case: &Case<'_>) -> Findings {
 }
 
 fn available_to(case: &Case<'_>, chief: &str) -> Findings {
-    let own = case.operations.iter().enumerate().filter(|(_, operation)| operation.user == chief);
+    let calls = case.operations.iter().enumerate().filter(|(_, operation)| operation.user == chief);
     let is_ready = |operation: &Operation| matches!(&operation.call, Call::Operate { what } if what == port::READY);
     let late = |(number, operation): (usize, &Operation)| {
         let (_, at, result) = operation.ended.as_ref()?;
         let took = at - operation.begun_ms;
         match result {
-            Err(error) => Some(format!("question {number} at the port failed after {took} ms: {} {error}", error.code)),
-            Ok(_) => (took > GAP_MAX_MS).then(|| format!("question {number} at the port was answered after {took} ms")),
+            Err(error) => Some(format!("query {number} at the port failed after {took} ms: {} {error}", error.code)),
+            Ok(_) => (took > GAP_MAX_MS).then(|| format!("query {number} at the port was answered after {took} ms")),
         }
         .map(|what| (operation.begun_ms, what))
     };
@@ -192,5 +192,5 @@ fn available_to(case: &Case<'_>, chief: &str) -> Findings {
     // exempt.
     let is_query =
         |(_, operation): &(usize, &Operation)| !matches!(operation.call, Call::Dispose { .. } | Call::LateHits);
-    own.skip_while(|(_, operation)| !is_ready(operation)).filter(is_query).filter_map(late).collect()
+    calls.skip_while(|(_, operation)| !is_ready(operation)).filter(is_query).filter_map(late).collect()
 }

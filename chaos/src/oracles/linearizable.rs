@@ -81,18 +81,18 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut records: BTreeMap<RecordId, Vec<Step>> = BTreeMap::new();
     // A "not found" may mean that the record is hidden from the caller, and another agency's visibility changes with
     // its agreement.
-    let for_few = |id: &RecordId, user: &str| {
+    let may_be_hidden = |id: &RecordId, user: &str| {
         let level = case.seen.versions.get(&(*id, 1)).map(|seen| seen.record.header.level);
         level.is_some_and(|level| level != AccessLevel::One || user == people::OUTSIDER)
     };
-    let takes_one =
+    let needs_one_person =
         |id: &RecordId| case.seen.versions.get(&(*id, 1)).is_some_and(|seen| !seen.record.header.takes_two_to_remove());
     for (number, operation) in case.operations.iter().enumerate() {
         if let Some((id, mut step)) = step(number, operation) {
             if let Kind::Remove { alone, .. } = &mut step.kind {
-                *alone = takes_one(&id);
+                *alone = needs_one_person(&id);
             }
-            if matches!(step.kind, Kind::Read { saw: None }) && case.run.world.gated && for_few(&id, &operation.user) {
+            if matches!(step.kind, Kind::Read { saw: None }) && case.run.world.gated && may_be_hidden(&id, &operation.user) {
                 continue;
             }
             records.entry(id).or_default().push(step);
@@ -252,10 +252,10 @@ fn after(record: &Option<Record>, step: &Kind) -> Option<Option<Record>> {
 
 /// Whether some order explains the steps; none if the search was given up.
 fn search(steps: &[Step]) -> Option<bool> {
-    let mut been: BTreeSet<(Vec<u64>, Option<Record>)> = BTreeSet::new();
+    let mut visited: BTreeSet<(Vec<u64>, Option<Record>)> = BTreeSet::new();
     let words = steps.len().div_ceil(64);
     let mut stack: Vec<(Vec<u64>, Option<Record>)> = vec![(vec![0; words], None)];
-    let mut looked = 0;
+    let mut tried = 0;
     while let Some((done, record)) = stack.pop() {
         let is_done = |at: usize| done[at / 64] & (1 << (at % 64)) != 0;
         let open = |at: &usize| !is_done(*at);
@@ -268,14 +268,14 @@ fn search(steps: &[Step]) -> Option<bool> {
             if steps[at].begun > first_end {
                 continue;
             }
-            looked += 1;
-            if looked > STEPS_MAX {
+            tried += 1;
+            if tried > STEPS_MAX {
                 return None;
             }
             if let Some(next) = after(&record, &steps[at].kind) {
                 let mut done = done.clone();
                 done[at / 64] |= 1 << (at % 64);
-                if been.insert((done.clone(), next.clone())) {
+                if visited.insert((done.clone(), next.clone())) {
                     stack.push((done, next));
                 }
             }
@@ -318,9 +318,9 @@ mod tests {
     fn a_stale_read_is_not_linearizable() {
         let steps = [at(0, 1, 2, create(Some(1))), at(1, 3, 4, update(1, "two", Some(2))), at(2, 5, 6, read(1, "one"))];
         assert_eq!(search(&steps), Some(false));
-        let beside =
+        let concurrent =
             [at(0, 1, 2, create(Some(1))), at(1, 3, 6, update(1, "two", Some(2))), at(2, 4, 5, read(1, "one"))];
-        assert_eq!(search(&beside), Some(true), "a read during the update may see the old version");
+        assert_eq!(search(&concurrent), Some(true), "a read during the update may see the old version");
     }
 
     #[test]

@@ -21,7 +21,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut expected: BTreeMap<GroupId, Linked> = BTreeMap::new();
     for (id, seen) in newest {
         let Some(link) = case.opened::<Link>(&seen.record) else {
-            found.push((now, format!("link {id} does not open")));
+            found.push((now, format!("link {id} cannot be decrypted")));
             continue;
         };
         if seen.record.header.state != RecordState::Active {
@@ -29,14 +29,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
         for end in link.ends() {
             let Some(home) = case.seen.version_of(end, 1).map(|seen| case.seen.home(seen).0) else {
-                found.push((now, format!("link {id} leads to {end}, and there is none")));
+                found.push((now, format!("link {id} leads to {end}, which does not exist")));
                 continue;
             };
-            let (own, _) = case.seen.home(seen);
-            if home != own {
+            let (link_home, _) = case.seen.home(seen);
+            if home != link_home {
                 case.run.trace.mark("a link to a record of another group");
             }
-            expected.entry(own).or_default().insert((id, end));
+            expected.entry(link_home).or_default().insert((id, end));
             expected.entry(home).or_default().insert((end, id));
         }
     }
@@ -45,10 +45,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let (expected, linked) = (expected.get(&replica.group).unwrap_or(&none), &replica.holds.linked);
         let (node, group) = (replica.node, replica.group);
         if let Some((one, other)) = expected.difference(linked).next() {
-            found.push((now, format!("{group} on node {node}: {one} does not know {other}, which is linked with it")));
+            found.push((now, format!("{group} on node {node}: {one} has no reference to the linked {other}")));
         }
         if let Some((one, other)) = linked.difference(expected).next() {
-            found.push((now, format!("{group} on node {node}: {one} knows {other}, which is linked with it no more")));
+            found.push((now, format!("{group} on node {node}: {one} still refers to the unlinked {other}")));
         }
     }
     found

@@ -53,7 +53,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if timed && ended > latest {
             found.push((
                 operation.begun_ms,
-                format!("{} {number} was told nothing by {latest} ms", operation.call.name()),
+                format!("{} {number} got no response by {latest} ms", operation.call.name()),
             ));
         }
     }
@@ -68,13 +68,13 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     {
         found.push((
             fault.at_ms,
-            format!("{voters} were to vote in {}, and {:?} do", replica.group, replica.status.voters),
+            format!("{} should have {voters} voters, but has {:?}", replica.group, replica.status.voters),
         ));
     }
     // The run must have reached a steady state.
     if !case.run.closed {
         let what = format!(
-            "after {} ms all had not come right, {} ms after the last fault",
+            "after {} ms the cluster had not recovered, {} ms after the last fault",
             case.run.trace.now_ms(),
             case.run.world.calm_ms
         );

@@ -124,7 +124,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
     let keyring = match keyring().with(seen.data_keys.values()) {
         Ok(keyring) => keyring,
         Err(error) => {
-            let what = format!("a key of data does not open: {error}");
+            let what = format!("a data encryption key cannot be unwrapped: {error}");
             return vec![Violation { promise: "Sealed", at_ms: run.trace.now_ms(), what }];
         }
     };

@@ -13,7 +13,7 @@ use crate::history::{Answer, Call};
 use crate::workload::regulars::Passport;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
-    let issued = Vec::from_iter(case.operations.iter().filter_map(|it| match (&it.call, &it.ended) {
+    let issued_passports = Vec::from_iter(case.operations.iter().filter_map(|it| match (&it.call, &it.ended) {
         (Call::Issue { document }, Some((_, at_ms, Ok(_)))) => Some((document, *at_ms)),
         _ => None,
     }));
@@ -24,12 +24,12 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         let Some(event) = case.evidence.of_primary(operation) else { continue };
         let before_ms = known_before_ms(case, operation, event.leaf.header.node);
-        for (place, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
+        for (traveller_index, (presented, reported)) in (0u16..).zip(message.travellers.iter().zip(&answer.travellers)) {
             let is_known =
-                issued.iter().any(|(document, at_ms)| **document == presented.document && *at_ms < before_ms);
+                issued_passports.iter().any(|(document, at_ms)| **document == presented.document && *at_ms < before_ms);
             let bad = Passport::of(&presented.document).filter(|it| is_known && *it != Passport::Valid);
             let is_unchecked = reported.document.as_ref().is_some_and(|it| it.state == "unchecked");
-            let mut wrong = Vec::from_iter(is_unchecked.then(|| misuse(case, answer, event, place)).flatten());
+            let mut wrong = Vec::from_iter(is_unchecked.then(|| misuse(case, answer, event, traveller_index)).flatten());
             let is_unfinished = answer.advice != "go" && (answer.partial || reported.document.is_none());
             match bad {
                 None => {}
@@ -39,7 +39,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 Some(Passport::Borrowed) if event.is_decided_offline() && !is_unchecked => {}
                 Some(passport) if event.is_decided_offline() || (is_unchecked && passport == Passport::Borrowed) => {
                     case.run.trace.mark("a bad passport was left to a later check");
-                    let is_missed = case.run.closed && !is_found_later(case, event, place);
+                    let is_missed = case.run.closed && !is_found_later(case, event, traveller_index);
                     wrong.extend(is_missed.then_some("passed unchecked, and was never found"));
                 }
                 Some(_) => wrong.push("passed, although it is stolen or borrowed"),
@@ -53,8 +53,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 
 /// For an answer that left an issuer record unchecked, describes the first condition of the exception that it breaks.
 /// None if it meets them all.
-fn misuse(case: &Case<'_>, answer: &v1::InspectResponse, event: &Event, place: u16) -> Option<&'static str> {
-    let line = format!("traveller {}: issuer record not checked", place + 1);
+fn misuse(case: &Case<'_>, answer: &v1::InspectResponse, event: &Event, traveller_index: u16) -> Option<&'static str> {
+    let line = format!("traveller {}: issuer record not checked", traveller_index + 1);
     let conditions = [
         (case.run.world.sharded.as_ref().is_some_and(|it| !it.requires_issuer_record), "must not be left unchecked"),
         (answer.unchecked.contains(&line), "is unchecked, and the answer does not say so"),
@@ -63,8 +63,8 @@ fn misuse(case: &Case<'_>, answer: &v1::InspectResponse, event: &Event, place: u
     conditions.into_iter().find(|(is_met, _)| !is_met).map(|(_, what)| what)
 }
 
-fn is_found_later(case: &Case<'_>, answer: &Event, place: u16) -> bool {
+fn is_found_later(case: &Case<'_>, answer: &Event, traveller_index: u16) -> bool {
     let mut late =
         case.evidence.events().filter(|it| it.group == answer.group).filter_map(|it| it.payload.late.as_ref());
-    late.any(|late| late.answer == answer.leaf.index && late_documents(late).any(|(whose, _)| *whose == place))
+    late.any(|late| late.answer == answer.leaf.index && late_documents(late).any(|(traveller, _)| *traveller == traveller_index))
 }

@@ -35,7 +35,7 @@ use crate::workload::PURPOSE;
 struct Expected<'a> {
     labels: &'a Labels,
     hit: Option<Match>,
-    meant: bool,
+    must_be_hit: bool,
     /// Whether a lane shows it to an officer who may not see its record.
     for_every_lane: bool,
 }
@@ -63,16 +63,16 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let tables = tables();
     let mut records: BTreeMap<RecordId, Vec<Version<'_>>> = BTreeMap::new();
-    let mut places = BTreeMap::new();
+    let mut score_indexes = BTreeMap::new();
     for (at, ((id, number), seen)) in case.seen.versions.iter().enumerate() {
         let lookout = case.lookouts.get(&(*id, *number));
         if lookout.is_none() {
-            found.push((0, format!("version {number} of {id} does not open")));
+            found.push((0, format!("version {number} of {id} cannot be decrypted")));
         }
         let scored = lookout.map(|it| Lookout { remarks: Default::default(), action: Action::Refer, ..it.clone() });
         let at = scored
             .and_then(|it| model::base::codec::encode(&it).ok())
-            .map_or(at, |key| *places.entry(key).or_insert(at));
+            .map_or(at, |key| *score_indexes.entry(key).or_insert(at));
         let in_force = seen.record.header.state == RecordState::Active;
         let content = lookout.filter(|_| in_force).map(|lookout| {
             let prepared = PreparedRecord::new(lookout, &tables);
@@ -109,10 +109,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let groups = case.run.world.groups().into_iter().filter(|it| it.is_records() && !gone.contains(it)).count();
         // An answer may also be partial because it lacks an added group, or because none of the replicas that it read
         // had a slot that was moving.
-        let says_so = !case.seen.adoptions.is_empty() && event.payload.partial.is_some();
-        if answer.partial != (positions.len() < groups || says_so) {
+        let lacks_moving_slot = !case.seen.adoptions.is_empty() && event.payload.partial.is_some();
+        if answer.partial != (positions.len() < groups || lacks_moving_slot) {
             let what =
-                format!("answer {number} says partial={}, it stands on {} groups", answer.partial, positions.len());
+                format!("answer {number} says partial={}, but read {} groups", answer.partial, positions.len());
             found.push((operation.begun_ms, what));
         }
         if message.freshness == "linearizable" {
@@ -121,21 +121,21 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 before().find(|(_, it, _)| !positions.contains_key(it) && !gone.contains(it))
             {
                 let what =
-                    format!("linearizable answer {number} does not stand on {group}, whose {index} was acknowledged");
+                    format!("linearizable answer {number} did not read {group}, whose entry {index} was acknowledged");
                 found.push((operation.begun_ms, what));
             }
             for (group, applied) in &positions {
                 let known = case.seen.applied_before(*group, operation.begun_ms);
                 if let Some((at, index)) = known.filter(|(_, index)| index > applied) {
                     let what = format!(
-                        "linearizable answer {number} stands on entry {applied} of {group}, {index} was applied at {at} ms"
+                        "linearizable answer {number} read up to entry {applied} of {group}, {index} was applied at {at} ms"
                     );
                     found.push((operation.begun_ms, what));
                 }
                 let most = before().filter(|(_, of, _)| of == group).map(|(_, _, index)| *index).max().unwrap_or(0);
                 if most > *applied {
                     let what = format!(
-                        "linearizable answer {number} stands on entry {applied} of {group}, {most} was acknowledged"
+                        "linearizable answer {number} read up to entry {applied} of {group}, {most} was acknowledged"
                     );
                     found.push((operation.begun_ms, what));
                 }
@@ -155,27 +155,27 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let inspected = matches!(operation.call, Call::Inspect { .. });
         let at_the_lane = case.run.world.gated && function_of(operation) == Some(Function::PrimaryQuery);
         // By weighing, the versions current at that time, with their thresholds.
-        let mut there: BTreeMap<Weighing, Vec<(RecordId, &Version<'_>, Score)>> = BTreeMap::new();
+        let mut by_weighing: BTreeMap<Weighing, Vec<(RecordId, &Version<'_>, Score)>> = BTreeMap::new();
         for (id, versions) in &records {
             let then = versions.iter().rev().find(|version| case.seen.has(&positions, version.seen));
-            let is_sought = |version: &&Version<'_>| {
+            let is_searched = |version: &&Version<'_>| {
                 version.content.is_some() && (version.on_primary || !(at_the_lane || inspected))
             };
-            if let Some(version) = then.filter(is_sought) {
+            if let Some(version) = then.filter(is_searched) {
                 let (weighing, threshold) = policies.hold(version.list.as_ref(), &purpose);
-                there.entry(weighing).or_default().push((*id, version, threshold));
+                by_weighing.entry(weighing).or_default().push((*id, version, threshold));
             }
         }
         let request = v1::ScreenRequest { freshness: String::new(), limit: 0, threshold: None, ..message.clone() };
         let request = request.encode_to_vec();
         let mut all: BTreeMap<RecordId, Expected<'_>> = BTreeMap::new();
-        for (weighing, versions) in there {
+        for (weighing, versions) in by_weighing {
             let known =
                 scores.entry((request.clone(), weighing)).or_insert_with(|| vec![None; case.seen.versions.len()]);
             score(&query, weighing, versions.iter().map(|(_, version, _)| *version), known, &tables);
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
-                let meant = threshold <= THRESHOLD_DEFAULT && must_match(message, lookout);
+                let must_be_hit = threshold <= THRESHOLD_DEFAULT && must_match(message, lookout);
                 let (score, reported, by_default, is_exact, rank) = known[version.at].unwrap_or_default();
                 let threshold = if is_exact { threshold.min(threshold_of_exact(weighing)) } else { threshold };
                 let is_hit = match message.threshold {
@@ -189,10 +189,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                     };
                     Match { id, version: version.number, score: score.parts(), rank: rank.parts(), causes }
                 });
-                if meant || hit.is_some() {
+                if must_be_hit || hit.is_some() {
                     all.insert(
                         id,
-                        Expected { labels: &version.labels, hit, meant, for_every_lane: score >= threshold },
+                        Expected { labels: &version.labels, hit, must_be_hit, for_every_lane: score >= threshold },
                     );
                 }
             }
@@ -211,8 +211,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let mut wrong = Vec::new();
             let seen = || all.iter().filter(|(_, it)| (at_the_lane && it.for_every_lane) || seen(it.labels));
             let matches: Vec<&Match> = seen().flat_map(|(_, it)| &it.hit).collect();
-            let full = matches.len() > query.limit;
-            if answer.more_hits != full {
+            let is_truncated = matches.len() > query.limit;
+            if answer.more_hits != is_truncated {
                 wrong.push(format!("answer {number} says more_hits={} of {} matches", answer.more_hits, matches.len()));
             }
             let expected = severity::expected(matches, query.limit);
@@ -222,15 +222,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                     "answer {number} of node {node} at {positions:?} has {got:?}, expected {expected:?}"
                 ));
             }
-            if let Some((id, _)) = seen().find(|(id, it)| it.meant && !full && got.iter().all(|got| got.0 != **id)) {
-                wrong.push(format!("answer {number}: {id} bears what was asked for, and is not in it: {message:?}"));
+            if let Some((id, _)) = seen().find(|(id, it)| it.must_be_hit && !is_truncated && got.iter().all(|got| got.0 != **id)) {
+                wrong.push(format!("answer {number}: {id} has the queried identifier, but is no hit: {message:?}"));
             }
             wrong
         };
         // Unless the caller sees everything, the answer must match a world without the hidden records, under grants
         // that authorised the call.
-        let all_of_it = !case.run.world.gated || (at_the_lane && message.threshold.is_none());
-        let wrong = if all_of_it {
+        let sees_everything = !case.run.world.gated || (at_the_lane && message.threshold.is_none());
+        let wrong = if sees_everything {
             compare(&|_| true)
         } else if event.is_decided_offline() {
             compare(&|_| false)
@@ -290,8 +290,8 @@ fn must_match(request: &v1::ScreenRequest, lookout: &Lookout) -> bool {
     let by_number = lookout.documents.iter().any(|document| same(&document.number, &request.document))
         || lookout.plates.iter().any(|plate| same(&plate.number, &request.plate))
         || lookout.registrations.iter().any(|it| same(&it.number, &request.registration));
-    let alone = v1::ScreenRequest { name: request.name.clone(), ..Default::default() };
-    let only_named = v1::ScreenRequest { freshness: String::new(), limit: 0, ..request.clone() } == alone;
+    let name_only = v1::ScreenRequest { name: request.name.clone(), ..Default::default() };
+    let only_named = v1::ScreenRequest { freshness: String::new(), limit: 0, ..request.clone() } == name_only;
     by_number || (only_named && lookout.names.first().is_some_and(|name| same(&name.full, &request.name)))
 }
 

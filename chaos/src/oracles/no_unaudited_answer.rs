@@ -32,7 +32,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 found.push((*ended_ms, what));
             }
             Some(event) if !fits(event, &held.body) => {
-                found.push((*ended_ms, format!("answer {number} is not the one that its event tells of")));
+                found.push((*ended_ms, format!("answer {number} does not match the digest in its event")));
             }
             Some(event) if told(event.group) != held.group => {
                 let what =
@@ -114,7 +114,7 @@ fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
         }
         if let Some(earlier) = newest.filter(|earlier| earlier.index > answer.index) {
             let what = format!(
-                "answer {} has event {}, and answer {} had {} before it was asked for",
+                "answer {} has event {}, but the earlier answer {} has the later event {}",
                 answer.number, answer.index, earlier.number, earlier.index
             );
             found.push((answer.ended_ms, what));

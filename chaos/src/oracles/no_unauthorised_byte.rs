@@ -48,20 +48,20 @@ fn allowed(case: &Case<'_>, operation: &Operation) -> Option<String> {
     let user = UserId::new(&operation.user).ok()?;
     let at = decided_at(case, operation);
     let moments = case.privileges.of_call(case, operation);
-    let open = |moment: &&super::privileges::Moment| moment.denial_reasons(&operation.user, function, at).is_empty();
+    let is_allowed = |moment: &&super::privileges::Moment| moment.denial_reasons(&operation.user, function, at).is_empty();
     // An offline port (an island) keeps its own sessions, so the directory need not have one for its answers.
     if moments
         .iter()
-        .filter(open)
+        .filter(is_allowed)
         .any(|moment| moment.has_session(&user) || case.evidence.is_decided_offline(operation))
     {
         return None;
     }
-    let why: Vec<String> = match moments.iter().find(open) {
+    let why: Vec<String> = match moments.iter().find(is_allowed) {
         Some(_) => vec!["no session".into()],
         None => moments.last().map(|moment| moment.denial_reasons(&operation.user, function, at)).unwrap_or_default(),
     };
-    Some(format!("it was answered, and {function} was shut to him all the time: {}", why.join(", ")))
+    Some(format!("it was answered, although the caller never had access to {function}: {}", why.join(", ")))
 }
 
 /// The labels of a version of a record.
@@ -87,17 +87,17 @@ fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
         let labels = labels(case, id, version)?;
         (!sees(&possible_grants, &labels)).then_some(id)
     };
-    let whole = |records: &[v1::LookoutRecord]| -> Vec<String> {
+    let leaks = |records: &[v1::LookoutRecord]| -> Vec<String> {
         let shown = records.iter().filter_map(|record| hidden(&record.id, record.version));
-        shown.map(|id| format!("it shows {id}, which is hidden from him")).collect()
+        shown.map(|id| format!("it shows {id}, which is hidden from the caller")).collect()
     };
     match answer {
-        Answer::Record(record) => whole(std::slice::from_ref(record)),
-        Answer::Listed(answer) => whole(&answer.lookouts),
-        Answer::Versions(answer) => whole(&answer.versions),
+        Answer::Record(record) => leaks(std::slice::from_ref(record)),
+        Answer::Listed(answer) => leaks(&answer.lookouts),
+        Answer::Versions(answer) => leaks(&answer.versions),
         Answer::Walked(answer) => {
             let shown = answer.nodes.iter().filter_map(|node| hidden(&node.id, node.version));
-            shown.map(|id| format!("it leads to {id}, which is hidden from him")).collect()
+            shown.map(|id| format!("it leads to {id}, which is hidden from the caller")).collect()
         }
         Answer::Screened(_) | Answer::Inspected(_) => {
             let screenings = operation.screenings();
@@ -105,7 +105,7 @@ fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
             let hidden: Vec<&v1::Hit> = hits.filter(|hit| hidden(&hit.id, hit.version).is_some()).collect();
             let at_the_lane = function_of(operation) == Some(model::access::function::Function::PrimaryQuery);
             let more = hidden.iter().filter(|hit| !at_the_lane || !is_minimal(hit));
-            more.map(|hit| format!("it shows more of {} than he may see", hit.id)).collect()
+            more.map(|hit| format!("it shows more of {} than the caller may see", hit.id)).collect()
         }
         Answer::Changed(change) => {
             let by_id = matches!(&operation.call, Call::Update { .. } | Call::Remove { .. } | Call::Advance { .. });
@@ -117,7 +117,7 @@ fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
                 .filter(|labels| !sees(&possible_grants, labels));
             hidden
                 .filter(|_| by_id)
-                .map(|_| format!("it changed {}, which is hidden from him", change.id))
+                .map(|_| format!("it changed {}, which is hidden from the caller", change.id))
                 .into_iter()
                 .collect()
         }
@@ -161,15 +161,15 @@ fn hidden_record_leak(case: &Case<'_>, operation: &Operation) -> Option<String> 
         _ => return None,
     };
     let (error, id) = (operation.error()?, id.parse::<RecordId>().ok()?);
-    let there = labels_of(case, id);
-    if there.is_some_and(|labels| sees(&possible_grants(case, operation), &labels)) {
+    let stored_labels = labels_of(case, id);
+    if stored_labels.is_some_and(|labels| sees(&possible_grants(case, operation), &labels)) {
         return None;
     }
-    let tells = REVEALING_DENIALS.iter().any(|denial| denial.code() == error.code) || error.code == "stale-version";
+    let reveals_record = REVEALING_DENIALS.iter().any(|denial| denial.code() == error.code) || error.code == "stale-version";
     let missing = error.code == "no-record-available";
-    let otherwise = missing && (error.text != "no record available" || error.field.is_some());
-    (tells || otherwise)
-        .then(|| format!("of {id}, which is hidden from him, he is told {}: {}", error.code, error.text))
+    let differs_from_missing = missing && (error.text != "no record available" || error.field.is_some());
+    (reveals_record || differs_from_missing)
+        .then(|| format!("the error reveals the hidden record {id}: {}: {}", error.code, error.text))
 }
 
 /// At the end, the general index has no level 4 record and the level 4 index has no other, so that no level 4 term is
@@ -190,7 +190,7 @@ fn compartments(case: &Case<'_>) -> Findings {
                 case.run.indexes.get(&replica.node).and_then(|indexes| indexes.get(&labels)).copied().unwrap_or(0.0);
             if held != expected as f64 {
                 let what = format!(
-                    "the index {index} of {} on node {} holds {held} records, {expected} are to be in it",
+                    "the index {index} of {} on node {} holds {held} records, but should hold {expected}",
                     replica.group, replica.node
                 );
                 found.push((case.run.trace.now_ms(), what));
@@ -204,26 +204,26 @@ fn compartments(case: &Case<'_>) -> Findings {
 /// floor), or is more than two seconds of log time old.
 fn outdated(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    let mut looked: BTreeSet<(GroupId, u64)> = BTreeSet::new();
+    let mut checked: BTreeSet<(GroupId, u64)> = BTreeSet::new();
     for ((id, version), seen) in &case.seen.versions {
-        if !looked.insert((seen.group, seen.index)) {
+        if !checked.insert((seen.group, seen.index)) {
             continue;
         }
         let Some((caller, decision, proposed)) = case.seen.decided(seen.group, seen.index) else { continue };
         let age = proposed.since(decision.made_at);
         if age > DECISION_VALID_MS {
             let what = format!(
-                "{}, entry {}: version {version} of {id} was decided on {age} ms before",
+                "{}, entry {}: version {version} of {id} was authorised {age} ms earlier",
                 seen.group, seen.index
             );
             found.push((case.run.trace.now_ms(), what));
         }
-        for (party, made_on) in asked_of(caller, decision) {
+        for (party, epoch) in asked_of(caller, decision) {
             let floors = case.seen.floors.get(&(seen.group, keys::floor(&party)));
-            let below = floors.into_iter().flatten().find(|(floor, since)| **since < seen.index && made_on < **floor);
+            let below = floors.into_iter().flatten().find(|(floor, since)| **since < seen.index && epoch < **floor);
             if let Some((floor, since)) = below {
                 let what = format!(
-                    "{}, entry {}: version {version} of {id} was decided on {made_on} of {party:?}, whose floor was {floor} since \
+                    "{}, entry {}: version {version} of {id} was authorised at epoch {epoch} of {party:?}, whose floor was {floor} since \
                      entry {since}",
                     seen.group, seen.index
                 );

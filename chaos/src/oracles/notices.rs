@@ -111,8 +111,8 @@ fn missing_notices(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             }
             let is_notified = mailboxes.values().filter(|mailbox| mailbox.owner == *owner).any(|mailbox| {
                 // A full mailbox drops its oldest notice.
-                let is_cut = mailbox.posted > mailbox.notices.len() as u64;
-                is_cut
+                let has_dropped_notices = mailbox.posted > mailbox.notices.len() as u64;
+                has_dropped_notices
                     || mailbox
                         .notices
                         .iter()
@@ -122,7 +122,7 @@ fn missing_notices(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             // Notices do not move with their slot, and are deleted with their group.
             let first = GroupId::Records(id.slot().0 % case.run.world.records_groups);
             if !is_notified && !case.seen.was_in_a_group_removed_after(id.slot(), first, operation.begun_ms) {
-                let what = format!("answer {number} met {id}, and nobody told {owner}, who wished to hear of it");
+                let what = format!("answer {number} matched {id}, but its owner {owner} got no notice");
                 found.push((operation.begun_ms, what));
             }
         }

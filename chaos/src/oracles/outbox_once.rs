@@ -28,14 +28,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let before = before.filter(|_| case.seen.version_of(at.0, at.1).is_some());
             if let Some(before) = before.or(again) {
                 let what =
-                    format!("version {} of {} is told of by leaves {before} and {}", at.1, at.0, event.leaf.index);
+                    format!("version {} of {} is recorded twice, in leaves {before} and {}", at.1, at.0, event.leaf.index);
                 found.push((end, what));
             }
         }
     }
     for (id, version) in case.seen.versions.keys().chain(case.seen.other_records.keys()) {
         if !leaves.contains_key(&(*id, *version)) {
-            found.push((end, format!("no leaf tells of version {version} of {id}")));
+            found.push((end, format!("no audit event records version {version} of {id}")));
         }
     }
     for replica in case.run.replicas.iter().filter(|replica| replica.outbox > 0) {

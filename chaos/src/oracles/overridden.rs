@@ -40,7 +40,7 @@ impl<'a> Overrides<'a> {
                     let of = by_lookout.entry(header.lookout).or_default().entry(*id).or_default();
                     of.push(DecryptedOverride { seen, content });
                 }
-                None => found.push((0, format!("override {id} does not open"))),
+                None => found.push((0, format!("override {id} cannot be decrypted"))),
             }
         }
         Self(by_lookout)
@@ -76,7 +76,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let id = change.id.parse::<OverrideId>().unwrap_or_default();
         match case.seen.overrides.get(&(id, change.version)) {
             Some(seen) => acknowledged.push((*order, seen)),
-            None => found.push((*at, format!("call {number} was told of override {id}, and no replica has it"))),
+            None => found.push((*at, format!("call {number} returned override {id}, but no replica has it"))),
         }
     }
     for (number, operation) in case.operations.iter().enumerate() {
@@ -110,7 +110,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             answer.hits.iter().chain(&answer.possible).map(|hit| hit.overridden.is_some()).collect();
         let in_event: Vec<bool> = event.payload.results.iter().map(|result| result.overridden).collect();
         if in_answer != in_event {
-            wrong(format!("its event says {in_event:?} of what is overridden, it says {in_answer:?}"));
+            wrong(format!("the overridden flags are {in_event:?} in its event, but it has {in_answer:?}"));
         }
     }
     found

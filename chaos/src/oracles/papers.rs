@@ -18,7 +18,7 @@ const VISA_REVOKED: &str = "visa-revoked";
 const OPEN_OVERSTAY: &str = "open-overstay";
 
 /// An inspection that was answered.
-struct Told<'a> {
+struct Inspection<'a> {
     node: u64,
     ended_ms: u64,
     /// What was acknowledged before this time has reached a connected node.
@@ -26,7 +26,7 @@ struct Told<'a> {
     words: &'a [String],
 }
 
-impl Told<'_> {
+impl Inspection<'_> {
     fn has(&self, word: &str) -> bool {
         self.words.iter().any(|it| it == word)
     }
@@ -37,11 +37,11 @@ fn answered(operation: &Operation) -> Option<(u64, &Answer)> {
     Some((*at_ms, result.as_ref().ok()?))
 }
 
-fn inspections<'a>(case: &'a Case<'_>, name: &str) -> Vec<Told<'a>> {
+fn inspections<'a>(case: &'a Case<'_>, name: &str) -> Vec<Inspection<'a>> {
     let (wanted, mut all) = (call(INSPECT, name), Vec::new());
     for operation in case.operations.iter().filter(|it| it.call == wanted) {
         if let (Some((ended_ms, Answer::Words(words))), Some(node)) = (answered(operation), operation.node) {
-            all.push(Told { node, ended_ms, known_ms: known_before_ms(case, operation, node), words });
+            all.push(Inspection { node, ended_ms, known_ms: known_before_ms(case, operation, node), words });
         }
     }
     all
@@ -58,34 +58,34 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     if !is_in(&run.world) {
         return found;
     }
-    let mut wrong = |told: &Told<'_>, name: &str, what: &str| {
-        found.push((told.ended_ms, format!("node {} {what} for {name}: {:?}", told.node, told.words)));
+    let mut wrong = |inspection: &Inspection<'_>, name: &str, what: &str| {
+        found.push((inspection.ended_ms, format!("node {} {what} for {name}: {:?}", inspection.node, inspection.words)));
     };
     let (all, revoked_ms) = (inspections(case, REVOKED), entered_ms(case, REVOKED));
-    for told in &all {
-        let reported = |it: &Told<'_>| it.node == told.node && it.has(VISA_REVOKED) && it.ended_ms < told.known_ms;
-        let must_know = all.iter().any(reported) || (!run.world.is_port(told.node) && revoked_ms < told.known_ms);
-        if told.has(VISA_REVOKED) {
-            run.trace.mark(if told.has(GAP) { REFERRED_WITH_A_GAP } else { REFERRED });
-        } else if told.has("go") && (must_know || (!told.has(GAP) && revoked_ms < told.known_ms)) {
-            wrong(told, REVOKED, "missed a revoked visa");
+    for inspection in &all {
+        let reported = |it: &Inspection<'_>| it.node == inspection.node && it.has(VISA_REVOKED) && it.ended_ms < inspection.known_ms;
+        let must_know = all.iter().any(reported) || (!run.world.is_port(inspection.node) && revoked_ms < inspection.known_ms);
+        if inspection.has(VISA_REVOKED) {
+            run.trace.mark(if inspection.has(GAP) { REFERRED_WITH_A_GAP } else { REFERRED });
+        } else if inspection.has("go") && (must_know || (!inspection.has(GAP) && revoked_ms < inspection.known_ms)) {
+            wrong(inspection, REVOKED, "missed a revoked visa");
         }
     }
     for (name, reason, is_due, mark) in
         [(REISSUED, VISA_REVOKED, false, SUPERSEDED), (OVERSTAYER, OPEN_OVERSTAY, true, OVERSTAY_FOUND)]
     {
         let since_ms = entered_ms(case, name);
-        for told in inspections(case, name).iter().filter(|it| since_ms < it.known_ms && !it.has(GAP)) {
-            if told.has(reason) == is_due {
+        for inspection in inspections(case, name).iter().filter(|it| since_ms < it.known_ms && !it.has(GAP)) {
+            if inspection.has(reason) == is_due {
                 run.trace.mark(mark);
             } else {
-                wrong(told, name, if is_due { "missed an overstay" } else { "ignored a later visa" });
+                wrong(inspection, name, if is_due { "missed an overstay" } else { "ignored a later visa" });
             }
         }
     }
     for name in TWINS {
-        for told in inspections(case, name).iter().filter(|it| it.has(VISA_REVOKED) || it.has(OPEN_OVERSTAY)) {
-            wrong(told, name, "reported a twin's record");
+        for inspection in inspections(case, name).iter().filter(|it| it.has(VISA_REVOKED) || it.has(OPEN_OVERSTAY)) {
+            wrong(inspection, name, "reported a twin's record");
         }
     }
     found

@@ -99,16 +99,16 @@ fn histories(case: &Case<'_>) -> Findings {
         let (Call::Inspect { message }, Some(Answer::Inspected(answer))) = (&operation.call, operation.answer()) else {
             continue;
         };
-        let is_whole = !answer.partial && !answer.unchecked.iter().any(|line| line.contains("history"));
-        let Some(event) = case.evidence.of_primary(operation).filter(|it| is_whole && !it.is_decided_offline()) else {
+        let is_complete = !answer.partial && !answer.unchecked.iter().any(|line| line.contains("history"));
+        let Some(event) = case.evidence.of_primary(operation).filter(|it| is_complete && !it.is_decided_offline()) else {
             continue;
         };
         let before_ms = known_before_ms(case, operation, event.leaf.header.node);
         for (presented, reported) in message.travellers.iter().zip(&answer.travellers) {
             let due = crossings.values().filter(|(of, at_ms)| *of == presented.document && *at_ms < before_ms).count();
-            let is_own =
+            let is_of_traveller =
                 |it: &&v1::CrossingRecord| crossings.get(&it.id).is_some_and(|(of, _)| *of == presented.document);
-            let shown = Vec::from_iter(reported.crossings.iter().filter(is_own));
+            let shown = Vec::from_iter(reported.crossings.iter().filter(is_of_traveller));
             if shown.len() < due.min(CROSSINGS_AT_THE_LANE_MAX) {
                 let what =
                     format!("inspection {number} shows {} of {due} crossings of {}", shown.len(), presented.document);

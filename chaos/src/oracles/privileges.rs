@@ -143,8 +143,8 @@ impl Privileges {
             .values()
             .flatten()
             .filter(|(from, to)| *from <= ended && operation.begun_ms <= to + CLOCK_WRONG_MS);
-        let blind: u64 = suspensions.map(|(from, to)| to - from).sum();
-        self.between(operation.begun_ms.saturating_sub(DECISION_VALID_MS + SLACK_MS + blind), ended)
+        let suspended_ms: u64 = suspensions.map(|(from, to)| to - from).sum();
+        self.between(operation.begun_ms.saturating_sub(DECISION_VALID_MS + SLACK_MS + suspended_ms), ended)
     }
 }
 
@@ -206,8 +206,8 @@ impl Moment {
     /// Whether a user has a valid session.
     pub fn has_session(&self, user: &UserId) -> bool {
         let epoch = self.account(user.as_str()).map(|account| account.profile.epoch);
-        let own = |session: &&Session| session.user == *user;
-        self.sessions.iter().filter(own).any(|session| Some(session.epoch) == epoch && !session.locked)
+        let is_of_user = |session: &&Session| session.user == *user;
+        self.sessions.iter().filter(is_of_user).any(|session| Some(session.epoch) == epoch && !session.locked)
     }
 
     /// A user's visibility grants for a function at a time.

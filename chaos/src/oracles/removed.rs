@@ -42,7 +42,7 @@ fn uncovered(case: &Case<'_>) -> Findings {
             let all = SlotSet::all();
             let lacking = all.iter().find(|slot| GroupId::Records(slot.0 % founded) == group && !is_adopted(*slot));
             let what =
-                |slot: u16| format!("answer {number} at {positions:?} lacks slot {slot} of {group}, and seems whole");
+                |slot: u16| format!("answer {number} at {positions:?} lacks slot {slot} of {group}, yet is not partial");
             found.extend(lacking.map(|slot| (operation.begun_ms, what(slot.0))));
         }
     }

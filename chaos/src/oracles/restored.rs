@@ -104,7 +104,7 @@ fn judged(case: &Case<'_>) -> Judged {
 
 fn lost_no_event(plan: &Plan) -> Judged {
     let lost = plan.may_be_lost.iter().find(|sentence| sentence.contains("lost on their way"));
-    lost.map_or(Ok(()), |lost| Err(format!("of one moment: {lost}").into()))
+    lost.map_or(Ok(()), |lost| Err(format!("a point-in-time restore lost events: {lost}").into()))
 }
 
 /// Whether a backup says that it needs others: those of other nodes, or of groups that its node backs up separately.
@@ -143,12 +143,12 @@ pub(super) fn restore_moment(case: &Case<'_>, found: &Found, all: &[Found]) -> J
         return Ok(Some(restore(&manifest.groups.keys().map(|group| (*group, found.clone())).collect())??));
     }
     let written_ms = |digest| case.run.backup_stores.values().map(|store| store.written_ms(digest)).max();
-    let mut then = all.to_vec();
-    then.retain_mut(|other| {
+    let mut backups_at_the_time = all.to_vec();
+    backups_at_the_time.retain_mut(|other| {
         other.chain.0.retain(|(digest, _)| written_ms(*digest) <= written_ms(*last));
         other.chain.last().is_some_and(|(_, it)| case.run.world.sharded.is_some() || it.node == manifest.node)
     });
-    let picks = pick(&then, &wish())?;
+    let picks = pick(&backups_at_the_time, &wish())?;
     match restore(&picks)? {
         Err(error) if is_refused_for_backup_times(case, &picks, &error) => Ok(None),
         restored => Ok(Some(restored?)),
@@ -230,7 +230,7 @@ fn check_outboxes_resume(restored: &Restoring) -> Judged {
     };
     match lanes.into_iter().find(is_stuck) {
         Some((lane, (cursor, posted, waiting))) => {
-            Err(format!("{lane:?} was taken up to {cursor} and posted up to {posted}; {waiting:?} wait").into())
+            Err(format!("{lane:?} was received up to {cursor} and posted up to {posted}; {waiting:?} wait").into())
         }
         None => Ok(()),
     }

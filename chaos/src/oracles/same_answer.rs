@@ -72,7 +72,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let key = (query, by, (answer.policy_version, passed), event.positions());
         let (first, body) = *known.entry(key).or_insert((held.operation, &held.body));
         if body != held.body {
-            found.push((operation.begun_ms, format!("answers {first} and {} to one question differ", held.operation)));
+            found.push((operation.begun_ms, format!("answers {first} and {} to one query differ", held.operation)));
         }
     }
     found

@@ -26,13 +26,13 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let Some(last) = case.seen.stored.get(&(*id, *number)) else { continue };
         let header = &first.record.header;
         if *header != last.header {
-            found.push((now, format!("version {number} of {id} is no longer what it was")));
+            found.push((now, format!("version {number} of {id} has a changed header")));
             continue;
         }
         let open = |sealed| case.keyring.open(Scope::Record(header.dataset, *id), sealed);
         match (open(&first.record.sealed), open(&last.sealed)) {
             (Ok(first), Ok(last)) if first == last => {}
-            (Ok(_), Ok(_)) => found.push((now, format!("version {number} of {id} was sealed anew as something else"))),
+            (Ok(_), Ok(_)) => found.push((now, format!("version {number} of {id} changed when it was re-encrypted"))),
             (Err(error), _) | (_, Err(error)) => found.push((now, format!("version {number} of {id}: {error}"))),
         }
         if first.record.sealed != last.sealed {
@@ -44,7 +44,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         case.run.trace.mark("earlier root key needed no more");
     }
     for key in case.seen.data_keys.values().filter(|key| key.wrapped.key < oldest) {
-        found.push((now, format!("key {} of data is lost with root key {}", key.id, key.wrapped.key)));
+        found.push((now, format!("data key {} is still wrapped by the retired root key {}", key.id, key.wrapped.key)));
     }
     let (mut before, signatures) = (None, signatures(case));
     for ((group, index), stored) in &case.seen.leaves {
@@ -52,7 +52,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let (Ok(leaf), Some(payload)) = (stored.open(*index), &stored.payload) else { continue };
         let other = before.replace(leaf.header.id).filter(|other| *other != leaf.header.id);
         if other.is_some_and(|other| case.keyring.open(Scope::Event(other), payload).is_ok()) {
-            found.push((now, format!("{group}: the payload of event {index} opens as that of the event before it")));
+            found.push((now, format!("{group}: the payload of event {index} decrypts with the previous event's key")));
         }
         // An event whose month had no key yet is encrypted under the root key, which has no bucket.
         let (under, expected) = (case.keyring.bucket(payload.key), bucket_of(case, stored, &leaf));
@@ -63,7 +63,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         if let Some((under, expected)) = under.zip(expected).filter(is_wrong) {
             let (header, at_ms) = (&leaf.header, leaf.header.at_ms as i64 - EPOCH_MS as i64);
             let event = format!("event {index} ({:?} of node {} at {at_ms} ms)", header.kind(), header.node);
-            found.push((now, format!("{group}: {event} is sealed with {under}, and belongs to {expected}")));
+            found.push((now, format!("{group}: {event} is encrypted under {under}, but belongs to {expected}")));
         }
     }
     found

@@ -43,11 +43,11 @@ fn code(operation: &Operation) -> Option<u64> {
 
 /// Codes that were accepted twice.
 fn codes_accepted_twice(case: &Case<'_>) -> Findings {
-    let mut taken: BTreeMap<u64, usize> = BTreeMap::new();
+    let mut accepted: BTreeMap<u64, usize> = BTreeMap::new();
     let mut found = Vec::new();
     for (number, operation) in case.operations.iter().enumerate() {
         let Some(step) = code(operation).filter(|_| operation.answer().is_some()) else { continue };
-        if let Some(first) = taken.insert(step, number) {
+        if let Some(first) = accepted.insert(step, number) {
             found.push((operation.begun_ms, format!("log-ons {first} and {number} were let in by one code")));
         }
     }
@@ -67,7 +67,7 @@ fn codes_never_accepted(case: &Case<'_>) -> Findings {
         let refused = |operation: &&Operation| {
             operation.error().is_some_and(|error| error.code == RefusalCode::LogOnRefused.code())
         };
-        if shown.iter().all(refused) && shown.iter().all(|operation| is_good(case, operation, step)) {
+        if shown.iter().all(refused) && shown.iter().all(|operation| must_be_accepted(case, operation, step)) {
             let at = shown.first().map_or(0, |first| first.begun_ms);
             found.push((at, format!("the code of {step} was shown {} times and let nobody in", shown.len())));
         }
@@ -76,24 +76,24 @@ fn codes_never_accepted(case: &Case<'_>) -> Findings {
 }
 
 /// Whether the node that received a code must accept it.
-fn is_good(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
+fn must_be_accepted(case: &Case<'_>, operation: &Operation, step: u64) -> bool {
     let (Call::LogOn { node, .. }, Some((_, ended, _))) = (&operation.call, &operation.ended) else { return false };
     let near = |ms: u64| step_of(UnixMillis(EPOCH_MS + ms)).abs_diff(step) <= WINDOW_STEPS;
-    let is_open = || {
+    let is_unlocked = || {
         let moments = case.seen.privileges.iter().take_while(|moment| moment.at_ms <= *ended);
         let rows = moments.flat_map(|moment| moment.rows.iter().map(move |(key, row)| (moment.at_ms, key, row)));
-        let of_path = rows.filter(|(_, key, _)| key.first() == Some(&0x72));
+        let credential_rows = rows.filter(|(_, key, _)| key.first() == Some(&0x72));
         let read =
             |(at, _, row): (u64, _, &Option<Vec<u8>>)| Some((at, codec::decode::<Credential>(row.as_ref()?).ok()?));
-        let paths: Vec<(u64, Credential)> = of_path.filter_map(read).collect();
+        let credentials: Vec<(u64, Credential)> = credential_rows.filter_map(read).collect();
         // The state at the start of the call, and any changes during it.
-        let from = paths.partition_point(|(at, _)| *at <= operation.begun_ms).saturating_sub(1);
-        !paths.is_empty() && paths[from..].iter().all(|(_, path)| path.locked.is_none())
+        let from = credentials.partition_point(|(at, _)| *at <= operation.begun_ms).saturating_sub(1);
+        !credentials.is_empty() && credentials[from..].iter().all(|(_, it)| it.locked.is_none())
     };
     steady_time(case, operation).is_some_and(|steady| steady.well.contains(node))
         && near(operation.begun_ms.saturating_sub(SKEW_MS))
         && near(ended + SKEW_MS)
-        && is_open()
+        && is_unlocked()
 }
 
 /// Checks that the directory has no more password sessions than distinct codes were submitted. The bound is not the
@@ -123,14 +123,14 @@ enum LogOnEvent {
 }
 
 fn log_on_event(header: &EventHeader, clerk: &UserId) -> Option<LogOnEvent> {
-    let own = header.user == clerk.as_str();
+    let is_by_clerk = header.user == clerk.as_str();
     let account = Party::User(clerk.clone()).object();
     let changed = header.verdict() == Some(Verdict::Changed);
     match header.kind()? {
-        EventKind::LogOn if own && changed => Some(LogOnEvent::LetIn),
-        EventKind::PasswordSet if own && changed => Some(LogOnEvent::Opened),
+        EventKind::LogOn if is_by_clerk && changed => Some(LogOnEvent::LetIn),
+        EventKind::PasswordSet if is_by_clerk && changed => Some(LogOnEvent::Opened),
         EventKind::Unlock if header.changes.iter().any(|changed| changed.id == account.0) => Some(LogOnEvent::Opened),
-        EventKind::LogOn | EventKind::PasswordSet if own => {
+        EventKind::LogOn | EventKind::PasswordSet if is_by_clerk => {
             let fault = LogOnFault::from_code(header.code.as_deref()?)?;
             fault.counts().then_some(LogOnEvent::Failed)
         }
@@ -158,7 +158,7 @@ fn log_ons_despite_lock(case: &Case<'_>) -> Findings {
             LogOnEvent::Failed => failures += 1,
             LogOnEvent::Opened => failures = 0,
             LogOnEvent::LetIn if failures >= failures_max(Category::General) => {
-                let what = format!("event {index}: he was let in by his password after {failures} failures");
+                let what = format!("event {index}: a password log-on succeeded after {failures} failures");
                 found.push((event.applied_ms, what));
             }
             LogOnEvent::LetIn => failures = 0,

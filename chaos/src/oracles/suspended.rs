@@ -49,7 +49,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 moment.account(user).is_none_or(|account| account.profile.is_active())
             };
             if case.privileges.between(from, to).iter().all(active) {
-                let what = format!("{user} was refused {needed} times between {first} and {last} ms, and goes on");
+                let what = format!("{user} was refused {needed} times between {first} and {last} ms, but is not suspended");
                 found.push((*last, what));
             }
         }

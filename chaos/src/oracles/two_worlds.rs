@@ -100,7 +100,7 @@ impl<'a> Worlds<'a> {
             (Call::History { message }, Answer::Versions(answer)) => self.history(message, answer, grants),
             (Call::Get { .. }, Answer::Record(record)) => {
                 let actual = v1::LookoutRecord { audit: None, ..(**record).clone() };
-                (!self.is_reported_faithfully(&actual)).then(|| format!("{} does not read so", actual.id))
+                (!self.is_reported_faithfully(&actual)).then(|| format!("{} differs without the hidden records", actual.id))
             }
             _ => None,
         }
@@ -122,15 +122,15 @@ impl<'a> Worlds<'a> {
         let purpose = Purpose::new(purpose).ok()?;
         let given = self.given(&event.positions(), grants, is_at_the_lane(operation));
         // At a lane, hidden lookouts count towards the limit too; NoMissedLookout judges which hits a shortened list keeps.
-        let displaced = is_at_the_lane(operation) && (answer.more_hits || answer.more_possible);
-        let limit = if displaced { model::base::limits::HITS_MAX as u32 } else { message.limit };
+        let is_truncated = is_at_the_lane(operation) && (answer.more_hits || answer.more_possible);
+        let limit = if is_truncated { model::base::limits::HITS_MAX as u32 } else { message.limit };
         let request = &v1::ScreenRequest { limit, ..message.clone() };
         let entry = match answer.verdict.as_ref().map_or(Ok(None), entry_flag) {
             Ok(entry) => entry,
             Err(fault) => return Some(fault),
         };
-        let asked = Asked { request, at, purpose, policies, partial: answer.partial };
-        let mut expected = match self.other.screen_with(&given, asked, entry) {
+        let query = Asked { request, at, purpose, policies, partial: answer.partial };
+        let mut expected = match self.other.screen_with(&given, query, entry) {
             Ok(expected) => expected,
             Err(error) => return Some(format!("it was answered, and is refused where nothing is hidden: {error}")),
         };
@@ -140,7 +140,7 @@ impl<'a> Worlds<'a> {
             actual.hits.retain(|hit| is_seen(&hit.id));
             actual.possible.retain(|hit| is_seen(&hit.id));
         }
-        if displaced {
+        if is_truncated {
             expected.hits.retain(|hit| actual.hits.iter().any(|actual| actual.id == hit.id));
             expected.possible.retain(|hit| actual.possible.iter().any(|actual| actual.id == hit.id));
             (expected.more_hits, expected.more_possible) = (actual.more_hits, actual.more_possible);
@@ -150,18 +150,18 @@ impl<'a> Worlds<'a> {
         let has_hidden = actual.hits.len() + actual.possible.len() < answer.hits.len() + answer.possible.len();
         let lacks_status = event.payload.terms.iter().any(|term| term.field == model::audit::event::UNCHECKED);
         // `entry_flag` has checked the entry line.
-        if let Some(own) = &mut actual.verdict {
-            own.instructions.retain(|line| Notice::read(line).is_none());
+        if let Some(actual_verdict) = &mut actual.verdict {
+            actual_verdict.instructions.retain(|line| Notice::read(line).is_none());
         }
-        if let Some((own, other)) = actual.verdict.as_ref().zip(expected.verdict.as_mut()) {
+        if let Some((actual_verdict, other)) = actual.verdict.as_ref().zip(expected.verdict.as_mut()) {
             other.instructions.retain(|_| is_at_the_lane(operation));
-            if displaced || has_hidden || lacks_status {
+            if is_truncated || has_hidden || lacks_status {
                 let instructions = std::mem::take(&mut other.instructions);
-                *other = v1::Verdict { instructions, ..own.clone() };
+                *other = v1::Verdict { instructions, ..actual_verdict.clone() };
                 expected.advice.clone_from(&actual.advice);
             }
-            if displaced && own.instructions.len() <= actual.hits.len() + actual.possible.len() {
-                other.instructions.clone_from(&own.instructions);
+            if is_truncated && actual_verdict.instructions.len() <= actual.hits.len() + actual.possible.len() {
+                other.instructions.clone_from(&actual_verdict.instructions);
             }
         }
         if actual.encode_to_vec() == expected.encode_to_vec() {
@@ -169,8 +169,8 @@ impl<'a> Worlds<'a> {
         }
         let mut hits = actual.hits.iter().zip(&expected.hits);
         Some(match hits.find(|(actual, expected)| actual != expected) {
-            Some((actual, expected)) => format!("he is told {actual:?}, and where nothing is hidden {expected:?}"),
-            None => format!("he is told {actual:?}, and where nothing is hidden {expected:?}"),
+            Some((actual, expected)) => format!("got {actual:?}, but without hidden records {expected:?}"),
+            None => format!("got {actual:?}, but without hidden records {expected:?}"),
         })
     }
 
@@ -185,9 +185,9 @@ impl<'a> Worlds<'a> {
             let Some((seen, _)) = then.filter(is_shown) else { continue };
             given.records.insert(*id, &seen.record);
             let overrides = self.overrides.get(id).into_iter().flatten();
-            let there = overrides
+            let states_then = overrides
                 .filter_map(|(_, states)| states.iter().rfind(|state| self.case.seen.has_override(positions, state)));
-            given.overrides.insert(*id, there.map(|state| &state.stored).collect());
+            given.overrides.insert(*id, states_then.map(|state| &state.stored).collect());
         }
         given
     }
@@ -207,17 +207,17 @@ impl<'a> Worlds<'a> {
         let mut actual = answer.lookouts.iter().peekable();
         for (id, versions) in &self.records {
             let during = self.during(operation, versions);
-            let mut there = during.iter().copied().flatten();
+            let mut possible_versions = during.iter().copied().flatten();
             if let Some(record) = actual.next_if(|record| record.id == id.to_string()) {
-                let is_it = |(seen, _): &Labelled<'_>| seen.record.header.version == record.version;
-                if !there.any(|version| is_it(version) && is_shown(version, grants))
+                let is_listed_version = |(seen, _): &Labelled<'_>| seen.record.header.version == record.version;
+                if !possible_versions.any(|version| is_listed_version(version) && is_shown(version, grants))
                     || !self.is_reported_faithfully(record)
                 {
-                    return Some(format!("{id} in version {} is not what there was to list", record.version));
+                    return Some(format!("{id} in version {} was not visible in that form during the call", record.version));
                 }
             } else if actual.peek().is_none() && !answer.next_page_token.is_empty() {
                 // The page is full and the list continues, so a further visible record must exist.
-                if there.any(|version| is_shown(version, grants)) {
+                if possible_versions.any(|version| is_shown(version, grants)) {
                     return None;
                 }
             } else if during.iter().all(|version| version.is_some_and(|version| is_shown(version, grants))) {
@@ -227,7 +227,7 @@ impl<'a> Worlds<'a> {
         match actual.next() {
             Some(record) => Some(format!("{} is out of its place in the list", record.id)),
             None if answer.next_page_token.is_empty() => None,
-            None => Some("the list goes on, and there is nothing more for him".into()),
+            None => Some("the list has a next page, but no further record is visible".into()),
         }
     }
 
@@ -254,7 +254,7 @@ impl<'a> Worlds<'a> {
         let expected = v1::HistoryResponse { versions: expected?, next_before_version, audit: None };
         let actual = v1::HistoryResponse { audit: None, ..answer.clone() };
         (actual.encode_to_vec() != expected.encode_to_vec())
-            .then(|| format!("the history of {id} up to version {newest} does not read so"))
+            .then(|| format!("the history of {id} up to version {newest} differs without the hidden records"))
     }
 
     /// Whether a returned version is the same as in a world with no other record.
@@ -271,7 +271,7 @@ impl<'a> Worlds<'a> {
 fn entry_flag(verdict: &v1::Verdict) -> Result<Option<Flag>, String> {
     let notice = verdict.instructions.iter().find_map(|line| Notice::read(line));
     if notice.as_ref().is_some_and(|it| it.support != Support::Nothing) {
-        return Err(format!("he is told of another's paper: {notice:?}"));
+        return Err(format!("the answer cites another traveller's document: {notice:?}"));
     }
     let has = |flag: Flag| verdict.reasons.iter().any(|code| code == flag.code());
     Ok(match notice.map(|it| it.outcome) {

@@ -162,9 +162,9 @@ pub fn agency_of(user: &str) -> &'static str {
 /// The users who may be suspended. Excludes those needed to reinstate accounts, set policies and manage nodes, and the
 /// user whose password gets locked.
 pub fn suspendable_users(world: &World) -> Vec<String> {
-    let kept =
+    let is_exempt =
         |role: &str| matches!(role, "control" | "liaison" | "supervisor" | "policy" | "clerk" | "port" | MAINTENANCE);
-    let users = accounts(world).into_iter().filter(|(_, role)| !kept(role)).map(|(user, _)| user);
+    let users = accounts(world).into_iter().filter(|(_, role)| !is_exempt(role)).map(|(user, _)| user);
     users.filter(|user| !crate::topics::restore::needs(world, user)).collect()
 }
 
@@ -243,7 +243,7 @@ pub fn founding(world: &World) -> v1::FoundRequest {
             MAINTENANCE => "maintenance",
             _ => "general",
         };
-        let above = if user == CONTROL[0] { CONTROL[1] } else { CONTROL[0] };
+        let superior = if user == CONTROL[0] { CONTROL[1] } else { CONTROL[0] };
         // Crossings are a dataset of their own.
         let datasets: &[&str] =
             if keeps_records(role) || matches!(role, "officer" | "port") { &["tecs", "bci"] } else { &["tecs"] };
@@ -253,7 +253,7 @@ pub fn founding(world: &World) -> v1::FoundRequest {
             stations: vec![station_of(&user).to_string()],
             datasets: datasets.iter().map(ToString::to_string).collect(),
             certificates: certificate_name(&user).into_iter().collect(),
-            control_officer: above.to_string(),
+            control_officer: superior.to_string(),
             supervisors: if user == CHIEF { Vec::new() } else { vec![CHIEF.to_string()] },
             assigns: if control { texts(ASSIGNED) } else { Vec::new() },
             investigation: "bi".to_string(),

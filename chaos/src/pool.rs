@@ -97,11 +97,11 @@ fn finish(running: Running, hung: bool) -> (Job, Outcome) {
 /// that the first result does not depend on timing.
 pub fn run(mut jobs: impl Iterator<Item = Job>, mut take: impl FnMut(Job, Outcome) -> bool) -> std::io::Result<()> {
     let wanted = std::env::var("CHAOS_JOBS").ok().and_then(|jobs| jobs.parse().ok());
-    let places = wanted.or(std::thread::available_parallelism().ok()).map_or(1, usize::from);
+    let max_jobs = wanted.or(std::thread::available_parallelism().ok()).map_or(1, usize::from);
     let mut running: Vec<Running> = Vec::new();
-    let mut enough: Option<u64> = None;
+    let mut stopped_at_seed: Option<u64> = None;
     loop {
-        while enough.is_none() && running.len() < places {
+        while stopped_at_seed.is_none() && running.len() < max_jobs {
             let Some(job) = jobs.next() else { break };
             running.push(start(job)?);
         }
@@ -125,8 +125,8 @@ pub fn run(mut jobs: impl Iterator<Item = Job>, mut take: impl FnMut(Job, Outcom
         };
         let (job, outcome) = finish(running.swap_remove(at), hung);
         let seed = job.seed;
-        if enough.is_none_or(|first| seed < first) && !take(job, outcome) {
-            enough = Some(seed);
+        if stopped_at_seed.is_none_or(|first| seed < first) && !take(job, outcome) {
+            stopped_at_seed = Some(seed);
             // The other running jobs are no longer needed.
             running.iter_mut().filter(|one| one.job.seed >= seed).for_each(|one| drop(one.child.kill()));
         }

@@ -160,11 +160,11 @@ mod tests {
     fn a_process_that_was_stopped_reads_the_true_time_from_its_first_instruction_on() {
         let clock = Arc::new(WallClock::default());
         let mut process = Process::new("stopped".into(), clock.clone());
-        let ((sender, receiver), own) = (std::sync::mpsc::channel(), clock.clone());
+        let ((sender, receiver), process_clock) = (std::sync::mpsc::channel(), clock.clone());
         let (send, message) = tokio::sync::oneshot::channel();
         process.start(1, 1, async move {
             message.await.expect("the message arrives");
-            sender.send(own.now().0 - EPOCH_MS).expect("the test receives the time");
+            sender.send(process_clock.now().0 - EPOCH_MS).expect("the test receives the time");
         });
         process.tick(0);
         process.pause_until(1, 500, Standstill::Process);

@@ -70,9 +70,9 @@ impl Trace {
     }
 
     /// Counts a code mark: a log statement of the product that the run reached, given as `FILE:LINE`.
-    pub fn pass(&self, place: &'static str) {
-        self.mark(&format!("{}{place}", crate::code_marks::PREFIX));
-        self.inner().passed.push(place);
+    pub fn pass(&self, location: &'static str) {
+        self.mark(&format!("{}{location}", crate::code_marks::PREFIX));
+        self.inner().passed.push(location);
     }
 
     /// The code marks passed since the last call.

@@ -222,9 +222,9 @@ pub async fn serve(name: String, mut host: HostSide, connections: Connections, t
                                 return;
                             }
                             // The connecting side injects a connection's state; this side only follows.
-                            let (keeps, connection_state) = watch::channel(ConnectionState::Open);
+                            let (state_sender, connection_state) = watch::channel(ConnectionState::Open);
                             carry(stream, ours, connection_state, 0, trace).await;
-                            drop(keeps);
+                            drop(state_sender);
                         });
                     }
                 });

@@ -70,12 +70,12 @@ fn samples_of<'a>(case: &Case<'a>, poll: &Operation) -> Option<&'a [WatchSample]
 }
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
-    let mut stated = BTreeMap::new();
+    let mut last_statements = BTreeMap::new();
     for operation in case.operations {
         let Call::Manifest { travellers } = &operation.call else { continue };
-        stated.extend(travellers.iter().map(|it| (it.reference.as_str(), Statement { traveller: it, operation })));
+        last_statements.extend(travellers.iter().map(|it| (it.reference.as_str(), Statement { traveller: it, operation })));
     }
-    let wanted = BTreeMap::from_iter(stated.iter().filter_map(|(key, it)| Some((*key, stopped_since(case, it)?))));
+    let forbidden_since = BTreeMap::from_iter(last_statements.iter().filter_map(|(key, it)| Some((*key, stopped_since(case, it)?))));
     let mut answered = Vec::from_iter(case.operations.iter().enumerate().filter(|(_, it)| it.ended.is_some()));
     answered.sort_by_key(|(_, it)| it.ended.as_ref().map(|(order, ..)| *order));
     let (mut held, mut found) = (BTreeMap::<&str, &v1::BoardingResult>::new(), Vec::new());
@@ -97,9 +97,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let slot = result.passenger.parse::<RecordId>().unwrap_or_default().slot();
             let since_ms = match result.result.as_str() {
                 _ if !samples.iter().all(|sample| sample.slots.contains(slot)) => None,
-                "board" => wanted.get(reference).copied(),
+                "board" => forbidden_since.get(reference).copied(),
                 "unchecked" if samples.iter().all(|sample| sample.is_whole) => {
-                    stated.get(reference).and_then(|it| it.operation.ended.as_ref()).map(|(_, at_ms, _)| *at_ms)
+                    last_statements.get(reference).and_then(|it| it.operation.ended.as_ref()).map(|(_, at_ms, _)| *at_ms)
                 }
                 _ => None,
             };

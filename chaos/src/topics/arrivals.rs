@@ -157,7 +157,7 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
         if writer == Some(request) && reported.version == expected_version + 1 {
             trace.mark(if *what == Arrangement::Assignment { ASSIGNED } else { MET });
         } else {
-            let text = format!("call {number} was told of version {} of the {what:?} of {passenger}", reported.version);
+            let text = format!("call {number} returned version {} of the {what:?} of {passenger}", reported.version);
             found.push((operation.begun_ms, format!("{text}, which {writer:?} wrote")));
         }
     }

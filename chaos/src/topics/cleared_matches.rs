@@ -176,8 +176,8 @@ async fn keep_reviewing(actor: Actor, listed: Listed) {
         let version = listed.version();
         let matches = Vec::from_iter((0..BIRTH_DATES.len()).map(|row| listed.row(row, version)));
         let call = Call::ClearedMatch(Request::Review { lookout: listed.id, version });
-        let asking = actor.client.review_matches(v1::ReviewMatchesRequest { matches });
-        if actor.call(&actor.client, call, asking, Answer::Reviewed).await.is_some() && actor.user == people::CUSTODIAN
+        let reviewing = actor.client.review_matches(v1::ReviewMatchesRequest { matches });
+        if actor.call(&actor.client, call, reviewing, Answer::Reviewed).await.is_some() && actor.user == people::CUSTODIAN
         {
             actor.shared.trace.mark(OTHER_AGENCY);
         }
@@ -298,14 +298,14 @@ mod tests {
 
     /// The steps run one after another. The identity changes in version 3.
     fn is_allowed(steps: Vec<Step>) -> bool {
-        let operations = Vec::from_iter((0u64..).zip(steps).map(|(place, (user, request, answer))| Operation {
+        let operations = Vec::from_iter((0u64..).zip(steps).map(|(index, (user, request, answer))| Operation {
             user: user.into(),
             call: Call::ClearedMatch(request),
             node: None,
-            begun: 2 * place,
+            begun: 2 * index,
             begun_ms: 0,
             deadline_ms: 0,
-            ended: answer.map(|answer| (2 * place + 1, 0, Ok(answer))),
+            ended: answer.map(|answer| (2 * index + 1, 0, Ok(answer))),
         }));
         findings(&operations, &|_, version| Some(vec![(version >= 3).to_string()])).is_empty()
     }

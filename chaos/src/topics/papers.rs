@@ -121,7 +121,7 @@ pub(crate) fn start_lanes(actor: &Actor) {
     }
 }
 
-/// The advice, the reasons, and whether there is a gap.
+/// The codes of a verdict's reasons and advice, followed by [`GAP`] if the answer is incomplete.
 fn words(answer: v1::InspectResponse) -> Answer {
     let is_incomplete = answer.travellers.iter().any(|it| it.stay.as_ref().is_some_and(|stay| stay.incomplete));
     let gap = (is_incomplete || !answer.unchecked.is_empty()).then(|| GAP.to_string());

@@ -146,10 +146,10 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
         return found;
     }
     for round in 0..ROUNDS {
-        let (users, mut opened) = (users(round), Vec::new());
+        let (users, mut created) = (users(round), Vec::new());
         for moment in case.privileges.between(0, u64::MAX) {
-            opened = Vec::from_iter(users.iter().filter_map(|user| moment.account(user)).map(|it| &it.profile));
-            if !opened.is_empty() && (opened.len() < users.len() || opened.iter().any(|it| approver(it).is_none())) {
+            created = Vec::from_iter(users.iter().filter_map(|user| moment.account(user)).map(|it| &it.profile));
+            if !created.is_empty() && (created.len() < users.len() || created.iter().any(|it| approver(it).is_none())) {
                 found.push((moment.at_ms, format!("proposal {round} has taken effect in part")));
                 break;
             }
@@ -159,13 +159,13 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
             case.operations.iter().filter(|it| it.call == wanted && it.answer().is_some()).count()
         };
         let (approvals, withdrawals) = (acknowledged("approve"), acknowledged("withdraw"));
-        let is_contradicted = if opened.is_empty() { approvals > 0 } else { withdrawals > 0 || approvals > 1 };
+        let is_contradicted = if created.is_empty() { approvals > 0 } else { withdrawals > 0 || approvals > 1 };
         if is_contradicted {
             let summary = format!("{approvals} approvals and {withdrawals} withdrawals were acknowledged");
-            found.push((end, format!("proposal {round} opened {} accounts, but {summary}", opened.len())));
+            found.push((end, format!("proposal {round} opened {} accounts, but {summary}", created.len())));
         }
         // Events may still be in the outbox if the run did not settle.
-        for account in opened.iter().filter(|_| case.run.closed) {
+        for account in created.iter().filter(|_| case.run.closed) {
             let object = Party::User(account.user.clone()).object();
             let headers = case.evidence.events().map(|event| &event.leaf.header);
             let approved = headers.filter(|it| it.kind() == Some(EventKind::UserApprove));

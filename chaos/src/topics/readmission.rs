@@ -91,9 +91,9 @@ fn draw(world: &mut World, rng: &mut Rng) {
     let mut faults = vec![(at_ms - rng.between(2_500, 5_000), Kind::CopyDisk { node })];
     // The first of the contact nodes runs the readmission command.
     let runner = others.first().copied().unwrap_or(1);
-    for (cue, hit) in [(Cue::TakenOut, runner), (Cue::Reset, node), (Cue::CatchingUp, node), (Cue::Promoting, node)] {
+    for (cue, usual_victim) in [(Cue::TakenOut, runner), (Cue::Reset, node), (Cue::CatchingUp, node), (Cue::Promoting, node)] {
         let left = rng.pick(&[Left::Nothing, Left::Part, Left::Torn]).copied().unwrap_or(Left::Nothing);
-        let node = if rng.percent(70) { hit } else { member };
+        let node = if rng.percent(70) { usual_victim } else { member };
         let fault = Box::new(Kind::Crash { node, left, down_ms: rng.between(100, 2_000), silent: rng.percent(50) });
         faults.extend(rng.percent(35).then_some((at_ms, Kind::On { cue, fault })));
     }

@@ -71,10 +71,10 @@ pub(super) fn deadline() -> u64 {
 /// A lookout on a subject; `edition` is a number that differs for each write. Only two editions in 24 request notices,
 /// because each notice is a write to the lookout's group.
 fn lookout(actor: &Actor, subject: usize, edition: u64) -> v1::Lookout {
-    let wishes = |rest: u64| (edition % 24 == rest).then_some(true);
+    let wants_notice = |remainder: u64| (edition % 24 == remainder).then_some(true);
     v1::Lookout {
-        notify_on_query: wishes(5),
-        notify_on_encounter: wishes(17),
+        notify_on_query: wants_notice(5),
+        notify_on_encounter: wants_notice(17),
         ..actor.shared.lookout(subject, edition)
     }
 }
@@ -113,8 +113,8 @@ async fn create(actor: &mut Actor, request: RequestId, subject: usize, edition: 
         }
         let unknown = result.as_ref().is_err_and(|error| error.outcome_unknown);
         actor.shared.history.end(number, result.map(Answer::Changed));
-        let again = if unknown { 80 } else { 5 };
-        if !actor.rng.percent(again) || !actor.next().await {
+        let retry_percent = if unknown { 80 } else { 5 };
+        if !actor.rng.percent(retry_percent) || !actor.next().await {
             return;
         }
     }

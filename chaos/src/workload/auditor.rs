@@ -10,7 +10,7 @@ pub(super) async fn work(mut actor: Actor) {
     let deadline = CALL_DEADLINE.as_millis() as u64;
     while actor.next().await {
         // With authentication, an auditor may not read records (R09).
-        let audits = actor.shared.world.gated;
+        let reads_only_the_log = actor.shared.world.gated;
         if actor.rng.percent(60) {
             // Sometimes ask for the newest year, whichever that is by now.
             if actor.rng.percent(30) {
@@ -24,7 +24,7 @@ pub(super) async fn work(mut actor: Actor) {
                 (size, year) = (checkpoint.size, checkpoint.year);
             }
             actor.shared.history.end(number, result.map(Answer::Checkpoint));
-        } else if audits || actor.rng.percent(50) {
+        } else if reads_only_the_log || actor.rng.percent(50) {
             let message = v1::ReadAuditRequest { limit: 20, ..Default::default() };
             let number =
                 actor.shared.history.begin(&actor.user, deadline, Call::ReadAudit { message: message.clone() });

@@ -32,7 +32,7 @@ struct Clerk {
     control: Client,
     codes: CodeSecret,
     /// The last time step whose code was used.
-    shown: u64,
+    last_used_step: u64,
 }
 
 pub(super) async fn work(actor: Actor, env: ClientEnv) {
@@ -48,7 +48,7 @@ pub(super) async fn work(actor: Actor, env: ClientEnv) {
         }
     };
     actor.shared.trace.mark("password set");
-    let mut clerk = Clerk { actor, env, control, codes, shown: 0 };
+    let mut clerk = Clerk { actor, env, control, codes, last_used_step: 0 };
     let mut guessed = false;
     while clerk.actor.next().await {
         let pause = clerk.actor.rng.between(0, PAUSE_MS);
@@ -96,9 +96,9 @@ impl Clerk {
     /// A time step whose code is unused and currently valid, if there is one.
     fn unused_step(&mut self) -> Option<u64> {
         let now = step_of(self.env.clock.now());
-        let next = (self.shown + 1).max(now - WINDOW_STEPS);
+        let next = (self.last_used_step + 1).max(now - WINDOW_STEPS);
         let fresh = (next <= now + WINDOW_STEPS).then_some(next);
-        self.shown = fresh.unwrap_or(self.shown);
+        self.last_used_step = fresh.unwrap_or(self.last_used_step);
         fresh
     }
 

@@ -33,8 +33,8 @@ pub(super) async fn work(mut actor: Actor, importer: u64) {
             let failed = result.is_err();
             actor.shared.history.end(number, result.map(Answer::Imported));
             // Repeat most failed imports with the same id, and a few successful ones.
-            let again = if failed { 80 } else { 10 };
-            if attempt == 2 || !actor.rng.percent(again) || !actor.next().await {
+            let retry_percent = if failed { 80 } else { 10 };
+            if attempt == 2 || !actor.rng.percent(retry_percent) || !actor.next().await {
                 break;
             }
             actor.shared.trace.mark("an import repeated");

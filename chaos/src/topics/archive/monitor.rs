@@ -46,7 +46,7 @@ pub fn archived_leaves(state: &dyn Reader) -> usize {
     end
 }
 
-fn open(object: &[u8]) -> Option<SegmentRows> {
+fn decrypt(object: &[u8]) -> Option<SegmentRows> {
     let sealed: Sealed = codec::decode(object).ok()?;
     codec::decode(&keyring().for_archive().open(Scope::Backup, &sealed).ok()?).ok()
 }
@@ -59,7 +59,7 @@ impl Inner {
             return Err(format!("deletes the rows of {}, which place {place} never stored", object.name));
         }
         self.listed.insert(segment.digest);
-        open(&object.bytes).ok_or_else(|| format!("lists {}, which does not open", object.name))
+        decrypt(&object.bytes).ok_or_else(|| format!("lists {}, which cannot be decrypted", object.name))
     }
 }
 

@@ -144,7 +144,7 @@ impl Inner {
             return Some(format!("the check does not repair {name}"));
         }
         if self.troubles.alerts.bad || self.troubles.alerts.lost {
-            return Some("a node reports damage, and both places are whole".into());
+            return Some("a node reports damage, but both places are intact".into());
         }
         (has_auditor && !self.is_all_proven).then(|| "the archived receipts cannot be proven".into())
     }

@@ -21,7 +21,7 @@ use crate::world::World;
 pub const FIRST_SEED: u64 = 34_001;
 /// Shorter than in production, so that a run has many commits, and searches meet both indexed and pending records.
 pub(crate) const INDEX_DELAY: Duration = Duration::from_secs(2);
-/// Each name as it is written, and as it is sought. None resembles another.
+/// Each name as it is written, and the misspelling that is searched for. None resembles another.
 const NAMES: [(&str, &str); 3] = [
     ("Viktor Goncharenko", "Viktor Goncharemko"),
     ("Ottilie Vandermolen", "Ottilie Vandernolen"),
@@ -73,8 +73,8 @@ pub(crate) fn start(shared: &Shared, env: &ClientEnv) {
 
 async fn search(mut actor: Actor) {
     while actor.next().await {
-        let (_, sought) = NAMES[actor.rng.below(NAMES.len() as u64) as usize];
-        find(&actor, sought).await;
+        let (_, misspelt) = NAMES[actor.rng.below(NAMES.len() as u64) as usize];
+        find(&actor, misspelt).await;
         tokio::time::sleep(PAUSE).await;
     }
     // A minimised world limits each client's calls, so the loop above may end early. Wait for the other clients to
@@ -82,9 +82,9 @@ async fn search(mut actor: Actor) {
     while !actor.shared.is_closing() {
         tokio::time::sleep(PAUSE).await;
     }
-    for (_, sought) in NAMES {
+    for (_, misspelt) in NAMES {
         for _ in 0..LAST_ATTEMPTS {
-            if find(&actor, sought).await.is_some_and(|answer| oracle::is_complete(&answer)) {
+            if find(&actor, misspelt).await.is_some_and(|answer| oracle::is_complete(&answer)) {
                 break;
             }
             tokio::time::sleep(PAUSE).await;

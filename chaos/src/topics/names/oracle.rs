@@ -34,7 +34,7 @@ fn spelling(case: &Case<'_>, record: &StoredRecord) -> Option<&'static str> {
         RecordKind::Crossing => case.opened::<Corrected>(record)?.crossing.name?,
         _ => return None,
     };
-    NAMES.into_iter().find(|(written, _)| *written == name).map(|(_, sought)| sought)
+    NAMES.into_iter().find(|(written, _)| *written == name).map(|(_, misspelt)| misspelt)
 }
 
 pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
@@ -85,15 +85,15 @@ pub(crate) fn judge(case: &Case<'_>) -> Vec<(u64, String)> {
 /// The violations at the end of a settled run: no record was written, or the last search for a name is incomplete.
 fn unfinished(case: &Case<'_>, records: usize) -> Vec<String> {
     let mut lacking = Vec::from_iter((records == 0).then(|| "no record was ever written".to_string()));
-    for (_, sought) in NAMES {
-        let call = Call::Find { name: sought.into() };
+    for (_, misspelt) in NAMES {
+        let call = Call::Find { name: misspelt.into() };
         let last = case.operations.iter().rfind(|it| it.call == call);
         let why = match last.and_then(|it| it.answer()) {
             Some(Answer::Found(answer)) if is_complete(answer) => continue,
             Some(Answer::Found(answer)) => format!("{:?}", answer.unchecked),
             _ => last.and_then(|it| it.error()).map_or_else(|| "no answer".to_string(), ToString::to_string),
         };
-        lacking.push(format!("the last search for `{sought}` is incomplete: {why}"));
+        lacking.push(format!("the last search for `{misspelt}` is incomplete: {why}"));
     }
     lacking
 }

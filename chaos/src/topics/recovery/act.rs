@@ -41,7 +41,7 @@ where
 
 async fn has_written(load: &Load, is_lookout: bool, since_ms: u64) -> Result<(), String> {
     let what = if is_lookout { "lookout" } else { "subject record" };
-    load.has_written(is_lookout, since_ms).then_some(()).ok_or_else(|| format!("the group takes no {what}"))
+    load.has_written(is_lookout, since_ms).then_some(()).ok_or_else(|| format!("the group acknowledges no {what}"))
 }
 
 pub(super) async fn play(stage: Stage) -> Result<(), String> {

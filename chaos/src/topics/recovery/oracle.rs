@@ -85,13 +85,13 @@ pub(super) async fn judge(stage: &Stage, recovery: &RecoveryRecord) -> Result<()
         return Err(format!("at {at_ms} ms {node} said GO in spite of {lookout:?}"));
     }
     judge_service(stage, recovery)?;
-    let kept = judge_losses(stage, recovery).await?;
+    let surviving = judge_losses(stage, recovery).await?;
     eventually(stage, || has_sound_replicas(stage, recovery)).await?;
     if observed.written.iter().any(|it| it.writer == Writer::Stranded && it.begun_ms > *lost_ms) {
         stage.shared.trace.mark(OLD_QUORUM_WROTE);
     }
     // The last lookout of the old log, and the last of the new one.
-    let lookouts = Vec::from_iter(kept.into_iter().filter(|it| it.is_lookout && it.is_in_target));
+    let lookouts = Vec::from_iter(surviving.into_iter().filter(|it| it.is_lookout && it.is_in_target));
     let wanted = [lookouts.iter().rfind(|it| it.begun_ms < *lost_ms), lookouts.last()];
     let mut searches = Vec::new();
     for node in stage.living().await {
@@ -109,8 +109,8 @@ fn judge_service(stage: &Stage, recovery: &RecoveryRecord) -> Result<(), String>
     }
     // If no surviving copy has the group's last acknowledged lookout change (its watch mark), lookouts may be missing,
     // so lanes must not answer.
-    let is_owed = |call: &&Served| recovery.is_steady(call) && (!call.is_lane || recovery.plan.watch.is_mark_reached);
-    for Served { is_lane, begun_ms, ended_ms, failure } in recovery.observed.served.iter().filter(is_owed) {
+    let must_succeed = |call: &&Served| recovery.is_steady(call) && (!call.is_lane || recovery.plan.watch.is_mark_reached);
+    for Served { is_lane, begun_ms, ended_ms, failure } in recovery.observed.served.iter().filter(must_succeed) {
         if let Some(failure) = failure {
             let what = if *is_lane { "an inspection" } else { "a write to another group" };
             return Err(format!("{what} at {begun_ms} ms failed: {failure}"));
@@ -125,7 +125,7 @@ fn judge_service(stage: &Stage, recovery: &RecoveryRecord) -> Result<(), String>
 /// Fails if an acknowledged write is lost that the plan should have kept. Returns the writes that still exist.
 async fn judge_losses(stage: &Stage, recovery: &RecoveryRecord) -> Result<Vec<Written>, String> {
     let nodes = (1..=stage.shared.world.nodes).filter(|node| !recovery.target.holders.contains(node)).collect();
-    let (client, mut kept) = (stage.client("agency-0", nodes, QUERY_DEADLINE)?, Vec::new());
+    let (client, mut surviving) = (stage.client("agency-0", nodes, QUERY_DEADLINE)?, Vec::new());
     for some in recovery.observed.written.chunks(READS_MAX) {
         let (client, mut reads) = (&client, Vec::new());
         for written in some {
@@ -134,7 +134,7 @@ async fn judge_losses(stage: &Stage, recovery: &RecoveryRecord) -> Result<Vec<Wr
         let found = join_all(reads).await;
         for (written, exists) in some.iter().zip(found) {
             match exists? {
-                true => kept.push(written.clone()),
+                true => surviving.push(written.clone()),
                 false if recovery.may_be_lost(written) => stage.shared.trace.mark(WRITE_LOST),
                 false => {
                     let (done_ms, plan) = (recovery.done_ms, recovery.plan.text());
@@ -143,7 +143,7 @@ async fn judge_losses(stage: &Stage, recovery: &RecoveryRecord) -> Result<Vec<Wr
             }
         }
     }
-    Ok(kept)
+    Ok(surviving)
 }
 
 async fn exists(client: &Client, Written { id, is_lookout, .. }: &Written) -> Result<bool, String> {

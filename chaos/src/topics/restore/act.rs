@@ -72,9 +72,9 @@ pub async fn play(stage: Stage) -> Step {
 
     let (listed_ms, rounds) = (trace.now_ms(), if rng.percent(SECOND_FAULT_PERCENT) { 2 } else { 1 });
     for round in 1..=rounds {
-        let taken = Upload::of(&stage, port, &members).await.taken;
-        let harm = disrupt_next_upload(&stage, port, contact, &members, taken, &mut rng);
-        join(lane.work(round * BATCH..(round + 1) * BATCH), harm).await.1?;
+        let accepted = Upload::of(&stage, port, &members).await.accepted;
+        let disruption = disrupt_next_upload(&stage, port, contact, &members, accepted, &mut rng);
+        join(lane.work(round * BATCH..(round + 1) * BATCH), disruption).await.1?;
     }
     lane.work((rounds + 1) * BATCH..TRAVELLERS.len()).await;
     let encounters = lane.encounters;
@@ -210,7 +210,7 @@ fn crash(node: u64, rng: &mut Rng) -> Kind {
 #[derive(Default)]
 struct Upload {
     /// How many of the port's spooled events the log has accepted.
-    taken: u64,
+    accepted: u64,
     has_undelivered: bool,
     leader: Option<u64>,
 }
@@ -223,8 +223,8 @@ impl Upload {
             let read = log.read(|state| {
                 Ok((state.chain(NodeId(port))?.tip.sequence, UNDELIVERED.scan(state.0).keys(1, |leaf| leaf)?))
             });
-            let (taken, undelivered) = read.unwrap_or_default();
-            upload.taken = upload.taken.max(taken);
+            let (accepted, undelivered) = read.unwrap_or_default();
+            upload.accepted = upload.accepted.max(accepted);
             upload.has_undelivered |= !undelivered.is_empty();
             upload.leader = upload.leader.or(log.leads().then_some(member));
         }
@@ -232,19 +232,19 @@ impl Upload {
     }
 }
 
-/// Waits until the log has more than `taken` events of the port, and then injects a fault on one side, at once or during
+/// Waits until the log has more than `accepted` events of the port, and then injects a fault on one side, at once or during
 /// the delivery.
 async fn disrupt_next_upload(
     stage: &Stage,
     port: u64,
     contact: u64,
     members: &[u64],
-    taken: u64,
+    accepted: u64,
     rng: &mut Rng,
 ) -> Step {
     let end = Instant::now() + AFTER_FAULTS;
     // Each check takes a few milliseconds.
-    while Upload::of(stage, port, members).await.taken <= taken {
+    while Upload::of(stage, port, members).await.accepted <= accepted {
         if Instant::now() >= end {
             return Err(format!("the port uploaded nothing for {AFTER_FAULTS:?}"));
         }

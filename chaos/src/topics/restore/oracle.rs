@@ -87,17 +87,17 @@ pub fn recorded_once(nodes: &[(u64, Groups)], encounters: &[Encounter]) -> Judge
     }
     let ids = BTreeSet::from_iter(records.keys().map(ToString::to_string));
     for Encounter { answer: v1::InspectResponse { encounter, .. }, disposition, recorded, .. } in encounters {
-        let own = Vec::from_iter(crossings.iter().filter(|(_, it)| it.encounter.to_string() == *encounter));
-        let there = Vec::from_iter(own.iter().map(|(header, _)| header.id.to_string()));
+        let of_encounter = Vec::from_iter(crossings.iter().filter(|(_, it)| it.encounter.to_string() == *encounter));
+        let stored_ids = Vec::from_iter(of_encounter.iter().map(|(header, _)| header.id.to_string()));
         let reported = recorded.as_ref().map(|reported| &reported.crossings);
-        if there.len() > 1 || reported.is_some_and(|reported| there.is_empty() || *reported != there) {
-            return Err(format!("{encounter} was told of the crossings {reported:?}, and has {there:?}").into());
+        if stored_ids.len() > 1 || reported.is_some_and(|reported| stored_ids.is_empty() || *reported != stored_ids) {
+            return Err(format!("{encounter} returned the crossings {reported:?}, but has {stored_ids:?}").into());
         }
-        if own.iter().any(|(header, it)| it.disposition != *disposition || header.created.by.as_str() != PORT_CHIEF) {
+        if of_encounter.iter().any(|(header, it)| it.disposition != *disposition || header.created.by.as_str() != PORT_CHIEF) {
             return Err(format!("the crossing of {encounter} has another decision or officer").into());
         }
         if let Some(case) = recorded.iter().flat_map(|reported| &reported.cases).find(|case| !ids.contains(&case.id)) {
-            return Err(format!("{encounter} was told of the case {}, which is not there", case.id).into());
+            return Err(format!("{encounter} returned the case {}, which is not stored", case.id).into());
         }
     }
     Ok(())
@@ -145,8 +145,8 @@ pub fn taken_back(nodes: &[(u64, Groups)], port: &Groups) -> Judged {
             for (node, group, _) in replicas.iter().filter(|(.., slots)| slots.contains(header.id.slot())) {
                 let is_there = group.read(|state| {
                     let is_purged = TOMBSTONES.get(state.0, &Slotted(header.id))?.is_some();
-                    let there = state.record(header.dataset, header.id)?;
-                    Ok(is_purged || there.is_some_and(|it| it.header.version >= header.version))
+                    let stored = state.record(header.dataset, header.id)?;
+                    Ok(is_purged || stored.is_some_and(|it| it.header.version >= header.version))
                 })?;
                 if !is_there {
                     return Err(format!("node {node} lacks version {} of {}", header.version, header.id).into());

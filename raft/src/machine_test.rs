@@ -80,10 +80,10 @@ async fn a_damaged_row_is_rejected_by_the_receiver_and_detected_at_the_sender() 
     assert!(from.damage().is_some(), "the damage is recorded, which stops the node");
 }
 
-fn override_(lookout: RecordId, own: u8) -> StoredOverride {
+fn override_(lookout: RecordId, id_byte: u8) -> StoredOverride {
     let recorded = Stamp { by: UserId::new("supervisor").expect("code"), at: UnixMillis(1) };
     let header = OverrideHeader {
-        id: OverrideId([own; 16]),
+        id: OverrideId([id_byte; 16]),
         dataset: Dataset::Tecs,
         lookout,
         made_for: 1,
@@ -92,7 +92,7 @@ fn override_(lookout: RecordId, own: u8) -> StoredOverride {
         expires: UnixMillis(2),
         ended: None,
     };
-    StoredOverride { header, sealed: Sealed { algorithm: 1, key: 1, nonce: [0; 12], ciphertext: vec![own; 40] } }
+    StoredOverride { header, sealed: Sealed { algorithm: 1, key: 1, nonce: [0; 12], ciphertext: vec![id_byte; 40] } }
 }
 
 fn write(machine: &Machine, writes: &[Write]) {
@@ -167,19 +167,19 @@ async fn overrides_are_read_with_their_lookout_and_come_with_a_snapshot() {
 #[tokio::test]
 async fn records_by_time_are_read_newest_first_and_resume_after_a_cursor() {
     let machine = machine();
-    let place = |at, id| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId([id; 16]) };
+    let timed_at = |at, id| Timed { at: UnixMillis(at), dataset: Dataset::Bci, id: RecordId([id; 16]) };
     let (token, other) = (Token([1; 16]), Token([2; 16]));
-    let all = [place(3, 1), place(9, 2), place(5, 3), place(5, 4), place(7, 5)];
-    write(&machine, &all.map(|place| Write::PutTimed(token, place)));
-    write(&machine, &[Write::PutTimed(other, place(8, 6)), Write::DeleteTimed(token, place(7, 5))]);
+    let all = [timed_at(3, 1), timed_at(9, 2), timed_at(5, 3), timed_at(5, 4), timed_at(7, 5)];
+    write(&machine, &all.map(|timed_at| Write::PutTimed(token, timed_at)));
+    write(&machine, &[Write::PutTimed(other, timed_at(8, 6)), Write::DeleteTimed(token, timed_at(7, 5))]);
     let read = |after, limit| machine.read(|state| state.timed(token, after, limit)).expect("reads");
-    let newest_first = [place(9, 2), place(5, 3), place(5, 4), place(3, 1)];
+    let newest_first = [timed_at(9, 2), timed_at(5, 3), timed_at(5, 4), timed_at(3, 1)];
     assert_eq!(read(None, 10), newest_first);
     assert_eq!(read(None, 2), newest_first[..2]);
     for (at, after) in newest_first.iter().enumerate() {
         assert_eq!(read(Some(*after), 10), newest_first[at + 1..]);
     }
-    assert_eq!(read(Some(Timed { id: RecordId([u8::MAX; 16]), ..place(5, 0) }), 10), [place(3, 1)], "before a time");
+    assert_eq!(read(Some(Timed { id: RecordId([u8::MAX; 16]), ..timed_at(5, 0) }), 10), [timed_at(3, 1)], "before a time");
 }
 
 #[tokio::test]
@@ -327,7 +327,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
     let mut scores = Scores::none(user("a"));
     scores.add(DenialKind::Export, UnixMillis(7));
     let key = CertificateKey::of("CN=a");
-    let signs = SigningKey { user: user("a"), key: [7; 32], enrolled: put.clone() };
+    let signing_key_of_a = SigningKey { user: user("a"), key: [7; 32], enrolled: put.clone() };
     let signatures = Signatures { since: UnixMillis(5) };
 
     let mut overlay = Overlay::new(&**machine.store());
@@ -341,7 +341,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
         Write::PutFloor(Party::Agency(code("CBP")), 4),
         Write::PutCertificate(key, user("a")),
         Write::PutCeremony(Ceremony::of(b"secret")),
-        Write::PutSigningKey(signs.clone()),
+        Write::PutSigningKey(signing_key_of_a.clone()),
         Write::PutSignatures(signatures.clone()),
         Write::PutProposedBundle(Box::new(proposed(1))),
         Write::PutPolicyBundle(Box::new(proposed(1).draft.approved(user("a"), user("b")))),
@@ -357,7 +357,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
     assert_eq!(overlay.floor(&Party::User(user("CBP"))).expect("reads"), 0);
     assert_eq!(overlay.certificate(key).expect("reads"), Some(user("a")));
     assert!(!overlay.any_profile().expect("reads"));
-    assert_eq!(overlay.signing_key(&user("a")).expect("reads").as_ref(), Some(&signs));
+    assert_eq!(overlay.signing_key(&user("a")).expect("reads").as_ref(), Some(&signing_key_of_a));
     assert_eq!(overlay.signatures().expect("reads").as_ref(), Some(&signatures));
     machine.store().write(overlay.into_batch()).expect("commits");
 
@@ -379,7 +379,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
             assert_eq!(state.user_of_certificate("CN=a")?, Some(user("a")));
             assert_eq!(state.user_of_certificate("CN=b")?, None);
             assert_eq!(state.ceremony()?, Some(Ceremony::of(b"secret")));
-            assert_eq!((state.signing_key(&user("a"))?, state.signing_key(&user("b"))?), (Some(signs), None));
+            assert_eq!((state.signing_key(&user("a"))?, state.signing_key(&user("b"))?), (Some(signing_key_of_a), None));
             assert_eq!(state.signatures()?, Some(signatures));
             let versions = [state.policy_bundle()?, state.policy_bundle_of(1)?, state.policy_bundle_of(3)?];
             assert_eq!(versions.map(|bundle| bundle.map(|bundle| bundle.version)), [Some(2), Some(1), None]);
@@ -533,12 +533,12 @@ fn with_rows_of_every_sort() -> (Machine, SlotId) {
             writes.push(Write::PutSourceMark(list, header.id, model::base::ids::ImportId([3; 16])));
             writes.extend(model::command::remember::put(None, record));
         }
-        let (mut spared, mut image) =
+        let (mut stored_override, mut image) =
             (one::<StoredOverride>().remove(0), one::<model::records::image::StoredImage>().remove(0));
-        (spared.header.lookout, image.id) = (id(0), id(2));
+        (stored_override.header.lookout, image.id) = (id(0), id(2));
         let lane = Lane { from: slot, to: Destination::Slot(slot) };
         writes.extend([
-            Write::PutOverride(spared),
+            Write::PutOverride(stored_override),
             Write::PutImage(image),
             Write::PutLinked(id(0), id(1)),
             Write::PutRequest(slot, model::base::ids::RequestId([1; 16]), one().remove(0)),
@@ -558,12 +558,12 @@ async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_no
     use model::cluster::slot_move::MoveId;
     use model::command::move_slots::{MoveSlots, Part, Step};
     use model::command::{Command, Outcome};
-    let ((owner, slot), taker) = (with_rows_of_every_sort(), machine());
-    taker
+    let ((owner, slot), destination) = (with_rows_of_every_sort(), machine());
+    destination
         .store()
         .write(vec![Op::Put(keys::SLOT_MAP.to_vec(), codec::encode(&SlotMap::even(1)).expect("encodes"))])
         .expect("writes");
-    let take = |(machine, number): (&Machine, u16), step| {
+    let apply_step = |(machine, number): (&Machine, u16), step| {
         let context =
             model::command::decide::Context { group: GroupId::Records(number), index: 2, time: UnixMillis(1) };
         let envelope = crate::outbox::of_the_cluster(Command::MoveSlots(MoveSlots { steps: vec![(slot, step)] }));
@@ -592,20 +592,20 @@ async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_no
 
     let (id, mut digest) = (MoveId { epoch: 1, attempt: 1, to: GroupId::Records(1) }, [0; 32]);
     rows.iter().for_each(|row| row.toggle(&mut digest));
-    let (from, to) = ((&owner, 0), (&taker, 1));
+    let (from, to) = ((&owner, 0), (&destination, 1));
     let stage = |put: &[model::cluster::scale::Row]| Step::Stage((id, Part { put: put.to_vec(), delete: Vec::new() }));
-    assert!(take(from, Step::Begin(id.to)) && take(to, stage(&rows[1..])) && take(from, Step::Freeze(id)));
-    assert!(!take(to, Step::Seal((id, digest))), "a row is missing");
-    assert!(!take(to, stage(&rows_of(SlotId(8)))), "rows of another slot are refused");
-    assert!(take(to, stage(&rows)) && take(to, Step::Seal((id, digest))), "rows may come twice");
-    assert_eq!(stored(&taker, slot), before);
+    assert!(apply_step(from, Step::Begin(id.to)) && apply_step(to, stage(&rows[1..])) && apply_step(from, Step::Freeze(id)));
+    assert!(!apply_step(to, Step::Seal((id, digest))), "a row is missing");
+    assert!(!apply_step(to, stage(&rows_of(SlotId(8)))), "rows of another slot are refused");
+    assert!(apply_step(to, stage(&rows)) && apply_step(to, Step::Seal((id, digest))), "rows may come twice");
+    assert_eq!(stored(&destination, slot), before);
     let purge = || Step::Purge(rows.iter().chain(&rows_of(SlotId(8))).map(|row| row.key.clone()).collect());
     assert!(
-        take(from, Step::HandOver((id, digest, digest))) && !take(from, purge()),
+        apply_step(from, Step::HandOver((id, digest, digest))) && !apply_step(from, purge()),
         "the former owner keeps the rows for queries"
     );
-    assert!(take(to, Step::Adopt((id, UnixMillis(1)))) && take(from, Step::Drop(id)));
-    assert!(!take(from, Step::Purged(())) && take(from, purge()) && take(from, Step::Purged(())));
+    assert!(apply_step(to, Step::Adopt((id, UnixMillis(1)))) && apply_step(from, Step::Drop(id)));
+    assert!(!apply_step(from, Step::Purged(())) && apply_step(from, purge()) && apply_step(from, Step::Purged(())));
     assert_eq!((stored(&owner, slot), stored(&owner, SlotId(8))), (Vec::new(), other));
 }
 
@@ -635,8 +635,8 @@ async fn reading_a_damaged_row_for_a_move_detects_the_damage() {
 #[tokio::test]
 async fn a_damaged_row_does_not_go_into_the_digest_of_a_copy() {
     use model::storage::view::SlotView;
-    for (taker, slot, key) in with_each_row_damaged() {
-        assert!(Overlay::new(&**taker.store()).row(slot, &key).is_err(), "{key:02x?} was read");
+    for (destination, slot, key) in with_each_row_damaged() {
+        assert!(Overlay::new(&**destination.store()).row(slot, &key).is_err(), "{key:02x?} was read");
     }
 }
 
@@ -754,7 +754,7 @@ async fn a_replaced_state_serves_until_its_snapshot_is_indexed_or_may_not_wait()
 }
 
 #[tokio::test]
-async fn only_the_loss_of_a_mirror_that_has_served_costs_the_vote() {
+async fn a_node_abstains_from_elections_only_after_losing_a_mirror_that_has_served() {
     use crate::storage::{Engine, Part};
     let engine = MemoryEngine::default();
     let start = || {

@@ -63,7 +63,7 @@ fn an_account_is_requested_approved_granted_suspended_and_reinstated() {
         let [boss, desk, sco, opr, head] = ["boss", "desk", "sco", "opr", "head"].map(person);
         assert_eq!(refused(desk.requests("ann", "CBP").await), "not-entitled R11 FUNC");
         assert_eq!(boss.requests("ann", "CBP").await.unwrap().version, 1);
-        assert_eq!(refused(boss.requests("ann", "CBP").await), "wrong-state", "user ids are never reused");
+        assert_eq!(refused(boss.requests("ann", "CBP").await), "wrong-state", "ids are never given again");
         let approve = || Change::Approve(nothing());
         assert_eq!(refused(desk.changes("ann", approve()).await), "wrong-state R01 BI_NONE");
         make_eligible(&channel, "ann").await;
@@ -303,7 +303,7 @@ fn f74_entering_a_level_1_record_requires_consent() {
         };
         let put = v1::PutAgencyRequest { request_id: new_id().to_string(), agency: Some(cbp), expected_version: 1 };
         call!(&keeper, agencies_client::AgenciesClient.put(put)).unwrap();
-        until("the node has applied the agency's change", async || create_at_level("").await.is_err()).await;
+        until("the node has heard of it", async || create_at_level("").await.is_err()).await;
         assert_eq!(refused(create_at_level("1").await), "invalid");
         create_at_level("3").await.unwrap();
         let import = async || -> Result<Option<v1::ImportProgress>, Status> {

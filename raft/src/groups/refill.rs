@@ -89,18 +89,18 @@ impl Groups {
             return Err(group.unavailable("this node has no replica that is new enough"));
         }
         match self.offers().entry(id) {
-            Entry::Vacant(place) => {
-                place.insert((Instant::now(), None));
+            Entry::Vacant(vacant) => {
+                vacant.insert((Instant::now(), None));
                 let offering = self.clone().keep_offering(group.clone());
                 self.0.tasks.spawn(self.0.stopping.clone().run_until_cancelled_owned(offering));
                 encode(id, &None::<Offer>)
             }
-            Entry::Occupied(mut place) => {
-                let offer = place.get().1.clone().transpose()?;
+            Entry::Occupied(mut occupied) => {
+                let offer = occupied.get().1.clone().transpose()?;
                 if offer.as_ref().is_some_and(|offer| offer.position.index() < needed) {
                     return Err(group.unavailable("an older snapshot is on offer"));
                 }
-                place.get_mut().0 = Instant::now();
+                occupied.get_mut().0 = Instant::now();
                 encode(id, &offer)
             }
         }

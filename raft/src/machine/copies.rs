@@ -189,7 +189,7 @@ impl Machine {
     }
 
     /// Asks the store that serves for what it has in memory. None if that cannot be relied on.
-    fn with_memory<T>(&self, ask: impl FnOnce(&dyn Store) -> T) -> Option<T> {
+    fn with_memory<T>(&self, look_up: impl FnOnce(&dyn Store) -> T) -> Option<T> {
         // Hold the lock, so that the copy is not replaced and wiped meanwhile.
         let current = self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner);
         let store: &dyn Store = match &*current {
@@ -197,7 +197,7 @@ impl Machine {
             Current { replaced: Some(_), .. } => return None,
             _ => &*self.0.store,
         };
-        let answer = ask(store);
+        let answer = look_up(store);
         (!self.0.copies.is_erased.load(Ordering::SeqCst)).then_some(answer)
     }
 

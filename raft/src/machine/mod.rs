@@ -275,7 +275,7 @@ impl Machine {
 
     /// Nodes verify signatures before proposing, so an entry refused for its signature came from a member that skipped
     /// the check (T16).
-    fn alarm(&self, index: u64, outcome: &Outcome) {
+    fn report_refused_signature(&self, index: u64, outcome: &Outcome) {
         if let Outcome::Refused(refusal) = outcome
             && refusal.code == RefusalCode::SignatureRefused
         {
@@ -322,8 +322,8 @@ impl Machine {
         // Ignore a slot whose only change is the digest of the rows copied so far in a move. Every copied part changes
         // it, no reader needs it, and each counted change makes all readers reload.
         held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
-        let (is_read, changes_powers) = (self.reads_replica(), overlay.changes_powers());
-        held.retain(|_, _| is_read);
+        let (serves_reads, changes_cached_rows) = (self.reads_replica(), overlay.changes_powers());
+        held.retain(|_, _| serves_reads);
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
         let posted = Posts::among(&batch);
@@ -347,7 +347,7 @@ impl Machine {
         self.0.posts.record(posted);
         self.0.changed.note(changed);
         self.0.journal.record(position.clone(), watched);
-        if raises_level && is_read {
+        if raises_level && serves_reads {
             self.reread_level().map_err(io::Error::other)?;
         }
         if !held.is_empty() {
@@ -357,8 +357,8 @@ impl Machine {
             moved.extend(held);
             self.record_moves(moved);
         }
-        if is_read {
-            self.announce(position, changes_powers, false);
+        if serves_reads {
+            self.announce(position, changes_cached_rows, false);
         }
         Ok(())
     }
@@ -410,8 +410,8 @@ impl Machine {
         if planted(KnownBug::SnapshotPositionBeforeData) {
             tokio::time::sleep(std::time::Duration::from_millis(50)).await;
         }
-        let held = self.0.position.lock().await;
-        let position = if planted(KnownBug::SnapshotPositionBeforeData) { before } else { held.clone() };
+        let position_guard = self.0.position.lock().await;
+        let position = if planted(KnownBug::SnapshotPositionBeforeData) { before } else { position_guard.clone() };
         let applied = position.applied.map_or((0, 0), |id| (id.term, id.index));
         let name = checkpoint_name(applied);
         let is_current =
@@ -424,7 +424,7 @@ impl Machine {
             self.remember_snapshot(&name, &position)?;
         }
         let at = position;
-        drop(held);
+        drop(position_guard);
         self.drop_old_checkpoints(&name).await?;
         self.0.metrics.snapshots.with_label_values(&[&self.0.group.to_string()]).inc();
         let meta = at.meta().map_err(|error| self.damaged(error.to_string()))?;
@@ -538,6 +538,7 @@ impl RaftStateMachine<Config> for Machine {
             let slot_map = self.0.hot.slot_map().map_err(|error| self.state_failed(error))?;
             let mut overlay = Overlay::new(&self.0.hot).with_slot_map(slot_map.as_deref());
             let (mut answers, mut count) = (Vec::new(), 0u64);
+            // The writes and the bytes of commands that the batch may still take.
             let mut room = if self.watch_head().is_some() { MIRRORED_BATCH } else { (usize::MAX, usize::MAX) };
             while (count as usize) < BATCH_ENTRIES_MAX && room.0 > 0 && room.1 > 0 {
                 let Some((entry, responder)) = entries.try_next().await? else {
@@ -585,7 +586,7 @@ impl RaftStateMachine<Config> for Machine {
                         overlay
                             .write((entry.log_id.index, level), effects.writes)
                             .map_err(|error| self.state_failed(error))?;
-                        self.alarm(entry.log_id.index, &effects.outcome);
+                        self.report_refused_signature(entry.log_id.index, &effects.outcome);
                         Some(effects.outcome)
                     }
                 };
@@ -616,8 +617,8 @@ impl RaftStateMachine<Config> for Machine {
         {
             let mut position = self.0.position.lock().await;
             self.retain_state().await.map_err(io::Error::other)?;
-            let is_read = self.reads_replica();
-            self.0.moves.fetch_add(is_read.into(), Ordering::SeqCst);
+            let serves_reads = self.reads_replica();
+            self.0.moves.fetch_add(serves_reads.into(), Ordering::SeqCst);
             self.0.hot.clear();
             // The receiver has already verified every row.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
@@ -629,7 +630,7 @@ impl RaftStateMachine<Config> for Machine {
                 self.0.store.write(vec![forgotten]).map_err(io::Error::other)?;
             }
             *position = installed;
-            if is_read {
+            if serves_reads {
                 self.announce_replaced().map_err(io::Error::other)?;
             }
             self.stage_snapshot().map_err(io::Error::other)?;

@@ -24,9 +24,9 @@ impl Machine {
             return Ok(());
         }
         let mut batch = Vec::new();
-        for (place, index) in marks {
-            if UNSCRUBBED.get(State(&**store).0, &place)? == Some(index) {
-                batch.push(Op::Delete(UNSCRUBBED.key(&place)));
+        for (mark_key, index) in marks {
+            if UNSCRUBBED.get(State(&**store).0, &mark_key)? == Some(index) {
+                batch.push(Op::Delete(UNSCRUBBED.key(&mark_key)));
             }
         }
         if batch.is_empty() { Ok(()) } else { store.write(batch) }

@@ -121,9 +121,9 @@ impl ClockMapping {
         Self { began, stamps: VecDeque::new() }
     }
 
-    pub fn note(&mut self, sent_ms: u64, came_ms: u64) {
-        if self.stamps.back() != Some(&(sent_ms, came_ms)) {
-            self.stamps.push_back((sent_ms, came_ms));
+    pub fn note(&mut self, sent_ms: u64, arrived_ms: u64) {
+        if self.stamps.back() != Some(&(sent_ms, arrived_ms)) {
+            self.stamps.push_back((sent_ms, arrived_ms));
             self.stamps.drain(..self.stamps.len().saturating_sub(STAMPS_KEPT));
         }
     }
@@ -131,8 +131,8 @@ impl ClockMapping {
     /// The latest local instant that is certainly not after the source's time. None if no stamp arrived shortly before
     /// it.
     pub fn earliest(&self, source_ms: u64) -> Option<Instant> {
-        let by_stamp = |(sent_ms, came_ms): &(u64, u64)| {
-            let passed = source_ms.checked_sub(*came_ms).filter(|passed| *passed <= STAMP_VALID_MS)?;
+        let by_stamp = |(sent_ms, arrived_ms): &(u64, u64)| {
+            let passed = source_ms.checked_sub(*arrived_ms).filter(|passed| *passed <= STAMP_VALID_MS)?;
             self.began.checked_add(Duration::from_millis(sent_ms.checked_add(passed - passed.div_ceil(DRIFT))?))
         };
         self.stamps.iter().filter_map(by_stamp).max()
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_moment_is_dated_by_the_quickest_recent_stamp_that_came_before_it() {
+    fn a_source_time_is_converted_by_the_least_delayed_recent_stamp_before_it() {
         let began = Instant::now();
         let (mut clock_mapping, at) = (ClockMapping::new(began), |ms| Some(began + Duration::from_millis(ms)));
         assert_eq!(clock_mapping.earliest(70_000), None);

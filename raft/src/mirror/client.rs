@@ -69,7 +69,7 @@ impl Received {
     }
 
     /// Returns false if the group must be pulled.
-    fn take(&mut self, BeatUpdate { entry, confirmed, .. }: &BeatUpdate) -> bool {
+    fn apply(&mut self, BeatUpdate { entry, confirmed, .. }: &BeatUpdate) -> bool {
         match entry.fit(self.positions.get(&entry.group).copied().unwrap_or(entry.from)) {
             Fit::Known | Fit::Continues => self.advance(entry.group, entry.last(), &entry.rows),
             Fit::Outdated => return true,
@@ -154,7 +154,7 @@ impl MirrorClient {
                 beat = subscription.next() => {
                     let mut received = self.received();
                     for update in beat? {
-                        if !received.take(&update) {
+                        if !received.apply(&update) {
                             wanted.push(update.entry.group);
                         } else if update.entry.group == GroupId::Directory {
                             overdue = update.overdue.unwrap_or(overdue);

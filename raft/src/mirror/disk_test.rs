@@ -58,7 +58,7 @@ fn filled() -> (DiskJournal, Journal, Arc<MemoryStore>) {
 }
 
 #[test]
-fn it_reaches_back_across_a_restart_and_a_change_of_leader() {
+fn the_journal_keeps_changes_across_a_restart_and_a_change_of_leader() {
     let (disk, ..) = filled();
     let journal = opened(at(1, 45), 40);
     journal.observe(Some(id(1, 47)));
@@ -74,7 +74,7 @@ fn it_reaches_back_across_a_restart_and_a_change_of_leader() {
 }
 
 #[test]
-fn it_waits_for_a_state_that_is_replayed_after_a_crash() {
+fn the_journal_waits_for_a_state_that_is_replayed_after_a_crash() {
     let (disk, ..) = filled();
     let journal = opened(at(1, 10), 8);
     change(&disk, &journal, at(1, 20), 1);
@@ -89,7 +89,7 @@ fn it_waits_for_a_state_that_is_replayed_after_a_crash() {
 }
 
 #[test]
-fn it_starts_again_unless_the_copy_provably_continues_it() {
+fn the_journal_starts_again_unless_the_copy_provably_continues_it() {
     for (case, position, head, has_all_documents) in [
         ("a snapshot with unseen changes", at(1, 60), 55, true),
         ("a log that may have lost entries", at(2, 60), 20, true),
@@ -125,7 +125,7 @@ fn a_missing_or_damaged_step_is_an_error() {
 }
 
 #[test]
-fn it_is_trimmed_by_age_by_size_and_up_to_an_erased_row() {
+fn the_journal_is_trimmed_by_age_by_size_and_up_to_an_erased_row() {
     let (disk, journal, _) = filled();
     assert!(disk.trim(|_, time, _| time < UnixMillis(25)).expect("trims"));
     assert_eq!((since(&disk, &journal, 19), since(&disk, &journal, 20)), (None, Some((vec![30, 40], 40))));

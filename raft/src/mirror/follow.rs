@@ -35,15 +35,15 @@ use crate::types::Position;
 const UPDATES_MAX: usize = 16;
 /// The maximum number of overlapping pulls on a slow link.
 const OVERLAP_MAX: u128 = 5;
-/// The next source is asked after this time, plus what the last pull took.
+/// The next source is asked after this time, plus the round-trip time of recent pulls.
 pub(super) const HEDGE_AFTER: Duration = Duration::from_millis(150);
-/// A pull's deadline. It doubles after a failure while the directory is in reach, because the link may only be slow.
+/// A pull's deadline. It doubles after a failure while the directory is reachable, because the link may only be slow.
 const DEADLINE: Duration = Duration::from_secs(2);
 const DEADLINE_MAX: Duration = Duration::from_secs(16);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// The pause while a copy waits for the search index or for another group.
 const WAIT_PAUSE: Duration = Duration::from_millis(20);
-/// While the directory is out of reach, one in this many pulls also tries the addresses from the command line.
+/// While the directory is unreachable, one in this many pulls also tries the addresses from the command line.
 const CONTACTS_EVERY: u64 = 16;
 
 /// What the users of a mirror share with its follower.
@@ -160,7 +160,7 @@ struct Follower {
     /// The pulls in flight. All are for the mirror from [`Self::target`], and are dropped when that changes.
     pulls: FuturesUnordered<BoxFuture<'static, Pulled>>,
     due: Instant,
-    /// What the last two pulls took.
+    /// How long the last two pulls took.
     took: [Duration; 2],
     deadline: Duration,
     is_port: bool,
@@ -245,7 +245,7 @@ impl Follower {
         let is_port = layout.ports.contains_key(&me);
         self.is_port = is_port;
         self.adopt_if_ready().await?;
-        self.take_updates(&target).await?;
+        self.apply_beat_updates(&target).await?;
         if self.pulls.is_empty() && self.awaits_index(&target)? {
             self.alternate();
             sleep(WAIT_PAUSE).await;
@@ -273,7 +273,7 @@ impl Follower {
         tokio::select! {
             biased;
             Some(pulled) = self.pulls.next() => {
-                self.take(&target, pulled).await?;
+                self.apply_pull(&target, pulled).await?;
                 self.alternate();
             }
             () = group.upstream().wake.notified() => {}
@@ -299,7 +299,7 @@ impl Follower {
     }
 
     /// Applies the entries of beats that continue the mirror, and puts off the next pull while they are on time.
-    async fn take_updates(&mut self, target: &Arc<Mirror>) -> Result<(), GroupError> {
+    async fn apply_beat_updates(&mut self, target: &Arc<Mirror>) -> Result<(), GroupError> {
         let (group, mut needs_sync) = (self.group.clone(), false);
         let all = group.upstream().take_updates();
         let serves = group.machine().serving_mirror().is_some_and(|serving| Arc::ptr_eq(&serving, target));
@@ -566,7 +566,7 @@ impl Follower {
         self.rebuild(has_all_documents).await
     }
 
-    async fn take(&mut self, target: &Mirror, pulled: Pulled) -> Result<(), GroupError> {
+    async fn apply_pull(&mut self, target: &Mirror, pulled: Pulled) -> Result<(), GroupError> {
         let (group, Pulled { number, sent, update, met_gap, has_diverged }) = (self.group.clone(), pulled);
         if has_diverged {
             return self.replace_diverged(target.has_all_documents).await;

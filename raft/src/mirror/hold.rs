@@ -48,7 +48,7 @@ fn awaited(holdings: &Holdings, has_copy: impl Fn(GroupId) -> bool) -> Option<Gr
     }
     let slot = SlotSet::all().iter().find(|slot| holdings.answers(*slot).is_none())?;
     let newest = holdings.groups.keys().map(|group| holdings.of(*group, slot)).max_by_key(|holding| holding.epoch)?;
-    if let Answer::Elsewhere(taker) = newest.answer() { Some(taker) } else { None }
+    if let Answer::Elsewhere(destination) = newest.answer() { Some(destination) } else { None }
 }
 
 impl Group {
@@ -73,19 +73,19 @@ impl Hold {
         };
         let mut holdings = routing.holdings().clone();
         holdings.groups.insert(group.id(), Arc::new(moved));
-        let Some(taker) = awaited(&holdings, |id| id == group.id() || has_copy(id)) else {
+        let Some(destination) = awaited(&holdings, |id| id == group.id() || has_copy(id)) else {
             group.await_group(None);
             return self.until.is_some_and(|until| Instant::now() < until);
         };
         // Groups that have exchanged slots would wait for each other, and a removed one cannot tell who has them now.
-        let chain = std::iter::successors(Some(taker), |id| groups.get(*id).ok()?.awaited_group());
-        if groups.is_removed(taker) || chain.take(holdings.groups.len()).any(|id| id == group.id()) {
+        let chain = std::iter::successors(Some(destination), |id| groups.get(*id).ok()?.awaited_group());
+        if groups.is_removed(destination) || chain.take(holdings.groups.len()).any(|id| id == group.id()) {
             return self.release(group);
         }
-        if group.await_group(Some(taker)) != Some(taker) {
-            tracing::info!(group = %group.id(), %taker, "a mirror waits for the group that took its slots");
-            if let Ok(taker) = groups.get(taker) {
-                taker.upstream().request_pull();
+        if group.await_group(Some(destination)) != Some(destination) {
+            tracing::info!(group = %group.id(), taker = %destination, "a mirror waits for the group that took its slots");
+            if let Ok(destination) = groups.get(destination) {
+                destination.upstream().request_pull();
             }
         }
         self.until = Some(Instant::now() + GRACE);

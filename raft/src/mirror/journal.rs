@@ -146,19 +146,19 @@ impl Journal {
     pub fn since(&self, index: u64) -> Option<(Changes, Arc<Position>, bool)> {
         let all = Some(self.lock()).filter(|all| index >= all.floor)?;
         let first = all.steps.partition_point(|step| step.position.index() <= index);
-        let (mut taken, mut bytes) = (Vec::new(), 0);
+        let (mut selected, mut bytes) = (Vec::new(), 0);
         for step in all.steps.range(first..) {
             bytes += step.bytes;
-            if bytes > REPLY_BYTES && !taken.is_empty() {
+            if bytes > REPLY_BYTES && !selected.is_empty() {
                 break;
             }
-            taken.push(step.clone());
+            selected.push(step.clone());
         }
-        let has_more = first + taken.len() < all.steps.len();
-        let position = taken.last().filter(|_| has_more).map_or(&all.position, |last| &last.position).clone();
+        let has_more = first + selected.len() < all.steps.len();
+        let position = selected.last().filter(|_| has_more).map_or(&all.position, |last| &last.position).clone();
         drop(all);
         let mut changes = Changes::new();
-        taken.iter().for_each(|step| changes.extend(step.changes.clone()));
+        selected.iter().for_each(|step| changes.extend(step.changes.clone()));
         Some((changes, position, has_more))
     }
 
@@ -167,10 +167,10 @@ impl Journal {
         let all = Some(self.lock()).filter(|all| index >= all.floor)?;
         let first = all.steps.partition_point(|step| step.position.index() <= index);
         all.steps.range(first..).try_fold(bytes_max, |room, step| room.checked_sub(step.bytes))?;
-        let (taken, position) = (Vec::from_iter(all.steps.range(first..).cloned()), all.position.clone());
+        let (selected, position) = (Vec::from_iter(all.steps.range(first..).cloned()), all.position.clone());
         drop(all);
         let mut changes = Changes::new();
-        taken.iter().for_each(|step| changes.extend(step.changes.clone()));
+        selected.iter().for_each(|step| changes.extend(step.changes.clone()));
         Some((changes, position))
     }
 }

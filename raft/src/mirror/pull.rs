@@ -133,7 +133,7 @@ impl Group {
         })
     }
 
-    /// None if the journal no longer reaches back to the mirror.
+    /// The reply to a pull. None if the journal no longer has all changes after the mirror's position.
     pub(super) async fn feed(&self, pull: Pull) -> Result<Option<Update>, GroupError> {
         let confirmed = self.confirm(&pull).await?;
         self.update(pull, confirmed, None).await

@@ -207,8 +207,8 @@ fn changes_after(
 }
 
 impl Draft {
-    /// Takes a group's changes, and returns the rows that all stations share. None if they do not fit.
-    fn take(&mut self, changes: Changes) -> Option<Rows> {
+    /// Adds a group's changes, and returns the rows that all stations share. None if they do not fit.
+    fn add(&mut self, changes: Changes) -> Option<Rows> {
         let (local, shared): (Changes, Changes) = changes.into_iter().partition(|(key, _)| Station::is_local(key));
         let bytes: usize = shared.iter().map(|(key, value)| row_bytes(key, value)).sum();
         self.bytes = Some(self.bytes + bytes).filter(|bytes| *bytes <= BEAT_BYTES)?;
@@ -231,7 +231,7 @@ impl Pusher {
         group.fresh_at().map(|(at, _)| at).max(self.confirmed.get(&group.id()).copied())
     }
 
-    /// Returns the barrier's group if it succeeded.
+    /// Records the end of a read barrier. Returns its group if it succeeded.
     fn note(&mut self, (group, began): (GroupId, Option<Instant>)) -> Option<GroupId> {
         self.confirming.remove(&group);
         self.confirmed.insert(group, began?);
@@ -276,7 +276,7 @@ impl Pusher {
             // Register for a wake-up before anything is read, so that no change is missed.
             group.machine().with_journal(|journal| journal.wake_at_next_change(&group.shared().hub.wake));
             if self.is_due(group, audience, trigger) {
-                self.list(group, audience, &mut draft);
+                self.add_entry(group, audience, &mut draft);
             }
         }
         if draft.entries.is_empty() && trigger != Trigger::Heartbeat {
@@ -307,14 +307,14 @@ impl Pusher {
     }
 
     /// Adds a group to a beat. If its changes cannot be sent, the entry starts after them, and so mirrors pull.
-    fn list(&mut self, group: &Group, audience: Audience, draft: &mut Draft) {
+    fn add_entry(&mut self, group: &Group, audience: Audience, draft: &mut Draft) {
         // Read the freshness before the position, so that the position is at least as new as that time.
         let (id, fresh_at) = (group.id(), self.fresh_at(group));
         let old = self.cursors.remove(&(audience, id));
         let bytes_max = if id == GroupId::Directory { DIRECTORY_BYTES } else { BEAT_BYTES };
         let sent = old.as_ref().and_then(|old| {
             let (changes, position) = changes_after(group, audience, &old.position, bytes_max)?;
-            let rows = draft.take(changes)?;
+            let rows = draft.add(changes)?;
             Some((old.position.clone(), position, if injected("beat-without-its-rows") { Rows::new() } else { rows }))
         });
         let is_bulky = old.is_some() && sent.is_none();

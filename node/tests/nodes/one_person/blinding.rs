@@ -1,5 +1,5 @@
-//! Without a second person, nobody can stop a lookout or a stolen passport from causing a referral. [`Exception`] lists the
-//! permitted exceptions.
+//! Without a second person, nobody can stop a lookout or a stolen passport from causing a referral. [`Exception`] lists
+//! the permitted exceptions.
 
 use std::collections::BTreeSet;
 use std::thread::sleep;

@@ -152,9 +152,9 @@ impl Traveller {
         }
     }
 
-    fn write(&self, place: usize, evidence: Option<&Evidence>, text: &mut String) {
+    fn write(&self, number: usize, evidence: Option<&Evidence>, text: &mut String) {
         let Self { who, reason, hits, document, document_checks, warnings, crossings, .. } = self;
-        text.push_str(&wrapped(0, &format!("{place}. {who}: {reason}")));
+        text.push_str(&wrapped(0, &format!("{number}. {who}: {reason}")));
         write_hits("", hits, self.more_hits, text);
         write_hits(POSSIBLE, &self.possible, self.more_possible, text);
         if let Some(Standing { state, holder_differs, .. }) = document.as_ref().filter(|it| it.state != "unknown") {
@@ -186,7 +186,7 @@ impl Inspection {
             reason,
             referral: optional(referral),
             safety,
-            travellers: travellers.map(|(place, answer)| Traveller::new(answer, requested.get(place))).collect(),
+            travellers: travellers.map(|(index, answer)| Traveller::new(answer, requested.get(index))).collect(),
             vehicle: vehicle.into_iter().map(Hit::from).collect(),
             more_vehicle_hits: message.more_vehicle_hits,
             vehicle_possible: message.vehicle_possible.into_iter().map(Hit::from).collect(),
@@ -215,10 +215,10 @@ impl Inspection {
     fn json_with<'a>(
         &'a self,
         verdict: Option<&'a Verdict>,
-        of_each: &'a [Option<Verdict>],
+        traveller_verdicts: &'a [Option<Verdict>],
         evidence: &'a [Evidence],
     ) -> InspectionJson<'a> {
-        let verdict_at = |place: usize| of_each.get(place).and_then(Option::as_ref);
+        let verdict_at = |index: usize| traveller_verdicts.get(index).and_then(Option::as_ref);
         let travellers = self.travellers.iter().enumerate();
         InspectionJson {
             encounter: &self.encounter,
@@ -228,7 +228,7 @@ impl Inspection {
             referral: self.referral.as_deref(),
             safety: &self.safety,
             travellers: travellers
-                .map(|(place, view)| TravellerJson { view, evidence: evidence.get(place), verdict: verdict_at(place) })
+                .map(|(index, view)| TravellerJson { view, evidence: evidence.get(index), verdict: verdict_at(index) })
                 .collect(),
             vehicle: &self.vehicle,
             more_vehicle_hits: self.more_vehicle_hits,
@@ -256,9 +256,9 @@ impl Inspection {
         text.extend(verdict.map(Verdict::instruction_lines));
         text.push_str(&AsOf::warning(&self.as_of));
         self.unchecked.iter().for_each(|what| text.push_str(&wrapped(0, &format!("Not checked: {what}"))));
-        for (place, traveller) in self.travellers.iter().enumerate() {
+        for (index, traveller) in self.travellers.iter().enumerate() {
             text.push('\n');
-            traveller.write(place + 1, evidence.get(place), &mut text);
+            traveller.write(index + 1, evidence.get(index), &mut text);
         }
         if !(self.vehicle.is_empty() && self.vehicle_possible.is_empty() && self.vehicle_crossings.is_empty()) {
             text.push_str("\nVehicle\n");
@@ -292,9 +292,9 @@ impl AdvisedInspection {
         let view = &mut self.view;
         view.unchecked.retain(|line| self.verdict.as_ref().is_none_or(|old| !old.unchecked.contains(line)));
         view.unchecked.extend_from_slice(&party.unchecked);
-        for ((shown, kept), verdict) in view.travellers.iter_mut().zip(&mut self.traveller_verdicts).zip(travellers) {
+        for ((shown, stored_verdict), verdict) in view.travellers.iter_mut().zip(&mut self.traveller_verdicts).zip(travellers) {
             (shown.refer, shown.reason) = (verdict.advice == "refer", verdict.reason.clone());
-            (shown.referral, *kept) = (optional(verdict.referral.clone()), Some(verdict.into()));
+            (shown.referral, *stored_verdict) = (optional(verdict.referral.clone()), Some(verdict.into()));
         }
         let Verdict { advice, reason, referral, safety, .. } = party.clone();
         (view.refer, view.advice, view.reason, view.referral) = (advice == "refer", advice, reason, referral);
@@ -458,7 +458,7 @@ Encounter 0e
     }
 
     #[test]
-    fn json_is_the_contract() {
+    fn an_inspection_has_the_documented_json_form() {
         let json = cli_base::output::json(&Inspection::new(answer("go"), &requested())).expect("encodes");
         let expected = concat!(
             r#"{"encounter":"0e","advice":"go","refer":false,"reason":"Armed and dangerous: keep your distance","#,

@@ -76,18 +76,18 @@ impl Summary {
         );
         let busiest = day.ports.iter().max_by_key(|(_, people)| **people);
         let rush = day.hours.iter().max_by_key(|(_, people)| **people);
-        if let (Some((port, there)), Some((hour, then))) = (busiest, rush) {
-            let (port, there, then) = (port_name(port), grouped(*there), grouped(*then));
-            let _ = writeln!(text, "Busiest port: {port} ({there}). Busiest hour: {hour}:00 to {hour}:59 ({then}).");
+        if let (Some((port, port_people)), Some((hour, hour_people))) = (busiest, rush) {
+            let (port, port_people, hour_people) = (port_name(port), grouped(*port_people), grouped(*hour_people));
+            let _ = writeln!(text, "Busiest port: {port} ({port_people}). Busiest hour: {hour}:00 to {hour}:59 ({hour_people}).");
         }
         text
     }
 }
 
-/// Writes how many were stopped in each kind of special case. `should_be` selects the kinds that should be stopped
+/// Writes how many were stopped in each kind of special case. `should_stop` selects the kinds that should be stopped
 /// (true matches) or those that should not (lookalikes).
-fn shares(text: &mut String, day: &Day, should_be: bool) {
-    for (why, Share { stopped, all }) in day.special.iter().filter(|(why, _)| why.stops() == should_be) {
+fn shares(text: &mut String, day: &Day, should_stop: bool) {
+    for (why, Share { stopped, all }) in day.special.iter().filter(|(why, _)| why.stops() == should_stop) {
         let _ = writeln!(text, "  {stopped:>4} of {all:<4} {}", about(*why));
     }
 }
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_figures_are_the_contract() {
+    fn the_summary_has_the_documented_json_form() {
         let mut day =
             Day { people: 3, queries: 2, true_hits: 1, missed: 1, micros: vec![2_500, 1_500], ..Day::default() };
         let json = cli_base::output::json(&Summary::new(&mut day, 1.5)).expect("encodes");

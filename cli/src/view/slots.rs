@@ -62,7 +62,7 @@ impl From<v1::SlotsResponse> for Slots {
             writes,
             waits: optional(waits),
         };
-        let ordered = |v1::SlotMove { id, state, to, slots, moved, rate }| Move {
+        let slot_move = |v1::SlotMove { id, state, to, slots, moved, rate }| Move {
             id: optional(id),
             state,
             to,
@@ -73,7 +73,7 @@ impl From<v1::SlotsResponse> for Slots {
         };
         Self {
             groups: groups.into_iter().map(group).collect(),
-            last: last.map(ordered),
+            last: last.map(slot_move),
             hot: hot.into_iter().map(|v1::HotSlot { slot, group, writes }| Hot { slot, group, writes }).collect(),
         }
     }

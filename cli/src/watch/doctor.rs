@@ -148,18 +148,18 @@ impl Diagnosis {
         let members: BTreeMap<u64, &String> =
             seen.iter().flat_map(|it| &it.now.status.nodes).map(|it| (it.node, &it.address)).collect();
         for (node, address) in members {
-            let own = seen.iter().find(|it| it.node() == node);
-            if own.is_none() && !silent.iter().any(|(endpoint, _)| endpoint == address) {
+            let own_report = seen.iter().find(|it| it.node() == node);
+            if own_report.is_none() && !silent.iter().any(|(endpoint, _)| endpoint == address) {
                 self.unseen.push(format!("node {node} at {address} is not among the context's endpoints"));
             }
             let others = seen.iter().filter(|it| it.node() != node).flat_map(|it| &it.now.status.nodes);
-            let words: Vec<bool> = others.filter(|it| it.node == node).map(|it| it.reachable).collect();
-            if words.is_empty() || words.contains(&true) {
+            let reachability: Vec<bool> = others.filter(|it| it.node == node).map(|it| it.reachable).collect();
+            if reachability.is_empty() || reachability.contains(&true) {
                 continue;
             }
             let votes = seen.iter().flat_map(|it| &it.now.status.groups).any(|group| group.voters.contains(&node));
             let (code, role) = if votes { ("lost-voter", "votes") } else { ("lost-learner", "learns") };
-            let (what, remedy) = match own {
+            let (what, remedy) = match own_report {
                 None => (
                     "no other node can reach it",
                     "start the node and check its log; if it is permanently lost, see `portcullis status`",
@@ -248,10 +248,10 @@ impl Diagnosis {
     fn check_machine(&mut self, seen: &Seen, all: &[Seen]) {
         let (node, samples) = (Some(seen.node()), &seen.now.samples);
         let has_condition = |ailment| samples.sum("node_ailing", &[("ailment", ailment)]) > 0.0;
-        let of =
+        let used_and_limit =
             |resource| ["resource_used", "resource_limit"].map(|name| samples.sum(name, &[("resource", resource)]));
-        let mebibytes = |resource| of(resource).map(|bytes| bytes as u64 >> 20);
-        for resource in ["disk", "memory", "descriptors"].into_iter().filter(|resource| of(resource)[1] == 0.0) {
+        let mebibytes = |resource| used_and_limit(resource).map(|bytes| bytes as u64 >> 20);
+        for resource in ["disk", "memory", "descriptors"].into_iter().filter(|resource| used_and_limit(resource)[1] == 0.0) {
             self.unseen.push(format!("the {resource} of node {}: not reported by its operating system", seen.node()));
         }
         if has_condition("disk-full") {
@@ -285,7 +285,7 @@ impl Diagnosis {
                 "add memory, or restart it with a lower --storage-memory",
             );
         }
-        let [used, limit] = of("descriptors");
+        let [used, limit] = used_and_limit("descriptors");
         if has_condition("descriptors") || (1.0..DESCRIPTORS_MIN).contains(&limit) {
             let what = format!("it uses {used} of {limit} file descriptors");
             self.fault("descriptors", node, what, "raise its hard limit (LimitNOFILE=65536) and restart it");
@@ -506,8 +506,8 @@ impl Diagnosis {
                 "check the feed and import it again: entries added since then are not screened against",
             );
         }
-        let kept = || reports().filter_map(|it| it.backups.as_ref()).filter(|backups| backups.keeps);
-        if let Some(backups) = kept().find(|backups| !backups.warning.is_empty()) {
+        let backup_statuses = || reports().filter_map(|it| it.backups.as_ref()).filter(|backups| backups.keeps);
+        if let Some(backups) = backup_statuses().find(|backups| !backups.warning.is_empty()) {
             self.fault(
                 "unrestorable-backup",
                 None,
@@ -516,7 +516,7 @@ impl Diagnosis {
             );
         }
         let remedy = "start a node with --backup-dir; `portcullis backup status` explains failures";
-        match kept().map(|backups| backups.complete_ms).max() {
+        match backup_statuses().map(|backups| backups.complete_ms).max() {
             None => self.warning("missing-backup", None, "no node that answered keeps backups".to_string(), remedy),
             Some(0) => self.fault("missing-backup", None, "there is no backup yet".to_string(), remedy),
             Some(ms) if age(ms) >= BACKUP_MS => self.fault(
@@ -526,7 +526,7 @@ impl Diagnosis {
                 remedy,
             ),
             Some(_) => {
-                for (group, (_, ms)) in crate::view::backup::by_group(kept()) {
+                for (group, (_, ms)) in crate::view::backup::by_group(backup_statuses()) {
                     if ms == 0 || age(ms) >= BACKUP_MS {
                         let what = format!("no node that answered has a current backup of {group}");
                         self.fault("missing-backup", None, what, remedy);

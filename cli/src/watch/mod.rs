@@ -36,11 +36,11 @@ pub type Round = Vec<(String, Result<Report, ClientError>)>;
 /// Queries all nodes concurrently.
 pub async fn round(nodes: &[Client]) -> Round {
     let fetch_report = async |node: &Client| {
-        node.report().await.map(|mut told| Report {
-            ahead_ms: told.now_ms as i64 - SystemClock.now().0 as i64,
-            status: told.status.take().unwrap_or_default(),
-            samples: Samples::parse(&std::mem::take(&mut told.metrics)),
-            told,
+        node.report().await.map(|mut response| Report {
+            ahead_ms: response.now_ms as i64 - SystemClock.now().0 as i64,
+            status: response.status.take().unwrap_or_default(),
+            samples: Samples::parse(&std::mem::take(&mut response.metrics)),
+            told: response,
         })
     };
     let reports = ask_all(nodes.iter().map(fetch_report)).await;

@@ -84,8 +84,8 @@ impl Witness {
         let mut latest = self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let next = request.decide(&log, latest.get(&origin))?;
         let signature = self.key.sign(&request.note.text, now_seconds);
-        let kept = Note { signatures: vec![signature.clone()], text: request.note.text };
-        write_atomically(&self.dir.join(file_of(&origin)), kept.to_string().as_bytes())
+        let cosigned = Note { signatures: vec![signature.clone()], text: request.note.text };
+        write_atomically(&self.dir.join(file_of(&origin)), cosigned.to_string().as_bytes())
             .map_err(|error| NotCosigned::Disk(error.to_string()))?;
         latest.insert(origin, next);
         Ok(signature)
@@ -116,11 +116,11 @@ fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpo
             .map_err(|error| CliError::path(&path, error))?;
         let note = Note::parse(&bytes).map_err(|error| damaged(error.to_string()))?;
         key.verify(&note).map_err(|error| damaged(error.to_string()))?;
-        let seen = Checkpoint::parse(&note.text).map_err(|error| damaged(error.to_string()))?;
-        if file_of(&seen.origin) != name {
-            return Err(damaged(format!("it belongs to {}", seen.origin)));
+        let checkpoint = Checkpoint::parse(&note.text).map_err(|error| damaged(error.to_string()))?;
+        if file_of(&checkpoint.origin) != name {
+            return Err(damaged(format!("it belongs to {}", checkpoint.origin)));
         }
-        latest.insert(seen.origin.clone(), seen);
+        latest.insert(checkpoint.origin.clone(), checkpoint);
     }
     Ok(latest)
 }

@@ -35,28 +35,28 @@ pub(crate) fn read(text: &str) -> Card {
     let whole = parts.strip_suffix("|end");
     card.flaws.extend(whole.is_none().then_some(Flaw::CutShort));
     for part in whole.unwrap_or(parts).split('|') {
-        if take(&mut card, part).is_none() {
+        if apply_part(&mut card, part).is_none() {
             card.flaws.insert(Flaw::Ambiguous);
         }
     }
     card
 }
 
-/// `None` for a part that is not understood, or that repeats a single value.
-fn take(card: &mut Card, part: &str) -> Option<()> {
-    fn once<T>(place: &mut Option<T>, value: T) -> Option<()> {
-        place.replace(value).is_none().then_some(())
+/// Adds a part to the card. `None` if it is not understood, or repeats a field that may occur only once.
+fn apply_part(card: &mut Card, part: &str) -> Option<()> {
+    fn set_once<T>(field: &mut Option<T>, value: T) -> Option<()> {
+        field.replace(value).is_none().then_some(())
     }
     match part.split_once('=').unwrap_or((part, "")) {
-        ("issuer", code) => once(&mut card.issuer, Issuer::from_code(code)?)?,
+        ("issuer", code) => set_once(&mut card.issuer, Issuer::from_code(code)?)?,
         ("enhanced", "") => card.is_enhanced = true,
         ("number", number) => add(&mut card.numbers, number_of(number).filter(|it| it == number)?),
         ("name", name) => add(&mut card.names, name_of(&[name]).filter(|it| it == name)?),
         ("alias", name) => add(&mut card.aliases, name_of(&[name]).filter(|it| it == name)?),
         ("truncated", "") => card.is_truncated = true,
-        ("born", date) => once(&mut card.birth_date, Date::read(date)?)?,
-        ("expires", date) => once(&mut card.expiry, Date::read(date)?)?,
-        ("sex", code) => once(&mut card.sex, Sex::read(code)?)?,
+        ("born", date) => set_once(&mut card.birth_date, Date::read(date)?)?,
+        ("expires", date) => set_once(&mut card.expiry, Date::read(date)?)?,
+        ("sex", code) => set_once(&mut card.sex, Sex::read(code)?)?,
         ("flaw", code) => card.flaws.extend([Flaw::CODES.iter().find(|(_, known)| *known == code)?.0]),
         _ => return None,
     }

@@ -66,14 +66,14 @@ impl<'a> Header<'a> {
         let (numbers, mut rest) = text[at..].split_at(digits(&text.as_bytes()[at..]));
         header.issuer = issuer(&numbers[..NUMBER_DIGITS]);
         header.version = numbers.get(NUMBER_DIGITS..NUMBER_DIGITS + 2).and_then(|it| it.parse().ok());
-        while let Some((kind, place)) = rest.split_at_checked(2).filter(|(_, place)| digits(place.as_bytes()) >= 8) {
+        while let Some((kind, offset_and_length)) = rest.split_at_checked(2).filter(|(_, offset_and_length)| digits(offset_and_length.as_bytes()) >= 8) {
             if CARDS.contains(&kind) {
                 header.is_enhanced |= kind == "EN";
-                header.length = place[4..8].parse().unwrap_or_default();
+                header.length = offset_and_length[4..8].parse().unwrap_or_default();
             } else if kind.starts_with('Z') {
                 header.own_subfiles.push(kind);
             }
-            rest = &place[8..];
+            rest = &offset_and_length[8..];
         }
         let body = header.after_type(rest);
         (header, body)

@@ -54,7 +54,7 @@ pub(crate) fn add(list: &mut Vec<String>, item: String) {
 
 /// The first of these elements that has a value.
 fn value<'a>(fields: &Fields<'a>, ids: &[&str]) -> Option<&'a str> {
-    let of = |id: &&str| fields.iter().find(|(own, value)| own == id && !is_placeholder(value));
+    let of = |id: &&str| fields.iter().find(|(field_id, value)| field_id == id && !is_placeholder(value));
     ids.iter().find_map(of).map(|(_, value)| *value)
 }
 
@@ -90,17 +90,17 @@ fn given_names(fields: &Fields<'_>) -> String {
 
 fn names(fields: &Fields<'_>) -> Vec<String> {
     let given = given_names(fields);
-    let apart = ["DCS", "DAB"].map(|id| name_of(&[&given, value(fields, &[id])?]));
+    let from_parts = ["DCS", "DAB"].map(|id| name_of(&[&given, value(fields, &[id])?]));
     let whole = value(fields, &["DAA"]).and_then(full_name);
     // If there is a full name, a separate family name without given names is not another reading.
-    let apart = apart.into_iter().flatten().filter(|_| whole.is_none() || !given.is_empty());
-    Vec::from_iter(apart).into_iter().chain(whole).collect()
+    let from_parts = from_parts.into_iter().flatten().filter(|_| whole.is_none() || !given.is_empty());
+    Vec::from_iter(from_parts).into_iter().chain(whole).collect()
 }
 
 fn aliases(fields: &Fields<'_>, version: Option<u8>) -> Vec<String> {
-    let is_first = version.is_some_and(|version| version <= 1);
-    let (family, given) = if is_first { ("DBO", "DBP") } else { ("DBN", "DBG") };
-    let whole = value(fields, &["DBN"]).filter(|_| is_first).and_then(full_name);
+    let is_version_1 = version.is_some_and(|version| version <= 1);
+    let (family, given) = if is_version_1 { ("DBO", "DBP") } else { ("DBN", "DBG") };
+    let whole = value(fields, &["DBN"]).filter(|_| is_version_1).and_then(full_name);
     let (other_family, other_given) = (value(fields, &[family]), value(fields, &[given]));
     let of_whole = value(fields, &["DAA"]).and_then(|name| name.split_once([',', '$', '@']));
     let own_family = value(fields, &["DCS", "DAB"]).or(of_whole.map(|(family, _)| family));

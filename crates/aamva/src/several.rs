@@ -50,18 +50,18 @@ fn length_of_barcode(text: &str) -> usize {
     let file_type = header::starts(text).next().map_or(0, |(at, _)| at);
     let header_line = scanner::normalised(text[file_type..].lines().next().unwrap_or_default());
     let own_subfiles = Header::read(&header_line).0.own_subfiles;
-    let (mut at, mut end, mut seen, mut last_own) = (0, 0, Vec::new(), None);
+    let (mut at, mut end, mut seen, mut last_own_letter) = (0, 0, Vec::new(), None);
     for line in text.split_inclusive(['\n', '\r']) {
         let plain = scanner::normalised(line);
         let plain = plain.trim();
-        let own = own_subfiles.iter().find(|kind| plain.starts_with(**kind) || plain.contains(&kind.repeat(2)));
-        let is_sure = match (elements::at(plain.strip_prefix("DL").unwrap_or(plain)), own) {
+        let own_subfile = own_subfiles.iter().find(|kind| plain.starts_with(**kind) || plain.contains(&kind.repeat(2)));
+        let is_sure = match (elements::at(plain.strip_prefix("DL").unwrap_or(plain)), own_subfile) {
             _ if at <= file_type => true,
             _ if plain.is_empty() || plain == "DL" => false,
             // Padding.
             _ if plain.len() > 8 && plain.bytes().all(|byte| byte == plain.as_bytes()[0]) => true,
             _ if plain.contains("<<") => break,
-            (Some(element), _) if last_own.is_some() || seen.contains(&element.id) => break,
+            (Some(element), _) if last_own_letter.is_some() || seen.contains(&element.id) => break,
             (Some(element), None) => {
                 seen.push(element.id);
                 is_certainly_element(plain, element)
@@ -69,13 +69,13 @@ fn length_of_barcode(text: &str) -> usize {
             // In an issuer's own subfile the type comes twice at the start (`ZVZVA`), and the ids of the other elements
             // follow in alphabetical order (`ZVB`, `ZVC`).
             (_, Some(kind)) => {
-                let first = plain.find(&kind.repeat(2)).map(|at| &plain[at + 2..]).filter(|_| last_own.is_none());
+                let first = plain.find(&kind.repeat(2)).map(|at| &plain[at + 2..]).filter(|_| last_own_letter.is_none());
                 let letter = first.unwrap_or(plain).chars().nth(2);
-                if first.is_none() && letter.is_some() && last_own.is_none_or(|last| letter <= last && plain.len() > 4)
+                if first.is_none() && letter.is_some() && last_own_letter.is_none_or(|last| letter <= last && plain.len() > 4)
                 {
                     break;
                 }
-                last_own = Some(letter);
+                last_own_letter = Some(letter);
                 first.is_some() || !may_be_typed(line.trim())
             }
             // An element of a later version.

@@ -34,12 +34,12 @@ pub(crate) fn split<'a>(header: &Header<'_>, body: &'a str) -> Splits<'a> {
         separator => by_search(header, body, separator),
     };
     // A truncated name or number at the end still looks valid, so compare the length with the one in the header.
-    let is_cut = |fields: &Fields<'_>| {
+    let is_truncated = |fields: &Fields<'_>| {
         let Some((id, value)) = fields.last() else { return false };
-        let is_open = elements::at(id).is_some_and(|it| matches!(it.shape, Shape::Name | Shape::Number));
-        is_open && body.ends_with(value) && "DL".len() + body.len() + lost_separators(body, fields) < header.length
+        let may_be_incomplete = elements::at(id).is_some_and(|it| matches!(it.shape, Shape::Name | Shape::Number));
+        may_be_incomplete && body.ends_with(value) && "DL".len() + body.len() + lost_separators(body, fields) < header.length
     };
-    splits.flaws.extend(splits.all.first().is_some_and(is_cut).then_some(Flaw::CutShort));
+    splits.flaws.extend(splits.all.first().is_some_and(is_truncated).then_some(Flaw::CutShort));
     splits
 }
 
@@ -115,8 +115,8 @@ fn by_search<'a>(header: &Header<'_>, body: &'a str, separator: &str) -> Splits<
         let (before, rest) = body.split_at(at);
         let element = elements::at(rest).filter(|element| element.occurs_in(header.version));
         let is_certain = before.ends_with('\n');
-        let is_apart = at == 0 || is_certain || before.ends_with(separator) || before.trim_end().ends_with(separator);
-        let is_start = if element.is_some() { is_apart } else { starts_own_subfile(header, rest) };
+        let follows_separator = at == 0 || is_certain || before.ends_with(separator) || before.trim_end().ends_with(separator);
+        let is_start = if element.is_some() { follows_separator } else { starts_own_subfile(header, rest) };
         is_start.then_some(Start { at, element, is_certain })
     };
     let mut starts: Vec<Start> = body.char_indices().filter_map(start).collect();
@@ -214,7 +214,7 @@ impl<'a> Search<'a, '_> {
 
 /// Ranks plausible splits: common elements raise the score, and rare ones lower it.
 fn likelihood(fields: &Fields<'_>, version: Option<u8>) -> i32 {
-    let has = |wanted: &str| place(fields, wanted).is_some();
+    let has = |wanted: &str| index_of(fields, wanted).is_some();
     let weight = |(id, value): &(&str, &str)| match elements::at(id).map(|element| element.usage) {
         _ if is_piece_of_a_name(fields, id, value) => -1,
         _ if is_doubtful(fields, id, value, version) => 1,
@@ -230,14 +230,14 @@ fn likelihood(fields: &Fields<'_>, version: Option<u8>) -> i32 {
     fields.iter().map(weight).sum::<i32>() - i32::from(has_odd_number)
 }
 
-fn place(fields: &Fields<'_>, wanted: &str) -> Option<usize> {
+fn index_of(fields: &Fields<'_>, wanted: &str) -> Option<usize> {
     fields.iter().position(|(id, _)| *id == wanted)
 }
 
 /// Whether an element lacks its usual value or neighbours, as the false ids in HADDAD, MADDEN, DAISY, HOLIDAY and
 /// CANDACE do.
 fn is_piece_of_a_name(fields: &Fields<'_>, id: &str, value: &str) -> bool {
-    let lacks = |other: &str| place(fields, other).is_none();
+    let lacks = |other: &str| index_of(fields, other).is_none();
     match id {
         "DDA" => !["F", "M", "N"].contains(&value),
         "DDE" => lacks("DDF"),
@@ -262,7 +262,7 @@ fn is_doubtful(fields: &Fields<'_>, id: &str, value: &str, version: Option<u8>) 
         "DAD" => {
             let word = value.split([' ', ',']).next().unwrap_or(value);
             let repeats_its_id = (word.starts_with("AD") || word.starts_with("DAD")) && !NAMES_WITH_AD.contains(&word);
-            repeats_its_id || place(fields, "DAD") < place(fields, "DAC")
+            repeats_its_id || index_of(fields, "DAD") < index_of(fields, "DAC")
         }
         _ => false,
     }

@@ -15,10 +15,10 @@ use crate::request::Act;
 pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<Act, PolicySet>, BundleError> {
     let mut all = BTreeMap::new();
     for act in Act::ALL {
-        let can = policies.policies().filter(|policy| can_apply(policy, act, vocabulary));
-        let can = can.map(|policy| headless(policy, vocabulary)).collect::<Result<Vec<_>, _>>()?;
-        let can = PolicySet::from_policies(can).map_err(|error| BundleError::Parse(error.to_string()))?;
-        all.insert(act, can);
+        let applicable = policies.policies().filter(|policy| can_apply(policy, act, vocabulary));
+        let applicable = applicable.map(|policy| headless(policy, vocabulary)).collect::<Result<Vec<_>, _>>()?;
+        let applicable = PolicySet::from_policies(applicable).map_err(|error| BundleError::Parse(error.to_string()))?;
+        all.insert(act, applicable);
     }
     Ok(all)
 }
@@ -26,12 +26,12 @@ pub fn by_act(policies: &PolicySet, vocabulary: &Vocabulary) -> Result<BTreeMap<
 /// Whether a policy's head can match an act. An excluded policy could neither apply nor fail, because its head is
 /// evaluated before its conditions.
 fn can_apply(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
-    let acts = match policy.action_constraint() {
+    let matches_action = match policy.action_constraint() {
         ActionConstraint::Any => true,
         ActionConstraint::Eq(action) => vocabulary.is(act, &action),
         ActionConstraint::In(actions) => actions.iter().any(|action| vocabulary.is_in(act, action)),
     };
-    acts && match policy.resource_constraint() {
+    matches_action && match policy.resource_constraint() {
         ResourceConstraint::Is(kind) => vocabulary.is_of(act, &kind),
         _ => true,
     }
@@ -39,13 +39,13 @@ fn can_apply(policy: &Policy, act: Act, vocabulary: &Vocabulary) -> bool {
 
 /// Removes the constraints that a known action already satisfies. A head with further constraints is left unchanged.
 fn headless(policy: &Policy, vocabulary: &Vocabulary) -> Result<Policy, BundleError> {
-    let anybody = match policy.principal_constraint() {
+    let matches_any_caller = match policy.principal_constraint() {
         PrincipalConstraint::Any => true,
         PrincipalConstraint::Is(kind) => vocabulary.is_caller(&kind),
         _ => false,
     };
-    let anything = matches!(policy.resource_constraint(), ResourceConstraint::Any | ResourceConstraint::Is(_));
-    if !anybody || !anything {
+    let matches_any_resource = matches!(policy.resource_constraint(), ResourceConstraint::Any | ResourceConstraint::Is(_));
+    if !matches_any_caller || !matches_any_resource {
         return Ok(policy.clone());
     }
     let mut text = policy.to_json().map_err(|error| BundleError::Parse(error.to_string()))?;

@@ -278,7 +278,7 @@ fn principal(text: CallerText) -> Principal {
         transactions: text
             .transactions
             .into_iter()
-            .map(|(of, from, to)| (of, UnixMillis(from), UnixMillis(to)))
+            .map(|(function, from, to)| (function, UnixMillis(from), UnixMillis(to)))
             .collect(),
         stations: text.stations,
         datasets: text.datasets,

@@ -61,13 +61,13 @@ impl Vocabulary {
 
     /// Whether an act is this action.
     pub fn is(&self, act: Act, action: &EntityUid) -> bool {
-        self.action(act).is_some_and(|own| own.uid() == *action)
+        self.action(act).is_some_and(|entity| entity.uid() == *action)
     }
 
     /// Whether an act is this action, or in this group of actions.
     pub fn is_in(&self, act: Act, action: &EntityUid) -> bool {
-        let own = self.action(act).map(Entity::uid);
-        own.is_some_and(|own| own == *action || self.known.is_ancestor_of(action, &own))
+        let uid_of_act = self.action(act).map(Entity::uid);
+        uid_of_act.is_some_and(|uid_of_act| uid_of_act == *action || self.known.is_ancestor_of(action, &uid_of_act))
     }
 
     /// Whether this is the entity type of callers.
@@ -175,7 +175,7 @@ pub fn circumstances(transactions: &[Transaction], request: &Request) -> Result<
     let Request { act: _, function, station, purpose, now, object: _, recipient, system, consent } = request;
     let open = transactions
         .iter()
-        .any(|(own, from, to)| own == function && from <= now && (now < to || planted(KnownBug::WindowNeverCloses)));
+        .any(|(granted, from, to)| granted == function && from <= now && (now < to || planted(KnownBug::WindowNeverCloses)));
     let pairs = [
         ("now", until(Some(*now))),
         ("function", text(function.code())),

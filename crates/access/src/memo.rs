@@ -61,9 +61,9 @@ impl Memo {
             return verdict.clone();
         }
         let verdict = Arc::new(bundle.decide_for(&self.caller, &Request { now, ..key.1.clone() }));
-        let mut kept = verdicts();
-        kept.truncate(VERDICTS_MAX - 1);
-        kept.push_front((key, verdict.clone()));
+        let mut cached = verdicts();
+        cached.truncate(VERDICTS_MAX - 1);
+        cached.push_front((key, verdict.clone()));
         verdict
     }
 }

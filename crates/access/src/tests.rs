@@ -64,7 +64,7 @@ macro_rules! rules {
         })+
 
         #[test]
-        fn every_rule_with_a_gate_has_a_test() {
+        fn every_rule_with_a_forbid_policy_has_a_test() {
             let tested = [$($rule),+];
             for denial in built_in().codes.values() {
                 assert!(tested.contains(&denial.rule()), "{}", denial.rule());
@@ -76,10 +76,10 @@ macro_rules! rules {
 rules! {
     r01_an_adjudicated_investigation "R01" "BI_NONE",
     r02_an_investigation_that_is_current "R02" "BI_STALE",
-    r03_what_an_anaci_bears "R03" "BI_TYPE",
+    r03_the_investigation_type_limits_access "R03" "BI_TYPE",
     r04_the_course_within_a_year "R04" "COURSE",
     r05_nationals_and_foreign_service_nationals "R05" "NATION",
-    r06_an_agreement_in_force_that_names_it "R06" "MOA",
+    r06_an_agreement_in_force_covers_the_request "R06" "MOA",
     r07_an_account_that_is_certified "R07" "CERT",
     r08_consent_at_this_log_on "R08" "CONSENT",
     r09_duties_that_are_kept_apart "R09" "DUTY",
@@ -87,8 +87,8 @@ rules! {
     r11_a_role_carries_the_function "R11" "FUNC",
     r12_a_transaction_within_its_window "R12" "TXN",
     r13_authority_for_function_and_record "R13" "TXN_REC",
-    r14_a_station_of_ones_own "R14" "STATION",
-    r15_level_one_for_all_whose_investigation_bears_it "R15" "BI_TYPE",
+    r14_the_station_is_assigned_to_the_caller "R14" "STATION",
+    r15_level_one_needs_a_sufficient_investigation "R15" "BI_TYPE",
     r16_level_two_is_read_and_not_written "R16" "LEVEL2",
     r17_level_three_by_class "R17" "L3",
     r18_level_four_by_name "R18" "L4",

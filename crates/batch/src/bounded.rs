@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stray_quote_costs_no_row_after_it() {
+    fn no_row_after_a_stray_quote_is_lost() {
         let mut text = String::from("name,x\nBar 5\" pipe,\n");
         (0..200_000).for_each(|n| text.push_str(&format!("name {n},\n")));
         let all = rows(text.as_bytes());

@@ -34,7 +34,7 @@ impl QueryInput {
     pub fn usable(mut self) -> (Self, Vec<Invalid>) {
         let mut left_out = Vec::new();
         if let Some(text) = given(&self.dob)
-            && !is_mistaken(&text)
+            && !looks_like_a_known_date(&text)
             && let Err(error) = birth_date(&text)
         {
             self.dob = None;
@@ -130,7 +130,7 @@ fn birth_date(text: &str) -> Result<BirthDate, Invalid> {
 }
 
 /// Whether a text is shaped like a date with no zero part. Sources write zero for an unknown part.
-fn is_mistaken(text: &str) -> bool {
+fn looks_like_a_known_date(text: &str) -> bool {
     let parts: Vec<&str> = text.split('-').collect();
     let lengths: Vec<usize> = parts.iter().map(|part| part.len()).collect();
     let known = |part: &&str| part.bytes().all(|b| b.is_ascii_digit()) && part.bytes().any(|b| b != b'0');
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_year_alone_and_a_country_by_name_will_do() {
+    fn a_year_alone_and_a_two_letter_country_are_accepted() {
         let input = QueryInput { dob: Some("1970".into()), nationality: Some("ru".into()), ..named(" Ivan ") };
         let message = input.to_message(OPTIONS).expect("valid");
         assert_eq!((message.name.as_str(), message.birth_date.as_str()), ("Ivan", "1970"));

@@ -81,14 +81,14 @@ impl Report {
     /// Puts the complete report in place, readable only by its owner.
     pub fn finish(self) -> Result<(), CliError> {
         let mut draft = self.sheet.finish().map_err(|error| failed(&self.path, error))?;
-        let mut place = || -> io::Result<()> {
+        let mut persist_report = || -> io::Result<()> {
             let mut file = tempfile::Builder::new().prefix(".portcullis-").tempfile_in(directory_of(&self.path))?;
             draft.rewind()?;
             io::copy(&mut draft, file.as_file_mut())?;
             file.as_file().sync_all()?;
             Ok(file.persist(&self.path).map(drop)?)
         };
-        place().map_err(|error| CliError::path(&self.path, error))
+        persist_report().map_err(|error| CliError::path(&self.path, error))
     }
 }
 
@@ -147,8 +147,8 @@ impl<W: Write + Send> Sheet<W> {
             Value::Text(result.cleared_earlier()),
             Value::Text(&earlier),
         ];
-        let own = (0..self.width).map(|at| text(cells.get(at)));
-        self.writer.push(own.chain(added).chain(extra.iter().map(|text| Value::Text(text))))
+        let input_cells = (0..self.width).map(|at| text(cells.get(at)));
+        self.writer.push(input_cells.chain(added).chain(extra.iter().map(|text| Value::Text(text))))
     }
 
     pub fn finish(self) -> Result<W, table::Error> {

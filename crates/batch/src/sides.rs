@@ -16,8 +16,8 @@ impl Traveller {
     pub(crate) fn add_sides(&mut self, row: &Row, options: QueryOptions) {
         let of = |kind: SideKind| row.sides().iter().filter(move |side| side.kind == kind);
         for alias in of(SideKind::Alias).filter(|alias| !row.values("name").contains(&alias.value)) {
-            let places = self.queries.iter().enumerate().filter(|(_, query)| query.name == alias.value);
-            self.columns.extend(places.map(|(at, _)| (at, alias.column.clone())));
+            let alias_queries = self.queries.iter().enumerate().filter(|(_, query)| query.name == alias.value);
+            self.columns.extend(alias_queries.map(|(at, _)| (at, alias.column.clone())));
         }
         for (count, side) in of(SideKind::Name).chain(of(SideKind::Number)).enumerate() {
             if count == PARTY_QUERIES_MAX {
@@ -50,17 +50,17 @@ impl Traveller {
     fn add_details(&mut self, row: &Row, options: QueryOptions) {
         let mut inputs = Vec::new();
         for name in row.values("name").iter().take(DETAIL_QUERIES_MAX) {
-            let own = QueryInput {
+            let base = QueryInput {
                 name: Some(name.clone()),
                 dob: row.values("dob").first().cloned(),
                 ..QueryInput::default()
             };
             inputs.extend(row.sides().iter().filter_map(|side| match side.kind {
-                SideKind::Date if own.dob.is_none() => {
-                    Some(QueryInput { dob: Some(side.value.clone()), ..own.clone() })
+                SideKind::Date if base.dob.is_none() => {
+                    Some(QueryInput { dob: Some(side.value.clone()), ..base.clone() })
                 }
                 SideKind::Country if row.values("nationality").is_empty() => {
-                    Some(QueryInput { nationality: Some(side.value.clone()), ..own.clone() })
+                    Some(QueryInput { nationality: Some(side.value.clone()), ..base.clone() })
                 }
                 _ => None,
             }));

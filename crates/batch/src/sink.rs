@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_the_contract() {
+    fn a_line_has_the_documented_json_form() {
         assert_eq!(cli_base::output::json(&line(1)).expect("encodes"), r#"{"row":1,"error":null,"hits":[]}"#);
         let noted = Line { note: Some("screened without dob".into()), ..line(1) };
         let json = cli_base::output::json(&noted).expect("encodes");

@@ -97,10 +97,10 @@ async fn handshake(side: Arc<Side>, stream: Box<dyn Stream>, remote: Remote) -> 
     // Use the latest certificate files for each handshake.
     let acceptor = TlsAcceptor::from(side.material().server.clone());
     let stream = acceptor.accept(stream).await?;
-    let nobody = || io::Error::new(io::ErrorKind::InvalidData, "cannot parse the certificate");
+    let unreadable = || io::Error::new(io::ErrorKind::InvalidData, "cannot parse the certificate");
     let chain: Vec<CertificateDer<'static>> =
-        stream.get_ref().1.peer_certificates().ok_or_else(nobody)?.iter().map(|one| one.clone().into_owned()).collect();
-    let certificate = chain.first().and_then(certificate_of).ok_or_else(nobody)?;
+        stream.get_ref().1.peer_certificates().ok_or_else(unreadable)?.iter().map(|one| one.clone().into_owned()).collect();
+    let certificate = chain.first().and_then(certificate_of).ok_or_else(unreadable)?;
     let guarded = side.connections.track(stream, PresentedChain::new(chain, None));
     Ok((Box::new(guarded), Remote { certificate: Some(Arc::new(certificate)), ..remote }))
 }

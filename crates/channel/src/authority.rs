@@ -131,8 +131,8 @@ impl Acceptor {
     /// Also returns the client's verified certificate, if it presented one.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<(Connection, Option<Details>)> {
         let stream = self.0.accept(stream).await?;
-        let shown = stream.get_ref().1.peer_certificates().and_then(|chain| Details::of(chain.first()?));
-        Ok((Box::new(stream) as Connection, shown))
+        let client_certificate = stream.get_ref().1.peer_certificates().and_then(|chain| Details::of(chain.first()?));
+        Ok((Box::new(stream) as Connection, client_certificate))
     }
 }
 
@@ -202,7 +202,7 @@ struct Pinned {
 impl ServerCertVerifier for Pinned {
     fn verify_server_cert(
         &self,
-        own: &CertificateDer<'_>,
+        end_entity: &CertificateDer<'_>,
         others: &[CertificateDer<'_>],
         _: &ServerName<'_>,
         _: &[u8],
@@ -215,14 +215,14 @@ impl ServerCertVerifier for Pinned {
         let mut roots = RootCertStore::empty();
         roots.add(others.iter().find(is_pinned).ok_or_else(foreign)?.clone())?;
         verify_server_cert_signed_by_trust_anchor(
-            &ParsedCertificate::try_from(own)?,
+            &ParsedCertificate::try_from(end_entity)?,
             &roots,
             &[],
             now,
             self.algorithms.all,
         )?;
         // Check the name too, because every node has a server certificate from the same CA.
-        let names = certificate_of(own).map(|certificate| certificate.names).unwrap_or_default();
+        let names = certificate_of(end_entity).map(|certificate| certificate.names).unwrap_or_default();
         let mut names = names.iter().filter_map(|name| name.parse::<CertificateName>().ok());
         let is_authority = names.any(|name| CertificateName::authority(name.cluster).is_ok_and(|it| it == name));
         is_authority.then(ServerCertVerified::assertion).ok_or_else(foreign)

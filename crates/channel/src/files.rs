@@ -117,10 +117,10 @@ impl Material {
         if verified.as_ref().is_some_and(|(digest, time)| *digest == self.digest && time.contains(&now)) {
             return Ok(());
         }
-        let (own, rest) = presented.chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
+        let (end_entity, rest) = presented.chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
         match &presented.server {
-            None => self.client_verifier.verify_client_cert(own, rest, unix_time(now)).map(|_| ())?,
-            Some(name) => self.server_verifier.verify_server_cert(own, rest, name, &[], unix_time(now)).map(|_| ())?,
+            None => self.client_verifier.verify_client_cert(end_entity, rest, unix_time(now)).map(|_| ())?,
+            Some(name) => self.server_verifier.verify_server_cert(end_entity, rest, name, &[], unix_time(now)).map(|_| ())?,
         }
         let ends =
             presented.chain.iter().map(|der| certificate_of(der).map_or(now, |certificate| certificate.not_after));
@@ -224,7 +224,7 @@ impl Files {
         server_verifier: Arc<WebPkiServerVerifier>,
     ) -> Result<(Arc<ServerConfig>, Arc<ClientConfig>), FileError> {
         let setup = |error: rustls::Error| FileError::Setup(error.to_string());
-        let own = |error: rustls::Error| match error {
+        let key_error = |error: rustls::Error| match error {
             rustls::Error::InconsistentKeys(_) => {
                 FileError::OtherKey { key: self.key.clone(), certificate: self.certificate.clone() }
             }
@@ -235,7 +235,7 @@ impl Files {
             .map_err(setup)?
             .with_client_cert_verifier(client_verifier)
             .with_single_cert(chain.clone(), key.clone_key())
-            .map_err(own)?;
+            .map_err(key_error)?;
         server.alpn_protocols = vec![PROTOCOL.to_vec(), OLDER_PROTOCOL.to_vec()];
         // Disable session resumption, because a ticket would outlive a revocation.
         server.send_tls13_tickets = 0;
@@ -244,7 +244,7 @@ impl Files {
             .map_err(setup)?
             .with_webpki_verifier(server_verifier)
             .with_client_auth_cert(chain, key)
-            .map_err(own)?;
+            .map_err(key_error)?;
         client.alpn_protocols = vec![PROTOCOL.to_vec()];
         client.resumption = rustls::client::Resumption::disabled();
         Ok((Arc::new(server), Arc::new(client)))

@@ -75,30 +75,30 @@ pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootK
     if !text.trim_start().starts_with('{') {
         return of_text(path, &text);
     }
-    let kept: WrappedKey = serde_json::from_str(&text).map_err(|error| file(error.to_string()))?;
+    let wrapped: WrappedKey = serde_json::from_str(&text).map_err(|error| file(error.to_string()))?;
     let socket = service.ok_or_else(|| RootKeyError::NoService { path: path.to_path_buf() })?;
     let bytes = |text: &str| from_hex(text).ok_or_else(|| file("expected hexadecimal digits".into()));
     let annotation = |(name, value): (&String, &String)| Ok((name.clone(), bytes(value)?));
     let request = DecryptRequest {
-        ciphertext: bytes(&kept.ciphertext)?,
+        ciphertext: bytes(&wrapped.ciphertext)?,
         uid: UID.to_string(),
-        key_id: kept.key_id.clone(),
-        annotations: kept.annotations.iter().map(annotation).collect::<Result<_, RootKeyError>>()?,
+        key_id: wrapped.key_id.clone(),
+        annotations: wrapped.annotations.iter().map(annotation).collect::<Result<_, RootKeyError>>()?,
     };
-    let opened =
+    let decrypted =
         call_service(socket, DEADLINE, async |mut service| Ok(service.decrypt(request.clone()).await?.into_inner()))
             .await?;
-    let opened = Zeroizing::new(opened.plaintext);
-    let other = || failed(socket, format!("decrypted {} bytes, the wrong length for a root key", opened.len()));
-    let key = Secret::new(<[u8; KEY_BYTES]>::try_from(opened.as_slice()).map_err(|_| other())?);
+    let decrypted = Zeroizing::new(decrypted.plaintext);
+    let other = || failed(socket, format!("decrypted {} bytes, the wrong length for a root key", decrypted.len()));
+    let key = Secret::new(<[u8; KEY_BYTES]>::try_from(decrypted.as_slice()).map_err(|_| other())?);
     let later =
-        kept.later.as_ref().map(|later| Ok::<_, RootKeyError>((later.id, bytes(&later.beside)?))).transpose()?;
+        wrapped.later.as_ref().map(|later| Ok::<_, RootKeyError>((later.id, bytes(&later.beside)?))).transpose()?;
     keys_of(path, &key, later)
 }
 
 /// Parses a key file whose newest key is in plaintext.
 pub fn of_text(path: &Path, text: &str) -> Result<RootKeys, RootKeyError> {
-    let none = || RootKeyError::File {
+    let malformed = || RootKeyError::File {
         path: path.to_path_buf(),
         reason: "expected 64 hexadecimal digits, or what `portcullis key root-key replace` writes".into(),
     };
@@ -107,12 +107,12 @@ pub fn of_text(path: &Path, text: &str) -> Result<RootKeys, RootKeyError> {
         [key] => (key, None),
         [id, key, beside] => {
             let (id, beside) = (id.parse().ok(), from_hex(beside));
-            (key, Some(id.zip(beside).ok_or_else(none)?))
+            (key, Some(id.zip(beside).ok_or_else(malformed)?))
         }
-        _ => return Err(none()),
+        _ => return Err(malformed()),
     };
     let bytes = Zeroizing::new(from_hex(key).unwrap_or_default());
-    let key = Secret::new(<[u8; KEY_BYTES]>::try_from(bytes.as_slice()).map_err(|_| none())?);
+    let key = Secret::new(<[u8; KEY_BYTES]>::try_from(bytes.as_slice()).map_err(|_| malformed())?);
     keys_of(path, &key, later)
 }
 
@@ -135,18 +135,18 @@ pub fn in_the_open(keys: &RootKeys) -> Result<Zeroizing<String>, RootKeyError> {
 /// without the service.
 pub async fn kept_by(keys: &RootKeys, socket: &Path, within: Duration) -> Result<String, RootKeyError> {
     let (key, beside) = (keys.key(), keys.beside()?);
-    let kept = call_service(socket, within, async |mut service| {
+    let wrapped = call_service(socket, within, async |mut service| {
         let request = EncryptRequest { plaintext: key.to_vec(), uid: UID.to_string() };
         Ok(service.encrypt(request).await?.into_inner())
     });
-    let kept = kept.await?;
-    if kept.ciphertext.windows(KEY_BYTES).any(|window| window == **key) {
+    let wrapped = wrapped.await?;
+    if wrapped.ciphertext.windows(KEY_BYTES).any(|window| window == **key) {
         return Err(failed(socket, "returned the key in plaintext".into()));
     }
-    let annotations = kept.annotations.iter().map(|(name, value)| (name.clone(), to_hex(value))).collect();
+    let annotations = wrapped.annotations.iter().map(|(name, value)| (name.clone(), to_hex(value))).collect();
     let later = beside.map(|beside| Later { id: keys.newest(), beside: to_hex(&beside) });
-    let kept = WrappedKey { ciphertext: to_hex(&kept.ciphertext), key_id: kept.key_id, annotations, later };
-    serde_json::to_string_pretty(&kept).map_err(|error| failed(socket, error.to_string()))
+    let wrapped = WrappedKey { ciphertext: to_hex(&wrapped.ciphertext), key_id: wrapped.key_id, annotations, later };
+    serde_json::to_string_pretty(&wrapped).map_err(|error| failed(socket, error.to_string()))
 }
 
 /// Identifies our requests in the service's log.
@@ -160,7 +160,7 @@ fn failed(socket: &Path, reason: String) -> RootKeyError {
 async fn call_service<T>(
     socket: &Path,
     within: Duration,
-    ask: impl AsyncFn(KeyManagementServiceClient<Channel>) -> Result<T, tonic::Status>,
+    call: impl AsyncFn(KeyManagementServiceClient<Channel>) -> Result<T, tonic::Status>,
 ) -> Result<T, RootKeyError> {
     let network = std::sync::Arc::new(Socket(socket.to_path_buf()));
     let channel = channel(network, "key-service", None, within).map_err(|error| failed(socket, error.to_string()))?;
@@ -179,7 +179,7 @@ async fn call_service<T>(
             }
             tokio::time::sleep(PAUSE).await;
         }
-        ask(service.clone()).await.map_err(|error| failed(socket, error.message().to_string()))
+        call(service.clone()).await.map_err(|error| failed(socket, error.message().to_string()))
     };
     match tokio::time::timeout(within, attempt).await {
         Ok(answer) => answer,

@@ -101,7 +101,7 @@ impl Secured {
             stream.get_ref().1.peer_certificates().into_iter().flatten().cloned().collect();
         if let Some(name) = name {
             let names = chain.first().and_then(certificate_of).map(|certificate| certificate.names).unwrap_or_default();
-            if !names.iter().any(|own| own == name) {
+            if !names.iter().any(|presented_name| presented_name == name) {
                 let text = format!("{address} has the certificate of {}, not of {name}", names.join(", "));
                 return Err(io::Error::new(io::ErrorKind::PermissionDenied, text));
             }

@@ -138,10 +138,10 @@ mod tests {
 
     #[test]
     fn nothing_leaves_the_machine_in_plain_text() {
-        for (url, is_taken) in
+        for (url, is_accepted) in
             [("http://127.0.0.1:9/a", true), ("http://[::1]/", true), ("http://example.org/", false), ("x", false)]
         {
-            assert_eq!(Webhook::new(url, Path::new("unread")).is_ok(), is_taken, "{url}");
+            assert_eq!(Webhook::new(url, Path::new("unread")).is_ok(), is_accepted, "{url}");
         }
     }
 

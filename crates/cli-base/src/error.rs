@@ -122,8 +122,8 @@ impl CliError {
             && let Some(flag) = flag_of(field, arguments)
         {
             // The index tells which of several values is wrong.
-            let place = if field.replace("[0]", "").contains('[') { format!(" ({field})") } else { String::new() };
-            return format!("{prefix}: {flag}{place}: {reason}");
+            let field_note = if field.replace("[0]", "").contains('[') { format!(" ({field})") } else { String::new() };
+            return format!("{prefix}: {flag}{field_note}: {reason}");
         }
         line
     }

@@ -86,13 +86,13 @@ impl Output {
             return Ok(());
         }
         let mut stdout = io::stdout().lock();
-        writeln!(stdout, "{text}").and_then(|()| stdout.flush()).map_err(gone)
+        writeln!(stdout, "{text}").and_then(|()| stdout.flush()).map_err(stdout_error)
     }
 
     /// Writes bytes as they are.
     pub fn bytes(self, bytes: &[u8]) -> Result<(), CliError> {
         let mut stdout = io::stdout().lock();
-        stdout.write_all(bytes).and_then(|()| stdout.flush()).map_err(gone)
+        stdout.write_all(bytes).and_then(|()| stdout.flush()).map_err(stdout_error)
     }
 }
 
@@ -112,7 +112,7 @@ fn headed(text: &str, colour: Colour) -> String {
     format!("\u{1b}[1;{}m{first}\u{1b}[0m{rest}", colour as u8)
 }
 
-fn gone(error: io::Error) -> CliError {
+fn stdout_error(error: io::Error) -> CliError {
     match error.kind() {
         io::ErrorKind::BrokenPipe => CliError::BrokenPipe,
         _ => CliError::io("stdout", error),

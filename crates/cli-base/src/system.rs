@@ -44,12 +44,12 @@ pub fn node_program() -> Result<PathBuf, CliError> {
     let path = match std::env::var_os("PORTCULLIS_NODE") {
         Some(path) => PathBuf::from(path),
         None => {
-            let own = std::env::current_exe().map_err(|error| CliError::io("the path of this executable", error))?;
-            let beside = own.with_file_name("portcullis-node");
+            let this_program = std::env::current_exe().map_err(|error| CliError::io("the path of this executable", error))?;
+            let beside = this_program.with_file_name("portcullis-node");
             let search = std::env::var_os("PATH").unwrap_or_default();
             let folders = std::env::split_paths(&search).filter(|dir| dir.is_absolute());
-            let mut places = [beside.clone()].into_iter().chain(folders.map(|dir| dir.join("portcullis-node")));
-            places.find(|place| place.is_file()).unwrap_or(beside)
+            let mut candidates = [beside.clone()].into_iter().chain(folders.map(|dir| dir.join("portcullis-node")));
+            candidates.find(|candidate| candidate.is_file()).unwrap_or(beside)
         }
     };
     if path.is_file() {

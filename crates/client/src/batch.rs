@@ -55,7 +55,7 @@ impl Client {
         let mut backoff = Backoff::new(self.shared.config.backoff);
         while !waiting.is_empty() {
             let rows = &waiting;
-            let (at, mut answers) = self.opened(until, |at| self.ask(at, rows)).await?;
+            let (at, mut answers) = self.open_stream(until, |at| self.ask(at, rows)).await?;
             let (address, _) = self.shared.endpoints.get(at);
             let failure = loop {
                 let Some(row) = waiting.front().map(|waiting| waiting.row) else { return Ok(()) };

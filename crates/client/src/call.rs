@@ -298,7 +298,7 @@ impl Client {
         // The endpoint of that response, if it is an island.
         let mut island: Option<usize> = None;
         // The endpoints at which the session was renewed. An island's session is valid only on that island.
-        let (mut renewed, mut proved) = (Vec::new(), false);
+        let (mut renewed, mut has_stepped_up) = (Vec::new(), false);
         let mut delayed_retries = 0;
         loop {
             let tried_enough =
@@ -401,8 +401,8 @@ impl Client {
                 }
                 continue;
             }
-            if failure.error.code == STEP_UP_NEEDED && plan.session && !proved {
-                proved = true;
+            if failure.error.code == STEP_UP_NEEDED && plan.session && !has_stepped_up {
+                has_stepped_up = true;
                 let stepped_up = Box::pin(self.step_up(session, failure.error, until)).await;
                 stepped_up.map_err(|error| tracker.finish(error, false))?;
                 continue;

@@ -27,9 +27,9 @@ impl Client {
     #[doc(hidden)]
     pub async fn review_rows(&self, rows: Vec<Vec<v1::RowMatch>>) -> Vec<Map<String, Value>> {
         let mut reviews = vec![Map::new(); rows.len()];
-        let (mut places, mut matches) = (Vec::<usize>::new(), Vec::<v1::RowMatch>::new());
-        for (place, row) in rows.into_iter().enumerate() {
-            places.resize(places.len() + row.len(), place);
+        let (mut row_indices, mut matches) = (Vec::<usize>::new(), Vec::<v1::RowMatch>::new());
+        for (row_index, row) in rows.into_iter().enumerate() {
+            row_indices.resize(row_indices.len() + row.len(), row_index);
             matches.extend(row);
         }
         let mut has_failed = false;
@@ -45,10 +45,10 @@ impl Client {
             }
             let is_unread = has_failed || answer.partial;
             let mut answered = answer.matches.into_iter();
-            for (found, place) in page.iter().zip(&places[start..]) {
+            for (found, row_index) in page.iter().zip(&row_indices[start..]) {
                 let review = review_json(answered.next().unwrap_or_default(), is_unread);
                 if !review.is_empty() {
-                    reviews[*place].insert(found.lookout.clone(), Value::Object(review));
+                    reviews[*row_index].insert(found.lookout.clone(), Value::Object(review));
                 }
             }
         }

@@ -8,29 +8,29 @@ use model::cluster::time::SLEW_MAX_MS;
 use tonic::metadata::MetadataMap;
 
 pub(crate) struct ClusterClock {
-    own: Arc<dyn Clock>,
+    local: Arc<dyn Clock>,
     /// How far the cluster's clock was ahead in the last response. Zero unless the skew was large.
     ahead_ms: AtomicI64,
 }
 
 impl ClusterClock {
-    pub(crate) fn new(own: Arc<dyn Clock>) -> Self {
-        Self { own, ahead_ms: AtomicI64::new(0) }
+    pub(crate) fn new(local: Arc<dyn Clock>) -> Self {
+        Self { local, ahead_ms: AtomicI64::new(0) }
     }
 
     /// The client's own time.
-    pub(crate) fn own(&self) -> UnixMillis {
-        self.own.now()
+    pub(crate) fn local(&self) -> UnixMillis {
+        self.local.now()
     }
 
     pub(crate) fn cluster(&self) -> UnixMillis {
-        UnixMillis(self.own().0.saturating_add_signed(self.ahead_ms.load(Ordering::Relaxed)))
+        UnixMillis(self.local().0.saturating_add_signed(self.ahead_ms.load(Ordering::Relaxed)))
     }
 
     /// Reads the `Date` header of an answer or an error.
     pub(crate) fn learn(&self, headers: &MetadataMap) {
         let date = headers.get("date").and_then(|date| UnixMillis::of_http_date(date.to_str().ok()?));
-        let Some(ahead_ms) = date.map(|date| date.0.wrapping_sub(self.own().0) as i64) else { return };
+        let Some(ahead_ms) = date.map(|date| date.0.wrapping_sub(self.local().0) as i64) else { return };
         self.ahead_ms.store(if ahead_ms.unsigned_abs() > SLEW_MAX_MS { ahead_ms } else { 0 }, Ordering::Relaxed);
     }
 }
@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_distant_date_replaces_the_own_time_and_only_until_the_next_answer() {
+    fn only_a_distant_date_replaces_the_local_time_and_only_until_the_next_answer() {
         let clock = ClusterClock::new(Arc::new(Noon));
         for (date, time) in [
             ("Sat, 30 Jan 2027 11:00:00 GMT", "2027-01-30T11:00:00Z"),

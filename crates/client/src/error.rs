@@ -190,32 +190,32 @@ impl Failure {
         let mut error = ClientError::of(status);
         // Only a node sets a code. A status without one comes from the transport, so the outcome is unknown unless no
         // connection was made.
-        let verdict = value(status, metadata::CODE);
+        let node_code = value(status, metadata::CODE);
         let connected = !was_not_connected(status);
-        if verdict.is_none() {
+        if node_code.is_none() {
             error.text = format!("{address}: {}", error.text);
         }
         let late = status.code() == Code::DeadlineExceeded;
         let retry = match status.code() {
             _ if error.outcome_unknown || late => true,
             Code::Unavailable | Code::ResourceExhausted => true,
-            Code::Cancelled | Code::Unknown | Code::Internal | Code::Aborted => verdict.is_none(),
+            Code::Cancelled | Code::Unknown | Code::Internal | Code::Aborted => node_code.is_none(),
             _ => false,
         };
-        if verdict.is_none() && retry && error.kind == ErrorKind::Internal {
+        if node_code.is_none() && retry && error.kind == ErrorKind::Internal {
             // A broken connection is not an internal error.
             (error.kind, error.code) = (ErrorKind::Unavailable, "unavailable".to_string());
         }
         // A node that timed out or failed internally may already have proposed the write.
         let broke = late || status.code() == Code::Internal;
-        let refusal = verdict.as_deref().and_then(RefusalCode::from_code);
+        let refusal = node_code.as_deref().and_then(RefusalCode::from_code);
         // Nodes retry proposals, and a caller may retry a day later, so a request that is too old for deduplication may
         // already have been applied.
         let forgotten = refusal == Some(RefusalCode::RequestTooOld);
-        let maybe_done = error.outcome_unknown || broke || forgotten || (verdict.is_none() && connected && retry);
+        let maybe_done = error.outcome_unknown || broke || forgotten || (node_code.is_none() && connected && retry);
         let settles = !retry && refusal.is_some_and(is_final);
         let wait_ms = value(status, metadata::RETRY_MS).and_then(|ms| ms.parse().ok());
-        Self { error, retry, from_node: verdict.is_some(), maybe_done, settles, wait_ms }
+        Self { error, retry, from_node: node_code.is_some(), maybe_done, settles, wait_ms }
     }
 
     /// An attempt that timed out.

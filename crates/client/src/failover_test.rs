@@ -29,7 +29,7 @@ async fn a_query_skips_dead_and_hung_nodes_and_the_next_starts_at_the_working_on
 
 #[tokio::test(start_paused = true)]
 async fn a_partial_answer_is_returned_only_if_no_peer_has_a_complete_one_in_time() {
-    let asked = |fake: &Fake| ["n1:1", "n2:1", "n3:1", "n4:1"].map(|node| fake.calls(node).len());
+    let call_counts = |fake: &Fake| ["n1:1", "n2:1", "n3:1", "n4:1"].map(|node| fake.calls(node).len());
     for (scripts, partial, expected) in [
         ([[Part], [Down], [Work], [Work]], false, [1, 0, 1, 0]),
         ([[Part], [Part], [Part], [Work]], true, [1, 1, 1, 0]),
@@ -37,7 +37,7 @@ async fn a_partial_answer_is_returned_only_if_no_peer_has_a_complete_one_in_time
     ] {
         let fake = Fake::new(scripts.each_ref().map(|script| &script[..]));
         let answer = client(&fake, LONG).screen(v1::ScreenRequest::default()).await.expect("answered");
-        assert_eq!((answer.partial, asked(&fake)), (partial, expected));
+        assert_eq!((answer.partial, call_counts(&fake)), (partial, expected));
     }
     let alone = Fake::new([&[Part]]);
     assert!(client(&alone, LONG).screen(v1::ScreenRequest::default()).await.expect("answered").partial);
@@ -45,9 +45,9 @@ async fn a_partial_answer_is_returned_only_if_no_peer_has_a_complete_one_in_time
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_verdict_ends_the_call_at_once() {
-    let verdict = with_code(Status::failed_precondition("is version 3"), "stale-version");
-    let fake = Fake::new([&[Fail(verdict)], &[Work]]);
+async fn a_refusal_ends_the_call_at_once() {
+    let refusal = with_code(Status::failed_precondition("is version 3"), "stale-version");
+    let fake = Fake::new([&[Fail(refusal)], &[Work]]);
     let error = client(&fake, LONG).create_lookout(v1::CreateLookoutRequest::default()).await.expect_err("refused");
     assert_eq!((error.kind, error.code.as_str(), error.outcome_unknown), (ErrorKind::Refused, "stale-version", false));
     assert!(fake.calls("n2:1").is_empty());
@@ -65,10 +65,10 @@ async fn a_write_keeps_its_request_id_over_all_attempts() {
 #[tokio::test(start_paused = true)]
 async fn a_lookout_gets_another_request_id_only_if_no_attempt_can_have_been_applied() {
     let down = || Fail(with_code(Status::unavailable("records-1 is down"), "group-down"));
-    let (lost, own) = (Fail(Status::unknown("transport error")), "07".repeat(16));
+    let (lost, given_id) = (Fail(Status::unknown("transport error")), "07".repeat(16));
     for (script, request_id, ids) in [
         (vec![down(), down(), Work], "", 3),
-        (vec![down(), down(), Work], own.as_str(), 1),
+        (vec![down(), down(), Work], given_id.as_str(), 1),
         (vec![lost.clone(), down(), Work], "", 1),
         (vec![down(), lost, down(), Work], "", 2),
     ] {
@@ -203,15 +203,15 @@ async fn any_other_response_clears_the_busy_state() {
 }
 
 /// Runs this many queries concurrently and returns the total time.
-async fn all_answered(client: &crate::Client, questions: usize) -> Duration {
+async fn all_answered(client: &crate::Client, queries: usize) -> Duration {
     let started = tokio::time::Instant::now();
-    let mut asked = tokio::task::JoinSet::new();
-    for _ in 0..questions {
+    let mut tasks = tokio::task::JoinSet::new();
+    for _ in 0..queries {
         let client = client.clone();
-        asked.spawn(async move { client.screen(v1::ScreenRequest::default()).await });
+        tasks.spawn(async move { client.screen(v1::ScreenRequest::default()).await });
     }
-    while let Some(answer) = asked.join_next().await {
-        answer.expect("asked").expect("answered");
+    while let Some(answer) = tasks.join_next().await {
+        answer.expect("joins").expect("answered");
     }
     started.elapsed()
 }

@@ -217,7 +217,7 @@ pub struct ImportSession<E: Entry = v1::ImportEntry> {
     begin: E::Begin,
     waiting: VecDeque<Batch<E>>,
     /// A reference already sent for this list. A reopened stream sends it again if no batch is pending.
-    named: Option<String>,
+    known_reference: Option<String>,
     repeated: bool,
     stream: Option<Stream<E::Request>>,
 }
@@ -231,11 +231,11 @@ struct Stream<M> {
 /// The first messages of a stream. If only the response to the finish was lost, the nodes have ended the import, and a
 /// reopened stream starts a new one. Nodes refuse to finish an import without entries, so such a stream names one entry
 /// again.
-fn opening<E: Entry>(begin: &E::Begin, waiting: &VecDeque<Batch<E>>, named: Option<&String>) -> Vec<E::Request> {
+fn opening<E: Entry>(begin: &E::Begin, waiting: &VecDeque<Batch<E>>, known_reference: Option<&String>) -> Vec<E::Request> {
     let mut requests = vec![E::begin(begin.clone())];
     requests.extend(waiting.iter().cloned().map(E::batch));
-    if let Some(named) = named.filter(|_| waiting.is_empty()) {
-        requests.push(E::batch(Batch { entries: Vec::new(), kept: vec![named.clone()] }));
+    if let Some(known_reference) = known_reference.filter(|_| waiting.is_empty()) {
+        requests.push(E::batch(Batch { entries: Vec::new(), kept: vec![known_reference.clone()] }));
     }
     requests
 }
@@ -283,7 +283,7 @@ impl Client {
 impl<E: Entry> ImportSession<E> {
     async fn begun(client: &Client, begin: E::Begin) -> Result<Self, ClientError> {
         let (waiting, client) = (VecDeque::with_capacity(WINDOW), client.clone());
-        let mut session = Self { client, begin, waiting, named: None, repeated: false, stream: None };
+        let mut session = Self { client, begin, waiting, known_reference: None, repeated: false, stream: None };
         session.connected().await?;
         Ok(session)
     }
@@ -312,7 +312,7 @@ impl<E: Entry> ImportSession<E> {
             self.drop_stream();
         }
         let first = batch.entries.first().map(E::reference).or(batch.kept.first().map(String::as_str));
-        self.named = first.map(str::to_string).or(self.named.take());
+        self.known_reference = first.map(str::to_string).or(self.known_reference.take());
         self.waiting.push_back(batch);
         Ok(done)
     }
@@ -393,7 +393,7 @@ impl<E: Entry> ImportSession<E> {
     async fn connected(&mut self) -> Result<(), ClientError> {
         if self.stream.is_none() {
             let (session, until) = (&*self, Instant::now() + self.client.shared.config.deadline);
-            let stream = session.client.opened(until, |at| session.open(at)).await?;
+            let stream = session.client.open_stream(until, |at| session.open(at)).await?;
             self.stream = Some(stream);
         }
         Ok(())
@@ -405,7 +405,7 @@ impl<E: Entry> ImportSession<E> {
         // The capacity covers the begin message, all pending batches, and one more batch or the finish, so no send
         // blocks.
         let (requests, receiver) = mpsc::channel(WINDOW + 3);
-        let first = opening::<E>(&self.begin, &self.waiting, self.named.as_ref());
+        let first = opening::<E>(&self.begin, &self.waiting, self.known_reference.as_ref());
         // Responses to pending batches are read later, one by one. The others are read while opening the stream.
         let answered = first.len() - self.waiting.len();
         for request in first {
@@ -416,7 +416,7 @@ impl<E: Entry> ImportSession<E> {
             // Acknowledged batches are not sent again, so this stream must not supersede a later import.
             request.metadata_mut().insert(proto::metadata::RESUME, MetadataValue::from_static("1"));
         }
-        let begun = async {
+        let start = async {
             let mut answers = E::stream(channel, request).await?.into_inner();
             for _ in 0..answered {
                 if answers.message().await?.is_none() {
@@ -425,7 +425,7 @@ impl<E: Entry> ImportSession<E> {
             }
             Ok::<_, Status>(Some(answers))
         };
-        match tokio::time::timeout(attempt, begun).await {
+        match tokio::time::timeout(attempt, start).await {
             Ok(Ok(Some(answers))) => Ok(Stream { at, requests, answers }),
             Ok(Ok(None)) => Err(broken_off()),
             Ok(Err(status)) => Err(Failure::of(&status, &address)),
@@ -457,11 +457,11 @@ mod tests {
     #[test]
     fn a_reopened_stream_always_names_an_entry() {
         let begin = v1::ImportBegin::default();
-        let (named, mut waiting) = ("r1".to_string(), VecDeque::<Batch<v1::ImportEntry>>::new());
+        let (known_reference, mut waiting) = ("r1".to_string(), VecDeque::<Batch<v1::ImportEntry>>::new());
         assert_eq!(names(&opening(&begin, &waiting, None)), ["begin"]);
-        assert_eq!(names(&opening(&begin, &waiting, Some(&named))), ["begin", "0 entries, kept [\"r1\"]"]);
+        assert_eq!(names(&opening(&begin, &waiting, Some(&known_reference))), ["begin", "0 entries, kept [\"r1\"]"]);
         waiting.push_back(Batch { entries: vec![entry(1)], kept: Vec::new() });
-        assert_eq!(names(&opening(&begin, &waiting, Some(&named))), ["begin", "1 entries, kept []"]);
+        assert_eq!(names(&opening(&begin, &waiting, Some(&known_reference))), ["begin", "1 entries, kept []"]);
     }
 
     #[tokio::test]

@@ -26,7 +26,7 @@ pub(crate) struct Learned {
 struct State {
     nodes: Vec<Node>,
     /// The addresses that `nodes` was made from, malformed ones included.
-    named: BTreeSet<String>,
+    reported: BTreeSet<String>,
     requested_at: Option<Instant>,
     probed: Option<Instant>,
 }
@@ -97,14 +97,14 @@ impl Learned {
         start: usize,
         open: impl Fn(&str) -> Option<Channel>,
     ) -> bool {
-        let named = members.take(MEMBERS_MAX).filter(|it| !self.seeds.contains(*it));
-        let named = BTreeSet::from_iter(named.map(str::to_string));
+        let reported = members.take(MEMBERS_MAX).filter(|it| !self.seeds.contains(*it));
+        let reported = BTreeSet::from_iter(reported.map(str::to_string));
         let mut state = self.state();
-        if state.named == named {
+        if state.reported == reported {
             return false;
         }
         let mut before = std::mem::take(&mut state.nodes);
-        for address in named.iter().map(String::as_str) {
+        for address in reported.iter().map(String::as_str) {
             let node = match before.iter().position(|node| *node.address == *address) {
                 Some(at) => Some(before.swap_remove(at)),
                 None => open(address).map(|channel| Node { address: address.into(), channel, is_reachable: false }),
@@ -113,7 +113,7 @@ impl Learned {
         }
         let by = start.checked_rem(state.nodes.len()).unwrap_or(0);
         state.nodes.rotate_left(by);
-        (state.named, state.probed) = (named, None);
+        (state.reported, state.probed) = (reported, None);
         true
     }
 

@@ -18,7 +18,7 @@ use crate::{Client, ClientError, ErrorKind, Turns};
 /// The maximum number of request rounds: the seeds, then the nodes that they report, then the nodes that those report.
 const ROUNDS_MAX: usize = 3;
 /// The timeout of a status request. A slower endpoint is not used to find the members.
-const ASK_MAX: Duration = Duration::from_secs(3);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Which members to add to the configured endpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,7 +48,7 @@ impl Client {
         if !endpoints.discovers() {
             return Ok(self.per_endpoint(deadline));
         }
-        let statuses = self.find_members(deadline.min(ASK_MAX)).await?;
+        let statuses = self.find_members(deadline.min(STATUS_TIMEOUT)).await?;
         let Some(view) = best_view(&statuses) else { return Ok(self.per_endpoint(deadline)) };
         let (mut chosen, mut covered) = (Vec::new(), BTreeSet::new());
         for EndpointStatus { address, channel, status } in statuses.iter().take(endpoints.seeds().len()) {

@@ -60,7 +60,7 @@ impl Client {
     ) -> Result<Option<Preview<E>>, ClientError> {
         let begin = v1::ImportBegin { source: source.into(), import_id: import_id.into() };
         let until = Instant::now() + self.shared.config.deadline;
-        self.opened(until, |endpoint| self.open_preview::<E>(endpoint, begin.clone())).await
+        self.open_stream(until, |endpoint| self.open_preview::<E>(endpoint, begin.clone())).await
     }
 
     async fn open_preview<E: Previewable>(

@@ -10,7 +10,7 @@ use crate::Client;
 
 /// Calls that read the log to verify it. Their receipts are not kept, because they are numerous and not needed as
 /// evidence.
-const TO_VERIFY: [&str; 3] = ["Audit.Export", "Audit.Prove", "Audit.ProveAll"];
+const VERIFICATION_CALLS: [&str; 3] = ["Audit.Export", "Audit.Prove", "Audit.ProveAll"];
 
 /// The receipt of an answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,8 +41,8 @@ impl Client {
     /// Passes a response's receipt to the store, if it has one that should be kept.
     pub(crate) fn keep_receipt(&self, answer: &impl Answer) {
         let Some((receipts, (call, audit))) = self.receipts.as_ref().zip(answer.evidence()) else { return };
-        if !TO_VERIFY.contains(&call) {
-            receipts.keep(&Receipt { at: self.shared.clock.own(), call, receipt: &audit.receipt, group: &audit.group });
+        if !VERIFICATION_CALLS.contains(&call) {
+            receipts.keep(&Receipt { at: self.shared.clock.local(), call, receipt: &audit.receipt, group: &audit.group });
         }
     }
 }

@@ -37,7 +37,7 @@ impl SessionFile {
         builder.create(dir)
     }
 
-    fn secret(path: &Path) -> io::Result<File> {
+    fn open_owner_only(path: &Path) -> io::Result<File> {
         let mut options = OpenOptions::new();
         options.write(true).create(true).truncate(false);
         #[cfg(unix)]
@@ -74,7 +74,7 @@ impl SessionStore for SessionFile {
 
     fn try_lock(&self) -> io::Result<Option<Box<dyn Send>>> {
         self.dir()?;
-        let file = Self::secret(&self.path.with_extension("lock"))?;
+        let file = Self::open_owner_only(&self.path.with_extension("lock"))?;
         match file.try_lock() {
             Ok(()) => Ok(Some(Box::new(file))),
             Err(TryLockError::WouldBlock) => Ok(None),

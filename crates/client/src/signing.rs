@@ -49,7 +49,7 @@ impl Client {
         let config = &self.shared.config;
         let (user, agency) = (UserId::new(&config.user)?, AgencyId::new(&config.agency)?);
         let statement = Statement { cluster, request, user: &user, agency: &agency, act };
-        Ok(Signature::new(key, &statement, self.shared.clock.own()))
+        Ok(Signature::new(key, &statement, self.shared.clock.local()))
     }
 }
 
@@ -105,20 +105,20 @@ signable! {
         Some(Act::put_role(&role("role", &it.role)?, &functions("functions", &it.functions)?, it.expected_version))
     };
     DraftAgreementRequest(it) => {
-        let (of, own) = (agency("agency", &it.agency)?, agreement("agreement", &it.agreement)?);
-        Some(Act::draft_agreement((&of, &own), &agreement_terms_from(it.terms.clone())?, it.expected_version))
+        let (agency_id, name) = (agency("agency", &it.agency)?, agreement("agreement", &it.agreement)?);
+        Some(Act::draft_agreement((&agency_id, &name), &agreement_terms_from(it.terms.clone())?, it.expected_version))
     };
     AdvanceAgreementRequest(it) => {
-        let (of, own) = (agency("agency", &it.agency)?, agreement("agreement", &it.agreement)?);
-        Act::advance_agreement((&of, &own), agreement_step(&it.step)?, it.expected_version)
+        let (agency_id, name) = (agency("agency", &it.agency)?, agreement("agreement", &it.agreement)?);
+        Act::advance_agreement((&agency_id, &name), agreement_step(&it.step)?, it.expected_version)
     };
     DraftMemorandumRequest(it) => {
-        let own = memorandum("memorandum", &it.memorandum)?;
-        Some(Act::draft_memorandum(&own, &memorandum_terms_from(it.terms.clone())?))
+        let name = memorandum("memorandum", &it.memorandum)?;
+        Some(Act::draft_memorandum(&name, &memorandum_terms_from(it.terms.clone())?))
     };
     AdvanceMemorandumRequest(it) => {
-        let own = memorandum("memorandum", &it.memorandum)?;
-        Act::advance_memorandum(&own, memorandum_step(&it.step)?, it.expected_version)
+        let name = memorandum("memorandum", &it.memorandum)?;
+        Act::advance_memorandum(&name, memorandum_step(&it.step)?, it.expected_version)
     };
     ProposeAccessPoliciesRequest(it) => {
         let version = it.expected_version.saturating_add(1);

@@ -13,7 +13,7 @@ use crate::{Client, ClientError};
 
 impl Client {
     /// Tries each endpoint in turn, starting with the one that worked last, until the deadline.
-    pub(crate) async fn opened<S, F>(&self, until: Instant, open: impl Fn(usize) -> F) -> Result<S, ClientError>
+    pub(crate) async fn open_stream<S, F>(&self, until: Instant, open: impl Fn(usize) -> F) -> Result<S, ClientError>
     where
         F: Future<Output = Result<S, Failure>>,
     {

@@ -111,10 +111,10 @@ mod tests {
 
     #[test]
     fn a_row_with_too_many_queries_is_kept_as_incomplete() {
-        for (queries, is_cut) in [(PART_QUERIES_MAX, false), (PART_QUERIES_MAX + 1, true)] {
+        for (queries, is_truncated) in [(PART_QUERIES_MAX, false), (PART_QUERIES_MAX + 1, true)] {
             let mut row = v1::SubscriptionRow { queries: vec![Default::default(); queries], ..Default::default() };
-            assert_eq!(fit_into_a_part(&mut row).is_some(), is_cut);
-            assert_eq!((row.queries.len(), row.incomplete), (PART_QUERIES_MAX, is_cut));
+            assert_eq!(fit_into_a_part(&mut row).is_some(), is_truncated);
+            assert_eq!((row.queries.len(), row.incomplete), (PART_QUERIES_MAX, is_truncated));
         }
     }
 

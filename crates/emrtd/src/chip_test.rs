@@ -128,7 +128,7 @@ fn a_signer_outside_its_document_types_or_its_keys_period_gets_a_remark() {
 }
 
 #[test]
-fn a_later_roots_crl_revokes_under_an_earlier_root_and_covers_it_unless_that_keeps_its_own() {
+fn a_later_roots_crl_applies_to_an_earlier_root_but_does_not_replace_a_crl_that_it_still_issues() {
     const RENAMED: i64 = NOT_BEFORE + 1_000;
     let (old, new) = (utopia(), Authority::new("UT", 2));
     let anchors = [old.csca(), new.root().certify(&new.root(), &Terms { not_before: RENAMED, ..Terms::csca(1) })];
@@ -144,7 +144,7 @@ fn a_later_roots_crl_revokes_under_an_earlier_root_and_covers_it_unless_that_kee
 }
 
 #[test]
-fn a_later_roots_crl_does_not_stand_in_for_an_authority_that_has_carried_on() {
+fn a_later_roots_crl_does_not_replace_that_of_an_authority_that_is_still_active() {
     const BEGAN: i64 = NOT_BEFORE + 1_000;
     let (one, other) = (utopia(), Authority::new("UT", 2));
     let root = |of: &Authority, not_before| of.root().certify(&of.root(), &Terms { not_before, ..Terms::csca(1) });

@@ -32,16 +32,16 @@ pub(crate) fn judge(store: &TrustStore, signer: &Certificate, claim: &Claim<'_>,
 }
 
 fn usage(signer: &Certificate, role: Role, findings: &mut Findings) {
-    let own = match role {
+    let required_purpose = match role {
         Role::Chip => oid::SECURITY_OBJECT,
         Role::Seal => oid::SEAL_SIGNER,
     };
     let roles = [oid::MASTER_LIST_SIGNER, oid::DEVIATION_LIST_SIGNER, oid::SEAL_SIGNER, oid::HEALTH_SIGNER_ARC];
     let has_a_role = signer.purposes.iter().any(|purpose| roles.iter().any(|role| purpose.starts_with(role)));
-    let named = signer.has_purpose(own) || signer.has_purpose(oid::ANY_PURPOSE);
-    if !signer.allows(DIGITAL_SIGNATURE) || (has_a_role && !named) {
+    let has_required_purpose = signer.has_purpose(required_purpose) || signer.has_purpose(oid::ANY_PURPOSE);
+    if !signer.allows(DIGITAL_SIGNATURE) || (has_a_role && !has_required_purpose) {
         findings.invalid("key-usage", "The signer's certificate does not allow signing this kind of document.");
-    } else if signer.has_unknown_restriction || (signer.purposes_critical && !named) {
+    } else if signer.has_unknown_restriction || (signer.purposes_critical && !has_required_purpose) {
         findings.undetermined("unsupported", "The signer's certificate has a restriction that is not supported.");
     }
 }

@@ -6,7 +6,7 @@ use crate::read;
 
 pub(crate) const STRIPE: &str = "%BCNELSON^OAKES,$HARRIET JO^12 CEDAR LANE$NELSON BC  V1L 0A0^?;6360287654321=310319790314=?\
     _%0AV1L0A0                     F170 65BRNBLU                          <<<A@|1?";
-const KEPT: &str =
+const CONDENSED: &str =
     "AAMVA|issuer=CA-BC|number=7654321|name=HARRIET JO OAKES|born=1979-03-14|expires=2031-03-14|sex=F|end";
 
 #[test]
@@ -20,11 +20,11 @@ fn a_stripe_gives_the_holder_and_nothing_else() {
         STRIPE.replacen("NELSON^", "NORTH VANCOUV", 1),
         STRIPE.replacen("NELSON^", "NORTH VANCOUVER^", 1),
     ] {
-        assert_eq!(read(&text).condensed(), KEPT, "{text}");
+        assert_eq!(read(&text).condensed(), CONDENSED, "{text}");
     }
     assert_eq!(
         aamva::condense_all(&format!("Eva Lenz\r\n{STRIPE}\r\nAl Roe")),
-        format!("Eva Lenz\r\n{KEPT}\r\nAl Roe")
+        format!("Eva Lenz\r\n{CONDENSED}\r\nAl Roe")
     );
     assert!(!aamva::is_barcode("100%BC Timber"));
 }

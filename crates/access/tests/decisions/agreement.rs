@@ -125,10 +125,10 @@ fn principal() -> impl Strategy<Value = Principal> {
 
 /// A caller with most privileges, so that removing one changes the decision.
 fn privileged_principal() -> impl Strategy<Value = Principal> {
-    (principal(), any::<[bool; 4]>()).prop_map(|(by_chance, [member, expires, temporary, limited])| {
+    (principal(), any::<[bool; 4]>()).prop_map(|(random, [member, expires, temporary, limited])| {
         let later = Some(UnixMillis(if expires { 3 } else { 9 }));
         let functions: BTreeSet<Function> = Function::ALL.iter().copied().collect();
-        let agreement = by_chance.agreement.filter(|_| !member).map(|it| AgreementScope {
+        let agreement = random.agreement.filter(|_| !member).map(|it| AgreementScope {
             until: later,
             functions: functions.clone(),
             datasets: DATASETS.into(),
@@ -136,7 +136,7 @@ fn privileged_principal() -> impl Strategy<Value = Principal> {
         });
         let open = |function: &Function| (*function, UnixMillis(0), UnixMillis(3));
         Principal {
-            category: if limited { by_chance.category } else { Category::Supervisor },
+            category: if limited { random.category } else { Category::Supervisor },
             active: true,
             background: Some((BackgroundKind::Full, UnixMillis(9))),
             course_until: later,
@@ -148,8 +148,8 @@ fn privileged_principal() -> impl Strategy<Value = Principal> {
             functions: if temporary { BTreeSet::new() } else { functions },
             stations: STATIONS.into_iter().map(port).collect(),
             datasets: DATASETS.into(),
-            level_one: by_chance.level_one || member,
-            ..by_chance
+            level_one: random.level_one || member,
+            ..random
         }
     })
 }
@@ -181,10 +181,10 @@ fn act_of(function: Function) -> Act {
 
 /// A request whose function matches its act.
 fn matching_request() -> impl Strategy<Value = Request> {
-    (request(), object()).prop_map(|(by_chance, object)| {
-        let act = act_of(by_chance.function);
+    (request(), object()).prop_map(|(random, object)| {
+        let act = act_of(random.function);
         let object = act.is_to_record().then_some(object);
-        Request { act, object, system: false, consent: true, ..by_chance }
+        Request { act, object, system: false, consent: true, ..random }
     })
 }
 
@@ -368,9 +368,9 @@ proptest! {
             prop_assert_eq!(is_reported, is_expected, "{} of {:?}", denial, verdict);
         }
         prop_assert_eq!(verdict.allowed, verdict.codes.is_empty(), "a refusal has a code");
-        if let Act::Remedy(asked_for) = input.act && !input.system {
-            let open = remedy(&principal, asked_for, input.now);
-            prop_assert_eq!(verdict.allowed, open.is_ok() && (input.consent || asked_for == Remedy::LogOff));
+        if let Act::Remedy(requested) = input.act && !input.system {
+            let open = remedy(&principal, requested, input.now);
+            prop_assert_eq!(verdict.allowed, open.is_ok() && (input.consent || requested == Remedy::LogOff));
         }
         // Reading a whole record requires passing both the earlier stages and its labels.
         if let (Act::Read, Some(object)) = (input.act, &input.object) {
@@ -381,7 +381,7 @@ proptest! {
 
     #[test]
     fn functions_from_level_8_allow_only_their_own_acts(principal in privileged_principal(), input in request(), object in object()) {
-        let bearers: [(Function, &[Act]); 11] = [
+        let acts_by_function: [(Function, &[Act]); 11] = [
             (Function::SecondaryInspect, &[Act::Read, Act::Update]),
             (Function::CaseWrite, &[Act::Create, Act::Update]),
             (Function::CaseApprove, &[Act::Update]),
@@ -395,7 +395,7 @@ proptest! {
             (Function::InterfaceExchange, &[Act::Read, Act::Create, Act::Update, Act::Remove]),
         ];
         let act = if input.act.is_to_record() { input.act } else { Act::Read };
-        let (function, acts) = bearers[usize::from(input.function.number()) % bearers.len()];
+        let (function, acts) = acts_by_function[usize::from(input.function.number()) % acts_by_function.len()];
         let input = Request { act, function, object: Some(object), ..input };
         let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &input));
         prop_assert_eq!(verdict.codes.contains(&Denial::TransactionRecord), !acts.contains(&act));
@@ -414,12 +414,12 @@ proptest! {
     #[test]
     fn removing_a_privilege_never_grants_access(principal in privileged_principal(), input in matching_request()) {
         let bundle = BUNDLE.with(|bundle| bundle.clone());
-        let may = bundle.decide(&principal, &input).allowed;
+        let is_allowed = bundle.decide(&principal, &input).allowed;
         for fewer in with_less(&principal, input.function) {
             // R10 applies only to holders of an NCIC function, so losing the function also removes the need for
             // certification.
             if fewer.is_ncic_holder() == principal.is_ncic_holder() {
-                prop_assert!(may || !bundle.decide(&fewer, &input).allowed, "{fewer:?}");
+                prop_assert!(is_allowed || !bundle.decide(&fewer, &input).allowed, "{fewer:?}");
             }
         }
     }

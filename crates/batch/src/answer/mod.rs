@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn json_is_the_contract() {
+    fn an_answer_has_the_documented_json_form() {
         let json = cli_base::output::json(&answer(1, false)).expect("encodes");
         assert_eq!(
             json,

@@ -24,17 +24,17 @@ pub fn read(mut draft: Draft, body: &[Segment]) -> Result<Draft, ReadError> {
 /// The segments before a second list, if one starts. If the boundary between two messages was lost, the travellers of
 /// the second must not get the flight or action of the first.
 fn first_list<'a, 'b>(draft: &mut Draft, body: &'a [Segment<'b>]) -> &'a [Segment<'b>] {
-    let (mut begun, mut flight, mut listing) = (false, false, false);
+    let (mut seen_bgm, mut seen_flight, mut seen_traveller) = (false, false, false);
     for (at, segment) in body.iter().enumerate() {
-        if (segment.tag == "BGM" && (begun || listing)) || (segment.tag == "TDT" && listing) {
+        if (segment.tag == "BGM" && (seen_bgm || seen_traveller)) || (segment.tag == "TDT" && seen_traveller) {
             draft.cut = Some(segment.problem("another list starts here without UNH; it was not read"));
             return &body[..at];
         }
-        begun |= segment.tag == "BGM";
-        flight |= segment.tag == "TDT";
-        listing |= flight && segment.tag == "NAD" && segment.qualifier() != "MS";
+        seen_bgm |= segment.tag == "BGM";
+        seen_flight |= segment.tag == "TDT";
+        seen_traveller |= seen_flight && segment.tag == "NAD" && segment.qualifier() != "MS";
     }
-    if let Some(first) = body.first().filter(|_| !begun) {
+    if let Some(first) = body.first().filter(|_| !seen_bgm) {
         draft.warn(first.problem("BGM is missing; the message is read as a list of passengers to add"));
     }
     body

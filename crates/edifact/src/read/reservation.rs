@@ -71,9 +71,9 @@ impl<'a> Reservation<'a> {
     }
 
     pub fn finish(mut self, draft: &mut Draft) -> Result<(), ReadError> {
-        for (segment, under) in std::mem::take(&mut self.requests) {
+        for (segment, listed_under) in std::mem::take(&mut self.requests) {
             let referenced = self.by_reference.get(&segment.text(2, 2)).copied();
-            let holder = referenced.or(under).or((self.travellers.len() == 1).then_some(0));
+            let holder = referenced.or(listed_under).or((self.travellers.len() == 1).then_some(0));
             // Long free text continues in further components.
             let text: String = segment.components(1).skip(1).skip_while(|part| !part.contains('/')).collect();
             let fields: Vec<&str> = text.split('/').map(str::trim).collect();

@@ -11,7 +11,7 @@ use crate::{Envelope, MAX_MESSAGES, MAX_SEGMENT_BYTES, MAX_SEGMENTS, Parties, Pr
 const ENVELOPE_BYTES: usize = 512;
 /// The components of a party in UNB, in syntax version 4.
 const PARTY_COMPONENTS: usize = 4;
-const CUT: &str = "the message ends here without UNT; travellers may be missing";
+const MISSING_TRAILER: &str = "the message ends here without UNT; travellers may be missing";
 
 pub struct Message<'a> {
     pub envelope: Envelope,
@@ -163,7 +163,7 @@ impl<'a> Framer<'a> {
         let trailer = 'message: loop {
             at = text.len() - text[at..].trim_start().len();
             if at == text.len() || Separators::announced(&text[at..]).is_some() {
-                break Err(CUT.to_string());
+                break Err(MISSING_TRAILER.to_string());
             }
             let (raw, terminated) = self.up_to_terminator(&text[at..], MAX_SEGMENT_BYTES);
             for piece in repair::pieces(raw, self.separators).into_iter().filter(|piece| !piece.is_empty()) {
@@ -171,7 +171,7 @@ impl<'a> Framer<'a> {
                 let segment = self.segment(&raw[piece.clone()], segments.len() + 1, whole);
                 if !segments.is_empty() && ENVELOPE_TAGS.contains(&segment.tag) {
                     at += piece.start;
-                    break 'message if segment.tag == "UNT" { Ok(segment) } else { Err(CUT.to_string()) };
+                    break 'message if segment.tag == "UNT" { Ok(segment) } else { Err(MISSING_TRAILER.to_string()) };
                 }
                 segments.push(segment);
             }

@@ -45,7 +45,7 @@ fn no_lost_terminator_hides_a_traveller() {
 }
 
 #[test]
-fn a_bad_traveller_is_reported_by_segment_and_the_rest_goes_on() {
+fn a_bad_traveller_is_reported_by_segment_and_the_others_are_still_read() {
     for (from, to, expected) in [
         ("290101", "290230", "26 (DTM): the date of birth"),
         ("290101", "000000", "26 (DTM): the date of birth"),

@@ -7,9 +7,9 @@ fn received(text: &str) -> Received {
 }
 
 #[test]
-fn an_answer_returns_to_the_whole_parties() {
-    let asked = received(&edited(PAXLST, "EXAMPLE AIR:ZZ+BORDER:ZZ", "A?+B:ZZ:DCS:1+BORDER::GATE")).parties;
-    let back = Parties::new(asked.recipient, asked.sender);
+fn a_response_keeps_the_qualifiers_and_routing_addresses_of_the_parties() {
+    let inbound = received(&edited(PAXLST, "EXAMPLE AIR:ZZ+BORDER:ZZ", "A?+B:ZZ:DCS:1+BORDER::GATE")).parties;
+    let back = Parties::new(inbound.recipient, inbound.sender);
     assert!(write_cusres_between(&Response::default(), &back).contains("UNB+UNOA:4+BORDER::GATE+A?+B:ZZ:DCS:1+"));
     let ackres =
         |is_processed| write_ackres(&one(PNRGOV), is_processed, &one(PNRGOV).envelope, &back).replace('\n', "");

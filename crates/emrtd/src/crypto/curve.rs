@@ -18,7 +18,7 @@ pub(crate) struct Curve {
     pub name: &'static str,
     pub bits: u32,
     oid: &'static [u8],
-    has: fn(&Parameters<'_>) -> bool,
+    has_parameters: fn(&Parameters<'_>) -> bool,
     pub verify: Verifier,
 }
 
@@ -48,7 +48,7 @@ impl Curve {
     where
         AffinePoint<C>: FromSec1Point<C> + ToSec1Point<C>,
     {
-        Self { name, bits: C::Scalar::NUM_BITS, oid, has: has::<C>, verify: verify::<C> }
+        Self { name, bits: C::Scalar::NUM_BITS, oid, has_parameters: has_parameters::<C>, verify: verify::<C> }
     }
 
     /// Reads ECParameters. `None` unless they name a supported curve or equal one in every number.
@@ -56,7 +56,7 @@ impl Curve {
         match parameters.tag {
             OID => Ok(CURVES.into_iter().find(|curve| curve.oid == parameters.body)),
             SEQUENCE => {
-                Ok(Parameters::read(parameters)?.and_then(|it| CURVES.into_iter().find(|curve| (curve.has)(&it))))
+                Ok(Parameters::read(parameters)?.and_then(|it| CURVES.into_iter().find(|curve| (curve.has_parameters)(&it))))
             }
             _ => Ok(None),
         }
@@ -90,7 +90,7 @@ impl<'a> Parameters<'a> {
     }
 }
 
-fn has<C: PrimeCurveParams>(given: &Parameters<'_>) -> bool
+fn has_parameters<C: PrimeCurveParams>(given: &Parameters<'_>) -> bool
 where
     AffinePoint<C>: FromSec1Point<C> + ToSec1Point<C>,
 {

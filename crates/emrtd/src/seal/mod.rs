@@ -205,15 +205,15 @@ impl SealReport {
 
     /// Compares the name, the birth date, the nationality and the document's number with the zone of the traveller's document.
     pub fn compare_holder(&self, printed_zone: &str) -> ZoneMatch {
-        let (Some(sealed), Some(printed)) = (&self.holder, Zone::read(printed_zone).map(|it| it.holder())) else {
+        let (Some(holder_in_seal), Some(printed)) = (&self.holder, Zone::read(printed_zone).map(|it| it.holder())) else {
             return ZoneMatch::NotCompared;
         };
-        let name = name::agree(&sealed.name, &printed.name);
+        let name = name::agree(&holder_in_seal.name, &printed.name);
         let number = match &self.passport_number {
-            Some(passport) if sealed.document_code != printed.document_code => *passport == printed.document_number,
-            _ => sealed.document_number == printed.document_number,
+            Some(passport) if holder_in_seal.document_code != printed.document_code => *passport == printed.document_number,
+            _ => holder_in_seal.document_number == printed.document_number,
         };
-        let person = sealed.birth_date == printed.birth_date && sealed.nationality == printed.nationality;
+        let person = holder_in_seal.birth_date == printed.birth_date && holder_in_seal.nationality == printed.nationality;
         if name && number && person { ZoneMatch::Matches } else { ZoneMatch::Differs }
     }
 }

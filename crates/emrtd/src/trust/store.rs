@@ -12,7 +12,7 @@ use crate::pki::cms::SignerId;
 use crate::pki::crl::Crl;
 
 /// The maximum number of certificates whose issuer is cached. The ICAO PKD has about half as many signers.
-const MAX_REMEMBERED: usize = 65_536;
+const MAX_CACHED_ISSUERS: usize = 65_536;
 
 type Fingerprint = [u8; 32];
 
@@ -111,7 +111,7 @@ impl TrustStore {
         for TrustFile { items, master_lists, .. } in files {
             for (at, item) in items.into_iter().enumerate() {
                 let list = master_lists.iter().find(|list| list.items.contains(&at));
-                let approved = list.map_or_else(|| stands_alone(&item), |list| list.problem.is_none());
+                let approved = list.map_or_else(|| is_own_issuer(&item), |list| list.problem.is_none());
                 if approved { anchors.push(item) } else { others.push(item) }
             }
         }
@@ -217,15 +217,15 @@ impl TrustStore {
     /// The trusted CSCA that signed `certificate`. Only the state that its issuer's name gives is searched.
     pub(crate) fn issuer(&self, certificate: &Certificate) -> Result<(&Web, usize), Untrusted> {
         let web = self.web(certificate.issued.by.state())?;
-        let remembered = || self.0.issuers.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = remembered().get(&certificate.fingerprint).copied();
+        let cache = || self.0.issuers.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = cache().get(&certificate.fingerprint).copied();
         let issuer = known.unwrap_or_else(|| {
             let issuer = web.issuer(&certificate.issued);
-            let mut remembered = remembered();
-            if remembered.len() >= MAX_REMEMBERED {
-                remembered.pop_first();
+            let mut cache = cache();
+            if cache.len() >= MAX_CACHED_ISSUERS {
+                cache.pop_first();
             }
-            remembered.insert(certificate.fingerprint, issuer);
+            cache.insert(certificate.fingerprint, issuer);
             issuer
         });
         Ok((web, issuer?))
@@ -248,7 +248,7 @@ impl TrustStore {
 
 /// Whether an item is a self-signed certificate, or a signer that names itself as its issuer. No CSCA can vouch for such a
 /// signer, whoever signed its certificate.
-fn stands_alone(item: &Item) -> bool {
+fn is_own_issuer(item: &Item) -> bool {
     item.certificate().is_some_and(|it| (it.is_self_issued() && !it.looks_like_csca()) || it.is_self_signed())
 }
 

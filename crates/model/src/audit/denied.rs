@@ -49,7 +49,7 @@ impl DeniedRecord {
     /// A matching record with its score and the rule that hides it.
     pub fn new(id: RecordId, version: u64, score: Score, denial: Denial) -> Self {
         let mut code = [0; CODE_BYTES];
-        code.iter_mut().zip(denial.code().bytes()).for_each(|(place, letter)| *place = letter);
+        code.iter_mut().zip(denial.code().bytes()).for_each(|(byte, letter)| *byte = letter);
         Self { id: id.0, version: version.to_be_bytes(), score: score.parts().to_be_bytes(), code }
     }
 
@@ -86,15 +86,15 @@ impl Denied {
 
     /// The records, the best first.
     pub fn records(&self) -> impl Iterator<Item = &DeniedRecord> {
-        self.places.iter().filter(|place| place.id != PADDING_ID)
+        self.places.iter().filter(|entry| entry.id != PADDING_ID)
     }
 
     /// One lookup id per entry. Padding entries get dummy ids derived from the query's digest, so repeating a query
     /// gives the same ids whether or not it matched anyone.
     pub fn ids(&self, query_digest: [u8; 32]) -> impl Iterator<Item = RecordId> {
-        self.places.iter().zip(0_u8..).map(move |(place, number)| {
-            if place.id != PADDING_ID {
-                return place.id();
+        self.places.iter().zip(0_u8..).map(move |(entry, number)| {
+            if entry.id != PADDING_ID {
+                return entry.id();
             }
             let mut decoy = [0; 16];
             decoy.copy_from_slice(&query_digest[..16]);
@@ -130,7 +130,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn neither_length_nor_number_of_ids_tells_what_was_denied(matches in proptest::collection::vec(record(), 0..12), query_digest: [u8; 32]) {
+        fn neither_length_nor_number_of_ids_reveals_what_was_denied(matches in proptest::collection::vec(record(), 0..12), query_digest: [u8; 32]) {
             let (denied, none) = (Denied::of(matches), Denied::of(Vec::new()));
             let length = |denied: &Denied| minicbor::to_vec(denied).expect("encodes").len();
             prop_assert_eq!(length(&denied), length(&none));
@@ -142,15 +142,15 @@ mod tests {
         }
 
         #[test]
-        fn the_best_are_kept_and_each_once(matches in proptest::collection::vec(record(), 0..12)) {
+        fn the_best_matches_are_kept_without_duplicates(matches in proptest::collection::vec(record(), 0..12)) {
             let kept: Vec<DeniedRecord> = Denied::of(matches.clone()).records().cloned().collect();
-            let others: BTreeSet<RecordId> = matches.iter().map(DeniedRecord::id).collect();
-            prop_assert_eq!(kept.len(), others.len().min(DENIED_MAX));
+            let distinct_ids: BTreeSet<RecordId> = matches.iter().map(DeniedRecord::id).collect();
+            prop_assert_eq!(kept.len(), distinct_ids.len().min(DENIED_MAX));
             prop_assert!(kept.is_sorted_by_key(|record| Reverse(record.score())));
             let best = |id: RecordId| matches.iter().filter(|record| record.id() == id).map(DeniedRecord::score).max();
             prop_assert!(kept.iter().all(|record| best(record.id()) == Some(record.score())));
             let least = kept.last().map(DeniedRecord::score);
-            let mut left = others.iter().filter(|id| kept.iter().all(|record| record.id() != **id));
+            let mut left = distinct_ids.iter().filter(|id| kept.iter().all(|record| record.id() != **id));
             prop_assert!(left.all(|id| best(*id) <= least));
         }
     }

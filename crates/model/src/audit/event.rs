@@ -125,10 +125,10 @@ impl Serialize for EventHeader {
             released_by: self.released_by,
             source: self.source.as_deref().map(Cow::Borrowed),
         };
-        let more = self.version >= WITH_CIRCUMSTANCES;
-        let mut tuple = serializer.serialize_tuple(1 + usize::from(more))?;
+        let has_circumstances = self.version >= WITH_CIRCUMSTANCES;
+        let mut tuple = serializer.serialize_tuple(1 + usize::from(has_circumstances))?;
         tuple.serialize_element(&first)?;
-        if more {
+        if has_circumstances {
             tuple.serialize_element(&self.circumstances)?;
         }
         tuple.end()
@@ -319,11 +319,11 @@ pub struct EventDraft {
 impl Serialize for EventDraft {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         use serde::ser::SerializeTuple;
-        let more = self.header.version >= WITH_CIRCUMSTANCES;
-        let mut tuple = serializer.serialize_tuple(2 + usize::from(more))?;
+        let has_tokens = self.header.version >= WITH_CIRCUMSTANCES;
+        let mut tuple = serializer.serialize_tuple(2 + usize::from(has_tokens))?;
         tuple.serialize_element(&self.header)?;
         tuple.serialize_element(&self.payload)?;
-        if more {
+        if has_tokens {
             tuple.serialize_element(&self.tokens)?;
         }
         tuple.end()
@@ -419,7 +419,7 @@ impl EventPayload {
         self.results.iter().map(|result| (RecordId(result.id), result.version)).chain(beside)
     }
 
-    /// The payload's canonical CBOR, to be sealed.
+    /// The payload's canonical CBOR, to be encrypted.
     pub fn to_cbor(&self) -> Vec<u8> {
         to_cbor(self)
     }
@@ -447,12 +447,12 @@ impl EventDraft {
 
     /// Splits the event into copies that each list a part of `changes`, so that each leaf stays small.
     pub fn split(&self, changes: &[ChangedRecord]) -> Vec<EventDraft> {
-        let share = |changes: &[ChangedRecord]| {
+        let copy_with = |changes: &[ChangedRecord]| {
             let mut part = self.clone();
             part.header.changes = changes.to_vec();
             part
         };
-        if changes.is_empty() { vec![share(&[])] } else { changes.chunks(AUDIT_CHANGES_MAX).map(share).collect() }
+        if changes.is_empty() { vec![copy_with(&[])] } else { changes.chunks(AUDIT_CHANGES_MAX).map(copy_with).collect() }
     }
 }
 
@@ -533,7 +533,7 @@ mod tests {
     }
 
     #[test]
-    fn results_of_old_events_are_read_and_old_programs_read_new_ones() {
+    fn results_of_old_events_are_read_and_old_releases_read_new_ones() {
         let old = to_cbor(&ResultBefore { id: [1; 16], version: 2, score: 3 });
         let read: ResultRef = minicbor::decode(&old).expect("decodes");
         assert_eq!(read, ResultRef { id: [1; 16], version: 2, score: 3, overridden: false, minimal: false });

@@ -27,7 +27,7 @@ pub struct Leaf {
     /// Log time, which never decreases.
     #[n(2)]
     pub recorded_ms: u64,
-    /// SHA-256 of the stored form of the sealed payload.
+    /// SHA-256 of the stored form of the encrypted payload.
     #[n(3)]
     #[cbor(with = "minicbor::bytes")]
     pub payload: [u8; 32],
@@ -112,8 +112,8 @@ fn digest_of_event(header: &EventHeader, payload: &[u8; 32]) -> Hash {
 pub fn receipt_of(leaf: &[u8]) -> Hash {
     // The version is the first item of a short array, and a small number is one byte.
     let read = (leaf.get(1).map(|version| u16::from(*version)) == Some(SPOOLED_VERSION)).then(|| Leaf::read(leaf).ok());
-    let place = read.flatten().and_then(|read| Some(read.spooled?.before().after(&read.event_digest())));
-    place.map_or_else(|| merkle::leaf_hash(leaf), |place| place.head)
+    let chain_position = read.flatten().and_then(|read| Some(read.spooled?.before().after(&read.event_digest())));
+    chain_position.map_or_else(|| merkle::leaf_hash(leaf), |chain_position| chain_position.head)
 }
 
 /// The sequence numbers that the log assigns to an event.

@@ -33,10 +33,10 @@ pub fn declares_enhanced(term: &Term) -> bool {
 /// name is kept.
 pub fn without_enhanced_documents(terms: &mut Vec<Term>) {
     let mut kept = Vec::with_capacity(terms.len());
-    for of_one in terms.chunk_by(|_, next| next.field != TRAVELLER) {
-        let is_shown = !of_one.iter().any(declares_enhanced);
+    for traveller_terms in terms.chunk_by(|_, next| next.field != TRAVELLER) {
+        let is_shown = !traveller_terms.iter().any(declares_enhanced);
         let stays = |term: &&Term| is_shown || !DOCUMENT_TERMS.contains(&term.field.as_str());
-        kept.extend(of_one.iter().filter(stays).cloned());
+        kept.extend(traveller_terms.iter().filter(stays).cloned());
     }
     *terms = kept;
 }

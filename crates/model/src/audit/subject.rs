@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_is_found_by_what_was_asked_and_by_what_was_found() {
+    fn an_event_is_found_by_its_query_terms_and_by_its_results() {
         let id = RecordId([7; 16]);
         let mut query = payload(&[
             ("name", "  PETROV, Ivan "),
@@ -152,13 +152,13 @@ mod tests {
     #[test]
     fn denied_records_are_searchable_and_do_not_change_the_token_count() {
         let (id, at) = (RecordId([7; 16]), UnixMillis(0));
-        let met = DeniedRecord::new(id, 1, Score::MAX, Denial::LevelFour);
-        let query = |terms: &[(&str, &str)], met: &[DeniedRecord]| {
-            let payload = EventPayload { denied: Some(Denied::of(met.to_vec())), ..payload(terms) };
+        let hidden_matches = DeniedRecord::new(id, 1, Score::MAX, Denial::LevelFour);
+        let query = |terms: &[(&str, &str)], hidden_matches: &[DeniedRecord]| {
+            let payload = EventPayload { denied: Some(Denied::of(hidden_matches.to_vec())), ..payload(terms) };
             subjects(&payload, at)
         };
         let name: &[(&str, &str)] = &[("name", "Ivan Petrov")];
-        let (denied, none) = (query(name, std::slice::from_ref(&met)), query(name, &[]));
+        let (denied, none) = (query(name, std::slice::from_ref(&hidden_matches)), query(name, &[]));
         assert!(denied.contains(&Subject::Denied(id)) && !denied.contains(&Subject::Record(id)));
         assert_eq!((denied.len(), none.len()), (1 + DENIED_MAX, 1 + DENIED_MAX));
         assert_eq!(

@@ -94,9 +94,9 @@ impl Trust {
             match &words[..] {
                 [] => {}
                 [first, ..] if first.starts_with('#') => {}
-                ["log", key, url @ ..] if url.len() <= 1 => trust.take_log(key, url).map_err(bad)?,
-                ["witness", name, key, url @ ..] if url.len() <= 1 => trust.take_witness(name, key, url).map_err(bad)?,
-                ["group", name, needed, members @ ..] => trust.take_group(name, needed, members).map_err(bad)?,
+                ["log", key, url @ ..] if url.len() <= 1 => trust.add_log(key, url).map_err(bad)?,
+                ["witness", name, key, url @ ..] if url.len() <= 1 => trust.add_witness(name, key, url).map_err(bad)?,
+                ["group", name, needed, members @ ..] => trust.add_group(name, needed, members).map_err(bad)?,
                 ["quorum", name] => {
                     if quorum.is_some() {
                         return Err(bad("there is one quorum line already".into()));
@@ -123,13 +123,13 @@ impl Trust {
         if name == NONE || self.defines(name) { Err(format!("the name `{name}` is taken")) } else { Ok(()) }
     }
 
-    fn take_log(&mut self, key: &str, url: &[&str]) -> Result<(), String> {
+    fn add_log(&mut self, key: &str, url: &[&str]) -> Result<(), String> {
         let key = self.key(key, SignatureKind::Log)?;
         self.logs.push(Log { key, url: url.first().map(ToString::to_string) });
         Ok(())
     }
 
-    fn take_witness(&mut self, name: &str, key: &str, url: &[&str]) -> Result<(), String> {
+    fn add_witness(&mut self, name: &str, key: &str, url: &[&str]) -> Result<(), String> {
         self.is_free(name)?;
         let key = self.key(key, SignatureKind::Cosignature)?;
         self.witnesses.push(Witness { name: name.to_string(), key, url: url.first().map(ToString::to_string) });
@@ -148,7 +148,7 @@ impl Trust {
         }
     }
 
-    fn take_group(&mut self, name: &str, needed: &str, members: &[&str]) -> Result<(), String> {
+    fn add_group(&mut self, name: &str, needed: &str, members: &[&str]) -> Result<(), String> {
         self.is_free(name)?;
         let mut named = BTreeSet::new();
         for member in members {

@@ -222,14 +222,14 @@ impl RecordId {
         Self(hashed("portcullis/record/request/1", &[&request.0]))
     }
 
-    /// The id of the record at index `place` among those that a request creates. They all share one slot, so a single
+    /// The id of the record at `index` among those that a request creates. They all share one slot, so a single
     /// log entry can create them.
-    pub fn of_request_at(request: RequestId, place: u16) -> Self {
+    pub fn of_request_at(request: RequestId, index: u16) -> Self {
         let first = Self::of_request(request);
-        if place == 0 {
+        if index == 0 {
             return first;
         }
-        let mut id = hashed("portcullis/record/beside/1", &[&first.0, &place.to_be_bytes()]);
+        let mut id = hashed("portcullis/record/beside/1", &[&first.0, &index.to_be_bytes()]);
         id[..2].copy_from_slice(&first.0[..2]);
         Self(id)
     }
@@ -415,7 +415,7 @@ mod tests {
             one in 0u16..64,
             two in 0u16..64,
         ) {
-            let at = |place| RecordId::of_request_at(RequestId(request), place);
+            let at = |index| RecordId::of_request_at(RequestId(request), index);
             prop_assert_eq!(at(one).slot(), RecordId::of_request(RequestId(request)).slot());
             prop_assert_eq!(at(one) == at(two), one == two);
         }

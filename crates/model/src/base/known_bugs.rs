@@ -167,7 +167,7 @@ bugs! {
     "right-password-opens-the-lock" => RightPasswordOpensTheLock,
     /// Ending a link removes it from only one of its two records.
     "link-ended-at-one-end" => LinkEndedAtOneEnd,
-    /// A lookout leaves primary as soon as a node's local clock passes its deadline.
+    /// A lookout stops matching at the lanes as soon as a node's local clock passes its deadline.
     "deadline-by-own-clock" => DeadlineByOwnClock,
     /// A redelivered notice is added to its inbox again.
     "notice-put-in-again" => NoticePutInAgain,

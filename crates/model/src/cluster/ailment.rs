@@ -68,9 +68,9 @@ pub struct Use {
 }
 
 impl Use {
-    /// Whether too little is left. `was` is the previous result, for hysteresis.
-    pub fn is_short(self, was: bool) -> bool {
-        let percent = if was { SHORT_PERCENT.1 } else { SHORT_PERCENT.0 };
+    /// Whether too little is left. `was_short` is the previous result, for hysteresis.
+    pub fn is_short(self, was_short: bool) -> bool {
+        let percent = if was_short { SHORT_PERCENT.1 } else { SHORT_PERCENT.0 };
         u128::from(self.used) * 100 >= u128::from(self.limit) * u128::from(percent)
     }
 }
@@ -103,7 +103,7 @@ struct Debounced {
 }
 
 impl Debounced {
-    fn look(&mut self, is_unhealthy: Option<bool>) -> bool {
+    fn observe(&mut self, is_unhealthy: Option<bool>) -> bool {
         self.contrary_checks = if is_unhealthy == Some(!self.is_unhealthy) { self.contrary_checks + 1 } else { 0 };
         if self.contrary_checks >= if self.is_unhealthy { CONSECUTIVE_CHECKS.1 } else { CONSECUTIVE_CHECKS.0 } {
             *self = Self { is_unhealthy: !self.is_unhealthy, contrary_checks: 0 };
@@ -137,8 +137,8 @@ impl Examination {
             (Ailment::DiskFull, room.disk.is_some_and(|disk| disk.limit.saturating_sub(disk.used) < reserve)),
             short(Ailment::Memory, room.memory),
             short(Ailment::Descriptors, room.descriptors),
-            (Ailment::DiskSlow, self.slow.look(Some(sync_ms >= SYNC_SLOW_MS))),
-            (Ailment::Clock, self.clock.look(clock_off_ms.map(|off| off >= CLOCK_OFF_MS))),
+            (Ailment::DiskSlow, self.slow.observe(Some(sync_ms >= SYNC_SLOW_MS))),
+            (Ailment::Clock, self.clock.observe(clock_off_ms.map(|off| off >= CLOCK_OFF_MS))),
         ];
         self.found = verdicts.into_iter().filter_map(|(ailment, has)| has.then_some(ailment)).collect();
         self.found

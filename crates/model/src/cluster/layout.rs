@@ -64,11 +64,11 @@ impl AuditGroups {
             }
         }
         for groups in [&mut near, &mut shared, &mut far] {
-            let by = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
-            groups.rotate_left(by as usize);
+            let offset = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
+            groups.rotate_left(offset as usize);
         }
-        let turns = held.len().max(1);
-        ([held, near, shared, far].concat(), turns)
+        let in_rotation = held.len().max(1);
+        ([held, near, shared, far].concat(), in_rotation)
     }
 }
 
@@ -91,8 +91,8 @@ mod tests {
             (["", "west"], 6, [2, 0, 1], 1),
             (["east", "east"], 9, [0, 2, 1], 1),
         ];
-        for (regions, node, order, turns) in cases {
-            let expected = (order.map(GroupId::Audit).to_vec(), turns);
+        for (regions, node, order, in_rotation) in cases {
+            let expected = (order.map(GroupId::Audit).to_vec(), in_rotation);
             let added = regions.map(|region| Added { region: region.into(), founders: BTreeMap::new() });
             let groups = AuditGroups((1..).zip(added).collect());
             assert_eq!(groups.preferred_under(&layout, NodeId(node), "west"), expected, "{regions:?} {node}");

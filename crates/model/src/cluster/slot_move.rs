@@ -165,7 +165,7 @@ impl Holding {
     }
 
     /// Checks that this is the outgoing move in progress.
-    fn leaves_by(&self, id: MoveId) -> Result<(u64, Leaving), NotTaken> {
+    fn require_outgoing(&self, id: MoveId) -> Result<(u64, Leaving), NotTaken> {
         match self.leaving() {
             Some((current, leaving)) if current == id => Ok((id.attempt, leaving)),
             _ => Err(NotTaken::Over),
@@ -186,20 +186,20 @@ impl Holding {
 
     /// Owner: stops accepting writes and messages, so that any later copy is final.
     pub fn freeze(self, id: MoveId) -> Result<Self, NotTaken> {
-        let (attempts, leaving) = self.leaves_by(id)?;
+        let (attempts, leaving) = self.require_outgoing(id)?;
         Ok(self.with(Role::Owner { attempts, leaving: Some(Leaving { frozen: true, ..leaving }) }))
     }
 
     /// Owner: cancels the move and returns to its previous state. The destination may then be told to clear.
     pub fn call_off(self, id: MoveId) -> Result<Self, NotTaken> {
-        let (attempts, _) = self.leaves_by(id)?;
+        let (attempts, _) = self.require_outgoing(id)?;
         Ok(self.with(Role::Owner { attempts, leaving: None }))
     }
 
     /// Owner: the irreversible step. `own` is the digest of its rows, and `sealed` is the digest that the destination
     /// sealed.
     pub fn hand_over(self, id: MoveId, own: Hash, sealed: Hash) -> Result<Self, NotTaken> {
-        let (_, leaving) = self.leaves_by(id)?;
+        let (_, leaving) = self.require_outgoing(id)?;
         if !leaving.frozen {
             return Err(NotTaken::Unfit);
         }
@@ -221,10 +221,10 @@ impl Holding {
 
     /// Destination: accepts a part of a move to this group. A part of a newer move implies that the older one was
     /// cancelled, so its staged rows must be discarded (`Begins::Anew`).
-    pub fn stage(self, me: GroupId, id: MoveId) -> Result<(Self, Begins), NotTaken> {
+    pub fn stage(self, this_group: GroupId, id: MoveId) -> Result<(Self, Begins), NotTaken> {
         let fresh = (self.with(Role::Taker { id, sealed: None }), Begins::Anew);
         match self.role {
-            _ if id.to != me => Err(NotTaken::Unfit),
+            _ if id.to != this_group => Err(NotTaken::Unfit),
             _ if Some(id) <= self.over => Err(NotTaken::Over),
             Role::Without { .. } => Ok(fresh),
             Role::Taker { id: current, .. } if current < id => Ok(fresh),

@@ -45,8 +45,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             Ok(before) => before,
             Err(refusal) => return Ok(Err(refusal)),
         };
-        let taken = stamp(context, envelope).and_then(|stamp| may_take(&before, step, &stamp.by).map(|()| stamp));
-        let stamp = match taken {
+        let checked = stamp(context, envelope).and_then(|stamp| may_take(&before, step, &stamp.by).map(|()| stamp));
+        let stamp = match checked {
             Ok(stamp) => stamp,
             Err(refusal) => return Ok(Err(refusal)),
         };

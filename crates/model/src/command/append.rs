@@ -70,15 +70,15 @@ pub fn refused_after_split(view: &dyn View, context: Context) -> Read<Option<Eff
 }
 
 /// The next sequence number of the events of one session or port.
-fn next(view: &dyn View, context: Context, counted: &mut BTreeMap<Scope, Last>, scope: Scope) -> Read<u64> {
-    let last = match counted.get(&scope) {
+fn next_number(view: &dyn View, context: Context, counters: &mut BTreeMap<Scope, Last>, scope: Scope) -> Read<u64> {
+    let last = match counters.get(&scope) {
         Some(last) => Some(*last),
         None => SEQUENCES.read(view, &scope)?,
     };
     let next = Last::after(last, &scope, context.time);
     // The injected bug repeats a number, which a verifier of the log must detect.
     if !(planted(KnownBug::SequenceStandsStill) && next.number.is_multiple_of(7)) {
-        counted.insert(scope, next);
+        counters.insert(scope, next);
     }
     Ok(next.number)
 }
@@ -87,13 +87,13 @@ fn next(view: &dyn View, context: Context, counted: &mut BTreeMap<Scope, Last>, 
 fn forget_sessions(
     view: &dyn View,
     context: Context,
-    counted: &BTreeMap<Scope, Last>,
+    counters: &BTreeMap<Scope, Last>,
     limit: usize,
 ) -> Read<Vec<Write>> {
     let mut writes = Vec::new();
     for (begun, session) in SESSIONS_BEGUN.older_than(view, context.time.before(SESSION_KEPT_MS), limit)? {
         let scope = Scope::Session(session);
-        let last = match counted.get(&scope) {
+        let last = match counters.get(&scope) {
             Some(last) => Some(*last),
             None => SEQUENCES.read(view, &scope)?,
         };
@@ -120,7 +120,7 @@ pub fn append_from(
     let has_summaries = level.has(Feature::AuditSummaries);
     let lowest_node = if has_summaries { STORED_LEVEL } else { 0 };
     let mut writes = Vec::with_capacity(2 * events.len() + ENTRY_WRITES);
-    let (mut leaves, mut counted) = (Vec::with_capacity(events.len()), BTreeMap::new());
+    let (mut leaves, mut counters) = (Vec::with_capacity(events.len()), BTreeMap::new());
     if !events.is_empty()
         && let Some(begun) = shards.begun_at(context.time, &frontier)
     {
@@ -142,9 +142,9 @@ pub fn append_from(
             false => None,
             true => Some(Numbers {
                 session: session
-                    .map(|session| next(view, context, &mut counted, Scope::Session(session)))
+                    .map(|session| next_number(view, context, &mut counters, Scope::Session(session)))
                     .transpose()?,
-                port: next(view, context, &mut counted, Scope::Port(event.header.port.clone()))?,
+                port: next_number(view, context, &mut counters, Scope::Port(event.header.port.clone()))?,
             }),
         };
         if let (Some(session), Some(Numbers { session: Some(1), .. })) = (session, numbers) {
@@ -182,9 +182,9 @@ pub fn append_from(
         let begun = writes.iter().filter(|write| write.puts_session_begun()).count();
         let rounds = if level.has(Feature::SessionCleanup) { begun } else { 1 };
         if rounds > 0 {
-            writes.extend(forget_sessions(view, context, &counted, rounds * FORGOTTEN_MAX)?);
+            writes.extend(forget_sessions(view, context, &counters, rounds * FORGOTTEN_MAX)?);
         }
-        writes.extend(counted.into_iter().map(|(scope, last)| SEQUENCES.put(scope, last)));
+        writes.extend(counters.into_iter().map(|(scope, last)| SEQUENCES.put(scope, last)));
     }
     Ok((writes, appended))
 }

@@ -76,14 +76,14 @@ mod tests {
         Ok(world)
     }
 
-    fn everything(state: &State<'_>) -> Result<Vec<String>> {
-        let (ways, mut seen) = ([FoundBy::User("user-1".into())], Vec::new());
+    fn read_everything(state: &State<'_>) -> Result<Vec<String>> {
+        let (lookups, mut seen) = ([FoundBy::User("user-1".into())], Vec::new());
         for (index, leaf) in state.leaves(0, 99)?.rows {
             let shard = state.shards()?.at(index + 1);
-            let found = (state.leaves_found(&ways, index, 7)?, state.newest_found(&ways, index, 7)?);
+            let found = (state.leaves_found(&lookups, index, 7)?, state.newest_found(&lookups, index, 7)?);
             let proof = (state.inclusion(shard, index - shard.first, 11)?, state.root_at(index)?);
-            let places = (state.leaf_of(&leaf.hash())?, state.first_leaf_at(june(shard.year))?);
-            seen.push(format!("{found:?} {proof:?} {places:?}"));
+            let indexes = (state.leaf_of(&leaf.hash())?, state.first_leaf_at(june(shard.year))?);
+            seen.push(format!("{found:?} {proof:?} {indexes:?}"));
         }
         seen.push(format!("{:?}", state.newest_leaves(30)?));
         Ok(seen)
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn reads_agree_after_every_step_and_recent_ones_need_no_segment() -> Result<()> {
         let (mut world, mut objects) = (world()?, BTreeMap::<(u16, Vec<u8>), Arc<SegmentRows>>::new());
-        let before = everything(world.state())?;
+        let before = read_everything(world.state())?;
         while let Some((year, from)) = due(world.state())? {
             let Export { rows, next } = Export::read(world.state(), &year, &from, 5)?;
             let ends = rows.0.keys().next().cloned().zip(rows.0.keys().next_back().cloned());
@@ -104,15 +104,15 @@ mod tests {
             verify(&Archived { local: world.state(), fetch: Some(&fetch) }, &year, &rows)?;
             let step = system(Command::ArchiveRows(ArchiveRows { year: year.number, from, next, segment }));
             assert_eq!([world.apply(&step), world.apply(&step)], [Outcome::Done(()), Outcome::Done(())]);
-            assert_eq!(everything(&Archived { local: world.state(), fetch: Some(&fetch) })?, before);
+            assert_eq!(read_everything(&Archived { local: world.state(), fetch: Some(&fetch) })?, before);
         }
         // A late checkpoint from the middle of an archived year must not stop the replica.
         world.apply(&system(Command::Publish(Publish { size: 5, roots: vec![], voters: 0, note: Some("x".into()) })));
-        let (archive, ways) = (world.state().archive()?, [FoundBy::User("user-1".into())]);
+        let (archive, lookups) = (world.state().archive()?, [FoundBy::User("user-1".into())]);
         assert_eq!((archive.finished(), archive.bytes), (22, objects.len() as u64));
-        assert_eq!((world.all(LEAVES).len(), world.found(&ways[0]).len()), (11, 5));
+        assert_eq!((world.all(LEAVES).len(), world.found(&lookups[0]).len()), (11, 5));
         let recent: &State<'_> = &Archived { local: world.state(), fetch: None };
-        assert_eq!((recent.first_leaf_at(june(2028))?, recent.newest_found_in(&ways, &(22..33), 99)?.len()), (22, 5));
+        assert_eq!((recent.first_leaf_at(june(2028))?, recent.newest_found_in(&lookups, &(22..33), 99)?.len()), (22, 5));
         assert!(recent.root_at(11)?.is_some() && recent.root_at(22)?.is_some());
         assert!(matches!(recent.leaves(21, 1), Err(StorageError::Archive(_))));
         assert!(matches!(world.state().root_at(5), Err(StorageError::Archive(_))));

@@ -37,8 +37,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         let (record, before) =
             (own(envelope, current(view, dataset, *record, None)?), RECORDS.read(view, &(dataset, Slotted(id)))?);
         Ok(record.and_then(|record| {
-            let is_another = before.as_ref().is_some_and(|before| before.header.kind != RecordKind::Image);
-            if is_another || !fits_record(draft, &record.header) {
+            let is_other_kind = before.as_ref().is_some_and(|before| before.header.kind != RecordKind::Image);
+            if is_other_kind || !fits_record(draft, &record.header) {
                 return Err(Refusal::new(RefusalCode::Invalid, "this is no image of that record"));
             }
             let stamp = stamp(context, envelope)?;
@@ -152,9 +152,9 @@ mod tests {
         let record = world.created("one");
         let envelope = attach(&mut world, record, "face", "first");
         world.apply(&envelope);
-        let (body, anew) = (Body::Image((Dataset::Tecs, id_of(record))), Sealed { key: 16, ..sealed("anew") });
-        let bodies = vec![Resealed { body, from: (1, [0; 12]), sealed: anew.clone() }];
+        let (body, reencrypted) = (Body::Image((Dataset::Tecs, id_of(record))), Sealed { key: 16, ..sealed("anew") });
+        let bodies = vec![Resealed { body, from: (1, [0; 12]), sealed: reencrypted.clone() }];
         world.apply(&system(Command::Reseal(Reseal { bodies })));
-        assert_eq!(stored(&world, record), Some(anew));
+        assert_eq!(stored(&world, record), Some(reencrypted));
     }
 }

@@ -22,22 +22,22 @@ pub struct CreateRecord {
 
 /// Creates a record. A lookout goes on primary immediately.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &CreateRecord) -> Read<Effects> {
-    begin(view, context, envelope, command, StoredRecord::created)
+    create_with(view, context, envelope, command, StoredRecord::created)
 }
 
 /// Creates a draft lookout, which goes on primary when it is submitted.
 pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &CreateRecord) -> Read<Effects> {
-    begin(view, context, envelope, command, StoredRecord::drafted)
+    create_with(view, context, envelope, command, StoredRecord::drafted)
 }
 
 /// Level 2 is retired (R16), and labels must fit the level (R17, R18). A record id is a 128-bit hash of the request id,
 /// so an existing id means that the request id was reused.
-fn begin(
+fn create_with(
     view: &dyn View,
     context: Context,
     envelope: &Envelope,
     command: &CreateRecord,
-    first: impl FnOnce(&Draft, Stamp) -> StoredRecord,
+    first_version: impl FnOnce(&Draft, Stamp) -> StoredRecord,
 ) -> Read<Effects> {
     let draft = &command.draft;
     once(view, context, envelope, (draft.id, Some(draft.content)), &command.event, || {
@@ -52,7 +52,7 @@ fn begin(
             return Ok(Err(Refusal::new(RefusalCode::RequestIdReused, text)));
         }
         Ok(stamp(context, envelope).map(|stamp| {
-            let record = first(draft, stamp);
+            let record = first_version(draft, stamp);
             let changed = changed(&record, ChangeKind::Created);
             (put(None, record), changed)
         }))
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_id_of_another_change_is_refused() {
+    fn a_request_id_reused_for_another_change_is_refused() {
         let mut world = World::default();
         let create = world.create(1, "content");
         world.apply(&create);
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_request_is_refused_and_its_memory_forgotten() {
+    fn a_request_older_than_the_request_id_memory_is_refused() {
         let mut world = World::default();
         let old = world.create(1, "content");
         world.apply(&old);

@@ -30,8 +30,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let CreateLink { draft, ends, event } = command;
     once(view, context, envelope, (draft.id, Some(draft.content)), event, || {
         // A link is visible to anyone who sees both ends, so it must have no labels of its own.
-        let fits = draft.kind == RecordKind::Link && draft.level == AccessLevel::One && draft.labels.is_empty();
-        if !fits || ends[0] == ends[1] {
+        let is_valid = draft.kind == RecordKind::Link && draft.level == AccessLevel::One && draft.labels.is_empty();
+        if !is_valid || ends[0] == ends[1] {
             let text = "a link is between two records, and of level 1 without labels";
             return Ok(Err(Refusal::new(RefusalCode::Invalid, text)));
         }

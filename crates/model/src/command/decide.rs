@@ -49,8 +49,8 @@ pub fn outdated(view: &dyn View, context: Context, envelope: &Envelope) -> Read<
         return Ok(Some(Refusal::new(RefusalCode::DecisionLapsed, text)));
     }
     let Some(caller) = &envelope.caller else { return Ok(None) };
-    for (party, made_on) in asked_of(caller, decision) {
-        if made_on < FLOORS.read(view, &party)? && !planted(KnownBug::FloorNotChecked) {
+    for (party, decided_epoch) in asked_of(caller, decision) {
+        if decided_epoch < FLOORS.read(view, &party)? && !planted(KnownBug::FloorNotChecked) {
             let text = "access was taken away since the access decision; it must be made again";
             return Ok(Some(Refusal::new(RefusalCode::DecisionRevoked, text)));
         }

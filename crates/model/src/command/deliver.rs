@@ -25,12 +25,12 @@ pub struct Deliver {
 
 /// Duplicates are dropped. A message after a gap is not applied, so the sender resumes from the returned cursor.
 pub fn decide(view: &dyn View, context: Context, command: &Deliver) -> Read<Effects> {
-    let takes = |posted: &Posted| match posted.message {
+    let accepts = |posted: &Posted| match posted.message {
         Message::Audit(_) => matches!(context.group, GroupId::Audit(_)),
         Message::Floor(_) => context.group != GroupId::Directory,
         Message::Link(_) => context.group.is_records(),
     };
-    if !command.messages.iter().all(takes) {
+    if !command.messages.iter().all(accepts) {
         let text = format!("{} does not take what is delivered", context.group);
         return Ok(Effects::refused(RefusalCode::WrongGroup, text));
     }
@@ -58,10 +58,10 @@ pub fn decide(view: &dyn View, context: Context, command: &Deliver) -> Read<Effe
             Some(cursor) => *cursor,
             None => CURSORS.read(view, &(posted.lane.to, posted.lane.from))?,
         };
-        let again = planted(KnownBug::OutboxTakenTwice) && posted.sequence <= cursor;
-        let taken = posted.sequence == cursor + 1 || again;
-        cursors.insert(posted.lane, if taken { posted.sequence.max(cursor) } else { cursor });
-        if taken {
+        let is_applied_again = planted(KnownBug::OutboxTakenTwice) && posted.sequence <= cursor;
+        let is_applied = posted.sequence == cursor + 1 || is_applied_again;
+        cursors.insert(posted.lane, if is_applied { posted.sequence.max(cursor) } else { cursor });
+        if is_applied {
             match &posted.message {
                 Message::Audit(event) => events.push(event.clone()),
                 // A floor is the oldest access epoch of a party on which a decision may be based. Messages of different

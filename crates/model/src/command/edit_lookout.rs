@@ -218,8 +218,8 @@ pub(super) fn reverted(
     let (header, life) = (&mut next.header, current.header.life.clone());
     (header.version, header.updated) = (current.header.version + 1, stamp.clone());
     (header.life.holds, header.life.removal) = (life.holds, life.removal);
-    if let Some((place, now)) = header.life.primary.as_mut().zip(life.primary) {
-        place.satisfied = now.satisfied;
+    if let Some((restored, current_primary)) = header.life.primary.as_mut().zip(life.primary) {
+        restored.satisfied = current_primary.satisfied;
     }
     Ok(Some(next))
 }

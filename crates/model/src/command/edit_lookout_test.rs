@@ -87,12 +87,12 @@ proptest! {
     #[test]
     fn whatever_one_person_does_the_approved_content_stays_on_primary(
         who in select(&["officer", "supervisor", "chief"][..]),
-        deeds in vec((0..12u8, select(&Step::BY_HAND[..]), select(EditDecision::ALL)), 0..30),
+        actions in vec((0..12u8, select(&Step::BY_HAND[..]), select(EditDecision::ALL)), 0..30),
     ) {
         let (mut world, id) = approved_lookout();
-        for (number, (deed, step, decision)) in deeds.into_iter().enumerate() {
+        for (number, (action, step, decision)) in actions.into_iter().enumerate() {
             let (version, added) = (record(&world, id).header.version, format!("approved+{number}"));
-            let envelope = match deed {
+            let envelope = match action {
                 0 => world.update(id, version, "weak"),
                 1 => world.propose_edit(id, None, "weak"),
                 2 => world.propose_edit(id, Some(&added), "weak"),
@@ -236,7 +236,7 @@ fn an_edit_moves_with_its_slot_and_follows_key_rotation() {
 }
 
 #[test]
-fn below_its_feature_level_the_log_decides_as_released() {
+fn below_the_feature_level_one_person_can_still_edit_an_approved_lookout() {
     let (mut world, id) = approved_lookout();
     world.write(vec![Write::PutLevel(Level::SHARDS)]);
     let update = world.update(id, 2, "edited");

@@ -25,8 +25,8 @@ pub struct EndOverride {
 /// The lookout need not be in force any more, because ending an override never hides a match.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &EndOverride) -> Read<Effects> {
     // Used as the content digest, to detect a request id that is reused for another override of the lookout.
-    let about = Token(command.id.0);
-    once(view, context, envelope, (command.lookout, Some(about)), &command.event, || {
+    let digest = Token(command.id.0);
+    once(view, context, envelope, (command.lookout, Some(digest)), &command.event, || {
         let existing = OVERRIDES.of_lookout(view, command.dataset, command.lookout)?;
         let Some(mut found) = existing.into_iter().find(|other| other.header.id == command.id) else {
             return Ok(Err(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));

@@ -77,9 +77,9 @@ pub fn write(view: &dyn View, context: Context, envelope: &Envelope, command: &W
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     // A retry may change other entries than the first attempt did, so the request is remembered by its slot alone.
-    let mut about = RecordId([0; 16]);
-    about.0[..2].copy_from_slice(&slot.0.to_be_bytes());
-    let mut effects = once_with_optional_event(view, context, envelope, (about, command.content), event, || {
+    let mut request_key = RecordId([0; 16]);
+    request_key.0[..2].copy_from_slice(&slot.0.to_be_bytes());
+    let mut effects = once_with_optional_event(view, context, envelope, (request_key, command.content), event, || {
         let (writes, outcome, event) = match plan(view, context.time, slot, &command.changes)? {
             Ok((writes, version)) => {
                 let kind = match (&first.action, first.expected) {

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_name_is_cut_and_says_so() {
+    fn a_long_name_is_truncated_with_a_marker() {
         let name = shortened(&"ж".repeat(DISCLOSED_NAME_CHARS_MAX + 1));
         assert_eq!((name.chars().count(), name.ends_with("...")), (DISCLOSED_NAME_CHARS_MAX + 3, true));
         assert_eq!(shortened("Ivan Petrov"), "Ivan Petrov");

@@ -99,7 +99,7 @@ proptest! {
     fn r25_each_view_from_outside_has_one_entry_and_each_entry_its_leaf(
         views in proptest::collection::vec(view(), 1..12),
         order: Vec<u16>,
-        together in 1usize..5,
+        batch_size in 1usize..5,
     ) {
         let mut attempts: Vec<(u16, usize)> = Vec::new();
         for (number, view) in views.iter().enumerate() {
@@ -109,7 +109,7 @@ proptest! {
         }
         attempts.sort_unstable();
         let mut world = World::audit();
-        for part in attempts.chunks(together) {
+        for part in attempts.chunks(batch_size) {
             let events = part.iter().map(|(_, number)| event(*number, &views[*number])).collect();
             world.apply(&system(Command::AppendEvents(AppendEvents { events })));
         }
@@ -133,10 +133,10 @@ proptest! {
         prop_assert_eq!(found(&world, &Way::to_agency(" fbi")), all.clone());
         // Looking up a record finds exactly its own entries.
         for record in 0..6 {
-            let own = found(&world, &Way::Record(RecordId([record; 16])));
-            let own: Vec<_> = own.into_iter().filter(|(_, _, of)| *of == record).collect();
+            let record_entries = found(&world, &Way::Record(RecordId([record; 16])));
+            let record_entries: Vec<_> = record_entries.into_iter().filter(|(_, _, of)| *of == record).collect();
             let expected: Vec<_> = all.iter().filter(|(_, _, of)| *of == record).copied().collect();
-            prop_assert_eq!(own, expected);
+            prop_assert_eq!(record_entries, expected);
         }
     }
 }

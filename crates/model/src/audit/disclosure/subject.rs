@@ -56,9 +56,9 @@ mod tests {
     #[test]
     fn the_subject_learns_agencies_but_not_officers_other_records_or_exempt_entries() {
         let seen = disclosure(Origin::Automatic, Condition::RoutineUse);
-        let told_of = told(&seen, &record(AccessLevel::One)).expect("told");
-        assert_eq!(told_of.to, Recipient { agency: "FBI".into(), ..Recipient::default() });
-        assert_eq!((told_of.given_by.as_str(), told_of.records.len()), ("", 1));
+        let redacted = told(&seen, &record(AccessLevel::One)).expect("told");
+        assert_eq!(redacted.to, Recipient { agency: "FBI".into(), ..Recipient::default() });
+        assert_eq!((redacted.given_by.as_str(), redacted.records.len()), ("", 1));
         assert_eq!(told(&seen, &record(AccessLevel::Four)), None);
         let letter = disclosure(Origin::Case, Condition::CourtOrder);
         assert_eq!(told(&letter, &record(AccessLevel::Three)).expect("told").to, letter.to);

@@ -63,13 +63,13 @@ impl Described {
         Self::with_names(likeness, addresses, usize::MAX)
     }
 
-    fn with_names(likeness: &Lookout, addresses: Vec<Address>, most: usize) -> Self {
+    fn with_names(likeness: &Lookout, addresses: Vec<Address>, names_max: usize) -> Self {
         let documents = likeness.documents.iter().map(|it| &it.number);
         let others =
             likeness.plates.iter().map(|it| &it.number).chain(likeness.registrations.iter().map(|it| &it.number));
         let numbers = documents.chain(others).map(|number| normalise_number(number)).collect();
         let nameless = Asked { birth_date: likeness.birth_dates.first().copied(), numbers, ..Asked::default() };
-        let names = likeness.names.iter().take(most);
+        let names = likeness.names.iter().take(names_max);
         let mut as_queries: Vec<_> =
             names.map(|name| Asked { name: Some(name.full.clone()), ..nameless.clone() }).collect();
         if as_queries.is_empty() {
@@ -100,9 +100,9 @@ impl Described {
     /// postal code or town.
     pub(super) fn lives_at(&self, written: &str) -> bool {
         let written = words(written);
-        let has = |part: &Option<String>, least: usize| {
+        let has = |part: &Option<String>, words_min: usize| {
             let part = words(part.as_deref().unwrap_or_default());
-            part.len() >= least && part.is_subset(&written)
+            part.len() >= words_min && part.is_subset(&written)
         };
         self.addresses.iter().any(|at| has(&at.street, 2) && (has(&at.postal_code, 1) || has(&at.city, 1)))
     }

@@ -152,7 +152,7 @@ impl<'a> Watch<'a> {
         }
         self.station_violation(event);
         for query in Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms)) {
-            self.counted(event, &query);
+            self.volume_violations(event, &query);
         }
     }
 
@@ -164,25 +164,25 @@ impl<'a> Watch<'a> {
         }
         let all = Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms));
         let mut violations: Vec<Violation> =
-            all.iter().flat_map(|query| self.of_people(event, query, &alike)).collect();
+            all.iter().flat_map(|query| self.near_person_violations(event, query, &alike)).collect();
         let aliases = Asked::aliases(event.payload);
-        let of_aliases = aliases.iter().flat_map(|query| self.of_people(event, query, &alike));
-        for (rule, why) in Vec::from_iter(of_aliases.chain(self.of_record(event, &alike))) {
+        let of_aliases = aliases.iter().flat_map(|query| self.near_person_violations(event, query, &alike));
+        for (rule, why) in Vec::from_iter(of_aliases.chain(self.record_violations(event, &alike))) {
             // Report each rule once: the typed name, its aliases and the record's names can all match the same person.
             if violations.iter().all(|(before, _)| *before != rule) {
                 violations.push((rule, why));
             }
         }
         violations.extend(self.station_violation(event));
-        violations.extend(all.iter().flat_map(|query| self.counted(event, query)));
+        violations.extend(all.iter().flat_map(|query| self.volume_violations(event, query)));
         violations.into_iter().map(|(rule, why)| Finding::new(rule, event.leaf, event.receipt, why)).collect()
     }
 
     /// The findings for opening or writing the record of a person close to the user.
-    fn of_record(&self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Violation> {
+    fn record_violations(&self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Violation> {
         let (Some(about), Some(deed)) = (event.about, deed(event.leaf.header.kind())) else { return Vec::new() };
         let mut violations: Vec<Violation> =
-            about.as_queries.iter().flat_map(|query| self.of_people(event, query, &alike)).collect();
+            about.as_queries.iter().flat_map(|query| self.near_person_violations(event, query, &alike)).collect();
         let oneself = self.near.iter().find(|near| near.tie == Tie::Himself).filter(|_| self.rules.address.is_some());
         if violations.is_empty()
             && oneself.and_then(|near| near.person.home.as_deref()).is_some_and(|home| about.lives_at(home))
@@ -193,7 +193,7 @@ impl<'a> Watch<'a> {
     }
 
     /// The findings for querying a person close to the user, using the best match.
-    fn of_people(
+    fn near_person_violations(
         &self,
         event: &Event<'_>,
         query: &Asked,
@@ -202,7 +202,7 @@ impl<'a> Watch<'a> {
         let header = &event.leaf.header;
         let Some(deed) = deed(header.kind()).filter(|_| !query.is_empty()) else { return Vec::new() };
         let lane = at_the_lane(header);
-        let means = |rule: Rule| rule != Rule::Colleague || self.rules.is_about_colleagues(lane);
+        let rule_applies = |rule: Rule| rule != Rule::Colleague || self.rules.is_about_colleagues(lane);
         // At the lane the date of birth comes from a document, so another birth year means a namesake. A wrong date
         // never excuses a query for the user's own identity.
         let is_namesake =
@@ -222,24 +222,24 @@ impl<'a> Watch<'a> {
             Some(NearMatch { at, score, is_namesake: is_namesake(self.near.get(at)?), how })
         });
         let mut best: BTreeMap<Rule, NearMatch> = BTreeMap::new();
-        for met in by_number.chain(by_name) {
-            let rule = self.near[met.at].tie.rule();
-            let enough = self.rules.least(rule).is_some_and(|least| met.score >= least);
-            if enough && means(rule) && best.get(&rule).is_none_or(|before| met.score > before.score) {
-                best.insert(rule, met);
+        for found in by_number.chain(by_name) {
+            let rule = self.near[found.at].tie.rule();
+            let enough = self.rules.least(rule).is_some_and(|least| found.score >= least);
+            if enough && rule_applies(rule) && best.get(&rule).is_none_or(|before| found.score > before.score) {
+                best.insert(rule, found);
             }
         }
         // Relatives share names, so only the best match counts. If that match is a namesake, there is no finding.
-        let most = best.values().map(|met| met.score).max();
-        best.retain(|_, met| Some(met.score) == most && !met.is_namesake);
-        let say = |(rule, met): (Rule, NearMatch)| {
-            (rule, format!("{deed} {}: {}", relationship(&self.near[met.at]), met.how))
+        let best_score = best.values().map(|found| found.score).max();
+        best.retain(|_, found| Some(found.score) == best_score && !found.is_namesake);
+        let to_violation = |(rule, found): (Rule, NearMatch)| {
+            (rule, format!("{deed} {}: {}", relationship(&self.near[found.at]), found.how))
         };
-        best.into_iter().map(say).collect()
+        best.into_iter().map(to_violation).collect()
     }
 
     /// The findings about volume and timing.
-    fn counted(&mut self, event: &Event<'_>, query: &Asked) -> Vec<Violation> {
+    fn volume_violations(&mut self, event: &Event<'_>, query: &Asked) -> Vec<Violation> {
         let (header, now) = (&event.leaf.header, event.leaf.time_ms());
         let counts = &mut self.memory.counts[usize::from(event.leaf.spooled.is_some())];
         let mut violations: Vec<Violation> = Vec::new();
@@ -248,19 +248,19 @@ impl<'a> Watch<'a> {
         }
         let lane = at_the_lane(header);
         // Batches are meant to query many people.
-        let by_hand = !matches!(header.kind(), Some(EventKind::BatchRow | EventKind::SubscriptionRows));
-        if let (Some(rule), Some(subject), true) = (&self.rules.fishing, query.subject(), by_hand) {
-            let most = if lane { rule.at_the_lane } else { rule.at_the_desk };
+        let is_single_query = !matches!(header.kind(), Some(EventKind::BatchRow | EventKind::SubscriptionRows));
+        if let (Some(rule), Some(subject), true) = (&self.rules.fishing, query.subject(), is_single_query) {
+            let limit = if lane { rule.at_the_lane } else { rule.at_the_desk };
             let held = &mut counts.subjects.at(now, rule.length_ms())[usize::from(lane)];
-            if held.len() < most as usize && held.insert(subject) && held.len() == most as usize {
+            if held.len() < limit as usize && held.insert(subject) && held.len() == limit as usize {
                 let place = if lane { "lane" } else { "desk" };
                 violations.push((
                     Rule::Fishing,
-                    format!("queried {most} subjects at the {place} within {} minutes", rule.minutes),
+                    format!("queried {limit} subjects at the {place} within {} minutes", rule.minutes),
                 ));
             }
         }
-        if let (Some(rule), true) = (&self.rules.sequence, by_hand)
+        if let (Some(rule), true) = (&self.rules.sequence, is_single_query)
             && counts.runs.at(now, rule.length_ms()).add(query, lane, rule.numbers)
         {
             violations.push((Rule::Sequence, format!("queried {} consecutive numbers", rule.numbers)));

@@ -93,9 +93,9 @@ fn near_people() -> Vec<Near> {
 }
 
 /// The score is the share of matching words.
-fn alike(near: &[Near], asked: &Asked) -> Vec<(usize, Score)> {
+fn alike(near: &[Near], query: &Asked) -> Vec<(usize, Score)> {
     let words = |name: &str| name.to_lowercase().split(' ').map(str::to_string).collect::<Vec<_>>();
-    let name = words(asked.name.as_deref().unwrap_or_default());
+    let name = words(query.name.as_deref().unwrap_or_default());
     let like = |held: &String| {
         let shared = words(held).iter().filter(|word| name.contains(word)).count();
         Score::from_parts((shared * 500_000) as u32)
@@ -107,41 +107,41 @@ fn alike(near: &[Near], asked: &Asked) -> Vec<(usize, Score)> {
 fn found(rules: &Rules, events: &[OwnedEvent]) -> Vec<(Rule, u64)> {
     let near = near_people();
     let mut watch = Watch::new(rules, &near);
-    let findings = events.iter().flat_map(|made| watch.take(&made.event(), |asked| alike(&near, asked)));
+    let findings = events.iter().flat_map(|owned| watch.take(&owned.event(), |query| alike(&near, query)));
     findings.map(|finding| (finding.rule, finding.index)).collect()
 }
 
-fn one(made: OwnedEvent) -> Vec<Rule> {
-    found(&Rules::default(), &[made]).into_iter().map(|(rule, _)| rule).collect()
+fn rules_triggered(owned: OwnedEvent) -> Vec<Rule> {
+    found(&Rules::default(), &[owned]).into_iter().map(|(rule, _)| rule).collect()
 }
 
 #[test]
 fn t01_queries_for_self_relatives_colleagues_or_protected_people_are_found() {
-    assert_eq!(one(desk(1, &[("name", "LEE ann")])), [Rule::Oneself]);
-    assert_eq!(one(desk(1, &[("document", "p-1234567")])), [Rule::Oneself], "by passport number");
-    assert_eq!(one(desk(1, &[("document", "12025550117")])), [Rule::Oneself], "by telephone number");
+    assert_eq!(rules_triggered(desk(1, &[("name", "LEE ann")])), [Rule::Oneself]);
+    assert_eq!(rules_triggered(desk(1, &[("document", "p-1234567")])), [Rule::Oneself], "by passport number");
+    assert_eq!(rules_triggered(desk(1, &[("document", "12025550117")])), [Rule::Oneself], "by telephone number");
     assert_eq!(
-        one(desk(1, &[("name", "tom lee")])),
+        rules_triggered(desk(1, &[("name", "tom lee")])),
         [Rule::Relation],
         "the relative, not the user who shares the name"
     );
-    assert_eq!(one(desk(1, &[("document", "T 7654321")])), [Rule::Relation], "by passport number");
-    assert_eq!(one(desk(1, &[("name", "rosa klein")])), [Rule::Colleague]);
-    assert_eq!(one(desk(1, &[("name", "vera stern")])), [Rule::Protected], "by an alias");
-    assert_eq!(one(desk(1, &[("name", "Somebody Else"), ("document", "P1234568")])), []);
+    assert_eq!(rules_triggered(desk(1, &[("document", "T 7654321")])), [Rule::Relation], "by passport number");
+    assert_eq!(rules_triggered(desk(1, &[("name", "rosa klein")])), [Rule::Colleague]);
+    assert_eq!(rules_triggered(desk(1, &[("name", "vera stern")])), [Rule::Protected], "by an alias");
+    assert_eq!(rules_triggered(desk(1, &[("name", "Somebody Else"), ("document", "P1234568")])), []);
     let mut audit = desk(1, &[("of_name", "ann lee")]);
     audit.leaf.header.kind = EventKind::AuditRead.number();
-    assert_eq!(one(audit), [Rule::Oneself], "searching the audit log for oneself counts too");
+    assert_eq!(rules_triggered(audit), [Rule::Oneself], "searching the audit log for oneself counts too");
     let mut view = desk(1, &[("name", "ann lee")]);
     view.leaf.header.kind = EventKind::UserView.number();
-    assert_eq!(one(view), [], "an account is no record of a traveller");
+    assert_eq!(rules_triggered(view), [], "an account is no record of a traveller");
 }
 
 #[test]
 fn t01_queries_by_own_ssn_or_tag_are_found_and_findings_omit_the_number() {
-    assert_eq!(one(desk(1, &[("document", "***-**-6789")])), [Rule::Oneself]);
-    assert_eq!(one(desk(1, &[("document", "***-**-6780")])), []);
-    assert_eq!(one(desk(1, &[("rfid", "P1234567")])), [Rule::Oneself]);
+    assert_eq!(rules_triggered(desk(1, &[("document", "***-**-6789")])), [Rule::Oneself]);
+    assert_eq!(rules_triggered(desk(1, &[("document", "***-**-6780")])), []);
+    assert_eq!(rules_triggered(desk(1, &[("rfid", "P1234567")])), [Rule::Oneself]);
     let (rules, near) = (Rules::default(), near_people());
     let found = Watch::new(&rules, &near).take(&desk(1, &[("document", "123456789")]).event(), |_| Vec::new());
     assert_eq!(
@@ -153,9 +153,9 @@ fn t01_queries_by_own_ssn_or_tag_are_found_and_findings_omit_the_number() {
 #[test]
 fn f51_writing_a_record_about_self_or_relatives_is_found() {
     let wrote = |kind: EventKind, name: &str| {
-        let mut made = at(1, "lookout-create", "2404", &[("name", name)]);
-        made.leaf.header.kind = kind.number();
-        one(made)
+        let mut owned = at(1, "lookout-create", "2404", &[("name", name)]);
+        owned.leaf.header.kind = kind.number();
+        rules_triggered(owned)
     };
     assert_eq!(wrote(EventKind::Create, "ann lee"), [Rule::Oneself]);
     assert_eq!(wrote(EventKind::Update, "tom lee"), [Rule::Relation]);
@@ -168,17 +168,17 @@ fn colleagues_travel_like_others_and_count_at_the_lane_only_if_the_rules_say_so(
     assert_eq!(found(&Rules::default(), std::slice::from_ref(&lane)), []);
     let colleague = Some(Colleagues { at_the_lane: true, ..Colleagues::default() });
     assert_eq!(found(&Rules { colleague, ..Rules::default() }, &[lane]), [(Rule::Colleague, 1)]);
-    assert_eq!(one(at(1, "primary-query", "2404", &[("name", "ann lee")])), [Rule::Oneself], "oneself counts anywhere");
+    assert_eq!(rules_triggered(at(1, "primary-query", "2404", &[("name", "ann lee")])), [Rule::Oneself], "oneself counts anywhere");
 }
 
 /// At the lane the date of birth is read from a document; in a subject query the user can type anything.
 #[test]
-fn at_the_lane_a_namesake_of_another_year_is_not_meant() {
-    let lane = |name: &str, born: &str| one(at(1, "primary-query", "2404", &[("name", name), ("birth_date", born)]));
+fn at_the_lane_a_namesake_born_in_another_year_gives_no_finding() {
+    let lane = |name: &str, born: &str| rules_triggered(at(1, "primary-query", "2404", &[("name", name), ("birth_date", born)]));
     assert_eq!(lane("tom lee", "1970-11-12"), [Rule::Relation]);
     assert_eq!(lane("tom lee", "1971-01-02"), []);
     assert_eq!(lane("ann lee", "1971-01-02"), [Rule::Oneself], "a wrong date does not excuse a query for oneself");
-    assert_eq!(one(desk(1, &[("name", "tom lee"), ("birth_date", "1971-01-02")])), [Rule::Relation]);
+    assert_eq!(rules_triggered(desk(1, &[("name", "tom lee"), ("birth_date", "1971-01-02")])), [Rule::Relation]);
 }
 
 #[test]
@@ -193,32 +193,32 @@ fn fishing_is_reported_once_per_period_and_counts_distinct_subjects() {
     let lane: Vec<_> = (0..4).map(|who| at(who, "primary-query", "2404", &[("name", &format!("p{who}"))])).collect();
     assert_eq!(found(&rules, &lane), []);
     let mut rows = events.to_vec();
-    rows.iter_mut().for_each(|made| made.leaf.header.kind = EventKind::BatchRow.number());
+    rows.iter_mut().for_each(|owned| owned.leaf.header.kind = EventKind::BatchRow.number());
     assert_eq!(found(&rules, &rows), [], "batches are meant to query many people");
 }
 
 #[test]
 fn events_uploaded_by_an_island_are_counted_by_their_original_time() {
     let rules = Rules { fishing: Some(Fishing { minutes: 60, at_the_lane: 3, at_the_desk: 3 }), ..Rules::default() };
-    let handed_over = |minutes: [u64; 3]| {
+    let findings_after_upload = |minutes: [u64; 3]| {
         let late = minutes.map(|minute| {
-            let mut made = at(minute, "primary-query", "2404", &[("name", &format!("p{minute}"))]);
-            made.leaf.recorded_ms = BEGIN + 601 * MINUTE_MS;
-            made.leaf.spooled = Some(Spooled { after: minute, head: [0; 32], incident: false });
-            made
+            let mut owned = at(minute, "primary-query", "2404", &[("name", &format!("p{minute}"))]);
+            owned.leaf.recorded_ms = BEGIN + 601 * MINUTE_MS;
+            owned.leaf.spooled = Some(Spooled { after: minute, head: [0; 32], incident: false });
+            owned
         });
         found(&rules, &[&[at(600, "primary-query", "2501", &[])], &late[..]].concat())
     };
-    assert_eq!(handed_over([10, 100, 200]), [], "neither fishing nor work at two stations at once");
-    assert_eq!(handed_over([10, 11, 12]), [(Rule::Fishing, 12)]);
+    assert_eq!(findings_after_upload([10, 100, 200]), [], "neither fishing nor work at two stations at once");
+    assert_eq!(findings_after_upload([10, 11, 12]), [(Rule::Fishing, 12)]);
 }
 
 #[test]
 fn numbers_that_follow_each_other_are_found_among_others() {
     let rules = Rules { sequence: Some(Sequence { minutes: 60, numbers: 4 }), ..Rules::default() };
     let number = |minute: u64, number: &str| desk(minute, &[("document", number)]);
-    let asked = ["AB001", "AB002", "X77", "AB002", "AB004", "AB005", "AB006"];
-    let events: Vec<_> = asked.iter().enumerate().map(|(at, text)| number(at as u64, text)).collect();
+    let documents = ["AB001", "AB002", "X77", "AB002", "AB004", "AB005", "AB006"];
+    let events: Vec<_> = documents.iter().enumerate().map(|(at, text)| number(at as u64, text)).collect();
     assert_eq!(found(&rules, &events), [(Rule::Sequence, 5)]);
     let apart: Vec<_> = (0..9u64).map(|at| number(at, &format!("AB{:03}", at * 7))).collect();
     assert_eq!(found(&rules, &apart), []);
@@ -241,7 +241,7 @@ fn party(minute: u64, numbers: &[u32]) -> Vec<OwnedEvent> {
 }
 
 #[test]
-fn adjacent_passports_of_a_family_or_a_class_are_no_sequence_and_a_walk_is() {
+fn adjacent_passports_of_a_family_or_a_class_are_no_sequence_but_stepping_through_numbers_is() {
     let rules = Rules::default();
     let class = Vec::from_iter(500..530_u32);
     let parties = [party(1, &[100, 101, 103, 104]), party(2, &[200, 201, 202]), party(3, &class)].concat();
@@ -265,9 +265,9 @@ fn adjacent_passports_of_a_family_or_a_class_are_no_sequence_and_a_walk_is() {
 }
 
 #[test]
-fn a_further_name_does_not_hide_the_first() {
-    assert_eq!(one(desk(1, &[("name", "tom lee"), ("name", "Somebody Else")])), [Rule::Relation]);
-    assert_eq!(one(desk(1, &[("name", "tom lee"), ("name", "lee tom")])), [Rule::Relation]);
+fn a_second_name_in_a_query_does_not_hide_the_first() {
+    assert_eq!(rules_triggered(desk(1, &[("name", "tom lee"), ("name", "Somebody Else")])), [Rule::Relation]);
+    assert_eq!(rules_triggered(desk(1, &[("name", "tom lee"), ("name", "lee tom")])), [Rule::Relation]);
 }
 
 #[test]
@@ -275,12 +275,12 @@ fn a_watch_that_is_resumed_for_each_event_finds_the_same() {
     let rules = Rules { returning: Some(Returning { days: 7, times: 3 }), ..Rules::default() };
     let (record, mut memory, mut texts) = (RecordId([7; 16]), watch::Memory::default(), Vec::new());
     for minute in [0, 120, 240, 360] {
-        let made = OwnedEvent { of_others: vec![record], ..desk(minute, &[("name", "x y")]) };
+        let owned = OwnedEvent { of_others: vec![record], ..desk(minute, &[("name", "x y")]) };
         let mut resumed = Watch::resume(&rules, &[], memory);
-        texts.extend(resumed.take(&made.event(), |_| Vec::new()).into_iter().map(|it| (it.index, it.why)));
+        texts.extend(resumed.take(&owned.event(), |_| Vec::new()).into_iter().map(|it| (it.index, it.why)));
         memory = resumed.into_memory();
         assert_eq!(memory.held(), 2);
-        memory.forget_until(&rules, UnixMillis(made.leaf.recorded_ms + 60 * MINUTE_MS));
+        memory.forget_until(&rules, UnixMillis(owned.leaf.recorded_ms + 60 * MINUTE_MS));
         assert_eq!(memory.held(), 1, "only the weekly count of visits remains");
     }
     assert_eq!(Vec::from_iter(texts.iter().map(|(index, why)| (*index, returned_record(why)))), [(240, Some(record))]);
@@ -302,7 +302,7 @@ fn work_after_hours_or_at_two_stations_at_once_is_reported_once_a_day() {
     assert_eq!(found(&Rules { station: Some(near), ..Rules::default() }, &events), []);
     let mut refused = at(700, "subject-query", "9999", &[]);
     refused.leaf.header.code = Some(Denial::Station.code().into());
-    assert_eq!(one(refused), [Rule::Station]);
+    assert_eq!(rules_triggered(refused), [Rule::Station]);
 }
 
 #[test]
@@ -322,10 +322,10 @@ fn assigned_work_and_the_reads_behind_one_page_are_not_returning() {
     let (lookout, case) = (RecordId([7; 16]), RecordId([8; 16]));
     let event = |minute, function, kind: EventKind, opened: Option<RecordId>| {
         let id = opened.map(|id| id.to_string());
-        let mut made = at(minute, function, "2404", &Vec::from_iter(id.as_deref().map(|id| ("id", id))));
+        let mut owned = at(minute, function, "2404", &Vec::from_iter(id.as_deref().map(|id| ("id", id))));
         let result = |id: RecordId| ResultRef { id: id.0, version: 1, score: 0, overridden: false, minimal: false };
-        (made.leaf.header.kind, made.payload.results) = (kind.number(), Vec::from_iter(opened.map(result)));
-        OwnedEvent { of_others: vec![lookout], ..made }
+        (owned.leaf.header.kind, owned.payload.results) = (kind.number(), Vec::from_iter(opened.map(result)));
+        OwnedEvent { of_others: vec![lookout], ..owned }
     };
     let read = |minute| event(minute, "record-view", EventKind::RecordView, Some(lookout));
     let hourly = |first: &dyn Fn(u64) -> OwnedEvent| {
@@ -364,8 +364,8 @@ fn a_duplicated_answer_is_counted_and_reported_once() {
 #[test]
 fn a_finding_is_one_line_with_its_leaf() {
     let (near, rules) = (near_people(), Rules::default());
-    let made = desk(9, &[("name", "Ann\nLee"), ("document", "P1234567")]);
-    let findings = Watch::new(&rules, &near).take(&made.event(), |asked| alike(&near, asked));
+    let owned = desk(9, &[("name", "Ann\nLee"), ("document", "P1234567")]);
+    let findings = Watch::new(&rules, &near).take(&owned.event(), |query| alike(&near, query));
     let [finding] = &findings[..] else { panic!("{findings:?}") };
     assert_eq!((finding.index, finding.receipt, finding.user.as_str()), (9, [9; 32], "officer"));
     assert_eq!(finding.why, "queried themselves: matched by number `P1234567`");
@@ -377,8 +377,8 @@ fn some_event() -> impl Strategy<Value = OwnedEvent> {
     let function = prop::sample::select(vec!["subject-query", "primary-query"]);
     (0u64..20 * 24 * 60, port, function, 0u8..6, 0u8..20).prop_map(|(minute, port, function, who, number)| {
         let (who, number) = (format!("somebody{who}"), format!("AB{number:03}"));
-        let made = at(minute, function, port, &[("name", &who), ("document", &number)]);
-        OwnedEvent { of_others: vec![RecordId([number.len() as u8; 16])], ..made }
+        let owned = at(minute, function, port, &[("name", &who), ("document", &number)]);
+        OwnedEvent { of_others: vec![RecordId([number.len() as u8; 16])], ..owned }
     })
 }
 
@@ -389,7 +389,7 @@ proptest! {
     fn findings_do_not_depend_on_where_the_reading_began(
         mut events in prop::collection::vec(some_event(), 1..120), from in 0u64..20 * 24 * 60,
     ) {
-        events.sort_by_key(|made| made.leaf.recorded_ms);
+        events.sort_by_key(|owned| owned.leaf.recorded_ms);
         let rules = Rules {
             fishing: Some(Fishing { minutes: 600, at_the_lane: 3, at_the_desk: 2 }),
             sequence: Some(Sequence { minutes: 1_000, numbers: 2 }),
@@ -399,15 +399,15 @@ proptest! {
         };
         let near = near_people();
         let from = UnixMillis(BEGIN + from * MINUTE_MS);
-        let is_late = |made: &&OwnedEvent| made.leaf.recorded_ms >= from.0;
+        let is_late = |owned: &&OwnedEvent| owned.leaf.recorded_ms >= from.0;
         let mut whole = Watch::new(&rules, &near);
-        let all: Vec<_> = events.iter().flat_map(|made| whole.take(&made.event(), |asked| alike(&near, asked))).collect();
+        let all: Vec<_> = events.iter().flat_map(|owned| whole.take(&owned.event(), |query| alike(&near, query))).collect();
         let expected: Vec<_> = all.into_iter().filter(|finding| finding.recorded >= from).collect();
         let mut later = Watch::new(&rules, &near);
         let back = rules.looks_back_to(from);
-        let before = events.iter().filter(|made| made.leaf.recorded_ms >= back.0 && !is_late(made));
-        before.for_each(|made| later.pass(&made.event()));
-        let found = events.iter().filter(is_late).flat_map(|made| later.take(&made.event(), |asked| alike(&near, asked)));
+        let before = events.iter().filter(|owned| owned.leaf.recorded_ms >= back.0 && !is_late(owned));
+        before.for_each(|owned| later.pass(&owned.event()));
+        let found = events.iter().filter(is_late).flat_map(|owned| later.take(&owned.event(), |query| alike(&near, query)));
         prop_assert_eq!(found.collect::<Vec<_>>(), expected);
     }
 }

@@ -37,7 +37,7 @@ fn chain(begins: u64, ends: u64, term: u64, index: u64) -> Chain {
 }
 
 #[test]
-fn the_chain_with_the_newest_entry_is_taken_and_for_a_time_the_one_that_has_it() {
+fn the_chain_with_the_newest_entry_is_chosen_and_for_a_given_time_the_one_that_covers_it() {
     let chains = [chain(10, 20, 1, 20), chain(20, 30, 1, 90), chain(25, 28, 2, 28)];
     let chosen = |until: Option<u64>| {
         choose(&chains, GROUP, until.map(UnixMillis)).and_then(|it| chains.iter().position(|other| other == it))
@@ -51,7 +51,7 @@ fn the_chain_with_the_newest_entry_is_taken_and_for_a_time_the_one_that_has_it()
 }
 
 #[test]
-fn a_chain_that_goes_on_without_a_group_is_not_taken_for_a_time_after_the_group_left() {
+fn a_chain_that_continues_without_a_group_is_not_chosen_for_a_time_after_the_group_left() {
     let (mut left, stayed) = (chain(20, 25, 1, 25), chain(10, 40, 1, 40));
     let later = Manifest { time: UnixMillis(50), behind: vec![GROUP], ..left.0[1].1.clone() };
     left.0.push((Digest([2; 32]), later));
@@ -65,27 +65,27 @@ fn a_chain_that_goes_on_without_a_group_is_not_taken_for_a_time_after_the_group_
 fn history(moves: &[(usize, bool)]) -> Vec<[Holding; 3]> {
     let (mut now, mut owner) = ([Holding::first(), Holding::never(), Holding::never()], 0);
     let mut history = vec![now];
-    for (step, is_ended) in moves {
-        let (taker, digest) = ((owner + step) % 3, [0; 32]);
-        let to = GroupId::Records(taker as u16);
+    for (step, completes) in moves {
+        let (destination, digest) = ((owner + step) % 3, [0; 32]);
+        let to = GroupId::Records(destination as u16);
         let (id, _) = now[owner].begin(to).expect("begins").leaving().expect("leaves");
-        let mut take =
+        let mut apply =
             |group: usize, step: &dyn Fn(Holding) -> Result<Holding, crate::cluster::slot_move::NotTaken>| {
                 now[group] = step(now[group]).expect("is taken");
                 history.push(now);
             };
-        take(owner, &|it| it.begin(to));
-        take(taker, &|it| Ok(it.stage(to, id)?.0));
-        take(owner, &|it| it.freeze(id));
-        take(taker, &|it| it.seal(id, digest, digest));
-        if *is_ended {
-            take(owner, &|it| it.hand_over(id, digest, digest));
-            take(taker, &|it| it.adopt(id));
-            take(owner, &|it| it.drop_kept(id, true));
-            owner = taker;
+        apply(owner, &|it| it.begin(to));
+        apply(destination, &|it| Ok(it.stage(to, id)?.0));
+        apply(owner, &|it| it.freeze(id));
+        apply(destination, &|it| it.seal(id, digest, digest));
+        if *completes {
+            apply(owner, &|it| it.hand_over(id, digest, digest));
+            apply(destination, &|it| it.adopt(id));
+            apply(owner, &|it| it.drop_kept(id, true));
+            owner = destination;
         } else {
-            take(owner, &|it| it.call_off(id));
-            take(taker, &|it| it.clear(id));
+            apply(owner, &|it| it.call_off(id));
+            apply(destination, &|it| it.clear(id));
         }
     }
     history

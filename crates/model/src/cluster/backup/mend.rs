@@ -15,32 +15,32 @@ use crate::crypto::merkle::Hash;
 pub fn mend_slot(groups: &mut BTreeMap<GroupId, Held>, index: u64) -> Option<GroupId> {
     // Rank the copies by epoch. A destination's complete (sealed) copy has the epoch of the source that it was made
     // from, but loses a tie: if the move was cancelled, the source may have taken further writes.
-    let copy = |held: &Held| match held.holding.role {
+    let rank = |held: &Held| match held.holding.role {
         Role::Owner { .. } | Role::Keeper { .. } => Some((held.holding.epoch, true)),
         Role::Taker { id, sealed: Some(_) } => Some((id.epoch, false)),
         Role::Taker { .. } | Role::Without { .. } => None,
     };
-    let (_, owner) = groups.iter().filter_map(|(group, held)| Some((copy(held)?, *group))).max()?;
-    let own = groups.get(&owner)?.holding;
-    let rests = |(group, held): (&GroupId, &Held)| match held.holding.role {
+    let (_, owner) = groups.iter().filter_map(|(group, held)| Some((rank(held)?, *group))).max()?;
+    let owner_holding = groups.get(&owner)?.holding;
+    let is_settled = |(group, held): (&GroupId, &Held)| match held.holding.role {
         Role::Owner { attempts, leaving: None } if *group == owner => {
             // The next move must not have an id that another group considers finished.
             groups
                 .values()
                 .filter_map(|other| other.holding.over)
-                .all(|id| (id.epoch, id.attempt) <= (own.epoch, attempts))
+                .all(|id| (id.epoch, id.attempt) <= (owner_holding.epoch, attempts))
         }
-        Role::Without { .. } => held.holding.epoch < own.epoch,
+        Role::Without { .. } => held.holding.epoch < owner_holding.epoch,
         _ => false,
     };
-    if groups.iter().all(rests) {
+    if groups.iter().all(is_settled) {
         return Some(owner);
     }
-    let known = |Held { holding, .. }: &Held| {
-        let taken = if let Role::Taker { id, .. } = holding.role { id.epoch } else { 0 };
-        holding.epoch.max(taken).max(holding.over.map_or(0, |id| id.epoch))
+    let highest_epoch = |Held { holding, .. }: &Held| {
+        let incoming_epoch = if let Role::Taker { id, .. } = holding.role { id.epoch } else { 0 };
+        holding.epoch.max(incoming_epoch).max(holding.over.map_or(0, |id| id.epoch))
     };
-    let epoch = groups.values().map(known).max()? + 1;
+    let epoch = groups.values().map(highest_epoch).max()? + 1;
     for (group, held) in groups.iter_mut() {
         let holding = held.holding;
         if *group == owner {

@@ -79,9 +79,9 @@ impl Wish {
 /// an auditor.
 pub fn may_approve(signers: &[Principal], now: UnixMillis) -> bool {
     let may = |person: &Principal, wanted| standing(person, now).is_ok() && function(person, wanted, now).is_ok();
-    let seconds = |person: &Principal| may(person, Function::ClusterAdministration) || may(person, Function::AuditRead);
-    let mut firsts = signers.iter().filter(|person| may(person, Function::ClusterAdministration));
-    firsts.any(|first| signers.iter().any(|second| second.user != first.user && seconds(second)))
+    let may_sign_second = |person: &Principal| may(person, Function::ClusterAdministration) || may(person, Function::AuditRead);
+    let mut administrators = signers.iter().filter(|person| may(person, Function::ClusterAdministration));
+    administrators.any(|first| signers.iter().any(|second| second.user != first.user && may_sign_second(second)))
 }
 
 mod in_words {

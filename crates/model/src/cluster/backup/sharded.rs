@@ -32,7 +32,7 @@ pub struct Assignment {
     pub repairs: Digest,
 }
 
-/// A [`Plan`] as it is written. Programs that know no `layout` refuse a text that has one.
+/// A [`Plan`] as it is written. Releases that do not know `layout` refuse a text that has one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PlanText {

@@ -372,9 +372,9 @@ pub fn judge(answered: &Answered, matching: &[InForce], judged_at: u64, floor: u
     let mut judgement = Judgement { revoked: !holds_against(answered.epoch, floor), ..Judgement::default() };
     for version in matching.iter().filter(|version| version.from <= judged_at) {
         let key = (version.record, version.version);
-        let over = version.until.is_some_and(|until| until <= judged_at);
+        let has_ended = version.until.is_some_and(|until| until <= judged_at);
         match answered.shown.contains(&key) {
-            true if over => drop(judgement.withdrawn.insert(key)),
+            true if has_ended => drop(judgement.withdrawn.insert(key)),
             false if version.from > answered.copied => drop(judgement.missed.insert(key)),
             _ => {}
         }

@@ -36,14 +36,14 @@ pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Res
         // An added audit group only prefers its home region, and uses other regions if that has too few nodes.
         // Otherwise one dead node there would block every placement.
         let is_abroad = |region: &String| cluster.homes.get(group).is_some_and(|home| home != region);
-        let may = |found: &Found| found.alive && region.is_none_or(|region| found.site.region == *region);
+        let is_eligible = |found: &Found| found.alive && region.is_none_or(|region| found.site.region == *region);
         let mut chosen: BTreeMap<NodeId, &Found> = BTreeMap::new();
         while chosen.len() < wish.voters as usize {
-            let open = staying.iter().filter(|(node, found)| may(found) && !chosen.contains_key(node));
-            let best = open.min_by_key(|(node, Found { site, .. })| {
+            let candidates = staying.iter().filter(|(node, found)| is_eligible(found) && !chosen.contains_key(node));
+            let best = candidates.min_by_key(|(node, Found { site, .. })| {
                 let in_region = || chosen.values().filter(|other| other.site.region == site.region);
-                let near = (in_region().count(), in_region().filter(|other| other.site.zone == site.zone).count());
-                let fit = (site.port.is_some(), is_abroad(&site.region), near);
+                let colocated = (in_region().count(), in_region().filter(|other| other.site.zone == site.zone).count());
+                let fit = (site.port.is_some(), is_abroad(&site.region), colocated);
                 (fit, !members.voters.contains(node), votes.get(node).copied(), **node)
             });
             let Some((node, found)) = best else { return Err(too_few(wish, region, chosen.len())) };

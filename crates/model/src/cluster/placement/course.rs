@@ -55,8 +55,8 @@ impl<'a> Course<'a> {
 
     /// The next step. A group that must wait does not block the steps of other groups.
     pub fn next(&self) -> Next {
-        let of_groups = self.voters.iter().map(|(group, voters)| match self.cluster.groups.get(group) {
-            Some(members) if !members.voters.is_empty() => match self.of_group(*group, members, voters) {
+        let per_group = self.voters.iter().map(|(group, voters)| match self.cluster.groups.get(group) {
+            Some(members) if !members.voters.is_empty() => match self.next_for_group(*group, members, voters) {
                 Next::Take(..) if !members.leader.is_some_and(|leader| self.cluster.is_alive(leader)) => {
                     Next::Wait(*group, "it has no leader".into())
                 }
@@ -64,7 +64,7 @@ impl<'a> Course<'a> {
             },
             _ => Next::Wait(*group, "it has not started yet".into()),
         });
-        match most_urgent(of_groups) {
+        match most_urgent(per_group) {
             Next::Reached => self.unfinished().unwrap_or(Next::Reached),
             next => next,
         }
@@ -100,7 +100,7 @@ impl<'a> Course<'a> {
         self.voters.keys().copied().find(|group| !self.reports_that(node, |it| it.has_copy(*group)))
     }
 
-    fn of_group(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
+    fn next_for_group(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
         let joining =
             self.placement.members.iter().filter(|(node, _)| group == GroupId::Directory || voters.contains(node));
         let joins =
@@ -121,7 +121,7 @@ impl<'a> Course<'a> {
         {
             Next::Reached
         } else if !is_alive {
-            silent(group, node)
+            wait_for_node(group, node)
         } else if group != GroupId::Directory && !is_member {
             Next::Wait(group, format!("node {node} has not joined the directory"))
         } else {
@@ -131,7 +131,7 @@ impl<'a> Course<'a> {
 
     fn promote(&self, group: GroupId, node: NodeId) -> Next {
         if !self.cluster.is_alive(node) {
-            silent(group, node)
+            wait_for_node(group, node)
         } else if !self.reports_that(node, |it| it.replicas.contains(&group)) {
             Next::Wait(group, format!("node {node} is receiving its replica"))
         } else if let Some(other) = self.missing_group(node).filter(|_| group == GroupId::Directory) {
@@ -145,12 +145,12 @@ impl<'a> Course<'a> {
     /// The next step for a group that already has all its new voters.
     fn shrink(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
         // A degraded node would transfer leadership back at once.
-        let is_fit = |node: &NodeId| self.reports_that(*node, |it| !it.is_ailing);
+        let is_healthy = |node: &NodeId| self.reports_that(*node, |it| !it.is_ailing);
         let leads = |node: &NodeId| members.leader == Some(*node);
-        let successor = self.leaders.get(&group).copied().filter(is_fit);
+        let successor = self.leaders.get(&group).copied().filter(is_healthy);
         // Dead voters go first, because each counts against the quorum, and the leader goes last.
         let surplus = members.voters.difference(voters).min_by_key(|node| (self.cluster.is_alive(**node), leads(node)));
-        let next = match (surplus, successor.or_else(|| voters.iter().copied().find(is_fit))) {
+        let next = match (surplus, successor.or_else(|| voters.iter().copied().find(is_healthy))) {
             (Some(node), Some(successor)) if leads(node) => Next::Take(group, Step::Transfer(successor)),
             (Some(node), _) => Next::Take(group, Step::Demote(*node)),
             (None, _) => most_urgent(members.learners.iter().map(|node| self.leave(group, *node))),
@@ -164,7 +164,7 @@ impl<'a> Course<'a> {
         };
         match (next, voters.iter().find(|node| !self.cluster.is_alive(**node))) {
             (Next::Take(_, step), _) if is_harmless(&step) => Next::Take(group, step),
-            (Next::Take(..), Some(dead)) => silent(group, *dead),
+            (Next::Take(..), Some(dead)) => wait_for_node(group, *dead),
             (Next::Reached, None) => {
                 successor.map_or(Next::Reached, |successor| Next::Take(group, Step::Transfer(successor)))
             }
@@ -180,7 +180,7 @@ impl<'a> Course<'a> {
             GroupId::Directory if is_drained => {
                 match self.cluster.groups.iter().find(|(other, members)| **other != group && members.has(node)) {
                     Some((other, _)) => Next::Wait(group, format!("node {node} is still a member of {other}")),
-                    None => self.spooling(node).unwrap_or(remove),
+                    None => self.wait_for_spool_upload(node).unwrap_or(remove),
                 }
             }
             // A disconnected port node stays a learner of the directory. It has no mirror yet, so if it were removed it
@@ -188,11 +188,11 @@ impl<'a> Course<'a> {
             GroupId::Directory if !is_alive || !self.layout.ports.contains_key(&node) => Next::Reached,
             // An unhealthy node that is being drained leaves without a mirror, because it may have no room for one.
             _ if has_mirror || !is_alive || (is_drained && self.reports_that(node, |it| it.is_ailing)) => remove,
-            _ => copying(group, node),
+            _ => wait_for_mirror(group, node),
         }
     }
 
-    fn spooling(&self, node: NodeId) -> Option<Next> {
+    fn wait_for_spool_upload(&self, node: NodeId) -> Option<Next> {
         let wait = || Next::Wait(GroupId::Directory, format!("node {node} has not uploaded its spooled events"));
         self.reports_that(node, |it| it.is_spooling).then(wait)
     }
@@ -200,16 +200,16 @@ impl<'a> Course<'a> {
     /// What is left when all groups have their members. Drained ports leave when the placement is reached.
     fn unfinished(&self) -> Option<Next> {
         let mut running = self.placement.members.keys().copied().filter(|node| self.cluster.is_alive(*node));
-        let lacking = running.find_map(|node| Some(copying(self.missing_group(node)?, node)));
-        lacking.or_else(|| self.placement.removed.iter().find_map(|node| self.spooling(*node)))
+        let lacking = running.find_map(|node| Some(wait_for_mirror(self.missing_group(node)?, node)));
+        lacking.or_else(|| self.placement.removed.iter().find_map(|node| self.wait_for_spool_upload(*node)))
     }
 }
 
-fn silent(group: GroupId, node: NodeId) -> Next {
+fn wait_for_node(group: GroupId, node: NodeId) -> Next {
     Next::Wait(group, format!("node {node} does not answer"))
 }
 
-fn copying(group: GroupId, node: NodeId) -> Next {
+fn wait_for_mirror(group: GroupId, node: NodeId) -> Next {
     Next::Wait(group, format!("node {node} is building its mirror"))
 }
 

@@ -89,25 +89,25 @@ proptest! {
     fn voters_span_all_regions_and_use_ports_only_as_a_last_resort(sites in sites(), first in 1u64..6) {
         let cluster = cluster(&sites, first);
         let placement = choose(&cluster, &Wish::default(), &BTreeSet::new()).expect("enough nodes");
-        let inland = || cluster.nodes.values().filter(|found| found.site.port.is_none());
-        let regions: BTreeSet<_> = inland().map(|found| &found.site.region).collect();
+        let core_nodes = || cluster.nodes.values().filter(|found| found.site.port.is_none());
+        let regions: BTreeSet<_> = core_nodes().map(|found| &found.site.region).collect();
         for voters in placement.voters.values() {
             let sites: Vec<&Site> = voters.iter().map(|voter| &cluster.nodes[voter].site).collect();
-            prop_assert_eq!(sites.iter().filter(|site| site.port.is_some()).count(), 3_usize.saturating_sub(inland().count()));
+            prop_assert_eq!(sites.iter().filter(|site| site.port.is_some()).count(), 3_usize.saturating_sub(core_nodes().count()));
             prop_assert!(regions.iter().all(|region| sites.iter().any(|site| site.region == **region)));
         }
     }
 }
 
 #[test]
-fn a_dead_voter_is_replaced_by_one_that_has_caught_up_before_it_is_let_go() {
+fn a_dead_voter_is_removed_only_after_its_replacement_is_promoted() {
     let mut cluster = cluster(&[(0, 0, false), (1, 0, false), (2, 0, false), (2, 0, false)], 3);
     set_alive(&mut cluster, NodeId(3), false);
     let placement = choose(&cluster, &Wish::default(), &[NodeId(3)].into()).expect("enough nodes");
     let (steps, _) = foresee(&cluster, &placement);
     let of_directory = steps.iter().filter(|(group, _)| *group == GroupId::Directory);
-    let told: Vec<String> = of_directory.map(|(_, step)| step.to_string()).collect();
-    assert_eq!(told, ["add node 4 at node-4 as a learner", "promote node 4", "demote node 3", "remove node 3"]);
+    let described: Vec<String> = of_directory.map(|(_, step)| step.to_string()).collect();
+    assert_eq!(described, ["add node 4 at node-4 as a learner", "promote node 4", "demote node 3", "remove node 3"]);
     set_alive(&mut cluster, NodeId(4), false);
     assert_eq!(next(&cluster, &placement), Next::Wait(GroupId::Directory, "node 4 does not answer".into()));
     assert_eq!(cluster.lost_without(&[NodeId(1)].into()), Some(GroupId::Directory));
@@ -143,7 +143,7 @@ fn one_voter_gains_no_second_until_the_third_is_ready_too() {
 }
 
 #[test]
-fn a_group_that_is_younger_than_the_placement_holds_up_no_voter() {
+fn a_group_created_after_the_placement_does_not_block_it() {
     let mut cluster = cluster(&[(0, 0, false); 4], 3);
     let placement = choose(&cluster, &Wish::default(), &[NodeId(1)].into()).expect("enough nodes");
     cluster.groups.insert(GroupId::Audit(1), Members::default());

@@ -140,10 +140,10 @@ impl<'a> Chooser<'a> {
 
     fn fill(&self, group: GroupId, mut chosen: Nodes, size: usize, holders: &Holders) -> Result<Nodes, Invalid> {
         while chosen.len() < size {
-            let open = self.sites.keys().copied().filter(|node| self.admits(group, *node) && !chosen.contains(node));
-            let best = open.min_by_key(|node| {
-                let with = chosen.iter().copied().chain([*node]).collect();
-                (violations(self.cluster, group, &with), !self.votes(group, *node), load(holders, group, *node))
+            let candidates = self.sites.keys().copied().filter(|node| self.admits(group, *node) && !chosen.contains(node));
+            let best = candidates.min_by_key(|node| {
+                let with_node = chosen.iter().copied().chain([*node]).collect();
+                (violations(self.cluster, group, &with_node), !self.votes(group, *node), load(holders, group, *node))
             });
             let best = best.ok_or_else(|| too_few(self.wish, self.required_region(group), chosen.len()))?;
             chosen.insert(best);

@@ -87,7 +87,7 @@ fn of_group(
     voters: &BTreeSet<NodeId>,
 ) -> Next {
     let alive = |node: &&NodeId| cluster.is_alive(**node);
-    let dead = |node: &NodeId| Next::Wait(group, format!("node {node} does not answer"));
+    let wait_for_node = |node: &NodeId| Next::Wait(group, format!("node {node} does not answer"));
     let take = |step| match members.leader {
         Some(leader) if cluster.is_alive(leader) => Next::Take(group, step),
         _ => Next::Wait(group, "it has no leader".into()),
@@ -97,11 +97,11 @@ fn of_group(
         return take(Step::AddLearner(*node, address.clone()));
     }
     let comes_last = group == GroupId::Directory && !planted(KnownBug::DirectoryPlacedFirst);
-    let lacked = |node: NodeId| missing_group(cluster, placement, node).filter(|_| comes_last);
+    let unjoined_group = |node: NodeId| missing_group(cluster, placement, node).filter(|_| comes_last);
     let mut new = Vec::from_iter(voters.difference(&members.voters).filter(alive));
-    new.sort_by_key(|node| lacked(**node));
+    new.sort_by_key(|node| unjoined_group(**node));
     if let Some(new) = new.get(..members.promoted_at_once(voters)) {
-        return match new.iter().find_map(|node| Some((node, lacked(**node)?))) {
+        return match new.iter().find_map(|node| Some((node, unjoined_group(**node)?))) {
             Some((node, other)) => Next::Wait(group, format!("node {node} votes here once it has joined {other}")),
             None => take(Step::Promote(*new[0])),
         };
@@ -112,7 +112,7 @@ fn of_group(
             let replaced = members.voters.difference(voters).find(|node| !alive(node));
             return match replaced.filter(|_| voters.is_subset(&members.voters)) {
                 Some(replaced) => take(Step::Demote(*replaced)),
-                None => dead(node),
+                None => wait_for_node(node),
             };
         }
         // Dead voters go first, because each counts against the quorum, and the leader goes last.
@@ -130,7 +130,7 @@ fn of_group(
     match placement.removed.iter().filter(|node| members.has(**node)).min_by_key(|node| may_lead(node)) {
         Some(node) if may_lead(node) => Next::Wait(group, format!("node {node} still votes in the directory")),
         Some(node) => take(Step::Remove(*node)),
-        None => missing().next().map_or(Next::Reached, |(node, _)| dead(node)),
+        None => missing().next().map_or(Next::Reached, |(node, _)| wait_for_node(node)),
     }
 }
 

@@ -90,7 +90,7 @@ fn a_slot_is_disputed_once_it_has_changed_its_owner_after_the_source() {
 }
 
 #[test]
-fn the_signed_text_keeps_its_form_and_no_value_leaves_its_line() {
+fn the_signed_text_is_stable_and_no_value_may_contain_a_line_break() {
     let plan = plan(UnixMillis(1_800_000_000_000));
     let expected = "portcullis group recovery 1\n\
         cluster: 01010101010101010101010101010101\n\

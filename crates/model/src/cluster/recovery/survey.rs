@@ -81,18 +81,18 @@ impl Survey {
 pub fn disputed_slots(holdings: &Holdings, group: GroupId, last: u64, newest: &Moved) -> SlotSet {
     let owns = |holding: Holding| matches!(holding.role, Role::Owner { .. });
     let is_disputed = |slot: &SlotId| {
-        let own = holdings.of(group, *slot);
+        let in_source = holdings.of(group, *slot);
         let later = newest.get(slot).copied().unwrap_or_else(|| Held::at_first(Some(&holdings.first), group, *slot));
-        if later.since > last || (later.holding.epoch, owns(later.holding)) != (own.epoch, owns(own)) {
+        if later.since > last || (later.holding.epoch, owns(later.holding)) != (in_source.epoch, owns(in_source)) {
             return true;
         }
         let others = holdings.groups.keys().map(|other| holdings.of(*other, *slot));
-        let Some(other) = others.filter(|other| other.epoch > own.epoch).max_by_key(|other| other.epoch) else {
+        let Some(other) = others.filter(|other| other.epoch > in_source.epoch).max_by_key(|other| other.epoch) else {
             return false;
         };
         let can_adopt = matches!(other.role, Role::Keeper { .. })
-            && matches!(own.role, Role::Taker { id, sealed: Some(_) } if id.epoch == other.epoch);
-        owns(own) || (other.answer() == Answer::Elsewhere(group) && !can_adopt)
+            && matches!(in_source.role, Role::Taker { id, sealed: Some(_) } if id.epoch == other.epoch);
+        owns(in_source) || (other.answer() == Answer::Elsewhere(group) && !can_adopt)
     };
     SlotSet::all().iter().filter(is_disputed).collect()
 }

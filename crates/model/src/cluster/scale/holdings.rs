@@ -91,10 +91,10 @@ impl Holdings {
 
     /// The slots that are moving, or still have rows in their previous group.
     pub fn restless(&self) -> SlotSet {
-        let rests = |held: &Held| {
+        let is_settled = |held: &Held| {
             !held.litter && matches!(held.holding.role, Role::Owner { leaving: None, .. } | Role::Without { .. })
         };
-        self.moved().filter(|(_, _, held)| !rests(held)).map(|(_, slot, _)| slot).collect()
+        self.moved().filter(|(_, _, held)| !is_settled(held)).map(|(_, slot, _)| slot).collect()
     }
 
     /// The slots that a group answers for.

@@ -23,21 +23,21 @@ fn order(to: GroupId, stopped: bool) -> Order {
 
 /// Executes a task against the groups' current state.
 fn carry_out(now: &mut Holdings, (task, from, to): (Task, GroupId, GroupId), id: MoveId) -> Result<(), NotTaken> {
-    let (owner, taker, same) = (now.of(from, SLOT), now.of(to, SLOT), [0; 32]);
+    let (owner, destination, digest) = (now.of(from, SLOT), now.of(to, SLOT), [0; 32]);
     let mut put = |group: GroupId, holding, litter| {
-        now.groups.insert(group, Arc::new(BTreeMap::from([(SLOT, Held { holding, since: 0, staged: same, litter })])));
+        now.groups.insert(group, Arc::new(BTreeMap::from([(SLOT, Held { holding, since: 0, staged: digest, litter })])));
     };
     match task {
         Task::Begin => put(from, owner.begin(to)?, false),
         Task::Copy => {
-            put(to, taker.stage(to, id)?.0, false);
+            put(to, destination.stage(to, id)?.0, false);
             put(from, owner.freeze(id)?, false);
         }
-        Task::Seal => put(to, taker.seal(id, same, same)?, false),
-        Task::HandOver => put(from, owner.hand_over(id, same, same)?, false),
-        Task::Adopt => put(to, taker.adopt(id)?, false),
+        Task::Seal => put(to, destination.seal(id, digest, digest)?, false),
+        Task::HandOver => put(from, owner.hand_over(id, digest, digest)?, false),
+        Task::Adopt => put(to, destination.adopt(id)?, false),
         Task::CallOff => put(from, owner.call_off(id)?, false),
-        Task::Clear => put(to, taker.clear(id)?, false),
+        Task::Clear => put(to, destination.clear(id)?, false),
         Task::Drop => put(from, owner.drop_kept(id, true)?, true),
         Task::Purge => put(from, owner, false),
     }
@@ -54,16 +54,16 @@ proptest! {
         for (turn, (to, stopped, ages, pick)) in turns.iter().enumerate() {
             // Each order lasts for a while; otherwise no move would finish.
             let order = order(GROUPS[turns[turn / 16 * 16].0], *stopped && *to == 0 && *pick == 0);
-            let word = |(group, age): (&GroupId, &usize)| {
+            let stale_state = |(group, age): (&GroupId, &usize)| {
                 (*group, history[history.len().saturating_sub(1 + age * age / 3)].groups[group].clone())
             };
-            let heard = Holdings { groups: GROUPS.iter().zip(ages).map(word).collect(), ..founded() };
-            let (open, mut now) = (tasks(&heard, Some(&order), &BTreeSet::new()), history[history.len() - 1].clone());
+            let observed = Holdings { groups: GROUPS.iter().zip(ages).map(stale_state).collect(), ..founded() };
+            let (open, mut now) = (tasks(&observed, Some(&order), &BTreeSet::new()), history[history.len() - 1].clone());
             if let Some((task, slots)) = open.iter().nth(pick % open.len().max(1)) {
                 let _refused = carry_out(&mut now, *task, slots[0].1);
             }
-            let takers = GROUPS.iter().filter(|group| now.of(**group, SLOT).answer() == Answer::Take).count();
-            prop_assert!(takers <= 1 && now.answers(SLOT).is_some(), "{now:?}");
+            let writable_groups = GROUPS.iter().filter(|group| now.of(**group, SLOT).answer() == Answer::Take).count();
+            prop_assert!(writable_groups <= 1 && now.answers(SLOT).is_some(), "{now:?}");
             history.push(now);
         }
         let (mut now, order) = (history[history.len() - 1].clone(), order(GROUPS[last], false));
@@ -99,7 +99,7 @@ fn a_frozen_slot_does_not_wait_for_a_silent_destination_and_new_owners_are_queri
 }
 
 #[test]
-fn an_even_share_is_taken_from_all_alike() {
+fn an_even_share_takes_equally_from_all_groups() {
     let share = founded().even_share(GROUPS[2]);
     assert_eq!((share.len(), share.iter().filter(|slot| slot.0 % 2 == 0).count()), (341, 170));
     assert!(founded().even_share(GROUPS[0]).is_empty());

@@ -42,14 +42,14 @@ pub fn tasks(holdings: &Holdings, order: Option<&Order>, silent: &BTreeSet<Group
         match (holding.role, holding.leaving()) {
             (_, Some((id, leaving))) => {
                 let wanted = order.is_some_and(|order| order.to == id.to && order.slots.contains(slot));
-                let taker = holdings.held(id.to, slot);
-                let (task, to) = match taker.holding.role {
+                let destination = holdings.held(id.to, slot);
+                let (task, to) = match destination.holding.role {
                     // Writes must not wait for an unreachable group.
                     _ if !wanted || (leaving.frozen && silent.contains(&id.to)) => (Task::CallOff, group),
-                    Role::Taker { id: taken, sealed } if taken == id && leaving.frozen => {
+                    Role::Taker { id: staged_id, sealed } if staged_id == id && leaving.frozen => {
                         (if sealed.is_some() { Task::HandOver } else { Task::Seal }, id.to)
                     }
-                    _ if !leaving.frozen && !taker.litter && taker.holding.stage(id.to, id).is_ok() => {
+                    _ if !leaving.frozen && !destination.litter && destination.holding.stage(id.to, id).is_ok() => {
                         (Task::Copy, id.to)
                     }
                     _ => (Task::CallOff, group),
@@ -57,9 +57,9 @@ pub fn tasks(holdings: &Holdings, order: Option<&Order>, silent: &BTreeSet<Group
                 add(task, (group, to), slot, id);
             }
             (Role::Keeper { to }, _) => match holdings.of(to, slot) {
-                taker if taker.epoch > holding.epoch => add(Task::Drop, (group, group), slot, MoveId { to, ..ended }),
-                taker => {
-                    if let Role::Taker { id, sealed: Some(_) } = taker.role
+                destination if destination.epoch > holding.epoch => add(Task::Drop, (group, group), slot, MoveId { to, ..ended }),
+                destination => {
+                    if let Role::Taker { id, sealed: Some(_) } = destination.role
                         && id.epoch == holding.epoch
                     {
                         add(Task::Adopt, (group, to), slot, id);

@@ -81,9 +81,9 @@ impl Poll {
         let has_counted = |other: &Reading| other.since <= own.time && is_near(other.time, own.wall, AGREEMENT_MS);
         // Nodes that started with different small clock errors never agree on the counted time. Once their wall clocks
         // have been corrected and agree, each adopts its wall clock.
-        let is_set = wall_ahead_ms.unsigned_abs() <= SLEW_MAX_MS && self.wall_clocks_agree();
-        let takes_wall = wall_ahead_ms != 0 && (is_set || self.is_majority(true, has_counted));
-        takes_wall.then_some(Correction::Jump(wall_ahead_ms))
+        let walls_are_corrected = wall_ahead_ms.unsigned_abs() <= SLEW_MAX_MS && self.wall_clocks_agree();
+        let adopts_wall = wall_ahead_ms != 0 && (walls_are_corrected || self.is_majority(true, has_counted));
+        adopts_wall.then_some(Correction::Jump(wall_ahead_ms))
     }
 
     /// Ignores nodes that have not yet applied an operator's last time change, because they would vote to undo it.
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn nodes_that_have_not_acted_on_a_setting_do_not_undo_it() {
+    fn nodes_that_have_not_applied_an_operators_time_change_do_not_undo_it() {
         let mut first = poll((0, 0), &[(DAY, 0), (DAY, 0)]);
         first.own.settings = 1;
         assert_eq!((first.correction(), first.times_agree()), (None, false));

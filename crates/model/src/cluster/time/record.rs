@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn one_confirmation_takes_a_day_and_that_of_a_second_person_no_time() {
+    fn one_confirmation_takes_effect_after_a_day_and_a_second_persons_at_once() {
         let (mut record, until) = (after_a_gap(), LATER.after(DELAY_MS));
         for _ in 0..2 {
             record.confirm(&user("ann"), LATER, LATER);
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn setting_the_time_back_holds_nothing_for_more_than_a_day() {
+    fn setting_the_time_back_delays_expiry_by_at_most_a_day() {
         let mut record = after_a_gap();
         record.confirm(&user("ann"), LATER, LATER);
         record.confirm(&user("ann"), LATER, NOON);

@@ -26,10 +26,10 @@ const RECORD: RecordId = RecordId([7; 16]);
 fn world() -> World {
     let mut world = World::with_people();
     let now = world.time;
-    let asks = [DisclosureCase, Export];
+    let requester_functions = [DisclosureCase, Export];
     for account in [
-        an_account("clerk", "CBP", General, &asks, now),
-        an_account("other", "CBP", General, &asks, now),
+        an_account("clerk", "CBP", General, &requester_functions, now),
+        an_account("other", "CBP", General, &requester_functions, now),
         an_account("keeper", "CBP", General, &[DisclosureApprove, DisclosureCase, Export], now),
         an_account("seller", "CBP", ControlOfficer, &[DisclosureCase], now),
     ] {
@@ -69,7 +69,7 @@ fn case(world: &World, id: RecordId) -> Case {
 }
 
 #[test]
-fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() {
+fn r28_a_case_discloses_nothing_without_approval_and_an_approved_one_is_usable_once() {
     let mut world = world();
     let id = requested_case(&mut world, "clerk");
     assert_eq!(rule(&world.ask("clerk", use_it(id))), "not-entitled R28 CASE");
@@ -79,7 +79,7 @@ fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() 
     assert_eq!(rule(&world.ask("other", use_it(id))), "not-entitled R28 CASE", "only the requester may use it");
     let first = world.asked("clerk", use_it(id));
     done(world.apply(&first));
-    let told = world.outbox().len();
+    let events_before = world.outbox().len();
     assert_eq!(rule(&world.ask("clerk", use_it(id))), "not-entitled R28 CASE");
     let used = case(&world, id);
     assert_eq!((used.stage(), used.used.map(|used| used.record_version)), (CaseStage::Used, Some(3)));
@@ -89,7 +89,7 @@ fn r28_a_case_opens_nothing_without_approval_and_an_approved_one_is_good_once() 
         command.record_version = 4;
     }
     done(world.apply(&again));
-    assert_eq!((world.outbox().len(), case(&world, id).version), (told + 1, 3), "the retry adds no event");
+    assert_eq!((world.outbox().len(), case(&world, id).version), (events_before + 1, 3), "the retry adds no event");
     let disclosed = world.outbox().into_iter().filter(|event| event.header.verdict == Verdict::Changed.number());
     assert_eq!(disclosed.count(), 3, "one event each for the request, the approval and the use");
 }

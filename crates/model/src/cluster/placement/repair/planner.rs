@@ -121,7 +121,7 @@ impl<'a> Planner<'a> {
         self.cluster.groups.get(&group).map(|it| it.voters.clone()).unwrap_or_default()
     }
 
-    fn is_in(&self, group: GroupId, node: NodeId) -> bool {
+    fn is_member(&self, group: GroupId, node: NodeId) -> bool {
         self.cluster.groups.get(&group).is_some_and(|it| it.has(node))
     }
 
@@ -152,9 +152,9 @@ impl<'a> Planner<'a> {
         let is_usable = |node: &NodeId| {
             let Some(found) = self.cluster.nodes.get(node) else { return false };
             found.alive
-                && self.is_in(GroupId::Directory, *node)
+                && self.is_member(GroupId::Directory, *node)
                 && region.is_none_or(|region| found.site.region == *region)
-                && (self.is_in(group, *node) || self.has_space_for(*node, weight(self.situation, group)))
+                && (self.is_member(group, *node) || self.has_space_for(*node, weight(self.situation, group)))
         };
         self.cores().filter(|node| !besides.contains(node)).filter(is_usable).collect()
     }
@@ -169,7 +169,7 @@ impl<'a> Planner<'a> {
         report.is_some_and(|it| !it.is_ailing && self.wanted.keys().all(|group| it.has_copy(*group)))
     }
 
-    fn moving(&self, reason: Reason, group: GroupId, before: &Nodes, after: Nodes) -> Decision {
+    fn move_decision(&self, reason: Reason, group: GroupId, before: &Nodes, after: Nodes) -> Decision {
         // Under full replication only a group itself knows its voters, and they may be changing by other means.
         let listed = self.wanted.iter().filter(|_| self.situation.layout.is_some());
         let mut placement = self.open.cloned().unwrap_or_else(|| Placement {
@@ -203,12 +203,12 @@ impl<'a> Planner<'a> {
     fn busy_group(&self) -> Option<GroupId> {
         let last = self.current().filter(|last| last.reason == Reason::Rebuild)?;
         let (wanted, voters) = (self.wanted.get(&last.group)?, self.voters(last.group));
-        let is_well = |node: &NodeId| match self.situation.reports.get(node) {
+        let is_healthy = |node: &NodeId| match self.situation.reports.get(node) {
             Some(report) => self.cluster.is_alive(*node) && !report.is_ailing,
             // The node may have missed only one probe. If it is dead, the wait ends with the grace period.
             None => self.cluster.nodes.contains_key(node) && !self.dead.contains(node),
         };
-        let is_copying = wanted.difference(&voters).any(is_well);
+        let is_copying = wanted.difference(&voters).any(is_healthy);
         let is_shrinking = *wanted != voters && wanted.is_subset(&voters) && wanted.is_disjoint(self.dead);
         let can_finish = self.tolerance(last.group).is_some() && (is_copying || is_shrinking);
         can_finish.then_some(last.group)
@@ -231,7 +231,7 @@ impl<'a> Planner<'a> {
             } else if self.leader(group).is_none() {
                 format!("{group} has no leader")
             } else {
-                return Some(self.first(self.moving(Reason::Rebuild, group, before, after)));
+                return Some(self.prioritize(self.move_decision(Reason::Rebuild, group, before, after)));
             };
             reason.get_or_insert(wait);
         }
@@ -239,7 +239,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Cancels a less urgent move that is still copying, so that one copy runs at a time.
-    fn first(&self, mut rebuild: Decision) -> Decision {
+    fn prioritize(&self, mut rebuild: Decision) -> Decision {
         if let Decision::Move(next, placement) = &mut rebuild
             && let Some(last) = self.current().filter(|last| last.reason != Reason::Rebuild && last.group != next.group)
             && self.voters(last.group) == last.before
@@ -267,12 +267,12 @@ impl<'a> Planner<'a> {
     fn filled(&self, group: GroupId, before: &Nodes, size: usize) -> Option<Nodes> {
         let mut chosen = before - self.dead;
         while chosen.len() > size {
-            let spare = chosen.iter().copied().min_by_key(|node| {
+            let surplus = chosen.iter().copied().min_by_key(|node| {
                 let fit = violations(self.cluster, group, &swapped(&chosen, Some(*node), None));
                 let leads = self.leader(group) == Some(*node);
                 (self.cluster.is_alive(*node), !self.is_port(*node), fit, leads, Reverse(*node))
             })?;
-            chosen.remove(&spare);
+            chosen.remove(&surplus);
         }
         while chosen.len() < size {
             let best = self.candidates(group, &chosen).into_iter().min_by_key(|node| {
@@ -282,7 +282,7 @@ impl<'a> Planner<'a> {
                     violations(self.cluster, group, &after),
                     !self.is_fit(*node),
                     lacks_backup,
-                    !self.is_in(group, *node),
+                    !self.is_member(group, *node),
                     self.load(*node),
                 )
             });
@@ -327,7 +327,7 @@ impl<'a> Planner<'a> {
     fn resize(&self) -> Option<Decision> {
         self.wanted.iter().find_map(|(group, before)| {
             let after = self.replaced(*group, before);
-            (after != *before).then(|| self.moving(Reason::Resize, *group, before, after))
+            (after != *before).then(|| self.move_decision(Reason::Resize, *group, before, after))
         })
     }
 
@@ -338,11 +338,11 @@ impl<'a> Planner<'a> {
         let (mut spreads, mut balances) = (Vec::new(), Vec::new());
         let fit = Nodes::from_iter(self.cores().filter(|node| self.is_fit(*node)));
         for (&group, before) in &self.wanted {
-            let (present, weight) = (violations(self.cluster, group, before), weight(self.situation, group));
+            let (current_violations, weight) = (violations(self.cluster, group, before), weight(self.situation, group));
             // A node that has returned first drops its stale replica.
             let is_stale = |node: NodeId| {
                 let report = self.situation.reports.get(&node);
-                !self.is_in(group, node) && report.is_some_and(|it| it.replicas.contains(&group))
+                !self.is_member(group, node) && report.is_some_and(|it| it.replicas.contains(&group))
             };
             for to in self.candidates(group, before).into_iter().filter(|it| fit.contains(it) && !is_stale(*it)) {
                 for &from in before {
@@ -353,9 +353,9 @@ impl<'a> Planner<'a> {
                     let after = violations(self.cluster, group, &voters);
                     let gap = self.load(from).saturating_sub(self.load(to));
                     let margin = (weight / 2).max(self.load(from) / MARGIN_DIVISOR);
-                    if after < present {
+                    if after < current_violations {
                         spreads.push((after, self.load(to), Reverse(self.load(from)), (group, from, to)));
-                    } else if after == present && weight > 0 && gap >= weight + margin {
+                    } else if after == current_violations && weight > 0 && gap >= weight + margin {
                         // On a tie, prefer the move that also evens out the number of groups of this class (records or
                         // audit). An operator's rebalance does that, and would undo any other choice.
                         let in_class = self.in_class(group, from) - self.in_class(group, to);
@@ -367,7 +367,7 @@ impl<'a> Planner<'a> {
         let spread = spreads.into_iter().min().map(|it| (Reason::Spread, it.3));
         let (reason, (group, from, to)) = spread.or(balances.into_iter().min().map(|it| (Reason::Balance, it.3)))?;
         let before = self.wanted.get(&group)?;
-        Some(self.moving(reason, group, before, swapped(before, Some(from), Some(to))))
+        Some(self.move_decision(reason, group, before, swapped(before, Some(from), Some(to))))
     }
 
     /// How many groups of the same class as `like` (records or audit) a node holds.

@@ -28,10 +28,10 @@ fn replicated(zones: &[u8], sizes: &[u64]) -> Situation {
 }
 
 fn sharded(zones: &[u8], sizes: &[u64]) -> Situation {
-    let mut it = replicated(zones, sizes);
-    it.rebalance(&[]);
-    it.settle();
-    it
+    let mut situation = replicated(zones, sizes);
+    situation.rebalance(&[]);
+    situation.settle();
+    situation
 }
 
 impl Situation {
@@ -144,7 +144,7 @@ impl Situation {
 }
 
 #[test]
-fn five_nodes_outlive_two_deaths_and_a_node_that_returns_takes_a_share_again() {
+fn five_nodes_survive_two_deaths_and_a_returning_node_gets_replicas_again() {
     let mut it = sharded(&[0; 5], &[GIB; 4]);
     assert_eq!(it.voters(GroupId::Directory).len(), 5);
     for id in [1, 4] {
@@ -197,7 +197,7 @@ fn one_group_moves_at_a_time_and_a_dead_target_is_replaced() {
 }
 
 #[test]
-fn a_rebuild_calls_off_a_balance_that_is_still_copying() {
+fn a_rebuild_cancels_a_balancing_move_that_is_still_copying() {
     let mut it = sharded(&[0; 7], &[GIB; 7]);
     it.admit(8, 0);
     let Decision::Move(balance, placement) = decide(&it) else { panic!("{:?}", decide(&it)) };
@@ -213,7 +213,7 @@ fn a_rebuild_calls_off_a_balance_that_is_still_copying() {
 }
 
 #[test]
-fn a_drain_and_an_addition_outlive_the_death_that_they_wait_for() {
+fn a_drain_and_an_addition_finish_although_the_new_node_dies_and_returns() {
     let mut it = sharded(&[0; 5], &[GIB; 4]);
     it.start(6, 0);
     it.rebalance(&[1]);
@@ -296,7 +296,7 @@ fn an_operator_takes_replicas_from_a_dead_node_but_not_from_a_silent_one() {
 }
 
 #[test]
-fn a_large_group_is_split_once_and_only_at_rest() {
+fn a_large_group_is_split_once_and_only_while_no_other_operation_runs() {
     let mut it = sharded(&[0; 3], &[10 * GIB]);
     it.split_above = 8 * GIB;
     assert!(matches!(decide(&it), Decision::Split { parent: RECORDS, .. }));

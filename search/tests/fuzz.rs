@@ -69,18 +69,18 @@ fn question() {
         // A query, a record, and a number of each.
         let mut parts = bytes.split(|byte| *byte == 0);
         let mut part = |max| text(parts.next().unwrap_or_default(), max);
-        let (asked, held) = (part(NAME_CHARS_MAX), part(NAME_CHARS_MAX));
+        let (query_name, listed_name) = (part(NAME_CHARS_MAX), part(NAME_CHARS_MAX));
         let (number, document) = (part(NUMBER_CHARS_MAX), part(NUMBER_CHARS_MAX));
         let given = |text: String| (!text.is_empty()).then_some(text);
         let query = Query {
-            name: given(asked),
+            name: given(query_name),
             document: given(number),
             threshold: THRESHOLD_COMPLETE,
             limit: 10,
             ..Query::default()
         };
         let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "fuzz");
-        lookout.names.extend(given(held).map(|held| named(&held)));
+        lookout.names.extend(given(listed_name).map(|listed_name| named(&listed_name)));
         let kind = DocumentKind::Passport;
         lookout.documents.extend(given(document).map(|number| Document { kind, number, country: None, state: None }));
         if query.validate().is_err() || lookout.validate().is_err() {
@@ -95,8 +95,8 @@ fn question() {
             assert!(is_candidate(&prepared, &record, &TABLES), "{query:?} is not found in {lookout:?}");
         }
         // A query with exactly the listed name finds the record.
-        if let (Some(name), Some(own)) = (&query.name, lookout.names.first())
-            && *name == own.full
+        if let (Some(name), Some(listed)) = (&query.name, lookout.names.first())
+            && *name == listed.full
         {
             assert!(scored.score > Score::default(), "{name:?} does not match itself");
         }
@@ -109,7 +109,7 @@ const ZONES: [&str; 3] = [
     "I<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<\nD231458907UTO7408122F1204159<<<<<<<6",
     "I<UTOD231458907<<<<<<<<<<<<<<<\n7408122F1204159UTO<<<<<<<<<<<6\nERIKSSON<<ANNA<MARIA<<<<<<<<<<",
 ];
-const SIGNS: &[u8] = b"<<ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789abc \n-";
+const ZONE_CHARACTERS: &[u8] = b"<<ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789abc \n-";
 
 #[test]
 fn zone() {
@@ -119,7 +119,7 @@ fn zone() {
         let mut damaged = ZONES[usize::from(*which) % ZONES.len()].as_bytes().to_vec();
         for edit in edits.chunks_exact(2).take(6) {
             let at = usize::from(edit[0]) % damaged.len();
-            damaged[at] = SIGNS[usize::from(edit[1]) % SIGNS.len()];
+            damaged[at] = ZONE_CHARACTERS[usize::from(edit[1]) % ZONE_CHARACTERS.len()];
         }
         for zone in [text(&damaged, MRZ_CHARS_MAX), text(bytes, MRZ_CHARS_MAX + 10)] {
             let Ok(read) = mrz::read(&zone, AT) else { continue };

@@ -16,6 +16,7 @@ pub struct Events {
     next: u64,
     /// Events that are logged twice, because a proposal with a lost outcome is repeated.
     pub twice: usize,
+    /// A description of each problem found in the log.
     pub wrong: Vec<String>,
 }
 

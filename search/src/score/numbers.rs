@@ -68,9 +68,9 @@ fn listed(kind: NumberKind, lookout: &Lookout) -> Vec<ListedNumber<'_>> {
 }
 
 /// For the way in which two numbers match: its weight, its agreement in millionths, and its note.
-fn describe_likeness(likeness: &Likeness, asked: &Number) -> (i32, u32, String) {
+fn describe_likeness(likeness: &Likeness, queried: &Number) -> (i32, u32, String) {
     match likeness {
-        Likeness::Same if asked.written().chars().count() < SHORT_NUMBER_CHARS => {
+        Likeness::Same if queried.written().chars().count() < SHORT_NUMBER_CHARS => {
             (SHORT_NUMBER, 1_000_000, "same number, but a short one".into())
         }
         Likeness::Same => (NUMBER, 1_000_000, "same number".into()),
@@ -80,8 +80,8 @@ fn describe_likeness(likeness: &Likeness, asked: &Number) -> (i32, u32, String) 
         Likeness::OtherState => (NUMBER_OTHER_STATE, 500_000, "the same number of another state".into()),
         Likeness::LeadingZeros => (NUMBER_WITHOUT_ZEROS, 950_000, "the same but for leading zeros".into()),
         Likeness::Alike(pairs) => {
-            let further = pairs.len().clamp(1, NUMBER_ALIKE_PAIRS) - 1;
-            let bits = NUMBER_ALIKE + NUMBER_ALIKE_MORE * further as i32;
+            let extra_confusions = pairs.len().clamp(1, NUMBER_ALIKE_PAIRS) - 1;
+            let bits = NUMBER_ALIKE + NUMBER_ALIKE_MORE * extra_confusions as i32;
             (bits, 800_000, format!("reads alike: {}", confusions(pairs)))
         }
     }
@@ -91,7 +91,7 @@ fn describe_likeness(likeness: &Likeness, asked: &Number) -> (i32, u32, String) 
 /// they are not spelt out.
 fn confusions(pairs: &[(char, char)]) -> String {
     let (latin, others): (Vec<_>, Vec<_>) = pairs.iter().partition(|(one, two)| one.is_ascii() && two.is_ascii());
-    let mut notes: Vec<String> = latin.iter().map(|(asked, listed)| format!("{asked} for {listed}")).collect();
+    let mut notes: Vec<String> = latin.iter().map(|(queried, listed)| format!("{queried} for {listed}")).collect();
     if !others.is_empty() {
         notes.push("letters of another alphabet".to_string());
     }
@@ -114,10 +114,10 @@ pub(crate) fn add<'a>(
     tally: &mut Tally,
 ) -> (Option<DocumentState>, Vec<Missing<'a>>) {
     let (mut reported, mut missing) = (None, Vec::new());
-    for ((kind, text), asked) in query.numbers().into_iter().zip(&prepared.numbers) {
+    for ((kind, text), queried) in query.numbers().into_iter().zip(&prepared.numbers) {
         let listed = listed(kind, lookout);
-        let likenesses = listed.iter().filter_map(|listed| Some((listed, asked.likeness(&listed.number)?)));
-        let described = likenesses.map(|(listed, likeness)| (listed, describe_likeness(&likeness, asked), likeness));
+        let likenesses = listed.iter().filter_map(|listed| Some((listed, queried.likeness(&listed.number)?)));
+        let described = likenesses.map(|(listed, likeness)| (listed, describe_likeness(&likeness, queried), likeness));
         // On a tie, prefer a reported document, then the record's first.
         let best = described.reduce(|best, next| {
             let order = |(listed, (bits, ..), _): &(&ListedNumber<'_>, (i32, u32, String), Likeness)| {
@@ -126,7 +126,7 @@ pub(crate) fn add<'a>(
             if order(&next) > order(&best) { next } else { best }
         });
         let Some((found, (alone, agreement, mut note), likeness)) = best else {
-            let first = listed.first().filter(|_| !asked.written().is_empty());
+            let first = listed.first().filter(|_| !queried.written().is_empty());
             missing.extend(first.map(|first| Missing { kind, asked: text, found: first.text.clone() }));
             continue;
         };
@@ -166,8 +166,8 @@ pub(crate) fn listed_kinds(lookout: &Lookout) -> u8 {
 
 /// Like [`listed_kinds`], for a query and its prepared numbers.
 pub(crate) fn query_kinds(query: &Query, prepared: &[Number]) -> u8 {
-    let asked = query.numbers().into_iter().zip(prepared).filter(|(_, number)| !number.written().is_empty());
-    asked.fold(0, |kinds, ((kind, _), _)| kinds | 1 << kind as u8)
+    let queried = query.numbers().into_iter().zip(prepared).filter(|(_, number)| !number.written().is_empty());
+    queried.fold(0, |kinds, ((kind, _), _)| kinds | 1 << kind as u8)
 }
 
 /// What [`add_missing`] adds if the query and the record both have these kinds of number, and none agrees.

@@ -78,17 +78,17 @@ impl Particulars {
     pub(crate) fn compare(&self, lookout: &Lookout, tables: &Tables, tally: &mut Tally) {
         let agreement = |agrees: bool| if agrees { Score::MAX.parts() } else { 0 };
         let stated = |sex: Option<Sex>| sex.filter(|sex| *sex != Sex::Unspecified);
-        if let Some((asked, found)) = stated(self.sex).zip(stated(lookout.sex)) {
-            let note = if asked == found { "same sex" } else { "different sex" }.to_string();
-            let agreement = agreement(asked == found);
-            tally.add(0, Field { name: SEX, asked: asked.code(), found: found.code(), agreement, note });
+        if let Some((queried, found)) = stated(self.sex).zip(stated(lookout.sex)) {
+            let note = if queried == found { "same sex" } else { "different sex" }.to_string();
+            let agreement = agreement(queried == found);
+            tally.add(0, Field { name: SEX, asked: queried.code(), found: found.code(), agreement, note });
         }
         let Some(first) = self.places.first().zip(lookout.birth_places.first()) else { return };
         let same = places::find_same(&self.places, &lookout.birth_places, tables);
-        let (asked, found) = same.unwrap_or(first);
+        let (queried, found) = same.unwrap_or(first);
         let note = if same.is_some() { "same place of birth" } else { "not recognised as the same place" }.to_string();
         let agreement = agreement(same.is_some());
-        tally.add(0, Field { name: BIRTH_PLACE, asked: &asked.text, found, agreement, note });
+        tally.add(0, Field { name: BIRTH_PLACE, asked: &queried.text, found, agreement, note });
     }
 }
 

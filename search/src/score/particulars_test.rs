@@ -23,14 +23,14 @@ struct Case {
 
 impl Case {
     /// The listed person is a man from Kandahar.
-    fn new(asked: &str, born: &str, listed: &str) -> Self {
+    fn new(query_name: &str, born: &str, listed: &str) -> Self {
         let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "test");
         let full = listed.to_string();
         lookout.names.push(Name { kind: NameKind::Primary, full, family: None, given: None, original: None });
         lookout.birth_dates.push(BORN.parse().expect("a date"));
         lookout.birth_places.push("Kandahar, Afghanistan".into());
         lookout.sex = Some(Sex::Male);
-        let (name, birth_date) = (Some(asked.to_string()), born.parse().ok());
+        let (name, birth_date) = (Some(query_name.to_string()), born.parse().ok());
         let query = Query { name, birth_date, threshold: THRESHOLD_DEFAULT, ..Query::default() };
         Self { query, lookout, list_size: ListSize::of(10_000) }
     }
@@ -51,15 +51,15 @@ impl Case {
 
 #[test]
 fn another_sex_or_place_never_lowers_a_strong_match_or_its_score() {
-    for (asked, born) in [
+    for (query_name, born) in [
         ("Ayman Rabie Zawahiri", ""),
         ("Ayman Rabie Zawahibi", ""),
         ("Ayman Zawahiri", "1970"),
         ("Amina Zawahiri", BORN),
     ] {
-        let case = Case::new(asked, born, "Ayman Rabie Zawahiri");
+        let case = Case::new(query_name, born, "Ayman Rabie Zawahiri");
         let (grade, scored) = case.judge(Some(Sex::Female), Some("Oslo"));
-        assert_eq!((grade, scored.score), (Grade::Hit, case.judge(None, None).1.score), "{asked}");
+        assert_eq!((grade, scored.score), (Grade::Hit, case.judge(None, None).1.score), "{query_name}");
         assert_eq!([SEX, BIRTH_PLACE].map(|field| agrees(&scored.evidence, field)), [Some(false); 2]);
     }
 }

@@ -15,7 +15,7 @@ enum Shared {
     BirthDateAndNationality,
 }
 
-fn is_hit(asked: &str, listed: &str, shared: Shared) -> bool {
+fn is_hit(query_name: &str, listed: &str, shared: Shared) -> bool {
     let tables = Tables::shared();
     let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "test");
     let full = listed.to_string();
@@ -24,7 +24,7 @@ fn is_hit(asked: &str, listed: &str, shared: Shared) -> bool {
     let nationality = (shared == Shared::BirthDateAndNationality).then(|| "POL".to_string());
     lookout.birth_dates.extend(birth_date);
     lookout.countries.extend(nationality.clone().map(|code| Country { role: CountryRole::Nationality, code }));
-    let name = Some(asked.to_string());
+    let name = Some(query_name.to_string());
     let query = Query { name, birth_date, nationality, threshold: THRESHOLD_DEFAULT, ..Query::default() };
     let (prepared, record) = (&PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
     let scored = score(&query, prepared, &lookout, &record, tables);
@@ -35,7 +35,7 @@ fn is_hit(asked: &str, listed: &str, shared: Shared) -> bool {
 /// Checks each pair in both directions, by name alone.
 fn assert_hits(pairs: &[(&str, &str)], expected: bool) {
     let both = pairs.iter().flat_map(|(one, other)| [(one, other), (other, one)]);
-    let wrong: Vec<_> = both.filter(|(asked, listed)| is_hit(asked, listed, Shared::Nothing) != expected).collect();
+    let wrong: Vec<_> = both.filter(|(query_name, listed)| is_hit(query_name, listed, Shared::Nothing) != expected).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
@@ -134,8 +134,8 @@ fn han_names_do_not_match_other_readings() {
 
 #[test]
 fn a_similar_family_name_does_not_contradict_the_same_birth_date() {
-    for (asked, listed) in [("Anna Chantharawongsakun", "Anna Jantarawongsa"), ("Igor Kvara", "Igor Kvaratskhelia")] {
-        assert!(is_hit(asked, listed, Shared::BirthDate), "{asked}");
+    for (query_name, listed) in [("Anna Chantharawongsakun", "Anna Jantarawongsa"), ("Igor Kvara", "Igor Kvaratskhelia")] {
+        assert!(is_hit(query_name, listed, Shared::BirthDate), "{query_name}");
     }
     assert!(!is_hit("Igor Melnyk", "Igor Kvaratskhelia", Shared::BirthDate));
 }

@@ -80,13 +80,13 @@ impl Place {
 
 /// The first pair of places that are the same.
 pub(crate) fn find_same<'a>(
-    asked: &'a [Place],
+    queried: &'a [Place],
     listed: &'a [String],
     tables: &Tables,
 ) -> Option<(&'a Place, &'a String)> {
     listed.iter().take(BIRTH_PLACES_MAX).find_map(|text| {
         let parts = Parts::of(text);
-        Some((asked.iter().find(|place| place.is_same(&parts, tables))?, text))
+        Some((queried.iter().find(|place| place.is_same(&parts, tables))?, text))
     })
 }
 
@@ -97,7 +97,7 @@ mod tests {
     #[test]
     fn a_place_is_the_same_only_by_its_smallest_locality() {
         let tables = Tables::shared();
-        for (asked, listed, expected) in [
+        for (queried, listed, expected) in [
             ("kandahar", "Kandahar City, Kandahar Province, Afghanistan", true),
             ("Sao Paulo, Brazil", "SÃO PAULO", true),
             ("Paghman (Kabul)", "Kabul Province", true),
@@ -107,8 +107,8 @@ mod tests {
             ("Yemen", "Sanaa, Yemen", false),
             ("Unknown", "unknown", false),
         ] {
-            let is_same = Place::new(asked, tables).is_same(&Parts::of(listed), tables);
-            assert_eq!(is_same, expected, "{asked} / {listed}");
+            let is_same = Place::new(queried, tables).is_same(&Parts::of(listed), tables);
+            assert_eq!(is_same, expected, "{queried} / {listed}");
         }
     }
 }

@@ -250,10 +250,10 @@ impl PreparedQuery {
 
     /// How the query is a copy of a name.
     fn copy_of<T: Borrow<Token>>(&self, name: &ListedName<'_, T>) -> Option<Copied> {
-        let (asked, held) = self.originals.as_ref().zip(name.letters.as_ref())?;
-        let (slip, turned) = asked.typo_from(held)?;
+        let (queried, held) = self.originals.as_ref().zip(name.letters.as_ref())?;
+        let (slip, turned) = queried.typo_from(held)?;
         let rarity = self.rarity.min(rarity(name.tokens) + if slip == Slip::None { 0 } else { TYPO_RARITY });
-        Some(Copied { slip, turned, letters: asked.letters.count().min(held.count()), rarity })
+        Some(Copied { slip, turned, letters: queried.letters.count().min(held.count()), rarity })
     }
 }
 
@@ -324,32 +324,32 @@ impl<'a> Scorer<'a> {
         let (document_state, missing) = numbers::add(query, self.prepared, lookout, &mut tally);
         let by_number = tally.bits() > 0;
         let born = self.prepared.birth_dates.iter();
-        let born = born.filter_map(|asked| Some((*asked, birth::best(*asked, &lookout.birth_dates)?)));
+        let born = born.filter_map(|queried| Some((*queried, birth::best(*queried, &lookout.birth_dates)?)));
         // On a tie, the first date wins.
         let born = born.min_by_key(|(_, (_, verdict))| Reverse(verdict.gain));
         let conflict = born.is_some_and(|(_, (_, verdict))| verdict.gain < 0);
         let mut name = None;
-        if let Some(asked) = query.name.as_deref()
+        if let Some(queried) = query.name.as_deref()
             && let Some((found, text)) = best_name(self, conflict)
         {
-            add_name(&found, asked, text, &mut tally);
+            add_name(&found, queried, text, &mut tally);
             name = Some(found);
         }
         let bits = name.as_ref().map_or(0, |name| name.bits);
         if by_number || name.as_ref().is_some_and(|name| name.alignment.words > 0 || name.explained_as_copy) {
             numbers::add_missing(&missing, &mut tally);
             if let Some(name) = name.as_ref().filter(|name| !name.is_personal) {
-                let asked = Vec::from_iter(self.prepared.numbers.iter().chain(&*self.prepared.other_numbers));
+                let queried = Vec::from_iter(self.prepared.numbers.iter().chain(&*self.prepared.other_numbers));
                 firm_numbers::compare(
-                    &asked,
+                    &queried,
                     lookout,
                     name.alignment.whole.is_some() || name.copy.is_some(),
                     &mut tally,
                 );
             }
-            if let Some((asked, (found, verdict))) = born {
+            if let Some((queried, (found, verdict))) = born {
                 birth_date(
-                    asked,
+                    queried,
                     found,
                     verdict,
                     if by_number { birth::GAIN_MAX } else { date_most(bits) },
@@ -373,23 +373,23 @@ impl<'a> Scorer<'a> {
     /// The row must share no number with the query, and `date` is the evidence from its birth dates.
     pub(crate) fn rules_out(&self, body: &Body<'_>, bound: Score, date: Option<i32>) -> bool {
         let prepared = self.prepared;
-        let lacks = prepared.country_most
+        let shortfall = prepared.country_most
             - self.country_of_row(body)
             - numbers::all_missing(prepared.number_kinds & body.number_kinds);
         // Below both the query's and the default threshold, the only match is an exact name with a different birth
         // date. The last condition keeps such rows: their dates conflict, or their bound is at least a whole match's.
         (THRESHOLD_COMPLETE..=THRESHOLD_DEFAULT).contains(&self.query.threshold)
-            && bound < prepared.most_with(prepared.need(None) + lacks, None)
+            && bound < prepared.most_with(prepared.need(None) + shortfall, None)
             && date.is_none_or(|gain| gain >= 0 && bound < prepared.most_with(WHOLE_LEAST, date))
     }
 
     /// The evidence from the countries of an index row.
     fn country_of_row(&self, body: &Body<'_>) -> i32 {
-        let asked = &self.prepared.countries;
-        let of_country = |(is_own, held): (bool, u32)| match (is_own, asked.iter().any(|(_, key)| *key == held)) {
+        let queried = &self.prepared.countries;
+        let of_country = |(as_nationality, held): (bool, u32)| match (as_nationality, queried.iter().any(|(_, key)| *key == held)) {
             (true, true) => Some(COUNTRY_SAME),
             (false, true) => Some(COUNTRY_LIVED),
-            (true, false) => (!asked.is_empty()).then_some(COUNTRY_OTHER),
+            (true, false) => (!queried.is_empty()).then_some(COUNTRY_OTHER),
             (false, false) => None,
         };
         body.countries().filter_map(of_country).max().unwrap_or(0)
@@ -510,7 +510,7 @@ impl<'a> Scorer<'a> {
 }
 
 /// Adds the evidence from a name, given the texts of the query's and of the listed one.
-fn add_name(name: &NameFound, asked: &str, found: &str, tally: &mut Tally) {
+fn add_name(name: &NameFound, queried: &str, found: &str, tally: &mut Tally) {
     let (bits, by_number) = (name.bits, tally.bits() > 0);
     let mut note = name_note(name, by_number);
     let counted = match by_number {
@@ -520,7 +520,7 @@ fn add_name(name: &NameFound, asked: &str, found: &str, tally: &mut Tally) {
         }
         _ => bits,
     };
-    tally.add(counted, Field { name: "name", asked, found, agreement: scaled(bits).parts(), note });
+    tally.add(counted, Field { name: "name", asked: queried, found, agreement: scaled(bits).parts(), note });
 }
 
 /// The weight of an aligned name; `None` if only initials and particles match, which is chance. A whole match gets its
@@ -529,7 +529,7 @@ fn by_words(alignment: &Alignment, conflict: bool) -> Option<i32> {
     let met = (alignment.words as usize).checked_sub(1)?.min(2);
     let left = |count: u32, each: [i32; 3]| each[met] * count.min(UNMATCHED_MAX) as i32;
     let turns = alignment.turns.min(2) as i32;
-    let (asked, held) = left_bits(alignment, true);
+    let (queried, held) = left_bits(alignment, true);
     let against = [
         (alignment.family_left, FAMILY_UNMATCHED[met]),
         (alignment.asked_first_left, QUERY_FIRST_UNMATCHED[met]),
@@ -543,7 +543,7 @@ fn by_words(alignment: &Alignment, conflict: bool) -> Option<i32> {
         + INITIAL_FITS * alignment.asked_initials as i32
         + left(alignment.asked_left - alignment.asked_business, QUERY_UNMATCHED)
         + left(alignment.held_left - alignment.held_business, LISTED_UNMATCHED)
-        + (asked.last + asked.other_initial + held.last + held.other_initial)
+        + (queried.last + queried.other_initial + held.last + held.other_initial)
         + against.iter().filter(|(holds, _)| *holds).map(|(_, bits)| bits).sum::<i32>();
     Some(match alignment.whole {
         Some(_) if conflict => bits + WHOLE,
@@ -578,8 +578,8 @@ pub(crate) fn whole_least(cost: u32, words: u32, letters: u32) -> i32 {
 }
 
 /// What one match adds to the sum. `asked` is its first query token, and `carries` is whether it is significant.
-pub(crate) fn met_bits(met: &Met, asked: &Token, carries: bool) -> i32 {
-    let fits = if met.likeness.how == How::Initial && asked.class == Class::Initial { INITIAL_FITS } else { 0 };
+pub(crate) fn met_bits(met: &Met, queried: &Token, carries: bool) -> i32 {
+    let fits = if met.likeness.how == How::Initial && queried.class == Class::Initial { INITIAL_FITS } else { 0 };
     let cost = if carries { (i64::from(met.likeness.cost) * COST / 100) as i32 } else { 0 };
     counted(met.likeness.bits) + fits - cost + if met.is_loose_join() { LOOSE_JOIN } else { 0 }
 }
@@ -620,21 +620,21 @@ fn text_of<'a>(name: &PreparedName, lookout: &'a Lookout) -> &'a str {
     if name.original { held.original.as_deref().unwrap_or(&held.full) } else { &held.full }
 }
 
-fn birth_date(asked: BirthDate, found: BirthDate, verdict: birth::Verdict, most: i32, tally: &mut Tally) {
-    let (asked, found) = (asked.to_string(), found.to_string());
+fn birth_date(queried: BirthDate, found: BirthDate, verdict: birth::Verdict, most: i32, tally: &mut Tally) {
+    let (queried, found) = (queried.to_string(), found.to_string());
     let (agreement, note) = (verdict.agreement, verdict.note.to_string());
-    tally.add(verdict.gain.min(most), Field { name: "birth_date", asked: &asked, found: &found, agreement, note });
+    tally.add(verdict.gain.min(most), Field { name: "birth_date", asked: &queried, found: &found, agreement, note });
 }
 
 /// Adds the nationality that agrees best.
-fn nationality(asked: &[(String, u32)], lookout: &Lookout, tally: &mut Tally) {
-    let Some((first, _)) = asked.first() else { return };
-    let listed = |is_own: bool| lookout.countries.iter().filter(move |held| is_nationality(held.role) == is_own);
-    let shared = |is_own: bool| {
-        let mut codes = asked.iter().map(|(text, _)| (text, country(text)));
-        codes.find(|(text, code)| listed(is_own).any(|held| held.code == **text || country(&held.code) == *code))
+fn nationality(queried: &[(String, u32)], lookout: &Lookout, tally: &mut Tally) {
+    let Some((first, _)) = queried.first() else { return };
+    let listed = |as_nationality: bool| lookout.countries.iter().filter(move |held| is_nationality(held.role) == as_nationality);
+    let shared = |as_nationality: bool| {
+        let mut codes = queried.iter().map(|(text, _)| (text, country(text)));
+        codes.find(|(text, code)| listed(as_nationality).any(|held| held.code == **text || country(&held.code) == *code))
     };
-    let (bits, agreement, (asked, found), note) = if let Some(same) = shared(true) {
+    let (bits, agreement, (queried, found), note) = if let Some(same) = shared(true) {
         (COUNTRY_SAME, 1_000_000, same, "same nationality")
     } else if let Some(same) = shared(false) {
         (COUNTRY_LIVED, 600_000, same, "lived or was born there")
@@ -643,7 +643,7 @@ fn nationality(asked: &[(String, u32)], lookout: &Lookout, tally: &mut Tally) {
     } else {
         return;
     };
-    tally.add(bits, Field { name: "nationality", asked, found: &found, agreement, note: note.into() });
+    tally.add(bits, Field { name: "nationality", asked: queried, found: &found, agreement, note: note.into() });
 }
 
 pub(crate) fn is_nationality(role: CountryRole) -> bool {

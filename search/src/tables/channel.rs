@@ -195,7 +195,7 @@ impl Channel {
         letters[..length].copy_from_slice(&latin.as_bytes()[..length]);
         let mut runs = [[0; SOURCE_RUN]; LETTERS_MAX];
         for from in 0..length {
-            self.sources.walk(&letters[from..length], |taken, run| runs[from][taken - 1] = run);
+            self.sources.walk(&letters[from..length], |run_length, run| runs[from][run_length - 1] = run);
         }
         // `u16::MAX` marks an unknown cost.
         let known = |cost: u16| Some(u32::from(cost)).filter(|_| cost != u16::MAX);
@@ -269,11 +269,11 @@ impl Channel {
         }
     }
 
-    /// Both words must have fewer than `PLACES` letters.
-    fn cost_within<const PLACES: usize>(&self, source: &Source, target: &Target, limit: u32) -> Option<u32> {
+    /// Both words must have fewer than `POSITIONS` letters.
+    fn cost_within<const POSITIONS: usize>(&self, source: &Source, target: &Target, limit: u32) -> Option<u32> {
         let (n, m) = (source.length, target.letters.len());
         let most = limit.saturating_add(source.alone);
-        let mut best = [[u32::MAX / 2; PLACES]; PLACES];
+        let mut best = [[u32::MAX / 2; POSITIONS]; POSITIONS];
         best[0][0] = 0;
         for i in 0..=n {
             for j in 0..=m {
@@ -296,9 +296,9 @@ impl Channel {
                 if self.latin && i + 2 <= n && j + 2 <= m && swapped(&source.letters[i..n], &target.letters[j..]) {
                     relax(&mut best[i + 2][j + 2], so_far + SWAPPED);
                 }
-                let own: &[u16] = if i < n { &source.runs[i] } else { &[] };
+                let source_runs: &[u16] = if i < n { &source.runs[i] } else { &[] };
                 let others: &[u16] = if j < m { &target.runs[j] } else { &[] };
-                for (run, a) in own.iter().zip(1..).filter(|(run, _)| **run != 0) {
+                for (run, a) in source_runs.iter().zip(1..).filter(|(run, _)| **run != 0) {
                     let partners = self.of_sources[usize::from(*run)];
                     if let Some(cost) = partners.with_nothing {
                         relax(&mut best[i + a][j], so_far + u32::from(cost));
@@ -370,13 +370,13 @@ impl Runs {
     /// Calls `each` with the length and id of every run that is a prefix of `letters`.
     fn walk(&self, letters: &[u8], mut each: impl FnMut(usize, u16)) {
         let mut at = 0;
-        for (letter, taken) in letters.iter().zip(1..) {
+        for (letter, run_length) in letters.iter().zip(1..) {
             at = usize::from(self.next[at][usize::from(letter & 31)]);
             if at == 0 {
                 return;
             }
             if self.numbers[at] != 0 {
-                each(taken, self.numbers[at]);
+                each(run_length, self.numbers[at]);
             }
         }
     }

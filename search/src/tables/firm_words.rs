@@ -72,8 +72,8 @@ impl FirmWords {
         let mut all = Self::default();
         let always = |role, english| Meaning { role, certainty: Certainty::Always, english };
         for (role, english, words) in rows(WORDS).filter_map(entry) {
-            let own = Some(english).filter(|english| !english.contains(['*', '+']));
-            for word in own.into_iter().chain(words.split(' ')) {
+            let english_word = Some(english).filter(|english| !english.contains(['*', '+']));
+            for word in english_word.into_iter().chain(words.split(' ')) {
                 all.add(
                     word,
                     always(role, if english == "*" && role != Role::Filler { word } else { english }),

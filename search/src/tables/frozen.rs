@@ -226,8 +226,8 @@ impl Tables {
                 return (letters, self.firms.get(text).map_or(rarity, |firms| rarity.min(*firms)));
             }
             Class::Business => {
-                let own = self.firms.get(text).copied().unwrap_or(BUSINESS_RARITY);
-                return (self.learned.rarity(text).0.max(own), own);
+                let in_firms = self.firms.get(text).copied().unwrap_or(BUSINESS_RARITY);
+                return (self.learned.rarity(text).0.max(in_firms), in_firms);
             }
             Class::Particle if self.may_be_name(text) => PARTICLE_OR_NAME_RARITY,
             Class::Particle | Class::LegalForm => PARTICLE_RARITY,

@@ -86,8 +86,8 @@ impl Table {
     /// The spellings of a character, each with its rank among those of its reading.
     fn syllables(&self, character: char, language: &str) -> impl Iterator<Item = (usize, &'static str)> {
         let from = self.characters.partition_point(|(other, _)| *other < character);
-        let own = self.characters[from..].iter().take_while(move |(other, _)| *other == character);
-        let readings = own.map(|(_, at)| self.readings[*at as usize]).filter(move |it| it.language == language);
+        let entries = self.characters[from..].iter().take_while(move |(other, _)| *other == character);
+        let readings = entries.map(|(_, at)| self.readings[*at as usize]).filter(move |it| it.language == language);
         readings.flat_map(|reading| reading.spellings.split(',').enumerate())
     }
 

@@ -27,7 +27,7 @@ const BACK_OFF: u32 = 300;
 const UNKNOWN_LETTER: u32 = 1_400;
 
 /// The symbols of the letter model (start of word, letters, end of word), in the order of [`Learned::triples`].
-const SIGNS: &[u8; 28] = b"^abcdefghijklmnopqrstuvwxyz$";
+const SYMBOLS: &[u8; 28] = b"^abcdefghijklmnopqrstuvwxyz$";
 
 /// The cost of a given name when its short form is listed, and the reverse. Modelled on English names.
 const GIVEN_NAME: u16 = 200;
@@ -39,7 +39,7 @@ pub struct Learned {
     frequency: FxHashMap<&'static str, u16>,
     /// The cost of a letter given up to two preceding ones; `^` begins a word and `$` ends it.
     letters: FxHashMap<&'static str, u16>,
-    /// The cost of each of the [`SIGNS`] after any two, with backing off applied.
+    /// The cost of each of the [`SYMBOLS`] after any two, with backing off applied.
     triples: Vec<u16>,
     /// What follows `abdul` in attested names.
     pub after_abdul: FxHashSet<&'static str>,
@@ -83,9 +83,9 @@ impl Learned {
             return self.by_any_letters(text);
         }
         let (mut before, mut last, mut cost) = (0, 0, 0);
-        for sign in text.bytes().map(|letter| usize::from(letter - b'a') + 1).chain([SIGNS.len() - 1]) {
-            cost += u32::from(self.triples[(before * SIGNS.len() + last) * SIGNS.len() + sign]);
-            (before, last) = (last, sign);
+        for symbol in text.bytes().map(|letter| usize::from(letter - b'a') + 1).chain([SYMBOLS.len() - 1]) {
+            cost += u32::from(self.triples[(before * SYMBOLS.len() + last) * SYMBOLS.len() + symbol]);
+            (before, last) = (last, symbol);
         }
         cost
     }
@@ -121,7 +121,7 @@ impl Learned {
 
 fn triples(letters: &FxHashMap<&'static str, u16>) -> Vec<u16> {
     let cost = |at: usize| {
-        let run = [at / SIGNS.len() / SIGNS.len(), at / SIGNS.len(), at].map(|sign| SIGNS[sign % SIGNS.len()]);
+        let run = [at / SYMBOLS.len() / SYMBOLS.len(), at / SYMBOLS.len(), at].map(|symbol| SYMBOLS[symbol % SYMBOLS.len()]);
         // A word's first letter has only `^` as its context.
         let run = &run[usize::from(run[1] == b'^')..];
         let known = (0..run.len()).find_map(|back| {
@@ -130,7 +130,7 @@ fn triples(letters: &FxHashMap<&'static str, u16>) -> Vec<u16> {
         });
         known.unwrap_or(UNKNOWN_LETTER) as u16
     };
-    (0..SIGNS.len().pow(3)).map(cost).collect()
+    (0..SYMBOLS.len().pow(3)).map(cost).collect()
 }
 
 /// The rows of one script, which are contiguous. Scanning all rows for each script would slow a node's startup.

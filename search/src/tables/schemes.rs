@@ -34,21 +34,21 @@ struct Rule {
 
 impl Rule {
     fn read(scheme: usize, text: &'static str) -> Option<Self> {
-        let (place, instead) = text.split_once('>')?;
-        let before = match place.as_bytes().last()? {
+        let (pattern, instead) = text.split_once('>')?;
+        let before = match pattern.as_bytes().last()? {
             b'_' => Before::Vowel,
             b'$' => Before::End,
             _ => Before::Anything,
         };
-        let written = Some(place.trim_matches(['^', '_', '$']).as_bytes()).filter(|written| !written.is_empty())?;
+        let written = Some(pattern.trim_matches(['^', '_', '$']).as_bytes()).filter(|written| !written.is_empty())?;
         let (instead, choices) = (instead.as_bytes(), instead.split('|').count());
-        Some(Self { scheme, written, begins: place.starts_with('^'), before, instead, choices })
+        Some(Self { scheme, written, begins: pattern.starts_with('^'), before, instead, choices })
     }
 
     fn fits(&self, word: &[u8], at: usize) -> bool {
-        let Some((own, rest)) = word[at..].split_at_checked(self.written.len()) else { return false };
+        let Some((letters, rest)) = word[at..].split_at_checked(self.written.len()) else { return false };
         (at == 0 || !self.begins)
-            && equal_bytes(own, self.written)
+            && equal_bytes(letters, self.written)
             && match self.before {
                 Before::Anything => true,
                 Before::Vowel => rest.first().is_some_and(|next| skeleton::vowel(*next)),

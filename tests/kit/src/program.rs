@@ -12,9 +12,9 @@ const TAIL_CHARS: usize = 4_000;
 
 /// A binary of the workspace, from the profile that the calling test was built in. Panics if it is missing.
 pub fn binary(name: &str) -> PathBuf {
-    let own = std::env::current_exe().expect("own program");
+    let test_binary = std::env::current_exe().expect("own program");
     // target/debug/deps/it-0123 -> target/debug
-    let path = own.parent().and_then(Path::parent).expect("a target directory").join(name);
+    let path = test_binary.parent().and_then(Path::parent).expect("a target directory").join(name);
     assert!(path.is_file(), "{} is missing: run `cargo build` with the flags of this test first", path.display());
     path
 }

@@ -213,7 +213,7 @@ fn owner(request: &Request) -> (u32, u32) {
     (request.uid(), request.gid())
 }
 
-fn place(at: u64) -> Result<usize, Errno> {
+fn to_offset(at: u64) -> Result<usize, Errno> {
     usize::try_from(at).map_err(|_| Errno::EFBIG)
 }
 
@@ -271,7 +271,7 @@ impl Filesystem for Served {
     ) {
         let set = self.change(|tree| {
             if let Some(size) = size {
-                tree.set_len(number.0, place(size)?)?;
+                tree.set_len(number.0, to_offset(size)?)?;
             }
             let inode = tree.inode_mut(number.0)?;
             inode.permissions = mode.map_or(inode.permissions, permissions);
@@ -357,7 +357,7 @@ impl Filesystem for Served {
         reply: ReplyData,
     ) {
         let state = self.state();
-        match place(at).and_then(|at| Ok(state.tree.content(file.0)?.read(at, size as usize))) {
+        match to_offset(at).and_then(|at| Ok(state.tree.content(file.0)?.read(at, size as usize))) {
             Ok(bytes) => reply.data(bytes),
             Err(error) => reply.error(error),
         }
@@ -375,7 +375,7 @@ impl Filesystem for Served {
         _owner: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        match self.change(|tree| tree.write(file.0, place(at)?, bytes)) {
+        match self.change(|tree| tree.write(file.0, to_offset(at)?, bytes)) {
             Ok(()) => reply.written(bytes.len() as u32),
             Err(error) => reply.error(error),
         }
@@ -395,7 +395,7 @@ impl Filesystem for Served {
             // This only reserves space, and changes nothing readable.
             libc::FALLOC_FL_KEEP_SIZE => Ok(()),
             0 => self.change(|tree| {
-                let end = place(at.saturating_add(length))?;
+                let end = to_offset(at.saturating_add(length))?;
                 if tree.content(file.0)?.len() < end { tree.set_len(file.0, end) } else { Ok(()) }
             }),
             _ => Err(Errno::EOPNOTSUPP),

@@ -33,9 +33,9 @@ impl IllMachine {
 
     /// Removes all injected faults.
     pub fn clear_faults(&self) {
-        for ailment in ["hangs", "meminfo"] {
+        for fault in ["hangs", "meminfo"] {
             // Not every fault was necessarily injected.
-            let _ = std::fs::remove_file(self.0.path().join(ailment));
+            let _ = std::fs::remove_file(self.0.path().join(fault));
         }
     }
 }

@@ -13,9 +13,9 @@ const SOON: Duration = Duration::from_secs(20);
 
 /// A user who queries one node only, for a given purpose.
 fn at_node(playground: &Playground, user: &str, node: u64, purpose: &str) -> Cli {
-    let own = Context::read(&playground.path(&format!("data/context-{user}.json")));
-    let own = own.with(&format!("{user}-{purpose}-{node}"), "endpoints", Value::from(vec![playground.node(node).grpc]));
-    Cli::with_context(&own.with(&format!("{user}-{purpose}-{node}"), "purpose", json!(purpose)).path)
+    let context = Context::read(&playground.path(&format!("data/context-{user}.json")));
+    let context = context.with(&format!("{user}-{purpose}-{node}"), "endpoints", Value::from(vec![playground.node(node).grpc]));
+    Cli::with_context(&context.with(&format!("{user}-{purpose}-{node}"), "purpose", json!(purpose)).path)
 }
 
 fn created(cli: &Cli, arguments: &[&str]) -> String {
@@ -39,10 +39,10 @@ fn r15_r18_one_query_gives_two_users_different_answers_and_the_lane_gets_the_act
         answer["hits"].as_array().unwrap().iter().map(|hit| hit["id"].as_str().unwrap().to_string()).collect()
     };
     // In a subject query, each user sees only their visible records, with no hint that there are more.
-    let own = ids(at_node(&playground, "supervisor", 1, "secondary").json(&query));
-    assert_eq!(own, [id.clone(), shared.clone()]);
-    let others = ids(at_node(&playground, "officer", 2, "secondary").json(&query));
-    assert_eq!(others, [shared]);
+    let supervisor_ids = ids(at_node(&playground, "supervisor", 1, "secondary").json(&query));
+    assert_eq!(supervisor_ids, [id.clone(), shared.clone()]);
+    let officer_ids = ids(at_node(&playground, "officer", 2, "secondary").json(&query));
+    assert_eq!(officer_ids, [shared]);
     // A lane sees only the action and the subject's identity.
     let lane = at_node(&playground, "officer", 3, "primary").json(&query);
     let hit = lane["hits"].as_array().unwrap().iter().find(|hit| hit["id"] == id.as_str()).expect("on primary").clone();
@@ -53,8 +53,8 @@ fn r15_r18_one_query_gives_two_users_different_answers_and_the_lane_gets_the_act
     let officer = playground.cli_as("officer");
     let hidden = officer.run(&["lookout", "get", &id]);
     let missing = id.replace(&id[..8], "00000000");
-    let told = officer.run(&["lookout", "get", &missing]);
-    assert_eq!((hidden.code, &hidden.stderr, hidden.stdout.as_str()), (Some(3), &told.stderr, ""));
+    let not_found = officer.run(&["lookout", "get", &missing]);
+    assert_eq!((hidden.code, &hidden.stderr, hidden.stdout.as_str()), (Some(3), &not_found.stderr, ""));
     supervisor.run(&["lookout", "get", &id]).ok();
     let refused = events_with(&playground, "no-record-available");
     let text = |id: &str| {
@@ -161,31 +161,31 @@ fn t10_a_stolen_handle_fails_with_another_certificate_and_after_its_session_ends
     // Once an authorised user ends it, no node accepts it.
     playground.cli_as("auditor").run(&["session", "end", "officer"]).ok();
     for node in 1..=3 {
-        let own = playground.context().with("kept", "acknowledges", json!(null));
-        let own = own.with("kept", "identities", json!([]));
-        let own = own.with("kept", "endpoints", json!([playground.node(node).grpc]));
+        let node_context = playground.context().with("kept", "acknowledges", json!(null));
+        let node_context = node_context.with("kept", "identities", json!([]));
+        let node_context = node_context.with("kept", "endpoints", json!([playground.node(node).grpc]));
         std::fs::write(file("officer"), &stolen).unwrap();
-        Cli::with_context(&own.path).run(&["screen", "--name", "Nobody"]).fails(7, &["session-needed"]);
+        Cli::with_context(&node_context.path).run(&["screen", "--name", "Nobody"]).fails(7, &["session-needed"]);
     }
 }
 
 #[test]
 fn r23_t13_a_suspension_applies_on_every_node_and_takes_two_people_to_lift() {
     let playground = Playground::start();
-    let ask = |node| at_node(&playground, "officer", node, "primary").run(&["screen", "--name", "Nobody Inparticular"]);
-    (1..=3).for_each(|node| drop(ask(node).ok()));
+    let screen_at = |node| at_node(&playground, "officer", node, "primary").run(&["screen", "--name", "Nobody Inparticular"]);
+    (1..=3).for_each(|node| drop(screen_at(node).ok()));
     playground.cli_as("control-officer").run(&["suspend", "officer", "--cause", "sco"]).ok();
     let suspended = Instant::now();
     for node in 1..=3 {
-        wait_for("a suspended officer is refused", SOON, || (ask(node).code == Some(7)).then_some(()));
+        wait_for("a suspended officer is refused", SOON, || (screen_at(node).code == Some(7)).then_some(()));
     }
     portcullis_tests::measured("suspension", suspended.elapsed());
-    ask(1).fails(7, &["R23 SUSPEND"]);
+    screen_at(1).fails(7, &["R23 SUSPEND"]);
     playground.cli_as("control-officer").run(&["user", "reinstate", "officer"]).ok();
-    ask(2).fails(7, &["R23 SUSPEND"]);
+    screen_at(2).fails(7, &["R23 SUSPEND"]);
     playground.cli_as("supervisor").run(&["user", "reinstate", "officer"]).ok();
     for node in 1..=3 {
-        wait_for("a reinstated officer is answered", SOON, || (ask(node).code == Some(0)).then_some(()));
+        wait_for("a reinstated officer is answered", SOON, || (screen_at(node).code == Some(0)).then_some(()));
     }
 }
 
@@ -196,8 +196,8 @@ fn r23_repeated_forbidden_requests_on_any_nodes_suspend_the_account() {
         let ran = at_node(&playground, "privacy-officer", node, "primary").run(&["screen", "--name", "Somebody"]);
         ran.fails(7, &["R11 FUNC"]);
     }
-    let own = playground.cli_as("privacy-officer");
-    wait_for("the third attempt suspends", SOON, || own.run(&["whoami"]).stderr.contains("SUSPEND").then_some(()));
+    let privacy_officer = playground.cli_as("privacy-officer");
+    wait_for("the third attempt suspends", SOON, || privacy_officer.run(&["whoami"]).stderr.contains("SUSPEND").then_some(()));
     let account = playground.cli_as("supervisor").json(&["user", "show", "privacy-officer"]);
     assert_eq!(account["state"], "suspended", "{account}");
     wait_for("it is in the user's activity report", SOON, || {

@@ -50,7 +50,7 @@ async fn flood(client: Client, over: Arc<AtomicBool>) -> Flooded {
     flooded
 }
 
-async fn asks(client: &Client, receipts: &mut BTreeSet<String>) {
+async fn send_queries(client: &Client, receipts: &mut BTreeSet<String>) {
     for _ in 0..QUERY_COUNT {
         let answer = tokio::time::timeout(ANSWERED, client.screen(query_named("Somebody Else", "local"))).await;
         let answer = answer.expect("in time").expect("a user within the rate limit is answered");
@@ -66,7 +66,7 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
     let supervisor = Context::read(&playground.path("data/context-supervisor.json"));
     let other = client_as("supervisor", "primary", supervisor.endpoints(), supervisor.files(), ANSWERED);
     let mut receipts = BTreeSet::new();
-    asks(&other, &mut receipts).await;
+    send_queries(&other, &mut receipts).await;
 
     let over = Arc::new(AtomicBool::new(false));
     let began = Instant::now();
@@ -77,13 +77,13 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
             tokio::spawn(flood(client, over.clone()))
         })
         .collect();
-    asks(&other, &mut receipts).await;
+    send_queries(&other, &mut receipts).await;
     let suspend = || playground.cli_as("control-officer").run(&["suspend", "officer", "--cause", "sco"]).ok();
     tokio::task::block_in_place(suspend);
     let suspended = Instant::now();
     // The flood continues and must now be refused, while a user within the rate limit is still answered.
     tokio::time::timeout(2 * REVOKED, std::future::pending::<()>()).await.unwrap_err();
-    asks(&other, &mut receipts).await;
+    send_queries(&other, &mut receipts).await;
     over.store(true, Ordering::Relaxed);
     let (mut answered, mut failed) = (0, BTreeMap::<String, u64>::new());
     for flooded in flooding {
@@ -163,9 +163,9 @@ async fn t07_r23_a_stopping_node_first_writes_its_pending_refusals_and_denials()
 
     let summed_up = tokio::task::block_in_place(|| {
         let events = playground.cli_as("auditor").run(&["audit", "tail", "--limit", "1000"]).ok().lines();
-        let own = events.into_iter().filter(|event| event["kind"] == "excess" && event["user"] == "officer");
+        let summaries = events.into_iter().filter(|event| event["kind"] == "excess" && event["user"] == "officer");
         let count = |text: &str| text.split(' ').next().and_then(|count| count.parse::<u64>().ok());
-        own.filter_map(|event| count(event["text"].as_str()?)).sum::<u64>()
+        summaries.filter_map(|event| count(event["text"].as_str()?)).sum::<u64>()
     });
     assert_eq!(summed_up, refused, "refusals that an event sums up");
     let account = || playground.cli_as("supervisor").json(&["user", "show", "privacy-officer"]);

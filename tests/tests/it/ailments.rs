@@ -17,7 +17,7 @@ fn with_one_disk_nearly_full_lists_are_refused_and_lanes_and_lookouts_go_on() {
     let node_program = Some(program_with_flags(dir.path(), &flags));
     let playground = Playground::start_with(PlaygroundOptions { node_program, ..PlaygroundOptions::default() });
     let (cli, list) = (playground.cli(), list(&playground, "20"));
-    let ailments = |of_third: serde_json::Value| {
+    let wait_for_conditions = |of_third: serde_json::Value| {
         wait_for("node 3 is reported as degraded, and leads no group", Duration::from_secs(60), || {
             let status = playground.cli_of(1).json(&["cluster", "status"]);
             let leads =
@@ -25,7 +25,7 @@ fn with_one_disk_nearly_full_lists_are_refused_and_lanes_and_lookouts_go_on() {
             (status["nodes"][2]["ailments"] == of_third && !(leads && of_third != json!([]))).then_some(())
         });
     };
-    ailments(json!(["disk-full"]));
+    wait_for_conditions(json!(["disk-full"]));
     let import = || cli.run(&["import", "--format", "csv", "--source", "wanted", &list]);
     import().fails(7, &["the disk of node 3 is nearly full"]);
     let id = create(&cli, "Ottilie Vandermolen", &[]);
@@ -42,6 +42,6 @@ fn with_one_disk_nearly_full_lists_are_refused_and_lanes_and_lookouts_go_on() {
     playground.kill(3);
     playground.restart(3);
     playground.wait_ready(3);
-    ailments(json!([]));
+    wait_for_conditions(json!([]));
     assert!(import().ok().json()["created"].as_u64() > Some(0));
 }

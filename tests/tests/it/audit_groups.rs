@@ -71,9 +71,9 @@ async fn a_region_gets_its_log_under_load_and_readers_see_both_logs_as_one() {
         inspected.push(inspect(&playground.cli_of(node), &["--name", name]));
         viewed.push(playground.cli_of(node).json(&["lookout", "get", &id])["audit"].clone());
     }
-    let kept: Vec<Value> = inspected.iter().map(|answer| answer["audit"].clone()).collect();
+    let audit_refs: Vec<Value> = inspected.iter().map(|answer| answer["audit"].clone()).collect();
     let logs = ["audit-0", "audit-1", "audit-1", "audit-0", "audit-1"];
-    assert_eq!(kept.iter().map(log_of).collect::<Vec<_>>(), logs);
+    assert_eq!(audit_refs.iter().map(log_of).collect::<Vec<_>>(), logs);
 
     // The history of queries, page by page and newest first.
     let (mut paged, mut token) = (Vec::new(), String::new());
@@ -102,8 +102,8 @@ async fn a_region_gets_its_log_under_load_and_readers_see_both_logs_as_one() {
         (message.from, message.from_added) = (Some(next), page.next_added);
     }
     assert_eq!(entered, each(&viewed, "receipt"));
-    let of_before = client.list_disclosures(v1::ListDisclosuresRequest { from_added: Vec::new(), ..message }).await;
-    assert!(of_before.unwrap_err().to_string().contains("several audit groups"));
+    let without_group_cursors = client.list_disclosures(v1::ListDisclosuresRequest { from_added: Vec::new(), ..message }).await;
+    assert!(without_group_cursors.unwrap_err().to_string().contains("several audit groups"));
 
     // The `fishing` rule is set to flag queries for four subjects. Neither log alone has that many, so the one finding
     // shows that both logs are read together.
@@ -119,13 +119,13 @@ async fn a_region_gets_its_log_under_load_and_readers_see_both_logs_as_one() {
     let events = auditor.run(&["audit", "search", "--kind", "inspect"]).ok().lines();
     assert_eq!(
         (each(&events, "receipt"), events.iter().map(log_of).collect()),
-        (each(&kept, "receipt"), logs.to_vec())
+        (each(&audit_refs, "receipt"), logs.to_vec())
     );
     assert_eq!(auditor.json(&["audit", "activity", "officer"])["kinds"]["inspect"], 5);
     let newest = auditor.run(&["audit", "tail", "--limit", "1000"]).ok().lines();
     assert!(each(&newest, "recorded_at").is_sorted());
-    assert!(each(&kept, "receipt").iter().all(|receipt| each(&newest, "receipt").contains(receipt)));
-    let (receipt, out) = (text(&kept[1], "receipt"), playground.text_path("out"));
+    assert!(each(&audit_refs, "receipt").iter().all(|receipt| each(&newest, "receipt").contains(receipt)));
+    let (receipt, out) = (text(&audit_refs[1], "receipt"), playground.text_path("out"));
     assert_eq!(auditor.json(&["audit", "tail", "--receipt", receipt]), events[1]);
     assert_eq!(auditor.json(&["audit", "shown", "--receipt", receipt])["compared"], "same");
     let verified = auditor.run(&["audit", "verify"]).ok().lines();

@@ -52,14 +52,14 @@ fn queries_answers_refusals_and_changes_are_logged_with_caller_and_content() {
 
     cli.run(&["lookout", "remove", id, "--expected-version", "9"]).fails(7, &["stale-version"]);
     cli.run(&["lookout", "get", &"1".repeat(32)]).fails(3, &[]);
-    let stands = |kind: &str, verdict: &str, code: Value| {
+    let is_logged = |kind: &str, verdict: &str, code: Value| {
         let events = cli.run(&["audit", "tail", "--limit", "50"]).ok().lines();
         events.iter().any(|event| event["kind"] == kind && event["verdict"] == verdict && event["code"] == code)
     };
-    assert!(stands("record-view", "refused", json!("no-record-available")));
+    assert!(is_logged("record-view", "refused", json!("no-record-available")));
     // The event of a change reaches the audit log asynchronously, through its records group's outbox.
     wait_for("the change and its refusal are events", Duration::from_secs(5), || {
-        (stands("create", "changed", Value::Null) && stands("remove", "refused", json!("stale-version"))).then_some(())
+        (is_logged("create", "changed", Value::Null) && is_logged("remove", "refused", json!("stale-version"))).then_some(())
     });
 }
 
@@ -82,20 +82,20 @@ fn a_refusal_names_what_was_asked_for() {
         lookout: Some(wanted("Isolde Brandywine", "")),
         ..Default::default()
     };
-    let there = cli.json(&["screen", "--document", "Z7", "--freshness", "linearizable"])["hits"][0]["id"].clone();
-    let there = there.as_str().unwrap();
+    let existing_id = cli.json(&["screen", "--document", "Z7", "--freshness", "linearizable"])["hits"][0]["id"].clone();
+    let existing_id = existing_id.as_str().unwrap();
     runtime.block_on(client.update_lookout(update(&missing))).unwrap_err();
     runtime.block_on(client.update_lookout(update(malformed))).unwrap_err();
-    runtime.block_on(client.update_lookout(update(there))).unwrap_err();
-    cli.run(&["lookout", "remove", there, "--expected-version", "8"]).fails(7, &["stale-version"]);
+    runtime.block_on(client.update_lookout(update(existing_id))).unwrap_err();
+    cli.run(&["lookout", "remove", existing_id, "--expected-version", "8"]).fails(7, &["stale-version"]);
 
     for (kind, id, code) in [
         ("record-view", missing.as_str(), "no-record-available"),
         ("record-view", malformed, "invalid"),
         ("update", missing.as_str(), "no-record-available"),
         ("update", malformed, "invalid"),
-        ("update", there, "stale-version"),
-        ("remove", there, "stale-version"),
+        ("update", existing_id, "stale-version"),
+        ("remove", existing_id, "stale-version"),
     ] {
         let what = format!("the refused {kind} of {id} is an event with its id and {code}");
         // A refusal by a records group reaches the audit log asynchronously, through that group's outbox.
@@ -208,8 +208,8 @@ fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
     let mut playground = filled();
     let cli = playground.cli();
     let [context, out, node] = ["data/context.json", "export", "data/node-1"].map(|name| playground.text_path(name));
-    let kept = format!("{context}.receipts");
-    let receipts = std::fs::read_to_string(&kept).unwrap().lines().count();
+    let receipts_file = format!("{context}.receipts");
+    let receipts = std::fs::read_to_string(&receipts_file).unwrap().lines().count();
     assert!(receipts >= 10, "{receipts}");
     let holds = |checked: &Value| {
         assert_eq!(
@@ -226,7 +226,7 @@ fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
 
     // The receipt of an old answer that is not in the log.
     let (time, receipt) = ("1999-12-31T12:00:00Z", "0a".repeat(32));
-    let mut file = std::fs::OpenOptions::new().append(true).open(&kept).unwrap();
+    let mut file = std::fs::OpenOptions::new().append(true).open(&receipts_file).unwrap();
     writeln!(file, "{}", json!({ "time": time, "call": "Screening.Screen", "receipt": receipt })).unwrap();
     let misses = |place: &[&str]| {
         let arguments = [&["audit", "verify", "--receipts"][..], place].concat();

@@ -196,8 +196,8 @@ fn the_store_of_an_earlier_restore_from_the_same_plan_stops_only_its_own_node() 
     are_ready(&first);
     // The backup store records an incarnation (the identity and age of the data directory) for each node. Its first
     // `INCARNATION` file may not cover the other nodes yet, so wait for a later one.
-    let deposit = || std::fs::read(playground.path("store/INCARNATION")).ok();
-    wait_for("the store has incarnations", SOON, deposit);
+    let read_incarnations = || std::fs::read(playground.path("store/INCARNATION")).ok();
+    wait_for("the store has incarnations", SOON, read_incarnations);
     std::thread::sleep(Duration::from_secs(3));
     drop(first);
 
@@ -264,24 +264,24 @@ fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old
     let cli = playground.cli();
     import(&playground, "300");
     let request = model::base::ids::RequestId::new(SystemClock.now(), [7; 16]).to_string();
-    let once = ["--document", "P7654321", "--request-id", &request];
-    let (sought, friend) = (create(&cli, LISTED_NAME, &once), create(&cli, "Casimir Thwaite", &[]));
+    let fixed_request_flags = ["--document", "P7654321", "--request-id", &request];
+    let (lookout_id, friend) = (create(&cli, LISTED_NAME, &fixed_request_flags), create(&cli, "Casimir Thwaite", &[]));
     assert!(cli.json(&["backup", "now"])["nodes"].as_array().unwrap().iter().all(|node| node["newest"].is_string()));
     // The next changes are not in the backed-up state, only in the log entries that are backed up after it.
-    cli.json(&["link", "add", &sought, &friend, "--kind", "associate", "--evidence", "seen together"]);
+    cli.json(&["link", "add", &lookout_id, &friend, "--kind", "associate", "--evidence", "seen together"]);
     playground.kill(1);
     let later = create(&cli, "Persis Almqvist", &[]);
     playground.restart(1);
     playground.wait_ready(1);
     let known = |cli: &Cli| {
-        let ask =
+        let screen =
             |query: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], query].concat())["hits"].clone();
-        let links = cli.json(&["link", "show", &sought])["nodes"].clone();
-        (listed(cli), ask(&["--name", "Otilie Vandermolen"]), ask(&["--document", "P7654321"]), links)
+        let links = cli.json(&["link", "show", &lookout_id])["nodes"].clone();
+        (listed(cli), screen(&["--name", "Otilie Vandermolen"]), screen(&["--document", "P7654321"]), links)
     };
     let before = known(&cli);
     let receipt = cli.json(&["screen", "--name", LISTED_NAME])["audit"]["receipt"].as_str().unwrap().to_string();
-    assert!(before.0.contains(&later) && before.1[0]["id"] == sought && before.3.as_array().unwrap().len() == 2);
+    assert!(before.0.contains(&later) && before.1[0]["id"] == lookout_id && before.3.as_array().unwrap().len() == 2);
     wait_for_backup(&playground);
     (1..=2).for_each(|node| playground.kill(node));
 
@@ -308,7 +308,7 @@ fn t14_a_cluster_is_restored_with_two_signatures_and_is_not_mistaken_for_the_old
     fails(restore.apply(11), 2, "is not empty");
 
     assert_eq!(known(&restored), before);
-    assert_eq!(create(&restored, LISTED_NAME, &once), sought, "a request that is sent again is remembered");
+    assert_eq!(create(&restored, LISTED_NAME, &fixed_request_flags), lookout_id, "a request that is sent again is remembered");
     assert_eq!(restored.json(&["audit", "shown", "--receipt", &receipt])["compared"], "same");
     let events = restored.run(&["audit", "search", "--kind", "restore"]).ok().lines();
     assert_eq!(events.iter().map(|event| event["user"].clone()).collect::<Vec<_>>(), ["administrator", "auditor"]);
@@ -492,8 +492,8 @@ fn backups_continue_without_a_lost_regions_audit_group_which_is_restored_from_an
     wait_for("node 1 reports that audit-1 is behind", SOON, || cli.json(&["query", "list"]).get("behind").cloned());
     let later = create(&cli, LISTED_NAME, &[]);
     let time = |response: &Value| UnixMillis::read("time", response["complete_until"].as_str().unwrap()).unwrap();
-    let kept = &cli.json(&["backup", "now"])["nodes"][0];
-    assert!(time(kept) < UnixMillis::read("begun", kept["begun"].as_str().unwrap()).unwrap(), "{kept}");
+    let backup_status = &cli.json(&["backup", "now"])["nodes"][0];
+    assert!(time(backup_status) < UnixMillis::read("begun", backup_status["begun"].as_str().unwrap()).unwrap(), "{backup_status}");
     (1..=3).for_each(|node| playground.kill(node));
 
     let restore =

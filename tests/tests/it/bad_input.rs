@@ -62,9 +62,9 @@ fn a_list_that_cannot_be_read_or_breaks_off_takes_nothing_away() {
     fixture.import("csv", missing.parent().unwrap()).fails(1, &["is a directory, expected a file"]);
     fixture.import("ofac-sdn", missing.parent().unwrap()).fails(1, &["sdn.csv: No such file"]);
 
-    let open = fixture.write("open.csv", b"ref,name,dob\nG1,Somebody New,1970\nG2,\"Never clos,1970\n");
+    let unclosed_quote = fixture.write("open.csv", b"ref,name,dob\nG1,Somebody New,1970\nG2,\"Never clos,1970\n");
     fixture
-        .import("csv", &open)
+        .import("csv", &unclosed_quote)
         .fails(1, &["open.csv: cut short at row 3", "fetch the file again", "nothing was removed"]);
     let half = fixture.write("half.csv", b"ref,name,dob\nG1,Somebody New,1970\nG2,Hal");
     fixture.import("csv", &half).fails(1, &["half.csv: cut short at row 3", "nothing was removed"]);
@@ -148,7 +148,7 @@ fn bad_rows_are_named_with_row_column_and_reason_and_the_rest_goes_in() {
     let ran = fixture.import("csv", &fixture.playground.path("rows.csv")).ok();
     let summary = ran.json();
     assert_eq!((&summary["read"], &summary["created"], &summary["removed"]), (&json!(6), &json!(2), &json!(0)));
-    let named = |at: usize| -> (u64, String, String) {
+    let rejection_at = |at: usize| -> (u64, String, String) {
         let rejection = &summary["rejections"][at];
         let text = |field: &str| rejection[field].as_str().unwrap_or_default().to_string();
         (rejection["row"].as_u64().unwrap(), text("column"), text("reason"))
@@ -159,7 +159,7 @@ fn bad_rows_are_named_with_row_column_and_reason_and_the_rest_goes_in() {
         (2, 5, "dob", "month 13"),
         (3, 6, "name", ""),
     ] {
-        let (named_row, named_column, named_reason) = named(at);
+        let (named_row, named_column, named_reason) = rejection_at(at);
         assert_eq!((named_row, named_column.as_str()), (row, column), "{summary}");
         assert!(named_reason.contains(reason), "{named_reason}");
     }

@@ -163,33 +163,33 @@ fn a_directory_serves_its_own_node_cluster_and_key_only() {
     playground.stop();
     let copy = playground.path("copy");
     copy_dir(&playground.node_dir(1), &copy);
-    let own = || Start::of(&playground, 1, &copy);
+    let valid_start = || Start::of(&playground, 1, &copy);
 
-    Start { node: 2, ..own() }.fails(
+    Start { node: 2, ..valid_start() }.fails(
         &playground,
         4,
         &["belongs to node 1, this is node 2", "give it its own --data-dir"],
     );
     let cluster = "0123456789abcdef0123456789abcdef".to_string();
-    Start { cluster, ..own() }.fails(&playground, 4, &["belongs to cluster", "give it its own --data-dir"]);
+    Start { cluster, ..valid_start() }.fails(&playground, 4, &["belongs to cluster", "give it its own --data-dir"]);
 
     let key = playground.path("other.key");
     let other_key = key.to_string_lossy().into_owned();
     std::fs::write(&key, "ab".repeat(32)).unwrap();
-    Start { key_file: other_key.clone(), ..own() }.fails(
+    Start { key_file: other_key.clone(), ..valid_start() }.fails(
         &playground,
         4,
         &["the key file is not the one", "nothing was changed"],
     );
     std::fs::write(&key, "not a key").unwrap();
-    Start { key_file: other_key.clone(), ..own() }.fails(&playground, 2, &["other.key", "64 hexadecimal digits"]);
+    Start { key_file: other_key.clone(), ..valid_start() }.fails(&playground, 2, &["other.key", "64 hexadecimal digits"]);
     std::fs::remove_file(&key).unwrap();
-    Start { key_file: other_key, ..own() }.fails(&playground, 2, &["other.key", "No such file"]);
+    Start { key_file: other_key, ..valid_start() }.fails(&playground, 2, &["other.key", "No such file"]);
 
     let members = "2=127.0.0.1:1,3=127.0.0.1:2".to_string();
-    Start { members, ..own() }.fails(&playground, 2, &["--initial-members", "must include node 1"]);
+    Start { members, ..valid_start() }.fails(&playground, 2, &["--initial-members", "must include node 1"]);
     let members = "1=nowhere".to_string();
-    Start { members, ..own() }.fails(&playground, 2, &["--initial-members", "`nowhere` is not HOST:PORT"]);
+    Start { members, ..valid_start() }.fails(&playground, 2, &["--initial-members", "`nowhere` is not HOST:PORT"]);
     playground.start_again();
     serves(&playground);
 }
@@ -204,17 +204,17 @@ fn a_directory_in_use_and_a_port_in_use_are_reported() {
     let fresh = playground.path("fresh");
     let listen = playground.node(2).grpc;
     let members = format!("1={listen}");
-    let taken = format!("cannot listen on {listen}");
-    Start { listen, members, ..Start::of(&playground, 1, &fresh) }.fails(&playground, 1, &[&taken, "in use"]);
+    let expected_message = format!("cannot listen on {listen}");
+    Start { listen, members, ..Start::of(&playground, 1, &fresh) }.fails(&playground, 1, &[&expected_message, "in use"]);
     let http = playground.node(2).http;
-    let taken = http.clone();
-    Start { http, ..Start::of(&playground, 1, &fresh) }.fails(&playground, 1, &[&taken, "in use"]);
+    let expected_message = http.clone();
+    Start { http, ..Start::of(&playground, 1, &fresh) }.fails(&playground, 1, &[&expected_message, "in use"]);
     serves(&playground);
 
     // If a stopped node's port is taken, the others still serve, and the playground reports why that node exited.
     let node = playground.node(3);
     playground.kill(3);
-    let thief = TcpListener::bind(&node.grpc).unwrap();
+    let port_blocker = TcpListener::bind(&node.grpc).unwrap();
     playground.restart(3);
     wait_for("the playground says why node 3 ended", ENDS_WITHIN, || {
         let output = playground.output();
@@ -222,7 +222,7 @@ fn a_directory_in_use_and_a_port_in_use_are_reported() {
             .then_some(())
     });
     assert_eq!(playground.cli().json(&["cluster", "status"])["groups"].as_array().unwrap().len(), 4);
-    drop(thief);
+    drop(port_blocker);
     playground.restart(3);
     playground.wait_ready(3);
     serves(&playground);

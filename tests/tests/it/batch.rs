@@ -22,7 +22,7 @@ fn a_batch_interrupted_in_mid_line_resumes_and_gives_the_same_report() {
     cli.json(&["import", "--format", "csv", "--source", "synthetic", &lists.file("list.csv")]);
     // A batch may use any node, and reads its local replicas.
     playground.caught_up();
-    let (whole, cut) = (playground.path("whole.ndjson"), playground.path("cut.ndjson"));
+    let (whole, truncated) = (playground.path("whole.ndjson"), playground.path("cut.ndjson"));
     let run = |out: &Path| {
         let (input, out) = (lists.file("travellers.csv"), out.to_string_lossy().into_owned());
         cli.json(&["batch", "--in", &input, "--out", &out, "--concurrency", "16"])
@@ -39,10 +39,10 @@ fn a_batch_interrupted_in_mid_line_resumes_and_gives_the_same_report() {
     let bytes = std::fs::read(&whole).unwrap();
     let complete = |upto: usize| bytes[..upto].iter().filter(|byte| **byte == b'\n').count() as u64;
     for upto in [0, 5, bytes.len() / 2, bytes.len() - 1, bytes.len()] {
-        std::fs::write(&cut, &bytes[..upto]).unwrap();
-        let summary = run(&cut);
+        std::fs::write(&truncated, &bytes[..upto]).unwrap();
+        let summary = run(&truncated);
         assert_eq!((&summary["rows"], &summary["resumed"]), (&json!(200), &json!(complete(upto))), "cut at {upto}");
-        assert_eq!(answers(&cut), expected, "cut at {upto}");
+        assert_eq!(answers(&truncated), expected, "cut at {upto}");
     }
 }
 

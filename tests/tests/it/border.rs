@@ -24,8 +24,8 @@ fn every_listed_traveller_is_stopped_on_a_small_day() {
 
     let figures = cli.run(&["replay", &border]).ok().json();
     println!("{figures}");
-    for (field, of_manifest) in [("people", "travellers"), ("vehicles", "vehicles"), ("queries", "crossings")] {
-        assert_eq!(count(&figures, field), count(&manifest, of_manifest), "{field} of {figures}");
+    for (field, manifest_field) in [("people", "travellers"), ("vehicles", "vehicles"), ("queries", "crossings")] {
+        assert_eq!(count(&figures, field), count(&manifest, manifest_field), "{field} of {figures}");
     }
     assert_eq!(count(&figures, "true_hits") + count(&figures, "missed"), to_stop, "{figures}");
     assert!(figures["found_share"].as_f64().unwrap() >= 0.995 && count(&figures, "errors") == 0, "{figures}");
@@ -38,16 +38,16 @@ fn every_listed_traveller_is_stopped_on_a_small_day() {
         assert_eq!(again[field], figures[field], "{again}");
     }
 
-    let worked = cli.json(&["replay", &border, "--no-load", "--secondary"]);
-    let outcome = |field| count(&worked["secondary"], field);
-    assert!(outcome("opened") >= count(&worked, "referred") && outcome("closed") == outcome("opened"), "{worked}");
-    assert!(outcome("confirmed") > 0 && outcome("seizures") > 0, "{worked}");
+    let with_secondary = cli.json(&["replay", &border, "--no-load", "--secondary"]);
+    let outcome = |field| count(&with_secondary["secondary"], field);
+    assert!(outcome("opened") >= count(&with_secondary, "referred") && outcome("closed") == outcome("opened"), "{with_secondary}");
+    assert!(outcome("confirmed") > 0 && outcome("seizures") > 0, "{with_secondary}");
     let seizures = cli.json(&["seizure", "list", "--page-size", "100"]);
     assert_eq!(seizures["cases"].as_array().unwrap().len() as u64, outcome("seizures"));
     // The overrides recorded in secondary inspection remove false hits, but no true ones.
     let after = cli.json(&["replay", &border, "--no-load"]);
     assert_eq!(after["true_hits"], figures["true_hits"], "{after}");
-    assert_eq!(count(&after, "false_hits") < count(&worked, "false_hits"), outcome("overridden") > 0, "{after}");
+    assert_eq!(count(&after, "false_hits") < count(&with_secondary, "false_hits"), outcome("overridden") > 0, "{after}");
 }
 
 #[test]

@@ -23,10 +23,10 @@ fn put_budgets(playground: &Playground, budgets: Value) {
     // The other nodes learn of it within two seconds, or stop authorising requests.
     wait_for("every node has the budgets", SOON, || {
         let versions = (1..=3).map(|node| {
-            let own = json!([playground.node(node).grpc]);
-            let own =
-                Context::read(&playground.path("data/context-policy-officer.json")).with("node", "endpoints", own);
-            portcullis_tests::Cli::with_context(&own.path).json(&["policy", "budgets"])["version"].as_u64()
+            let endpoints = json!([playground.node(node).grpc]);
+            let node_context =
+                Context::read(&playground.path("data/context-policy-officer.json")).with("node", "endpoints", endpoints);
+            portcullis_tests::Cli::with_context(&node_context.path).json(&["policy", "budgets"])["version"].as_u64()
         });
         versions.min().flatten().filter(|version| *version > 0)
     });
@@ -119,13 +119,13 @@ async fn t02_bots_with_one_and_with_several_accounts_harvest_their_budget_throug
 
     // Further bots have their own quotas and share the agency's. An officer doing normal work is still answered.
     let officer = subject_query_client(&playground, "supervisor", 2);
-    let works = async {
+    let officer_queries = async {
         for name in &names[..3] {
             let query = v1::ScreenRequest { name: name.clone(), limit: 1, ..Default::default() };
             officer.screen(query).await.expect("an honest officer is answered");
         }
     };
-    let (harvested, ()) = tokio::join!(harvest_all(&playground, &bots[1..], &names), works);
+    let (harvested, ()) = tokio::join!(harvest_all(&playground, &bots[1..], &names), officer_queries);
     let (others, refused) = harvested;
     println!("three more saw {}, and were refused: {refused:?}", others.len());
     let all = seen.union(&others).count();

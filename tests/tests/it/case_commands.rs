@@ -98,7 +98,7 @@ fn a_party_is_listed_taken_and_signed_off_together() {
     let parties = desk.json("secondary parties")["parties"].take();
     assert_eq!(parties.as_array().unwrap().len(), 1, "{parties}");
     assert!(parties[0]["safety"].to_string().contains("armed-and-dangerous"), "{parties}");
-    let [ivan, mira] = [0, 1].map(|place| text(&parties[0]["members"][place]["number"]));
+    let [ivan, mira] = [0, 1].map(|index| text(&parties[0]["members"][index]["number"]));
 
     desk.run(&format!("secondary take {mira} --party")).ok();
     desk.run(&format!("secondary escalate {mira} --reason Unsure")).fails(2, &["0 hits"]);

@@ -20,7 +20,7 @@ fn context(playground: &Playground, name: &str, certificate: &Path) -> Context {
 }
 
 /// A command line that claims to be the officer and shows another certificate.
-fn showing(playground: &Playground, name: &str, certificate: &Path) -> Cli {
+fn cli_with_certificate(playground: &Playground, name: &str, certificate: &Path) -> Cli {
     Cli::with_context(&context(playground, name, certificate).path)
 }
 
@@ -38,7 +38,7 @@ fn another_authority_and_plain_text_are_refused_and_nothing_else_is_disturbed() 
     let cluster = playground.cli().json(&["cluster", "status"])["cluster_id"].as_str().unwrap().to_string();
     playground.cli().run(&["pki", "init", &other.to_string_lossy(), "--cluster", &cluster]).ok();
     issue(&playground, &other, &["user", "officer"]);
-    let stranger = showing(&playground, "stranger", &other.join("user-officer.pem"));
+    let stranger = cli_with_certificate(&playground, "stranger", &other.join("user-officer.pem"));
     stranger.run(&["cluster", "status"]).fails(4, &[]);
 
     let context = playground.context().with("plain", "identities", json!([])).with("plain", "tls", json!(null));
@@ -73,11 +73,11 @@ async fn a_revoked_user_is_cut_off_within_seconds_and_the_others_are_not() {
 #[ignore = "long: scripts/test --full"]
 fn the_certificate_identifies_the_caller_and_impersonation_is_audited() {
     let playground = Playground::start();
-    let supervisor = showing(&playground, "claims", &playground.path("data/pki/user-supervisor.pem"));
+    let supervisor = cli_with_certificate(&playground, "claims", &playground.path("data/pki/user-supervisor.pem"));
     supervisor
         .run(&["screen", "--name", "Aurelio Bancroft"])
         .fails(7, &["other-identity", "does not belong to officer"]);
-    let node = showing(&playground, "node", &playground.path("data/pki/node-2.pem"));
+    let node = cli_with_certificate(&playground, "node", &playground.path("data/pki/node-2.pem"));
     node.run(&["screen", "--name", "Aurelio Bancroft"]).fails(7, &["not-a-user"]);
     let rows = playground.path("rows.csv");
     std::fs::write(&rows, "name\nAurelio Bancroft\n").unwrap();

@@ -20,10 +20,10 @@ fn state(playground: &Playground, user: &str) -> Value {
 
 /// Asks every node for its status twice, as one run of the previous release's `portcullis doctor` does.
 fn query_every_node(playground: &Playground, user: &str) {
-    let own = Context::read(&playground.path(&format!("data/context-{user}.json")));
+    let user_context = Context::read(&playground.path(&format!("data/context-{user}.json")));
     tokio::runtime::Runtime::new().unwrap().block_on(async {
-        for endpoint in own.endpoints() {
-            let node = client_as(user, "administration", vec![endpoint], own.files(), SOON);
+        for endpoint in user_context.endpoints() {
+            let node = client_as(user, "administration", vec![endpoint], user_context.files(), SOON);
             for _ in 0..2 {
                 let refusal = node.status().await.unwrap_err();
                 assert!(["FUNC", "SUSPEND"].contains(&refusal.code.as_str()), "{refusal}");

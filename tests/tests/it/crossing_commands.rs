@@ -17,7 +17,7 @@ fn the_lane_asks_for_a_class_and_a_reason_and_a_crossing_is_corrected() {
     let recorded: Vec<&Value> = lines.iter().filter(|line| line.get("request_id").is_some()).collect();
     assert_eq!((recorded.len(), &recorded[0]["cases"][0]["traveller"]), (2, &json!(1)), "{lines:?}");
     let class = |id: &Value| cli.json(&["crossing", "get", id.as_str().unwrap()])["class_of_admission"].take();
-    assert_eq!([0, 1].map(|place| class(&recorded[0]["crossings"][place])), ["B2", "USC"]);
+    assert_eq!([0, 1].map(|index| class(&recorded[0]["crossings"][index])), ["B2", "USC"]);
 
     let id = recorded[1]["crossings"][0].as_str().unwrap();
     let correct = ["crossing", "correct", id, "--disposition", "admitted", "--reason", "She found it"];

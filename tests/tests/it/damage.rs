@@ -30,7 +30,7 @@ fn content(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     files
 }
 
-/// The largest file below a directory whose name ends so.
+/// The largest file below a directory whose name ends with `ending`.
 fn largest(dir: &Path, ending: &str) -> PathBuf {
     let files = content(dir).into_iter().filter(|(path, _)| path.to_string_lossy().ends_with(ending));
     let found = files.max_by_key(|(_, bytes)| bytes.len());
@@ -266,7 +266,7 @@ fn a_state_that_does_not_open_is_set_aside_and_rebuilt() {
 }
 
 /// Every offset at which `what` occurs.
-fn places(bytes: &[u8], what: &[u8]) -> Vec<usize> {
+fn offsets_of(bytes: &[u8], what: &[u8]) -> Vec<usize> {
     bytes.windows(what.len()).enumerate().filter(|(_, window)| *window == what).map(|(at, _)| at).collect()
 }
 
@@ -279,7 +279,7 @@ fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
     let bytes = std::fs::read(&file).unwrap();
     // A record's own row sorts first among the keys with its id. Keys are prefix-compressed, so search for the rest of
     // the id.
-    let row = |id: &String| places(&bytes, &id_bytes(id)[6..]).first().copied();
+    let row = |id: &String| offsets_of(&bytes, &id_bytes(id)[6..]).first().copied();
     let mut rows: Vec<usize> = fixture.ids.iter().filter_map(row).collect();
     rows.sort_unstable();
     // The node reads the file's first block, of about 4 KiB, without any request. If it meets the damage while
@@ -326,7 +326,7 @@ fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() 
     let mut fixture = DamagedCluster::new();
     let file = largest(&fixture.dir.join("groups/audit-0/state-1"), ".sst");
     // The caller's name occurs in each leaf and nowhere else.
-    let leaves = places(&std::fs::read(&file).unwrap(), b"officer");
+    let leaves = offsets_of(&std::fs::read(&file).unwrap(), b"officer");
     assert!(leaves.len() > 20, "{} leaves are in {}", leaves.len(), file.display());
     for (what, at) in [("the first leaf", 0), ("a leaf in the middle", leaves.len() / 2)] {
         println!("a flipped byte in {what}");

@@ -21,25 +21,25 @@ fn signing_key(playground: &Playground, user: &str) -> String {
 pub(crate) fn context(playground: &Playground, user: &str, agency: &str) -> Cli {
     let pki = playground.text_path("data/pki");
     Cli::new().run(&["pki", "issue", &pki, "user", user]).ok();
-    let of_another = Context::read(&playground.path("data/context-supervisor.json"));
+    let template = Context::read(&playground.path("data/context-supervisor.json"));
     let tls = json!({
         "ca": format!("{pki}/ca.pem"),
         "certificate": format!("{pki}/user-{user}.pem"),
         "key": format!("{pki}/user-{user}.key"),
     });
-    let own = of_another.with(user, "tls", tls).with(user, "user", json!(user)).with(user, "agency", json!(agency));
-    let own = own.with(user, "purpose", json!("investigation")).with(user, "signing_key", json!(null));
+    let user_context = template.with(user, "tls", tls).with(user, "user", json!(user)).with(user, "agency", json!(agency));
+    let user_context = user_context.with(user, "purpose", json!("investigation")).with(user, "signing_key", json!(null));
     let key = signing_key(playground, user);
-    Cli::with_context(&own.path).run(&["signing-key", &key]).ok();
-    Cli::with_context(&own.with(user, "signing_key", json!(key)).path)
+    Cli::with_context(&user_context.path).run(&["signing-key", &key]).ok();
+    Cli::with_context(&user_context.with(user, "signing_key", json!(key)).path)
 }
 
 /// Creates an approved account that meets the background, training and nationality requirements.
 pub(crate) fn account(playground: &Playground, user: &str, agency: &str, category: &str, control_officer: &str) {
-    let asks = playground.cli_as("control-officer");
-    let of = ["--agency", agency, "--category", category, "--control-officer", control_officer];
+    let requester = playground.cli_as("control-officer");
+    let affiliation = ["--agency", agency, "--category", category, "--control-officer", control_officer];
     let holder = ["--station", "2404", "--certificate", user, "--name", "Ann Lee", "--contact", "ann@partner.example"];
-    asks.run(&[&["user", "request", user], &of[..], &holder[..]].concat()).ok();
+    requester.run(&[&["user", "request", user], &affiliation[..], &holder[..]].concat()).ok();
     let registrar = playground.cli_as("registrar");
     let yesterday = SystemClock.now().before(24 * 60 * 60 * 1_000).rfc3339();
     let standing = |fact: &[&str]| drop(registrar.run(&[&["user", "standing", user], fact].concat()).ok());
@@ -146,8 +146,8 @@ fn r25_r28_external_disclosures_are_accounted_for_and_a_case_is_valid_once() {
     assert_eq!((reported.len(), &reported[0]["to"]), (2, &json!({"name": null, "agency": "PARTNER", "address": null})));
 
     // An unapproved disclosure case releases nothing, and an approved one can be used only once.
-    let stated = ["--need", "his address", "--use", "serving a warrant", "--authority", "Harbour Act 12"];
-    let request = [&["disclosure", "request", &id], &TO[..], &stated[..]].concat();
+    let justification = ["--need", "his address", "--use", "serving a warrant", "--authority", "Harbour Act 12"];
+    let request = [&["disclosure", "request", &id], &TO[..], &justification[..]].concat();
     let case = officer.json(&request)["id"].as_str().unwrap().to_string();
     let unapproved = officer.run(&["disclosure", "use", &case]).fails(7, &["R28 CASE"]);
     assert_eq!(unapproved.stdout, "");
@@ -183,21 +183,21 @@ fn r25_r28_external_disclosures_are_accounted_for_and_a_case_is_valid_once() {
 
     // With the scope set to everybody, it also records the department's own users.
     privacy.run(&["disclosure", "scope", "--everybody", "true"]).ok();
-    let own = wait_for("every node has heard of it", WITHIN, || {
+    let internal_entry = wait_for("every node has heard of it", WITHIN, || {
         officer.json(&["lookout", "get", &id]);
         entries(&privacy, &id).into_iter().nth(4)
     });
-    assert_eq!((&own["condition"], &own["to"]["agency"]), (&json!("need-to-know"), &json!("CBP")));
+    assert_eq!((&internal_entry["condition"], &internal_entry["to"]["agency"]), (&json!("need-to-know"), &json!("CBP")));
 
     // A lane's minimal view of a hidden lookout (its action and subject) does not count as viewing the record.
     let supervisor = playground.cli_as("supervisor");
     let hidden = ["--reason", "sealed", "--level", "4", "--label", "U:privacy-officer"];
     let created = [&["lookout", "create", "--name", "Isolde Brandywine", "--action", "refer"], &hidden[..]].concat();
     let hidden = supervisor.json(&created)["id"].as_str().unwrap().to_string();
-    let asks = ["screen", "--name", "Isolde Brandywine", "--freshness", "linearizable"];
-    assert_eq!(officer.json(&asks)["hits"][0]["id"], json!(hidden));
+    let screen_args = ["screen", "--name", "Isolde Brandywine", "--freshness", "linearizable"];
+    assert_eq!(officer.json(&screen_args)["hits"][0]["id"], json!(hidden));
     let whole = wait_for("a view of the whole record is in the accounting", WITHIN, || {
-        supervisor.json(&asks);
+        supervisor.json(&screen_args);
         Some(entries(&privacy, &hidden)).filter(|whole| !whole.is_empty())
     });
     assert!(whole.iter().all(|entry| entry["to"]["name"] == "Playground supervisor"), "{whole:?}");

@@ -24,10 +24,10 @@ fn move_apart(playground: &Playground, flags: &TempDir, round_trip_ms: u64) -> V
     for node in &nodes {
         let bind = format!("127.0.0.1:{}", free_port());
         std::fs::write(flags.path().join(node.id.to_string()), format!("--bind {bind}")).unwrap();
-        let beside = playground.context().with(&format!("beside-{}", node.id), "endpoints", json!([bind]));
+        let direct = playground.context().with(&format!("beside-{}", node.id), "endpoints", json!([bind]));
         sites.push((
             Relay::start(&node.grpc, bind, Duration::from_millis(round_trip_ms)),
-            Cli::with_context(&beside.path),
+            Cli::with_context(&direct.path),
         ));
         playground.restart(node.id);
     }

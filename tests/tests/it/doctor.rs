@@ -21,7 +21,7 @@ const SOON: Duration = Duration::from_secs(90);
 
 /// Writes a wrapper script for `portcullis-node`. It first sources the file in `dir` that is named after the node's id,
 /// if there is one, which lets a test inject faults.
-fn plantable(dir: &Path) -> PathBuf {
+fn write_wrapper_script(dir: &Path) -> PathBuf {
     let (path, node) = (dir.join("node"), binary("portcullis-node"));
     let script = format!(
         "#!/bin/sh\nlines='{}'/$2\n[ -e \"$lines\" ] && . \"$lines\"\nexec '{}' \"$@\" $flags\n",
@@ -50,11 +50,11 @@ fn finds(cli: &Cli, flags: &[&str], planted: &[&str]) -> Value {
 /// A playground whose nodes first run these lines, each given with its node's number. The lines are stored in `dir`.
 fn planted(dir: &Path, lines: &[(u64, &str)], options: PlaygroundOptions) -> Playground {
     lines.iter().for_each(|(node, lines)| std::fs::write(dir.join(node.to_string()), lines).unwrap());
-    Playground::start_with(PlaygroundOptions { node_program: Some(plantable(dir)), ..options })
+    Playground::start_with(PlaygroundOptions { node_program: Some(write_wrapper_script(dir)), ..options })
 }
 
 /// The command line with the endpoints of all nodes, also of those that were added.
-fn of_all(playground: &Playground) -> Cli {
+fn cli_for_all_nodes(playground: &Playground) -> Cli {
     let endpoints = playground.nodes().into_iter().map(|node| node.grpc).collect();
     Cli::with_context(&playground.context().with("all", "endpoints", endpoints).path)
 }
@@ -169,7 +169,7 @@ async fn a_hanging_disk_its_lag_low_memory_and_a_stuck_placement_are_named() {
     let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };
     let playground = planted(dir.path(), &[(2, &voter.exported()), (4, &learner.exported())], options);
     playground.cli().json(&["placement", "apply", "--add", &playground.add_node(4, &[])]);
-    let (cli, client) = (of_all(&playground), playground.client());
+    let (cli, client) = (cli_for_all_nodes(&playground), playground.client());
     let faults = ["index-behind 2", "disk-slow 4", "lagging-replica 4", "memory 2"];
     finds_no(&cli, &faults);
 
@@ -237,7 +237,7 @@ fn spools_that_fill_and_an_outbox_that_the_audit_log_does_not_take_are_named() {
     let added = [&a, &b, &c, &at_the_port].map(|address| format!("--add={address}"));
     let apply = ["placement", "apply", "--audit-region", "west"].into_iter().chain(added.iter().map(String::as_str));
     let placed = playground.cli().json(&apply.collect::<Vec<_>>());
-    let (cli, inland) = (of_all(&playground), playground.cli_of(1));
+    let (cli, inland) = (cli_for_all_nodes(&playground), playground.cli_of(1));
     let port = Cli::with_context(&playground.path("data/context-port-2404.json"));
     create(&inland, "Ottilie Vandermolen", &[]);
     authorise(&port);

@@ -19,9 +19,9 @@ use serde_json::{Value, json};
 const WITHIN: Duration = Duration::from_secs(30);
 
 /// Sends this many queries.
-async fn ask(playground: &Playground, questions: usize) {
+async fn send_queries(playground: &Playground, count: usize) {
     let client = playground.client();
-    for _ in 0..questions {
+    for _ in 0..count {
         client.screen(query_named("Isolde Brandywine", "")).await.unwrap();
     }
 }
@@ -50,7 +50,7 @@ fn failures(playground: &Playground, reason: &str) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 async fn one_event_is_verified_from_its_files_and_the_keys() {
     let playground = Playground::start();
-    ask(&playground, 5).await;
+    send_queries(&playground, 5).await;
     let receipt =
         playground.client().screen(query_named("Isolde Brandywine", "")).await.unwrap().audit.unwrap().receipt;
     let (online, offline, log) = (playground.text_path("a"), playground.text_path("b"), playground.text_path("log"));
@@ -63,9 +63,9 @@ async fn one_event_is_verified_from_its_files_and_the_keys() {
     witnessed(&playground, index + 1);
     cli.json(&["audit", "export", "--out", &log]);
     // Without a cluster, from the export alone.
-    let alone = portcullis_tests::Cli::new();
+    let offline_cli = portcullis_tests::Cli::new();
     assert_eq!(
-        alone.json(&["audit", "prove", "--receipt", &receipt, "--dir", &log, "--out", &offline])["index"],
+        offline_cli.json(&["audit", "prove", "--receipt", &receipt, "--dir", &log, "--out", &offline])["index"],
         index
     );
     let policy = playground.data_dir().join("audit.policy");
@@ -73,7 +73,7 @@ async fn one_event_is_verified_from_its_files_and_the_keys() {
     let policy = policy.to_string_lossy().into_owned();
     for dir in [&online, &offline] {
         let (proof, leaf) = (format!("{dir}/event.tlog-proof"), format!("{dir}/event.cbor"));
-        let shown = alone.json(&["audit", "verify", "--proof", &proof, "--event", &leaf, "--policy", &policy]);
+        let shown = offline_cli.json(&["audit", "verify", "--proof", &proof, "--event", &leaf, "--policy", &policy]);
         assert_eq!(
             (&shown["ok"], &shown["index"], &shown["event"]["user"]),
             (&json!(true), &json!(index), &json!("officer"))
@@ -84,10 +84,10 @@ async fn one_event_is_verified_from_its_files_and_the_keys() {
         let mut bytes = std::fs::read(&leaf).unwrap();
         *bytes.last_mut().unwrap() ^= 1;
         std::fs::write(&leaf, bytes).unwrap();
-        let altered = alone.run(&["audit", "verify", "--proof", &proof, "--event", &leaf, "--policy", &policy]);
+        let altered = offline_cli.run(&["audit", "verify", "--proof", &proof, "--event", &leaf, "--policy", &policy]);
         assert_eq!(altered.fails(6, &["is not at"]).json()["ok"], false);
     }
-    alone.run(&["audit", "verify", "--proof", "p", "--event", "e"]).fails(2, &["--policy"]);
+    offline_cli.run(&["audit", "verify", "--proof", "p", "--event", "e"]).fails(2, &["--policy"]);
     // Data without personal information is served to log monitors.
     let shown = checkpoint(&playground)["witnessed"]["note"].as_str().unwrap().to_string();
     let log = shown.lines().next().unwrap().splitn(3, '/').last().unwrap().to_string();
@@ -103,7 +103,7 @@ async fn one_event_is_verified_from_its_files_and_the_keys() {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_copied_directory_of_a_node_verifies_and_an_altered_table_of_it_is_found() {
     let mut playground = Playground::start();
-    ask(&playground, 40).await;
+    send_queries(&playground, 40).await;
     let seen = witnessed(&playground, 40);
     playground.stop();
     let (copy, policy) = (playground.path("copy"), playground.data_dir().join("audit.policy"));
@@ -142,17 +142,17 @@ async fn the_copied_directory_of_a_node_verifies_and_an_altered_table_of_it_is_f
 #[ignore = "long: scripts/test --full"]
 async fn t14_a_cluster_rolled_back_to_an_old_backup_signs_nothing_more() {
     let mut playground = Playground::start();
-    ask(&playground, 3).await;
+    send_queries(&playground, 3).await;
     let before = witnessed(&playground, 3);
     playground.stop();
     let backup = playground.path("backup");
     playground.save_nodes(&backup);
     playground.start_again();
-    ask(&playground, 150).await;
+    send_queries(&playground, 150).await;
     let seen = witnessed(&playground, before + 150);
-    let kept = playground.text_path("kept");
-    std::fs::write(&kept, checkpoint(&playground)["witnessed"]["note"].as_str().unwrap()).unwrap();
-    let since = ["audit", "verify", "--since-checkpoint", &kept];
+    let saved_checkpoint = playground.text_path("kept");
+    std::fs::write(&saved_checkpoint, checkpoint(&playground)["witnessed"]["note"].as_str().unwrap()).unwrap();
+    let since = ["audit", "verify", "--since-checkpoint", &saved_checkpoint];
     assert!(playground.cli().json(&since)["consistent_with"]["size"].as_u64() >= Some(seen));
     playground.stop();
     let copied =
@@ -161,7 +161,7 @@ async fn t14_a_cluster_rolled_back_to_an_old_backup_signs_nothing_more() {
     copied(&backup.join("1")).fails(6, &["or is an older state"]);
     playground.roll_back_nodes(&backup);
     playground.start_again();
-    ask(&playground, 1).await;
+    send_queries(&playground, 1).await;
     wait_for("the nodes notice that they were turned back", WITHIN, || {
         (failures(&playground, "turned-back") > 0).then_some(())
     });
@@ -169,7 +169,7 @@ async fn t14_a_cluster_rolled_back_to_an_old_backup_signs_nothing_more() {
     let restored = newest();
     assert!(restored <= before + 20 && restored < seen, "{restored} of {before} and {seen}");
     // The cluster keeps answering, and its log grows past what the witnesses saw.
-    ask(&playground, 200).await;
+    send_queries(&playground, 200).await;
     wait_for("the witnesses disown it", WITHIN, || (failures(&playground, "disowned") > 0).then_some(()));
     assert_eq!(newest(), restored, "nothing was signed");
     assert_eq!(checkpoint(&playground)["witnessed"]["size"].as_u64().unwrap(), restored);
@@ -214,7 +214,7 @@ impl Witness {
 #[test]
 fn t09_a_witness_refuses_a_fork_however_often_it_is_killed() {
     let log = SignerKey::new("log.example", SignatureKind::Log, &[1; 32]).unwrap();
-    let asks = |old: u64, size: u64, fork: bool| {
+    let add_checkpoint = |old: u64, size: u64, fork: bool| {
         let (mut frontier, mut nodes) = (Frontier::default(), std::collections::BTreeMap::new());
         for index in 0..size {
             nodes.extend(frontier.append(leaf_hash(&[index as u8, u8::from(fork && index == 4)])));
@@ -230,12 +230,12 @@ fn t09_a_witness_refuses_a_fork_however_often_it_is_killed() {
         let witness = Witness::start(temp.path(), &log.verifier());
         assert_eq!(*key.get_or_insert(witness.key.clone()), witness.key);
         let old = if turn == 0 { 0 } else { size - 3 };
-        let (code, line) = witness.post(&asks(old, size, false).to_string());
+        let (code, line) = witness.post(&add_checkpoint(old, size, false).to_string());
         assert_eq!(code, 200, "{line}");
         let signature = model::audit::note::Signature::parse(line.trim_end()).unwrap();
-        assert!(witness.key.verify(&asks(old, size, false).note.with(signature)).is_ok());
-        assert_eq!(witness.post(&asks(size, size + 2, true).to_string()).0, 422);
-        assert_eq!(witness.post(&asks(size - 1, size + 2, false).to_string()), (409, format!("{size}\n")));
+        assert!(witness.key.verify(&add_checkpoint(old, size, false).note.with(signature)).is_ok());
+        assert_eq!(witness.post(&add_checkpoint(size, size + 2, true).to_string()).0, 422);
+        assert_eq!(witness.post(&add_checkpoint(size - 1, size + 2, false).to_string()), (409, format!("{size}\n")));
         assert_eq!(witness.post("nonsense").0, 400);
         size += 3;
     }

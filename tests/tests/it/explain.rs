@@ -47,8 +47,8 @@ async fn a_hit_is_explained_word_by_word() {
     playground.indexed();
     let explanation = cli.json(&["explain", "Гончаренко", "Александр", "--record", &honcharenko]);
     assert_eq!((&explanation["outcome"], &explanation["indexed"]), (&json!("found"), &json!(true)), "{explanation}");
-    let met = words(&explanation["explanation"]);
-    assert_eq!(met[0], word("Гончаренко", "Honcharenko", "transliteration"), "{met:?}");
+    let word_matches = words(&explanation["explanation"]);
+    assert_eq!(word_matches[0], word("Гончаренко", "Honcharenko", "transliteration"), "{word_matches:?}");
 
     // The audit log records it as an explanation.
     let receipt = explanation["audit"]["receipt"].as_str().unwrap();

@@ -166,9 +166,9 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
 #[ignore = "long: scripts/test --full"]
 fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
     let (site, repaired) = (site(), Arc::new(OnceLock::new()));
-    let works = repaired.clone();
+    let repaired_status = repaired.clone();
     let ncic = adapter(&site, "ncic", GENEROUS_MS, move |_, _| {
-        (works.get().copied().unwrap_or(500), json!({"complete": true, "hits": []}))
+        (repaired_status.get().copied().unwrap_or(500), json!({"complete": true, "hits": []}))
     });
     let (_nlets, released) = slow(&site, "nlets", 100);
     let _others = [

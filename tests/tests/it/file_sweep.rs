@@ -83,7 +83,7 @@ fn cases(dir: &Path, older: &Path) -> Vec<Case> {
         // A folder has no content, and its copy always counts as different.
         let (now, before) = (std::fs::read(dir.join(&path)).ok(), std::fs::read(older.join(&path)).ok());
         let length = now.as_ref().map_or(0, Vec::len);
-        let within = |places: &[usize]| BTreeSet::from_iter(places.iter().copied().filter(|at| *at < length));
+        let within = |offsets: &[usize]| BTreeSet::from_iter(offsets.iter().copied().filter(|at| *at < length));
         let last = length.saturating_sub(1);
         let flips = within(&[5, length / 2, last]).into_iter().map(Damage::Flip);
         let cuts = within(&[length / 2, last]).into_iter().map(Damage::Cut);
@@ -94,7 +94,7 @@ fn cases(dir: &Path, older: &Path) -> Vec<Case> {
     cases
 }
 
-async fn list(client: &Client, name: &str) -> Result<(), ClientError> {
+async fn add_lookout(client: &Client, name: &str) -> Result<(), ClientError> {
     let lookout = Some(wanted(name, ""));
     client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() }).await.map(drop)
 }
@@ -135,12 +135,12 @@ impl Sweep {
         for (round, names) in LISTED.into_iter().enumerate() {
             let client = sweep.playground.client_of(damaged);
             for name in names {
-                list(&client, name).await.unwrap();
+                add_lookout(&client, name).await.unwrap();
                 sweep.receipts.insert(inspect(&client, name).await.unwrap().audit.unwrap().receipt);
             }
             if round < 2 && nodes <= 3 {
                 for _ in 0..SNAPSHOT_TAIL {
-                    list(&client, "Filler Lookout").await.unwrap();
+                    add_lookout(&client, "Filler Lookout").await.unwrap();
                 }
                 sweep.playground.cli_of(damaged).json(&["cluster", "snapshot"]);
             }
@@ -191,7 +191,7 @@ impl Sweep {
         if let Some(name) = LISTED.as_flattened().iter().find(|name| !names.contains(**name)) {
             return Err(Fault::Wrong(format!("the lookout of {name} is lost at node {node}")));
         }
-        list(&client, LISTED_AFTERWARDS).await?;
+        add_lookout(&client, LISTED_AFTERWARDS).await?;
         if client.screen(query_named(LISTED_AFTERWARDS, "linearizable")).await?.hits.is_empty() {
             return Err(Fault::Wrong(format!("a new lookout is not found at node {node}")));
         }

@@ -144,11 +144,11 @@ fn leaves_and_payloads_of_the_audit_log_read_as_they_were() {
 
 #[test]
 fn no_call_and_no_field_of_the_protocols_has_changed_or_gone() {
-    let kept = read("formats/protocol.txt");
-    let (kept, now): (BTreeSet<&str>, BTreeSet<&str>) = (kept.lines().collect(), proto::PROTOCOL.lines().collect());
+    let recorded = read("formats/protocol.txt");
+    let (recorded, now): (BTreeSet<&str>, BTreeSet<&str>) = (recorded.lines().collect(), proto::PROTOCOL.lines().collect());
     let lines = |one: &BTreeSet<&str>, other: &BTreeSet<&str>| {
         one.iter().filter(|line| !other.contains(**line)).map(|line| format!("{line}\n")).collect::<String>()
     };
-    assert!(now.is_superset(&kept), "older nodes and clients still send these:\n{}", lines(&kept, &now));
-    assert!(kept.is_superset(&now), "these are new; add them to formats/protocol.txt:\n{}", lines(&now, &kept));
+    assert!(now.is_superset(&recorded), "older nodes and clients still send these:\n{}", lines(&recorded, &now));
+    assert!(recorded.is_superset(&now), "these are new; add them to formats/protocol.txt:\n{}", lines(&now, &recorded));
 }

@@ -73,8 +73,8 @@ fn a_released_cluster_with_its_own_policies_gets_the_functions_and_datasets_of_l
     }
     ok(cli, "user grant officer --role cases");
     ok(cli, "user grant supervisor --role level-8");
-    let held = ok(cli, "--as supervisor whoami")["functions"].to_string();
-    assert!(NEW_FUNCTIONS.iter().all(|function| held.contains(function)), "{held}");
+    let functions = ok(cli, "--as supervisor whoami")["functions"].to_string();
+    assert!(NEW_FUNCTIONS.iter().all(|function| functions.contains(function)), "{functions}");
 
     let seize =
         "seizure create --name Fennimore --statute 1497 --item Watches,kind=merchandise,quantity=1,unit=each,value=84";
@@ -139,9 +139,9 @@ fn f17_f20_f37_f41_f72_f73_a_new_user_is_justified_and_passes_the_course_before_
     assert_eq!(ok(ann, "training systems")["collections"][3]["number"], "1651-0111");
 
     ok(cli, &format!("personnel test ann ncic --taken {yesterday} --score 91 --result passed"));
-    let own = ok(ann, "training show");
-    assert!(own["ncic_until"].is_string() && own["notices"][0]["acknowledged_at"].is_string(), "{own}");
-    assert_eq!(own["history"].as_array().unwrap().len(), 3, "users see only their tests");
+    let training = ok(ann, "training show");
+    assert!(training["ncic_until"].is_string() && training["notices"][0]["acknowledged_at"].is_string(), "{training}");
+    assert_eq!(training["history"].as_array().unwrap().len(), 3, "users see only their tests");
     let whole = ok(cli, "personnel show ann");
     let kinds =
         whole["history"].as_array().unwrap().iter().filter_map(|it| it["fact"]["investigation"]["kind"].as_str());
@@ -256,10 +256,10 @@ fn f65_without_authority_a_case_is_refused_and_a_past_disclosure_is_flagged() {
     let [sender, owner] = &[("sender", "ICE"), ("owner", "TSA")].map(|(user, agency)| {
         account(playground, user, agency, "general", "keeper");
         ok(keeper, &format!("user grant {user} --role liaison"));
-        let own = context(playground, user, agency);
-        let key = own.json(&["signing-key", &playground.text_path(&format!("data/signing/{user}.key"))]);
+        let user_cli = context(playground, user, agency);
+        let key = user_cli.json(&["signing-key", &playground.text_path(&format!("data/signing/{user}.key"))]);
         cli.json(&["user", "signing-key", user, "--key", key["key"].as_str().unwrap()]);
-        own
+        user_cli
     });
     let functions = ["record-view", "lookout-create", "disclosure-case", "disclosure-approve", "export"];
     let wider = format!("role put liaison --function {}", functions.join(" --function "));

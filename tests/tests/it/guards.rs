@@ -16,13 +16,13 @@ fn neither_a_batch_nor_a_low_threshold_reveals_a_hidden_lookout() {
         &supervisor,
         &["--name", "Ambrose Fennimore", "--dob", "1970-01-02", "--level", "4", "--label", "U:auditor"],
     );
-    let open = create(&supervisor, &["--name", "Ambrose Winterbourne", "--dob", "1970-01-02"]);
+    let visible = create(&supervisor, &["--name", "Ambrose Winterbourne", "--dob", "1970-01-02"]);
     assert_eq!(officer.json(&["screen", "--name", "Ambrose Fennimore"])["hits"][0]["id"], hidden);
-    let fished = officer.json(&["screen", "--name", "Ambrose", "--dob", "1985", "--threshold", "0.05"]);
-    assert!(fished["hits"][0]["id"] == open && !fished.to_string().contains("Fennimore"), "{fished}");
+    let loose_answer = officer.json(&["screen", "--name", "Ambrose", "--dob", "1985", "--threshold", "0.05"]);
+    assert!(loose_answer["hits"][0]["id"] == visible && !loose_answer.to_string().contains("Fennimore"), "{loose_answer}");
 
     let lines = batch(&playground, &officer, "name\nAmbrose Fennimore\nAmbrose Winterbourne\n");
-    assert!(!lines[0].to_string().contains(hidden.as_str().unwrap()) && lines[1]["hits"][0]["id"] == open);
+    assert!(!lines[0].to_string().contains(hidden.as_str().unwrap()) && lines[1]["hits"][0]["id"] == visible);
     let events = cli.run(&["audit", "tail", "--limit", "100"]).ok().lines();
     assert_eq!(events.iter().filter(|event| event["kind"] == "batch-row").count(), 2);
 }

@@ -45,10 +45,10 @@ fn steps(block: &str) -> Vec<Step<'_>> {
 
 /// Matches an output line against the page's line, and returns the updated names. `...` matches any text, and `$NAME`
 /// an id that is the same wherever that name occurs.
-fn met(shown: &str, output: &str, names: &Names) -> Option<Names> {
+fn match_line(shown: &str, output: &str, names: &Names) -> Option<Names> {
     if let Some(shown) = shown.strip_prefix("...") {
-        let mut places = output.char_indices().map(|(at, _)| at).chain([output.len()]);
-        return places.find_map(|at| met(shown, &output[at..], names));
+        let mut offsets = output.char_indices().map(|(at, _)| at).chain([output.len()]);
+        return offsets.find_map(|at| match_line(shown, &output[at..], names));
     }
     if let Some(shown) = shown.strip_prefix('$') {
         let (name, shown) = shown.split_at(shown.find(|c: char| !c.is_ascii_uppercase()).unwrap_or(shown.len()));
@@ -58,20 +58,20 @@ fn met(shown: &str, output: &str, names: &Names) -> Option<Names> {
         }
         let mut names = names.clone();
         names.insert(name.to_string(), id.to_string());
-        return met(shown, output, &names);
+        return match_line(shown, output, &names);
     }
     match (shown.chars().next(), output.chars().next()) {
         (None, None) => Some(names.clone()),
-        (Some(one), Some(other)) if one == other => met(&shown[one.len_utf8()..], &output[one.len_utf8()..], names),
+        (Some(one), Some(other)) if one == other => match_line(&shown[one.len_utf8()..], &output[one.len_utf8()..], names),
         _ => None,
     }
 }
 
 /// The updated names after an output, or the first line of the page that the output lacks.
-fn compared<'a>(shown: &[&'a str], output: &str, names: &Names) -> Result<Names, &'a str> {
+fn match_output<'a>(shown: &[&'a str], output: &str, names: &Names) -> Result<Names, &'a str> {
     let (mut lines, mut names) = (output.lines(), names.clone());
     for wanted in shown.iter().copied().filter(|line| *line != "...") {
-        names = lines.find_map(|line| met(wanted, line.trim_end(), &names)).ok_or(wanted)?;
+        names = lines.find_map(|line| match_line(wanted, line.trim_end(), &names)).ok_or(wanted)?;
     }
     Ok(names)
 }
@@ -129,7 +129,7 @@ fn run_in(dir: &Path, shell: &dyn Fn() -> Command, page: &str, text: &str) -> us
                 let output = bash.envs(&names).stdin(Stdio::null()).output().unwrap();
                 let printed = String::from_utf8_lossy(&output.stdout).into_owned();
                 assert_eq!(output.status.success(), succeeds, "{page}: {command}\n{printed}");
-                let comparison = compared(&shown, &printed, &names);
+                let comparison = match_output(&shown, &printed, &names);
                 (comparison.is_ok() || begun.elapsed() >= patience).then_some((comparison, printed))
             });
             names = comparison.unwrap_or_else(|line| panic!("{page}: the output lacks `{line}`: {command}\n{printed}"));
@@ -196,7 +196,7 @@ fn the_programs_of_the_python_tutorial_print_what_its_page_says() {
 #[test]
 fn a_line_must_match_the_page_except_for_its_placeholders() {
     let names = Names::from([("A".to_string(), "0a".to_string())]);
-    for (shown, output, meets) in [
+    for (shown, output, expected_match) in [
         ("GO", "GO", true),
         ("GO", "GO ", false),
         ("GO", "NOT", false),
@@ -210,10 +210,10 @@ fn a_line_must_match_the_page_except_for_its_placeholders() {
         ("$B of $B", "0b of 0c", false),
         ("$B", "who", false),
     ] {
-        assert_eq!(met(shown, output, &names).is_some(), meets, "{shown} / {output}");
+        assert_eq!(match_line(shown, output, &names).is_some(), expected_match, "{shown} / {output}");
     }
     let output = "one 0b\ntwo\nthree";
-    let known = compared(&["one $B", "...", "three"], output, &names).expect("the output matches");
+    let known = match_output(&["one $B", "...", "three"], output, &names).expect("the output matches");
     assert_eq!((known["A"].as_str(), known["B"].as_str()), ("0a", "0b"));
-    assert_eq!(compared(&["three", "two"], output, &names), Err("two"), "in their order");
+    assert_eq!(match_output(&["three", "two"], output, &names), Err("two"), "in their order");
 }

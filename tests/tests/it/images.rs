@@ -77,29 +77,29 @@ fn f19_5_r25_t05_an_image_has_its_records_visibility_and_viewing_it_counts_as_a_
     let playground = Playground::start();
     let (agent, file) = (partner(&playground), image(&playground, "face.png", 200));
     let [officer, privacy, auditor] = ["officer", "privacy-officer", "auditor"].map(|user| playground.cli_as(user));
-    let (open, hidden) = (subject(&officer, &[]), subject(&officer, &["--level", "4"]));
+    let (visible, hidden) = (subject(&officer, &[]), subject(&officer, &["--level", "4"]));
     let attach = |cli: &Cli, record: &str, caption| cli.run(&["image", "attach", record, &file, "--caption", caption]);
-    let [of_open, of_hidden] = [(&open, "at the lane"), (&hidden, "before the jury")]
+    let [visible_image, hidden_image] = [(&visible, "at the lane"), (&hidden, "before the jury")]
         .map(|(record, caption)| text(&attach(&officer, record, caption).ok().json(), "id").to_string());
-    assert_ne!(of_open, of_hidden, "ids must not reveal that two records share an image");
+    assert_ne!(visible_image, hidden_image, "ids must not reveal that two records share an image");
 
     let out = playground.text_path("fetched.png");
     let get = |record: &str, image: &str| agent.run(&["image", "get", record, image, "--out", &out]);
-    let missing = get(&"5e".repeat(16), &of_open).fails(3, &["no record available"]).stderr;
-    for refused in [get(&hidden, &of_hidden), get(&open, &of_hidden), agent.run(&["image", "list", &hidden])] {
+    let missing = get(&"5e".repeat(16), &visible_image).fails(3, &["no record available"]).stderr;
+    for refused in [get(&hidden, &hidden_image), get(&visible, &hidden_image), agent.run(&["image", "list", &hidden])] {
         assert_eq!(refused.fails(3, &[]).stderr, missing);
     }
-    officer.run(&["subject", "show", &of_open]).fails(3, &["no record available"]);
-    assert!(entries(&privacy, &open).is_empty(), "nothing left the department");
-    let fetched = get(&open, &of_open).ok().json();
-    let found = entries(&privacy, &open);
+    officer.run(&["subject", "show", &visible_image]).fails(3, &["no record available"]);
+    assert!(entries(&privacy, &visible).is_empty(), "nothing left the department");
+    let fetched = get(&visible, &visible_image).ok().json();
+    let found = entries(&privacy, &visible);
     assert_eq!((found.len(), &found[0]["receipt"]), (1, &fetched["audit"]["receipt"]), "{found:?}");
-    attach(&agent, &open, "his own").fails(7, &[]);
+    attach(&agent, &visible, "his own").fails(7, &[]);
 
     let held = create_lookout(&officer, &["--name", "Ottokar Pfefferkorn"]);
-    let of_held = attach(&officer, &held, "his van").ok().json();
+    let held_image = attach(&officer, &held, "his van").ok().json();
     officer.json(&["lookout", "hold", &held, "--matter", "case-17"]);
-    officer.run(&["image", "detach", &held, text(&of_held, "id")]).fails(7, &["case-17"]);
+    officer.run(&["image", "detach", &held, text(&held_image, "id")]).fails(7, &["case-17"]);
 
     let logged = wait_for("the images are in the log", Duration::from_secs(20), || {
         let events = auditor.run(&["audit", "tail", "--limit", "200"]).ok().lines();

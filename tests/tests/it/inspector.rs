@@ -12,7 +12,7 @@ use serde_json::json;
 /// leave the last bundle partly filled.
 const QUERY_COUNT: [u32; 2] = [180, 420];
 /// The index, within its year's log, of the event that the page proves and then tampers with.
-const PLACE: u64 = 2;
+const EVENT_INDEX: u64 = 2;
 /// The fewest shell blocks that the page must have: those that must succeed, and those that must detect tampering.
 const BLOCKS_MIN: (usize, usize) = (6, 4);
 
@@ -44,13 +44,13 @@ fn run(block: &Block<'_>, dir: &Path) -> (bool, String, String) {
     (output.status.success(), text(&output.stdout), text(&output.stderr))
 }
 
-fn ask(playground: &Playground, part: &str, questions: u32) {
+fn send_queries(playground: &Playground, part: &str, count: u32) {
     let mut rows = String::from("name\n");
-    (0..questions).for_each(|row| writeln!(rows, "Somebody {part} {row}").unwrap());
+    (0..count).for_each(|row| writeln!(rows, "Somebody {part} {row}").unwrap());
     let (input, out) = (playground.text_path(&format!("{part}.csv")), playground.text_path(&format!("{part}.ndjson")));
     std::fs::write(&input, rows).unwrap();
     let summary = playground.cli().json(&["batch", "--in", &input, "--out", &out, "--concurrency", "16"]);
-    assert_eq!((&summary["rows"], &summary["errors"]), (&json!(questions), &json!(0)), "{summary}");
+    assert_eq!((&summary["rows"], &summary["errors"]), (&json!(count), &json!(0)), "{summary}");
 }
 
 #[test]
@@ -66,23 +66,23 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
 
     cli.json(&["lookout", "create", "--name", "Isolde Brandywine", "--action", "refer", "--reason", "r"]);
     clock.set("2027-01-01T00:00:30Z");
-    ask(&playground, "earlier", QUERY_COUNT[0]);
-    let kept = wait_for("witnesses have cosigned the log", Duration::from_secs(20), || {
+    send_queries(&playground, "earlier", QUERY_COUNT[0]);
+    let earlier_checkpoint = wait_for("witnesses have cosigned the log", Duration::from_secs(20), || {
         let published = cli.json(&["audit", "checkpoint"]);
         (published["witnessed"]["size"].as_u64() > Some(QUERY_COUNT[0].into())).then_some(published)
     });
-    std::fs::write(dir.join("earlier-checkpoint"), kept["witnessed"]["note"].as_str().unwrap()).unwrap();
-    ask(&playground, "later", QUERY_COUNT[1]);
+    std::fs::write(dir.join("earlier-checkpoint"), earlier_checkpoint["witnessed"]["note"].as_str().unwrap()).unwrap();
+    send_queries(&playground, "later", QUERY_COUNT[1]);
     let exported = cli.json(&["audit", "export", "--out", &log]);
-    assert!(exported["size"].as_u64() > kept["witnessed"]["size"].as_u64(), "{exported} {kept}");
-    let index = (exported["first"].as_u64().unwrap() + PLACE).to_string();
+    assert!(exported["size"].as_u64() > earlier_checkpoint["witnessed"]["size"].as_u64(), "{exported} {earlier_checkpoint}");
+    let index = (exported["first"].as_u64().unwrap() + EVENT_INDEX).to_string();
     // The export is an event too, so the proof may be for a larger log.
     let proven = cli.json(&["audit", "prove", "--index", &index, "--out", &event]);
     let found = cli.json(&["audit", "search", "--kind", "batch-row", "--limit", "20", "--out", &events]);
     let last_year = cli.json(&["audit", "checkpoint", "--year", "2026"])["witnessed"].clone();
     std::fs::write(dir.join("last-year-checkpoint"), last_year["note"].as_str().unwrap()).unwrap();
-    for (kept, name) in [("audit.policy", "audit.policy"), ("context.json.receipts", "receipts")] {
-        std::fs::copy(playground.data_dir().join(kept), dir.join(name)).unwrap();
+    for (source, name) in [("audit.policy", "audit.policy"), ("context.json.receipts", "receipts")] {
+        std::fs::copy(playground.data_dir().join(source), dir.join(name)).unwrap();
     }
     // None of our programs runs during the verification.
     playground.stop();
@@ -94,14 +94,14 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     assert_eq!(scripts.len(), 1, "the page has one script");
     std::fs::write(dir.join("inspect_log.py"), &scripts[0].text).unwrap();
 
-    let (mut held, mut failed) = (Vec::new(), Vec::new());
+    let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
     for block in blocks.iter().filter(|block| block.info.split(' ').next() == Some("sh")) {
         let (succeeds, stdout, stderr) = run(block, &dir);
         let output = format!("{}\nstdout: {stdout}\nstderr: {stderr}", block.text);
         match block.info {
             "sh" => {
                 assert!(succeeds, "these commands fail: {output}");
-                held.push(stdout);
+                succeeded.push(stdout);
             }
             "sh fails" => {
                 assert!(!succeeds, "these commands must find something wrong: {output}");
@@ -112,19 +112,19 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
             info => panic!("unknown code block type `{info}`: {output}"),
         }
     }
-    assert!(held.len() >= BLOCKS_MIN.0 && failed.len() >= BLOCKS_MIN.1, "{} and {}", held.len(), failed.len());
-    let holds = |output: &[String], part: &str| output.iter().any(|stdout| stdout.contains(part));
-    assert!(holds(&held, &format!("log: {} events with their payloads", exported["size"])), "{held:?}");
-    assert!(holds(&held, &format!("proof: this is event {PLACE} of a log of {} events", proven["size"])), "{held:?}");
-    assert!(holds(&held, &format!("events: {} events with their payloads, each proven", found["events"])), "{held:?}");
-    let grew = format!("grew: its first {} events are those of the earlier checkpoint", kept["witnessed"]["size"]);
-    assert!(holds(&held, &grew), "{held:?}");
-    assert!(holds(&held, &format!("follows: 2026 ended with the {} events", last_year["size"])), "{held:?}");
+    assert!(succeeded.len() >= BLOCKS_MIN.0 && failed.len() >= BLOCKS_MIN.1, "{} and {}", succeeded.len(), failed.len());
+    let any_contains = |output: &[String], part: &str| output.iter().any(|stdout| stdout.contains(part));
+    assert!(any_contains(&succeeded, &format!("log: {} events with their payloads", exported["size"])), "{succeeded:?}");
+    assert!(any_contains(&succeeded, &format!("proof: this is event {EVENT_INDEX} of a log of {} events", proven["size"])), "{succeeded:?}");
+    assert!(any_contains(&succeeded, &format!("events: {} events with their payloads, each proven", found["events"])), "{succeeded:?}");
+    let grew = format!("grew: its first {} events are those of the earlier checkpoint", earlier_checkpoint["witnessed"]["size"]);
+    assert!(any_contains(&succeeded, &grew), "{succeeded:?}");
+    assert!(any_contains(&succeeded, &format!("follows: 2026 ended with the {} events", last_year["size"])), "{succeeded:?}");
     // A query with a partial answer is repeated, and gets a receipt each time.
-    let standing = |stdout: &String| stdout.split_once("receipts: ")?.1.split(' ').next()?.parse::<u32>().ok();
-    assert!(held.iter().find_map(standing) >= Some(QUERY_COUNT.iter().sum()), "{held:?}");
-    assert!(holds(&failed, "has no event, receipt"), "{failed:?}");
-    assert!(failed[0].contains(&format!("event {PLACE} was altered")), "{}", failed[0]);
-    assert!(holds(&failed, "was signed"), "the signed root exposes altered hashes: {failed:?}");
-    assert!(holds(&failed, &format!("the payload of event {PLACE} was altered")), "{failed:?}");
+    let receipt_count = |stdout: &String| stdout.split_once("receipts: ")?.1.split(' ').next()?.parse::<u32>().ok();
+    assert!(succeeded.iter().find_map(receipt_count) >= Some(QUERY_COUNT.iter().sum()), "{succeeded:?}");
+    assert!(any_contains(&failed, "has no event, receipt"), "{failed:?}");
+    assert!(failed[0].contains(&format!("event {EVENT_INDEX} was altered")), "{}", failed[0]);
+    assert!(any_contains(&failed, "was signed"), "the signed root exposes altered hashes: {failed:?}");
+    assert!(any_contains(&failed, &format!("the payload of event {EVENT_INDEX} was altered")), "{failed:?}");
 }

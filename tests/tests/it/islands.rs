@@ -47,7 +47,7 @@ pub fn authorise(port: &Cli) {
     status_when(port, "the port has heard of it", |status| status["authorisations"][0]["port"] == "2404");
 }
 
-fn ask(cli: &Cli, name: &str) -> Value {
+fn screen_name(cli: &Cli, name: &str) -> Value {
     cli.json(&["screen", "--name", name])
 }
 
@@ -67,21 +67,21 @@ fn t30_a_port_in_a_drill_answers_primary_offline_and_gets_its_late_hits_on_retur
     inland.run(&["drill", "start", "--port", "2404", "--for", "10m"]).fails(7, &["not authorised"]);
     inland.run(&["drill", "start", "--region", "local", "--for", "10m"]).fails(7, &["would have no quorum"]);
     authorise(&port);
-    let whole = ask(&port, KNOWN);
+    let whole = screen_name(&port, KNOWN);
     assert_eq!((&whole["as_of"]["mode"], &whole["hits"][0]["reason"]), (&json!("connected"), &json!("warrant 17")));
 
     inland.json(&["drill", "start", "--port", "2404", "--for", "10m"]);
     status_when(&port, "the port is cut off", |status| status["connected"] == false);
     let (missed, gone) = (create(&inland, MISSED), create(&inland, GONE));
-    let known = ask(&port, KNOWN);
+    let known = screen_name(&port, KNOWN);
     assert_eq!((&known["as_of"]["mode"], &known["audit"]["released_by"]), (&json!("island"), &json!("spool")));
     assert_eq!((&known["hits"][0]["action"], &known["hits"][0]["reason"]), (&json!("refer"), &json!("")), "{known}");
     let passed = port.json(&["primary", "inspect", "--lane", "7", "--name", MISSED]);
     assert_eq!((&passed["advice"], &passed["as_of"]["mode"]), (&json!("go"), &json!("island")));
-    assert_eq!(ask(&port, GONE)["hits"], json!([]));
+    assert_eq!(screen_name(&port, GONE)["hits"], json!([]));
     inland.json(&["lookout", "off-primary", &gone]);
     // A client that also reaches a connected node prefers it to the island.
-    assert_eq!(ask(&playground.cli(), MISSED)["hits"][0]["id"], json!(missed));
+    assert_eq!(screen_name(&playground.cli(), MISSED)["hits"][0]["id"], json!(missed));
 
     status_when(&port, "its copy is too old to decide on", |status| status["copy_age_ms"].as_u64() > Some(2_500));
     let hurried = playground.context().with("hurried", "endpoints", json!([playground.node(PORT).grpc]));
@@ -98,11 +98,11 @@ fn t30_a_port_in_a_drill_answers_primary_offline_and_gets_its_late_hits_on_retur
     assert!(node["answers"].as_u64() >= Some(3) && node["late_hits"].as_u64() >= Some(2), "{report}");
     assert_eq!((&node["closed_by"], &node["incidents"]), (&json!("connected"), &json!(0)));
     let late = port.json(&["island", "late-hits"]);
-    let of = |id: &str| late["answers"].as_array().unwrap().iter().rfind(|it| it["hits"][0]["id"] == id).cloned();
-    let at_the_lane = of(&missed).expect("the lookout that the lane had missed");
+    let late_hit_on = |id: &str| late["answers"].as_array().unwrap().iter().rfind(|it| it["hits"][0]["id"] == id).cloned();
+    let at_the_lane = late_hit_on(&missed).expect("the lookout that the lane had missed");
     assert_eq!((&at_the_lane["encounter"], &at_the_lane["lane"]), (&passed["encounter"], &json!("7")));
     assert_eq!(at_the_lane["hits"][0]["asked"], MISSED);
-    assert!(of(&gone).is_some(), "a lookout withdrawn during the drill is a late hit too: {late}");
+    assert!(late_hit_on(&gone).is_some(), "a lookout withdrawn during the drill is a late hit too: {late}");
     let notices = inland.json(&["notice", "list"]);
     assert!(
         notices["notices"].as_array().unwrap().iter().any(|it| it["kind"] == "late-hit" && it["record"] == *missed)
@@ -148,15 +148,15 @@ fn in_the_drill_of_a_region_each_of_its_nodes_answers_alone_and_has_its_late_hit
     }
     let missed = west.map(|(_, name)| create(&inland, name));
     for (lane, name) in &lanes {
-        let found = ask(lane, KNOWN);
+        let found = screen_name(lane, KNOWN);
         assert_eq!((&found["as_of"]["mode"], &found["hits"][0]["id"]), (&json!("island"), &json!(known)));
-        assert_eq!(ask(lane, name)["hits"], json!([]));
+        assert_eq!(screen_name(lane, name)["hits"], json!([]));
     }
-    assert_eq!(ask(&inland, MISSED)["as_of"]["mode"], "connected", "the rest goes on");
+    assert_eq!(screen_name(&inland, MISSED)["as_of"]["mode"], "connected", "the rest goes on");
 
     let report = end_the_drill(&inland);
-    let judged = [0, 1].map(|node| ["late_hits", "incidents"].map(|count| &report["nodes"][node][count]));
-    assert_eq!(json!(judged), json!([[1, 0], [1, 0]]), "{report}");
+    let counts = [0, 1].map(|node| ["late_hits", "incidents"].map(|count| &report["nodes"][node][count]));
+    assert_eq!(json!(counts), json!([[1, 0], [1, 0]]), "{report}");
     let late = inland.json(&["island", "late-hits"]);
     for missed in missed {
         assert!([0, 1].iter().any(|answer| late["answers"][answer]["hits"][0]["id"] == missed), "{late}");
@@ -174,15 +174,15 @@ fn t30_an_answer_that_was_cut_off_both_spools_is_named_by_its_receipt() {
     let (playground, port) = with_a_port();
     authorise(&port);
     (1..=3).for_each(|node| playground.kill(node));
-    let receipt_of = |name| ask(&port, name)["audit"]["receipt"].clone();
+    let receipt_of = |name| screen_name(&port, name)["audit"]["receipt"].clone();
     let spools =
         ["a", "b"].map(|device| (playground.path(&format!("data/spool-{PORT}{device}")), playground.path(device)));
-    let kept = receipt_of(KNOWN);
+    let preserved_receipt = receipt_of(KNOWN);
     playground.kill(PORT);
     spools.iter().for_each(|(spool, copy)| copy_dir(spool, copy));
     playground.restart(PORT);
     status_when(&port, "the port runs again", |status| status["connected"] == false && status["spools"] == "ready");
-    let quiet = receipt_of(MISSED);
+    let lost_receipt = receipt_of(MISSED);
     playground.kill(PORT);
     for (spool, copy) in &spools {
         std::fs::remove_dir_all(spool).unwrap();
@@ -192,10 +192,10 @@ fn t30_an_answer_that_was_cut_off_both_spools_is_named_by_its_receipt() {
     (1..=PORT).for_each(|node| playground.restart(node));
     status_when(&port, "all is handed over", |status| status["connected"] == true && status["spooled"] == 0);
     playground.caught_up();
-    assert_eq!(playground.cli_of(1).json(&["audit", "shown", "--receipt", kept.as_str().unwrap()])["compared"], "same");
+    assert_eq!(playground.cli_of(1).json(&["audit", "shown", "--receipt", preserved_receipt.as_str().unwrap()])["compared"], "same");
     let checked = port.run(&["audit", "verify", "--receipts"]).fails(1, &["no event"]).json();
     let missing: Vec<&Value> = checked["missing"].as_array().unwrap().iter().map(|it| &it["receipt"]).collect();
-    assert_eq!(missing, [&quiet], "{checked}");
+    assert_eq!(missing, [&lost_receipt], "{checked}");
 }
 
 #[test]
@@ -207,14 +207,14 @@ fn a_document_reported_and_an_override_ended_meanwhile_are_late_hits_and_the_aud
     let innocent = ["--name", MISSED, "--document", "L9988777"];
     let expires = a_year_from_now();
     let why = ["--reason", "another man", "--expires", &expires];
-    let spared = inland.json(&[&["override", "record", &lookout], &innocent[..], &why].concat());
-    playground.cli_as("supervisor").json(&["override", "approve", &lookout, spared["id"].as_str().unwrap()]);
+    let recorded_override = inland.json(&[&["override", "record", &lookout], &innocent[..], &why].concat());
+    playground.cli_as("supervisor").json(&["override", "approve", &lookout, recorded_override["id"].as_str().unwrap()]);
     let passport = inland.json(&["document", "add", "--number", "P1234567", "--country", "SWE", "--name", GONE]);
     authorise(&port);
     playground.caught_up();
     inland.json(&["drill", "start", "--port", "2404", "--for", "10m"]);
     status_when(&port, "the port is cut off", |status| status["connected"] == false);
-    inland.json(&["override", "end", &lookout, spared["id"].as_str().unwrap()]);
+    inland.json(&["override", "end", &lookout, recorded_override["id"].as_str().unwrap()]);
     inland.json(&["document", "status", passport["id"].as_str().unwrap(), "stolen"]);
     for who in [&innocent[..], &["--name", GONE, "--document", "P1234567", "--document-country", "SWE"]] {
         let passed = port.json(&[&["primary", "inspect", "--lane", "7"], who].concat());
@@ -241,7 +241,7 @@ fn a_port_removed_while_offline_still_uploads_its_events_and_then_closes() {
     let (playground, port) = with_a_port();
     authorise(&port);
     (1..=3).for_each(|node| playground.kill(node));
-    let receipt = ask(&port, KNOWN)["audit"]["receipt"].as_str().unwrap().to_string();
+    let receipt = screen_name(&port, KNOWN)["audit"]["receipt"].as_str().unwrap().to_string();
     playground.kill(PORT);
     (1..=3).for_each(|node| playground.restart(node));
     (1..=3).for_each(|node| playground.wait_ready(node));
@@ -259,7 +259,7 @@ async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart
     authorise(&port);
     let lane = client_of(vec![playground.node(PORT).grpc], playground.context().files(), Duration::from_secs(10));
     let (mut receipts, mut longest) = (Vec::new(), Duration::ZERO);
-    let mut ask = async || {
+    let mut screen_known = async || {
         let begun = Instant::now();
         let answer = lane.screen(query_named(KNOWN, "local")).await.unwrap();
         longest = longest.max(begun.elapsed());
@@ -267,19 +267,19 @@ async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart
         receipts.push(answer.audit.unwrap().receipt);
         answer.as_of.unwrap()
     };
-    assert_eq!(ask().await.mode, "connected");
+    assert_eq!(screen_known().await.mode, "connected");
     (1..=3).for_each(|node| playground.kill(node));
     for _ in 0..20 {
-        assert_eq!(ask().await.mode, "island");
+        assert_eq!(screen_known().await.mode, "island");
     }
     // The restart loses the port's sessions, so the lane client logs on again with its certificate.
     playground.kill(PORT);
     playground.restart(PORT);
     status_when(&port, "the port runs again", |status| status["connected"] == false && status["spools"] == "ready");
-    let again = ask().await;
+    let again = screen_known().await;
     assert!(again.mode == "island" && again.age_seconds >= 1, "{again:?}");
     port.json(&["logout"]);
-    assert_eq!(self::ask(&port, KNOWN)["as_of"]["mode"], "island");
+    assert_eq!(screen_name(&port, KNOWN)["as_of"]["mode"], "island");
     println!("the longest wait for an answer: {longest:?}");
 
     (1..=3).for_each(|node| playground.restart(node));
@@ -297,7 +297,7 @@ fn a_port_whose_authorisation_was_withdrawn_answers_nothing_alone_and_says_why()
     let (playground, port) = with_a_port();
     authorise(&port);
     playground.cli_as("officer").run(&["island", "authorise"]).fails(7, &["R11 FUNC"]);
-    ask(&port, KNOWN);
+    screen_name(&port, KNOWN);
     port.json(&["island", "withdraw"]);
     status_when(&port, "the port has heard of it", |status| status["authorisations"] == json!([]));
     (1..=3).for_each(|node| playground.kill(node));

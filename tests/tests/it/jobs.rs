@@ -19,7 +19,7 @@ async fn a_part_is_withheld_if_it_quotes_a_hidden_record_and_from_other_users() 
         let command = ["lookout", "create", "--name", "Ivan Petrov", "--action", "refer", "--reason", "warrant"];
         playground.cli_as("supervisor").json(&[&command[..], flags].concat())["id"].as_str().unwrap().to_owned()
     };
-    let (open, hidden) = (create(&[]), create(&["--level", "4", "--label", "U:supervisor"]));
+    let (visible, hidden) = (create(&[]), create(&["--level", "4", "--label", "U:supervisor"]));
     let contexts = [
         ("officer", playground.context()),
         ("supervisor", Context::read(&playground.path("data/context-supervisor.json"))),
@@ -27,8 +27,8 @@ async fn a_part_is_withheld_if_it_quotes_a_hidden_record_and_from_other_users() 
     let [officer, supervisor] = contexts.map(|(user, context)| {
         client_as(user, "vetting", context.endpoints(), context.files(), Duration::from_secs(30))
     });
-    for (name, other) in [("open", open.clone()), ("hidden", hidden), ("absent", JOB.into())] {
-        let (job, content, records) = (JOB.into(), b"Petrov".into(), vec![open.clone(), other]);
+    for (name, other) in [("open", visible.clone()), ("hidden", hidden), ("absent", JOB.into())] {
+        let (job, content, records) = (JOB.into(), b"Petrov".into(), vec![visible.clone(), other]);
         let part = v1::PutJobPartRequest { job, name: name.into(), content, records, ..Default::default() };
         officer.put_job_part(part).await.unwrap();
     }

@@ -139,18 +139,18 @@ fn a_bad_token_names_its_cause_and_only_the_same_joiner_can_repeat_a_join() {
     folders.iter().for_each(|dir| fs::create_dir(dir).unwrap());
     // Commands in both folders run through `first`, and so take their ports from its range.
     let [a, b] = &folders;
-    let (once, file) = (token(&cli, &[]), scratch.path().join("token"));
+    let (spent_token, file) = (token(&cli, &[]), scratch.path().join("token"));
     let file_name = file.to_str().unwrap();
 
-    fs::write(&file, &once[..once.len() - 9]).unwrap();
+    fs::write(&file, &spent_token[..spent_token.len() - 9]).unwrap();
     let piped = Cli::new().run_with(&["join", "-", "--dir", a.to_str().unwrap()], File::open(&file).unwrap().into());
     piped.fails(2, &["token: is truncated"]);
     first.run_in(a, &["join", "token.txt"]).fails(2, &["is not a join token"]);
 
     // The token is spent, and then the backup place turns out to be a file.
-    fs::write(&file, format!("{once}\n")).unwrap();
-    first.run_in(a, &["join", &once, "--backup-place", file_name]).fails(1, &["again in this folder"]);
-    first.run_in(b, &["join", &once]).fails(7, &["already used by node 2"]);
+    fs::write(&file, format!("{spent_token}\n")).unwrap();
+    first.run_in(a, &["join", &spent_token, "--backup-place", file_name]).fails(1, &["again in this folder"]);
+    first.run_in(b, &["join", &spent_token]).fails(7, &["already used by node 2"]);
     assert_eq!(fs::read_dir(b).unwrap().count(), 0, "a refusal leaves nothing behind");
     let second = first.run_in(a, &["join", "--token-file", file_name]).ok().json();
     let before = ["portcullis.toml", "node/identity.pem"].map(|name| text(a, name));
@@ -168,16 +168,16 @@ fn a_bad_token_names_its_cause_and_only_the_same_joiner_can_repeat_a_join() {
     empty.run(&["join", &cancelled]).fails(7, &["cancelled"]);
 
     // Permission to add nodes is not enough: a working token also needs the authority's `join.key`.
-    let (away, forged) = (scratch.path().join("bob"), scratch.path().join("forged.key"));
-    fs::rename(first.dir().join("admins/bob"), &away).unwrap();
-    first.run_in(&away, &["node", "add"]).fails(2, &["join.key", "--join-key FILE"]);
+    let (moved_folder, forged) = (scratch.path().join("bob"), scratch.path().join("forged.key"));
+    fs::rename(first.dir().join("admins/bob"), &moved_folder).unwrap();
+    first.run_in(&moved_folder, &["node", "add"]).fails(2, &["join.key", "--join-key FILE"]);
     fs::write(&forged, "07".repeat(32)).unwrap();
-    let made_with = |key: &Path| {
-        let made = first.run_in(&away, &["node", "add", "--join-key", key.to_str().unwrap()]).ok().json();
+    let token_from_key = |key: &Path| {
+        let made = first.run_in(&moved_folder, &["node", "add", "--join-key", key.to_str().unwrap()]).ok().json();
         made["token"].as_str().unwrap().to_string()
     };
-    empty.run(&["join", &made_with(&forged)]).fails(7, &["join.key"]);
-    Installation::empty().run(&["join", &made_with(&first.dir().join("authority/join.key"))]).ok();
+    empty.run(&["join", &token_from_key(&forged)]).fails(7, &["join.key"]);
+    Installation::empty().run(&["join", &token_from_key(&first.dir().join("authority/join.key"))]).ok();
 
     let (good, address) = (token(&cli, &[]), authority_of(&first));
     first.stop();

@@ -32,8 +32,8 @@ pub fn counted(playground: &Playground, name: &str) -> f64 {
 
 /// The history and the overrides of each of these lookouts.
 fn reads(cli: &Cli, records: &[String]) -> Vec<Value> {
-    let of = |id: &String| [cli.json(&["lookout", "history", id]), cli.json(&["override", "list", id])];
-    let mut read: Vec<Value> = records.iter().flat_map(of).collect();
+    let read_record = |id: &String| [cli.json(&["lookout", "history", id]), cli.json(&["override", "list", id])];
+    let mut read: Vec<Value> = records.iter().flat_map(read_record).collect();
     // Only the reference to the read's own audit event differs each time.
     read.iter_mut().for_each(|it| drop(it.as_object_mut().map(|it| it.remove("audit"))));
     read
@@ -57,17 +57,17 @@ fn data_under_a_rotated_key_is_re_encrypted_and_reads_as_before() {
         records.push(id);
     }
     let expires = portcullis_tests::a_year_from_now();
-    let differs = ["--name", "Quill Bartholomew", "--document", "X9", "--reason", "r", "--expires", &expires];
-    let waiting = cli.json(&[&["override", "record", &records[0]], &differs[..]].concat());
+    let override_flags = ["--name", "Quill Bartholomew", "--document", "X9", "--reason", "r", "--expires", &expires];
+    let waiting = cli.json(&[&["override", "record", &records[0]], &override_flags[..]].concat());
     playground.cli_as("supervisor").json(&["override", "approve", &records[0], waiting["id"].as_str().unwrap()]);
     let read_before = reads(&cli, &records);
     let leaves = |cli: &Cli| cli.json(&["audit", "verify"])["size"].as_u64().unwrap();
     let leaves_before = leaves(&cli);
 
-    let made = cli.json(&["cluster", "rotate-keys", "--set", "tecs"]);
-    let made: Vec<u64> = made["keys"].as_array().unwrap().iter().map(|key| key["id"].as_u64().unwrap()).collect();
-    assert_eq!(in_use(&cli, "tecs"), made);
-    assert!(made.len() == 2 && made.iter().all(|id| !before.contains(id)), "{before:?}, then {made:?}");
+    let new_keys = cli.json(&["cluster", "rotate-keys", "--set", "tecs"]);
+    let new_keys: Vec<u64> = new_keys["keys"].as_array().unwrap().iter().map(|key| key["id"].as_u64().unwrap()).collect();
+    assert_eq!(in_use(&cli, "tecs"), new_keys);
+    assert!(new_keys.len() == 2 && new_keys.iter().all(|id| !before.contains(id)), "{before:?}, then {new_keys:?}");
     wait_for("ten versions and an override are re-encrypted", SOON, || {
         (counted(&playground, "portcullis_resealed_total") >= 11.0).then_some(())
     });
@@ -85,7 +85,7 @@ fn data_under_a_rotated_key_is_re_encrypted_and_reads_as_before() {
     let cli = playground.cli();
     assert_eq!(reads(&cli, &records), read_before, "the records read as before after a restart");
     assert!(leaves(&cli) > leaves_before, "the log verifies and has grown");
-    assert_eq!(in_use(&cli, "tecs"), made);
+    assert_eq!(in_use(&cli, "tecs"), new_keys);
 
     cli.run(&["cluster", "rotate-keys", "--set", "everything"]).fails(2, &["set", "must be one of tecs, apis"]);
     playground.cli_as("officer").run(&["cluster", "rotate-keys"]).fails(7, &["R11 FUNC"]);
@@ -206,13 +206,13 @@ fn serve(service: Service, socket: &Path) {
 }
 
 /// One node without TLS, with a key file.
-struct Alone {
+struct SingleNode {
     dir: tempfile::TempDir,
     http: String,
     flags: Vec<(&'static str, String)>,
 }
 
-impl Alone {
+impl SingleNode {
     fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
         let [listen, http] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
@@ -252,27 +252,27 @@ impl Alone {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_root_key_that_a_key_service_keeps_is_of_no_use_without_the_service() {
-    let alone = Alone::new();
-    let [in_the_open, kept, again, socket] =
-        ["open.key", "kept.key", "again.key", "kms.sock"].map(|name| alone.path(name));
+    let node = SingleNode::new();
+    let [plaintext_key, wrapped_key, rewrapped_key, socket] =
+        ["open.key", "kept.key", "again.key", "kms.sock"].map(|name| node.path(name));
     serve(HEALTHY_SERVICE, Path::new(&socket));
     tokio::task::block_in_place(|| {
         let cli = Cli::new();
-        let created = cli.json(&["root-key", "create", "--out", &in_the_open]);
-        assert_eq!(created, json!({ "file": in_the_open, "kept_by_service": false, "keys": [1] }));
-        let key = std::fs::read_to_string(&in_the_open).unwrap();
-        cli.run(&["root-key", "create", "--out", &in_the_open]).fails(1, &["open.key"]);
-        assert_eq!(std::fs::read_to_string(&in_the_open).unwrap(), key, "a key that is there is left alone");
-        for (from, to) in [(&in_the_open, &kept), (&kept, &again)] {
+        let created = cli.json(&["root-key", "create", "--out", &plaintext_key]);
+        assert_eq!(created, json!({ "file": plaintext_key, "kept_by_service": false, "keys": [1] }));
+        let key = std::fs::read_to_string(&plaintext_key).unwrap();
+        cli.run(&["root-key", "create", "--out", &plaintext_key]).fails(1, &["open.key"]);
+        assert_eq!(std::fs::read_to_string(&plaintext_key).unwrap(), key, "a key that is there is left alone");
+        for (from, to) in [(&plaintext_key, &wrapped_key), (&wrapped_key, &rewrapped_key)] {
             cli.run(&["root-key", "keep", from, "--out", to, "--key-service", &socket]).ok();
             assert!(!std::fs::read_to_string(to).unwrap().contains(key.trim()));
         }
         // Both files hold the same key, so a node recognises its data with either.
-        alone.serves(&in_the_open, &[]);
-        alone.serves(&kept, &["--key-service", &socket]);
-        alone.serves(&again, &["--key-service", &socket]);
-        alone.fails(&kept, &[], "name the socket of its plugin with --key-service");
-        alone.fails(&kept, &["--key-service", &alone.path("nobody.sock")], "nobody.sock");
+        node.serves(&plaintext_key, &[]);
+        node.serves(&wrapped_key, &["--key-service", &socket]);
+        node.serves(&rewrapped_key, &["--key-service", &socket]);
+        node.fails(&wrapped_key, &[], "name the socket of its plugin with --key-service");
+        node.fails(&wrapped_key, &["--key-service", &node.path("nobody.sock")], "nobody.sock");
     });
 }
 
@@ -305,9 +305,9 @@ async fn only_its_key_service_decrypts_a_wrapped_key() {
     serve(Service { version: "v1beta1", ..HEALTHY_SERVICE }, &old);
     let error = text_of(read(&file, Some(&old)).await.expect_err("an old service"));
     assert!(error.contains("speaks version `v1beta1`, v2 is needed"), "{error}");
-    let open = dir.path().join("open.sock");
-    serve(Service { key: 0, ..HEALTHY_SERVICE }, &open);
-    let error = text_of(kept_by(&some_keys(), &open, DEADLINE).await.expect_err("a service that encrypts nothing"));
+    let no_op_socket = dir.path().join("open.sock");
+    serve(Service { key: 0, ..HEALTHY_SERVICE }, &no_op_socket);
+    let error = text_of(kept_by(&some_keys(), &no_op_socket, DEADLINE).await.expect_err("a service that encrypts nothing"));
     assert!(error.contains("in plaintext"), "{error}");
 }
 

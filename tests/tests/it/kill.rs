@@ -46,7 +46,7 @@ async fn write(client: Client, writer: usize, stop: Arc<AtomicBool>, shared: Sha
     }
 }
 
-async fn ask(client: Client, freshness: &'static str, stop: Arc<AtomicBool>, shared: Shared) {
+async fn keep_screening(client: Client, freshness: &'static str, stop: Arc<AtomicBool>, shared: Shared) {
     while !stop.load(Ordering::Relaxed) {
         let sent_at = Instant::now();
         // Every answer must have the one lookout that was there before the first kill.
@@ -82,7 +82,7 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
     }
     for query_client in 0..QUERY_CLIENTS {
         let freshness = ["local", "linearizable"][query_client % 2];
-        load.push(tokio::spawn(ask(playground.client(), freshness, stop.clone(), shared.clone())));
+        load.push(tokio::spawn(keep_screening(playground.client(), freshness, stop.clone(), shared.clone())));
     }
     let writes = || seen(&shared).written.len();
     let more_writes = |count: usize| {
@@ -95,13 +95,13 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
         let killed = Instant::now();
         playground.kill(victim);
         // Only a write begun after the kill counts: one acknowledged now may have been committed before.
-        let again = wait_for("writes are acknowledged again", Duration::from_secs(30), || {
+        let first_write_after = wait_for("writes are acknowledged again", Duration::from_secs(30), || {
             let seen = seen(&shared);
             let after = seen.written.iter().filter(|(_, _, begun, _)| *begun >= killed);
             after.map(|(_, _, _, acknowledged)| *acknowledged - killed).min()
         });
-        println!("kill {turn}: node {victim}; first write begun after it acknowledged after {again:?}");
-        measured("write-after-kill", again);
+        println!("kill {turn}: node {victim}; first write begun after it acknowledged after {first_write_after:?}");
+        measured("write-after-kill", first_write_after);
         more_writes(WRITES_BETWEEN);
         playground.restart(victim);
         playground.wait_ready(victim);

@@ -56,7 +56,7 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     };
 
     let (auditor, mut events) = (playground.auditor(), Events::default());
-    let mut judged = [0; QUERY_CLIENTS];
+    let mut checked_up_to = [0; QUERY_CLIENTS];
     for kill in 1..=kills {
         more_answers(1 + rng.below(ANSWERS_BETWEEN));
         let victim = 1 + rng.below(3) as u64;
@@ -64,16 +64,16 @@ async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
         more_answers(1 + rng.below(ANSWERS_BETWEEN));
         let _paused = if kill % (kills / STARTS_UNDER_LOAD) == 0 { None } else { Some(pause.write().await) };
         // Every answer received so far must already have its event.
-        let held: Vec<Vec<String>> = outcomes
+        let new_receipts: Vec<Vec<String>> = outcomes
             .iter()
-            .zip(judged)
+            .zip(checked_up_to)
             .map(|(outcomes, from)| outcomes.lock().unwrap().receipts[from..].to_vec())
             .collect();
         // Each client's last receipt is checked again in the next round, so that the order is also checked across
         // kills.
-        judged.iter_mut().zip(&held).for_each(|(judged, held)| *judged += held.len().saturating_sub(1));
+        checked_up_to.iter_mut().zip(&new_receipts).for_each(|(checked_up_to, new_receipts)| *checked_up_to += new_receipts.len().saturating_sub(1));
         events.read_on(&auditor).await;
-        let missed: Vec<String> = held.iter().flat_map(|receipts| events.missed(receipts)).collect();
+        let missed: Vec<String> = new_receipts.iter().flat_map(|receipts| events.missed(receipts)).collect();
         assert_eq!((&missed, &events.wrong), (&Vec::new(), &Vec::new()), "after kill {kill}, of node {victim}");
         playground.restart(victim);
         playground.wait_ready(victim);

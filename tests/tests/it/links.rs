@@ -72,8 +72,8 @@ fn records_of_two_groups_are_linked_from_both_ends_until_the_link_ends() {
         (&json!("Ottokar Pfefferkorn"), &json!(2))
     );
     assert_eq!(show(&cli, &first, "1")["nodes"].as_array().unwrap().len(), 2, "no farther than was asked");
-    let cut = cli.json(&["link", "show", &first, "--depth", "2", "--limit", "1"]);
-    assert_eq!((cut["edges"].as_array().unwrap().len(), &cut["more"]), (1, &json!(true)));
+    let truncated = cli.json(&["link", "show", &first, "--depth", "2", "--limit", "1"]);
+    assert_eq!((truncated["edges"].as_array().unwrap().len(), &truncated["more"]), (1, &json!(true)));
 
     assert_eq!(cli.json(&["link", "end", &link])["change"], "removed");
     assert_eq!(cli.json(&["link", "end", &link])["change"], "unchanged");
@@ -95,15 +95,15 @@ fn records_of_two_groups_are_linked_from_both_ends_until_the_link_ends() {
 fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
     let playground = Playground::start();
     let (officer, supervisor) = (playground.cli_as("officer"), playground.cli_as("supervisor"));
-    let open = created(&officer, "Ambrose Fennimore", &[]);
+    let visible = created(&officer, "Ambrose Fennimore", &[]);
     let beyond = created(&officer, "Hildegard Mbeki", &[]);
     let hidden = created(&supervisor, "Ignatius Larsson", &["--level", "4"]);
-    let link = linked(&supervisor, &open, &hidden, "associate");
+    let link = linked(&supervisor, &visible, &hidden, "associate");
     linked(&supervisor, &hidden, &beyond, "family");
     let all = wait_for("a user who may see every record is shown them all", SOON, || {
-        Some(show(&supervisor, &open, "2")).filter(|graph| graph["nodes"].as_array().unwrap().len() == 3)
+        Some(show(&supervisor, &visible, "2")).filter(|graph| graph["nodes"].as_array().unwrap().len() == 3)
     });
-    assert_eq!(ids(&all["nodes"]), [&open, &hidden, &beyond]);
+    assert_eq!(ids(&all["nodes"]), [&visible, &hidden, &beyond]);
 
     // The audit log names the visible records that were shown, and not the hidden one that joins them.
     show(&supervisor, &hidden, "1");
@@ -113,7 +113,7 @@ fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
     let walks = events(&["link-show", "--record", &beyond]);
     assert!(!walks.is_empty() && !json!(walks).to_string().contains(&hidden), "{walks:?}");
     assert!(
-        !events(&["link-show", "--record", &open]).is_empty(),
+        !events(&["link-show", "--record", &visible]).is_empty(),
         "the event names the visible record where the walk began"
     );
     assert!(!json!(events(&["link-show"])).to_string().contains(&link), "no event names the hidden link");
@@ -122,17 +122,17 @@ fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
 
     // The hidden record is neither shown nor passed through, and its link does not count towards `--limit`: with one
     // visible link and a limit of 1, `more` is false.
-    linked(&officer, &open, &beyond, "other");
+    linked(&officer, &visible, &beyond, "other");
     let seen = wait_for("the open link is there", SOON, || {
-        let graph = officer.json(&["link", "show", &open, "--depth", "4", "--limit", "1"]);
+        let graph = officer.json(&["link", "show", &visible, "--depth", "4", "--limit", "1"]);
         Some(graph).filter(|graph| !graph["edges"].as_array().unwrap().is_empty())
     });
-    assert_eq!((ids(&seen["nodes"]), &seen["more"]), (vec![open.as_str(), beyond.as_str()], &json!(false)));
+    assert_eq!((ids(&seen["nodes"]), &seen["more"]), (vec![visible.as_str(), beyond.as_str()], &json!(false)));
     assert!(!seen.to_string().contains(&hidden), "{seen}");
 
     // To a user who sees only one end, the other end and its links look like records that never existed.
     let missing = "ab".repeat(16);
-    let add = |to: &str| officer.run(&["link", "add", &open, to, "--kind", "other", "--evidence", "x"]);
+    let add = |to: &str| officer.run(&["link", "add", &visible, to, "--kind", "other", "--evidence", "x"]);
     let (of_hidden, of_missing) = (add(&hidden), add(&missing));
     assert_eq!((of_hidden.code, &of_hidden.stderr), (Some(3), &of_missing.stderr));
     let end = officer.run(&["link", "end", &link]).fails(3, &["no record available"]);

@@ -42,8 +42,8 @@ fn r22_a_lookout_is_on_primary_at_once_and_approved_by_a_supervisor_who_did_not_
     // An officer cannot approve, and a supervisor cannot approve their own lookout.
     playground.cli_as("officer").run(&["lookout", "approve", &id]).fails(7, &[]);
     let supervisor = playground.cli_as("supervisor");
-    let own = create(&supervisor, "Cornelius Abernathy", &[]);
-    supervisor.run(&["lookout", "approve", &own]).fails(7, &["APPROVE"]);
+    let supervisors_lookout = create(&supervisor, "Cornelius Abernathy", &[]);
+    supervisor.run(&["lookout", "approve", &supervisors_lookout]).fails(7, &["APPROVE"]);
 
     let approved =
         cli.run(&["lookout", "approve", &id, "--expected-version", "1"]).ok().says(&["acting as supervisor"]);
@@ -114,8 +114,8 @@ fn a_weakening_edit_is_shown_before_and_after_and_takes_effect_on_approval() {
     let (officer, supervisor) = (playground.cli_as("officer"), playground.cli_as("supervisor"));
     let id = create(&officer, NAME, &["--remarks", "Call the duty agent"]);
     supervisor.json(&["lookout", "approve", &id]);
-    let held = officer.json(&["lookout", "update", &id, "--expected-version", "2", "--action", "information-only"]);
-    assert_eq!((&held["change"], &held["warnings"][0]["field"]), (&json!("submitted"), &json!("lookout")));
+    let pending_edit = officer.json(&["lookout", "update", &id, "--expected-version", "2", "--action", "information-only"]);
+    assert_eq!((&pending_edit["change"], &pending_edit["warnings"][0]["field"]), (&json!("submitted"), &json!("lookout")));
     assert_eq!(lane(&officer, NAME)[0]["action"], "refer");
     assert_eq!(officer.json(&["lookout", "pending"])["edits"][0]["after"]["action"], "information-only");
     supervisor.run(&["lookout", "approve", &id]).fails(7, &["approve-edit"]);
@@ -149,9 +149,9 @@ fn f46_a_lookouts_creator_is_notified_of_queries_and_changes_and_the_supervisor_
     let ids: Vec<&str> = received.iter().map(|notice| notice["id"].as_str().unwrap()).collect();
     assert_eq!(cli.json(&[["notice", "read"].as_slice(), &ids].concat())["read"], 2);
     assert_eq!(notices(), [Value::Null; 0]);
-    let read_along = playground.cli_as("supervisor").json(&["notice", "list"]);
-    assert_eq!(read_along["notices"].as_array().unwrap().len(), 2, "{read_along}");
-    assert_eq!(read_along["notices"][0]["owner"], "officer");
+    let supervisor_view = playground.cli_as("supervisor").json(&["notice", "list"]);
+    assert_eq!(supervisor_view["notices"].as_array().unwrap().len(), 2, "{supervisor_view}");
+    assert_eq!(supervisor_view["notices"][0]["owner"], "officer");
 }
 
 #[tokio::test(flavor = "multi_thread")]

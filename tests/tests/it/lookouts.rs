@@ -165,7 +165,7 @@ async fn a_lookout_just_created_is_found_at_once_through_every_node() {
     let writer = playground.client();
     let nodes: Vec<_> = (1..=3).map(|id| playground.client_of(id)).collect();
     for number in 0..30 {
-        let (name, document) = (format!("Xantippe {} Quarrington", roman(number)), format!("N{number:07}"));
+        let (name, document) = (format!("Xantippe {} Quarrington", made_up_name(number)), format!("N{number:07}"));
         let message = v1::CreateLookoutRequest { lookout: Some(wanted(&name, &document)), ..Default::default() };
         let created = writer.create_lookout(message).await.unwrap();
         for node in &nodes {
@@ -191,7 +191,7 @@ async fn a_lookout_just_created_is_found_at_once_through_every_node() {
 }
 
 /// Names that differ by more than a digit, since digits are no part of names.
-fn roman(number: usize) -> String {
+fn made_up_name(number: usize) -> String {
     let syllables = ["ba", "ko", "li", "mu", "ne", "ro"];
     [number % 6, number / 6 % 6, 5 - number % 6].map(|at| syllables[at]).concat()
 }

@@ -3,7 +3,7 @@
 use portcullis_tests::Playground;
 use serde_json::{Value, json};
 
-fn ids(hits: &Value) -> Vec<&str> {
+fn hit_names(hits: &Value) -> Vec<&str> {
     hits.as_array().unwrap().iter().map(|hit| hit["name"].as_str().unwrap()).collect()
 }
 
@@ -16,9 +16,9 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     cli.json(&["import", "--format", "csv", "--source", "wanted", &list]);
     let by_hand = ["lookout", "create", "--name", "Ottokar Pfefferkorn", "--action", "refer", "--reason", "by hand"];
     cli.json(&by_hand);
-    let asks = ["screen", "--name", "Ottokar Pfefferkorn", "--dob", "1970-01-03", "--freshness", "linearizable"];
-    let before = cli.json(&asks);
-    assert_eq!((&before["policy_version"], ids(&before["hits"]).len()), (&json!(0), 2));
+    let screen_args = ["screen", "--name", "Ottokar Pfefferkorn", "--dob", "1970-01-03", "--freshness", "linearizable"];
+    let before = cli.json(&screen_args);
+    assert_eq!((&before["policy_version"], hit_names(&before["hits"]).len()), (&json!(0), 2));
 
     // A higher threshold for this list only, which a mistyped date of birth does not reach.
     let strict = write(
@@ -39,8 +39,8 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     second.run(&["matcher", "set", &strict]).fails(7, &["second-person"]);
     let set = cli.json(&["matcher", "set", &strict]);
     assert_eq!((&set["version"], &set["policies"][0]["name"]), (&json!(1), &json!("strict")));
-    let after = cli.json(&asks);
-    assert_eq!((&after["policy_version"], ids(&after["hits"]).len()), (&json!(1), 1));
+    let after = cli.json(&screen_args);
+    assert_eq!((&after["policy_version"], hit_names(&after["hits"]).len()), (&json!(1), 1));
     assert_eq!(after["hits"][0]["source"], Value::Null);
     let event = cli.run(&["audit", "tail", "--limit", "10"]).ok().lines();
     let receipt = &after["audit"]["receipt"];
@@ -51,8 +51,8 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     let undated =
         write("undated.json", r#"{"version":1,"policies":[{"name":"undated","threshold":0.6,"birth_date":false}]}"#);
     playground.run_by_both(["administrator-2", "administrator"], &["matcher", "set", &undated]);
-    let answer = cli.json(&asks);
-    assert_eq!((&answer["policy_version"], ids(&answer["hits"]).len()), (&json!(2), 2));
+    let answer = cli.json(&screen_args);
+    assert_eq!((&answer["policy_version"], hit_names(&answer["hits"]).len()), (&json!(2), 2));
     let fields = answer["hits"][0]["explanation"].as_array().unwrap().iter().map(|evidence| &evidence["field"]);
     assert_eq!(fields.collect::<Vec<_>>(), ["name"]);
 

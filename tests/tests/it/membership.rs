@@ -104,12 +104,12 @@ fn leadership_is_transferred_to_the_named_node() {
         for to in [1_u64, 2, 3] {
             let answer = cli.json(&["cluster", "transfer-leader", group, "--to", &to.to_string()]);
             assert_eq!(answer, json!({ "group": group, "leader": to }));
-            let stands = |node| {
+            let wait_for_leader = |node| {
                 wait_for("each node knows", Duration::from_secs(5), || {
                     (playground.group_at(node, group)["leader"] == to).then_some(())
                 })
             };
-            (1..=3).for_each(stands);
+            (1..=3).for_each(wait_for_leader);
         }
     }
     cli.run(&["cluster", "transfer-leader", "records-0", "--to", "9"]).fails(2, &["to: ", "node 9 is not a voter"]);

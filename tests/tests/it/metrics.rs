@@ -9,18 +9,18 @@ use portcullis_tests::{CsvList, Playground, Sample, binary, query_named, samples
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
 
 /// Samples of a name whose labels hold all of these.
-fn of<'a>(samples: &'a [Sample], name: &str, labels: &[&str]) -> Vec<&'a Sample> {
+fn select<'a>(samples: &'a [Sample], name: &str, labels: &[&str]) -> Vec<&'a Sample> {
     let fits = |sample: &&Sample| sample.name == name && labels.iter().all(|label| sample.labels.contains(label));
     samples.iter().filter(fits).collect()
 }
 
 /// Describes the first expected metric that is missing or wrong in a node's samples, if any.
 fn missing(samples: &[Sample]) -> Option<String> {
-    let one = |name: &str, labels: &[&str]| match of(samples, name, labels)[..] {
+    let one = |name: &str, labels: &[&str]| match select(samples, name, labels)[..] {
         [one] => Ok(one.value),
         ref found => Err(format!("{name} {labels:?} has {} samples", found.len())),
     };
-    let some = |name: &str, labels: &[&str]| match of(samples, name, labels).iter().map(|s| s.value).sum::<f64>() {
+    let some = |name: &str, labels: &[&str]| match select(samples, name, labels).iter().map(|s| s.value).sum::<f64>() {
         sum if sum > 0.0 => Ok(()),
         sum => Err(format!("{name} {labels:?} is {sum}")),
     };
@@ -28,11 +28,11 @@ fn missing(samples: &[Sample]) -> Option<String> {
         for group in GROUPS {
             let label = format!("group=\"{group}\"");
             let label = label.as_str();
-            let roles = of(samples, "portcullis_group_role", &[label]);
-            let held: Vec<_> = roles.iter().filter(|sample| sample.value == 1.0).collect();
-            let plays = |held: &Sample| held.labels.contains("leader") || held.labels.contains("follower");
-            if held.len() != 1 || !plays(held[0]) {
-                return Err(format!("roles of {group}: {held:?}"));
+            let roles = select(samples, "portcullis_group_role", &[label]);
+            let current: Vec<_> = roles.iter().filter(|sample| sample.value == 1.0).collect();
+            let is_leader_or_follower = |current: &Sample| current.labels.contains("leader") || current.labels.contains("follower");
+            if current.len() != 1 || !is_leader_or_follower(current[0]) {
+                return Err(format!("roles of {group}: {current:?}"));
             }
             some("portcullis_group_applied_index", &[label])?;
             some("portcullis_group_last_log_index", &[label])?;
@@ -118,19 +118,19 @@ async fn every_node_shows_groups_calls_queues_and_index_and_whether_it_is_ready(
         client.screen(query_named("Measured Person", "yesterday")).await.unwrap_err();
     }
     for node in 1..=3 {
-        let mut response = String::new();
+        let mut last_problem = String::new();
         // The values of groups are refreshed once a second.
         let complete = wait_for(&format!("node {node} shows every metric"), Duration::from_secs(20), || {
             let (code, text) = playground.http(node, "/metrics");
             assert_eq!(code, 200);
-            let lack = missing(&samples(&text));
-            if let Some(lack) = &lack
-                && *lack != response
+            let problem = missing(&samples(&text));
+            if let Some(problem) = &problem
+                && *problem != last_problem
             {
-                println!("node {node}: {lack}");
-                response.clone_from(lack);
+                println!("node {node}: {problem}");
+                last_problem.clone_from(problem);
             }
-            lack.is_none().then_some(text)
+            problem.is_none().then_some(text)
         });
         for (name, kind) in complete.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' ')) {
             assert!(reference().contains(&format!("| `{name}` | {kind} |")), "{name}");
@@ -148,7 +148,7 @@ async fn every_node_shows_groups_calls_queues_and_index_and_whether_it_is_ready(
         (playground.http(3, "/readyz").0 == 503).then_some(())
     });
     assert_eq!(playground.http(3, "/livez").0, 200, "it is alive, and a restart would not help");
-    assert_eq!(of(&samples(&playground.http(3, "/metrics").1), "portcullis_ready", &[])[0].value, 0.0);
+    assert_eq!(select(&samples(&playground.http(3, "/metrics").1), "portcullis_ready", &[])[0].value, 0.0);
     playground.restart(1);
     playground.wait_ready(1);
     playground.wait_ready(3);

@@ -45,8 +45,8 @@ fn t01_a_self_lookup_is_shown_to_internal_affairs_and_not_to_the_officer() {
     assert!(searches.iter().all(|event| event["results"] == json!([])), "{searches:?}");
 
     // The auditor is not shown findings about the auditor's own searches either.
-    let own = ["user", "personal", "auditor", "--name", "Silvana Marchetti"];
-    playground.cli_as("registrar").run(&own).ok();
+    let set_auditor_name = ["user", "personal", "auditor", "--name", "Silvana Marchetti"];
+    playground.cli_as("registrar").run(&set_auditor_name).ok();
     auditor.run(&["audit", "search", "--name", "Silvana Marchetti"]).ok();
     assert_eq!(findings(&auditor, &["--user", "auditor"]), [json!(null); 0]);
     // Nor does the log reveal whom a request for findings was about: it looks like one about everybody.
@@ -75,7 +75,7 @@ fn t01_opening_ones_own_record_by_id_or_one_at_the_same_address_is_found() {
         .cli_as("registrar")
         .run(&[&["user", "personal", "officer", "--name", "Ambrose Fennimore"], &home[..]].concat())
         .ok();
-    let made = |name: &str, street: &str, level: &[&str]| {
+    let create_subject = |name: &str, street: &str, level: &[&str]| {
         let names = [json!({ "kind": "primary", "full": name })];
         let subject =
             json!({ "subject": "person", "names": names, "addresses": [{ "street": street, "city": "Springfield" }] });
@@ -84,10 +84,10 @@ fn t01_opening_ones_own_record_by_id_or_one_at_the_same_address_is_found() {
         supervisor.json(&[&create[..], level].concat())["id"].as_str().unwrap().to_string()
     };
     let records = [
-        made("Ambrose Fennimore", "12 Elm St", &[]),
-        made("Gudrun Takahashi", "12 Elm St", &[]),
-        made("Casimir Dolgorukov", "14 Elm St", &[]),
-        made("Ambrose Fennimore", "12 Elm St", &["--level", "4", "--label", "U:officer"]),
+        create_subject("Ambrose Fennimore", "12 Elm St", &[]),
+        create_subject("Gudrun Takahashi", "12 Elm St", &[]),
+        create_subject("Casimir Dolgorukov", "14 Elm St", &[]),
+        create_subject("Ambrose Fennimore", "12 Elm St", &["--level", "4", "--label", "U:officer"]),
     ];
     playground.caught_up();
     let receipts = records.map(|id| officer.json(&["subject", "show", &id])["audit"]["receipt"].clone());

@@ -16,9 +16,9 @@ fn start(clock: &MovedClock) -> Playground {
 }
 
 /// Sends this many queries, and returns the receipt of the last answer.
-fn ask(playground: &Playground, questions: usize) -> String {
-    let ask = || playground.cli().json(&["screen", "--name", "Isolde Brandywine"]);
-    let answer = (1..questions).fold(ask(), |_, _| ask());
+fn send_queries(playground: &Playground, count: usize) -> String {
+    let screen = || playground.cli().json(&["screen", "--name", "Isolde Brandywine"]);
+    let answer = (1..count).fold(screen(), |_, _| screen());
     answer["audit"]["receipt"].as_str().unwrap().to_string()
 }
 
@@ -38,11 +38,11 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
     let clock = MovedClock::at(LAST_DAY);
     let mut playground = start(&clock);
     let cli = playground.cli();
-    let old_receipt = ask(&playground, 5);
+    let old_receipt = send_queries(&playground, 5);
     let seen = cli.json(&["audit", "verify"]);
     assert_eq!((&seen["group"], &seen["follows"]), (&json!("audit-0"), &Value::Null));
     clock.set(NEW_YEAR);
-    let new_receipt = ask(&playground, 5);
+    let new_receipt = send_queries(&playground, 5);
 
     // The old year's log ends at the size and root that the new year's log records, is cosigned by all witnesses, and
     // gets no more events.
@@ -113,19 +113,19 @@ fn the_log_goes_on_in_a_new_year_and_both_years_verify_offline_with_all_witnesse
 fn t14_a_cluster_rolled_back_over_new_year_signs_nothing_more() {
     let clock = MovedClock::at(LAST_DAY);
     let mut playground = start(&clock);
-    ask(&playground, 3);
+    send_queries(&playground, 3);
     playground.stop();
     let backup = playground.path("backup");
     playground.save_nodes(&backup);
     playground.start_again();
-    ask(&playground, 10);
+    send_queries(&playground, 10);
     clock.set(NEW_YEAR);
-    ask(&playground, 1);
+    send_queries(&playground, 1);
     witnessed(&playground, "2027", 1);
     playground.stop();
     playground.roll_back_nodes(&backup);
     playground.start_again();
-    ask(&playground, 1);
+    send_queries(&playground, 1);
     wait_for("the nodes notice that they were turned back", WITHIN, || {
         let counted = |id| {
             let (_, text) = playground.http(id, "/metrics");

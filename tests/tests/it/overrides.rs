@@ -41,11 +41,11 @@ fn hit(cli: &Cli, flags: &[&str]) -> Value {
 }
 
 fn overridden_in_total(playground: &Playground) -> f64 {
-    let of = |node: u64| {
+    let count_at_node = |node: u64| {
         let text = playground.http(node, "/metrics").1;
         metric(&text, "portcullis_hits_overridden_total", &[]).unwrap()
     };
-    (1..=3).map(of).sum()
+    (1..=3).map(count_at_node).sum()
 }
 
 const INNOCENT: [&str; 6] = ["--name", NAME, "--dob", "1985-06-07", "--document", "L99 Z88-777"];
@@ -158,13 +158,13 @@ fn an_override_that_would_hide_the_subject_or_never_end_is_refused_with_its_reas
     cli.run(&["override", "list", &"0".repeat(32)]).fails(3, &["no record available"]);
     assert_eq!(cli.json(&["override", "list", &lookout])["overrides"], json!([]), "nothing was recorded");
     let events = cli.run(&["audit", "tail", "--limit", "1000"]).ok().lines();
-    let of = |code: &str| {
+    let refusals_with = |code: &str| {
         let refusals =
             events.iter().filter(|event| event["kind"] == "override-record" && event["verdict"] == "refused");
         refusals.filter(|event| event["code"] == code).count()
     };
     // Only refusals by a node are audited. The other requests failed before they were sent.
-    assert_eq!((of("invalid"), of("no-record-available"), of("stale-version")), (6, 1, 1), "{events:?}");
+    assert_eq!((refusals_with("invalid"), refusals_with("no-record-available"), refusals_with("stale-version")), (6, 1, 1), "{events:?}");
 }
 
 #[test]

@@ -82,13 +82,13 @@ async fn all_nodes_are_replaced_at_once_by_an_operator_who_knows_only_the_old_on
 async fn a_node_in_no_audit_group_yet_redirects_callers_and_reports_its_status() {
     let playground = Playground::start();
     let joining = playground.add_node(4, &[]);
-    let ask = async |endpoints| {
+    let screen_via = async |endpoints| {
         let client = client_of(endpoints, playground.context().files(), Duration::from_secs(10));
         client.screen(query_named("Tancred Ishiguro-Bell", "linearizable")).await
     };
     // Enough endpoints that the deadline would pass before the member's turn if each held the call for a whole attempt.
-    ask([vec![joining.clone(); 30], vec![playground.node(1).grpc]].concat()).await.unwrap();
-    let refused = ask(vec![joining]).await.unwrap_err();
+    screen_via([vec![joining.clone(); 30], vec![playground.node(1).grpc]].concat()).await.unwrap();
+    let refused = screen_via(vec![joining]).await.unwrap_err();
     assert!(refused.code == "audit-unavailable" && refused.text.contains("has not joined all groups"), "{refused:?}");
     assert_eq!(playground.group_at(4, "audit-0")["role"], "learner");
 }

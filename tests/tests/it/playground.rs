@@ -34,11 +34,11 @@ fn a_playground_is_installed_by_two_administrators_and_its_nodes_come_by_tokens(
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn installed_sample_users_have_the_same_powers_as_founded_ones() {
-    let [installed, founded] = [None, Some(binary("portcullis-node"))].map(|node_program| {
+fn installed_sample_users_have_the_same_privileges_as_bootstrapped_ones() {
+    let [installed, bootstrapped] = [None, Some(binary("portcullis-node"))].map(|node_program| {
         let playground = Playground::start_with(PlaygroundOptions { nodes: 1, node_program, ..Default::default() });
         let users = column(&playground.context().value["identities"], "user");
-        let powers = |user: &str| {
+        let privileges = |user: &str| {
             let mut account = playground.cli_as("auditor").json(&["user", "show", user]);
             account["functions"] = playground.cli_as(user).json(&["whoami"])["functions"].take();
             account["signing_key"] = account["signing_key"].is_string().into();
@@ -46,10 +46,10 @@ fn installed_sample_users_have_the_same_powers_as_founded_ones() {
                           frozen assign signing_key";
             Value::from_iter(fields.split(' ').map(|field| (field, account.get(field).unwrap().clone())))
         };
-        Vec::from_iter(users.as_array().unwrap().iter().map(|user| powers(user.as_str().unwrap())))
+        Vec::from_iter(users.as_array().unwrap().iter().map(|user| privileges(user.as_str().unwrap())))
     });
     assert_eq!(installed.len(), 15);
-    installed.iter().zip(&founded).for_each(|(installed, founded)| assert_eq!(installed, founded));
+    installed.iter().zip(&bootstrapped).for_each(|(installed, bootstrapped)| assert_eq!(installed, bootstrapped));
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn a_playground_that_restarts_its_nodes_brings_back_one_that_was_killed() {
 
 #[test]
 fn every_shell_gets_its_completion() {
-    for (shell, sign) in [
+    for (shell, marker) in [
         ("bash", "complete -F"),
         ("zsh", "#compdef portcullis"),
         ("fish", "complete -c portcullis"),
@@ -100,7 +100,7 @@ fn every_shell_gets_its_completion() {
         ("powershell", "Register-ArgumentCompleter"),
     ] {
         let script = Cli::new().run(&["completion", shell]).ok().stdout;
-        assert!(script.contains(sign), "{shell}: {script}");
+        assert!(script.contains(marker), "{shell}: {script}");
         for command in ["playground", "screen", "transfer-leader", "--freshness"] {
             assert!(script.contains(command.trim_start_matches('-')), "{shell} knows {command}");
         }

@@ -8,7 +8,7 @@ use std::array::from_fn;
 use super::{ADJACENT_KEY, ADJACENT_KEYS, Channel, DELETED, INSERTED, REPLACED, SWAPPED, TARGET_RUN};
 
 /// The cells of a row: one before the first target letter, and one after each.
-const PLACES: usize = 16;
+const ROW_CELLS: usize = 16;
 /// The cost of an impossible step, at which sums saturate. A word of at most [`SOURCE_MAX`] letters costs less, even if
 /// every letter is replaced.
 const NEVER: Cost = Cost::MAX;
@@ -16,7 +16,7 @@ const SOURCE_MAX: usize = NEVER as usize / REPLACED as usize;
 
 /// Signed, because every CPU has a vector minimum for signed 16-bit numbers.
 type Cost = i16;
-type Row = [Cost; PLACES];
+type Row = [Cost; ROW_CELLS];
 
 fn narrow(cost: u32) -> Cost {
     cost.try_into().unwrap_or(NEVER)
@@ -74,7 +74,7 @@ pub(super) struct Profile {
     /// The two-letter source runs that pair with a run of the word. The first entry stands for all others.
     twos: Vec<Written>,
     /// The index in `twos` of each source run.
-    places: Vec<u16>,
+    two_indices: Vec<u16>,
 }
 
 impl Latin {
@@ -87,11 +87,11 @@ impl Latin {
         }
         let (mut numbers, mut meant) = ([[0; 32]; 32], vec![SourceSide::Nothing; channel.alone.len()]);
         for (one, other) in (1..32u8).flat_map(|one| (1..32u8).map(move |other| (one, other))) {
-            channel.sources.walk(&[one, other], |taken, run| {
-                let (before, letter, own) =
-                    if taken == 1 { (0, one, SourceSide::One(one)) } else { (one, other, SourceSide::Two(run)) };
+            channel.sources.walk(&[one, other], |run_length, run| {
+                let (before, letter, side) =
+                    if run_length == 1 { (0, one, SourceSide::One(one)) } else { (one, other, SourceSide::Two(run)) };
                 numbers[usize::from(before)][usize::from(letter)] = run;
-                meant[usize::from(run)] = own;
+                meant[usize::from(run)] = side;
             });
         }
         let run = |(number, (alone, _)): (u16, &(u16, u16))| {
@@ -107,12 +107,12 @@ impl Latin {
 
     /// The profile of a word, from its letters and the runs that begin at each. `None` if it is longer than a row.
     pub fn profile(&self, word: &[u16], begun: &[[u16; TARGET_RUN]]) -> Option<Profile> {
-        let length = Some(word.len()).filter(|length| *length < PLACES)?;
-        let mut added = [narrow(INSERTED); PLACES];
-        let unknown = Letter { written: [[narrow(REPLACED); PLACES], [NEVER; PLACES]], added };
-        let (mut letters, mut places) = (vec![unknown; ADJACENT_KEYS.len()], vec![0u16; self.runs.len()]);
+        let length = Some(word.len()).filter(|length| *length < ROW_CELLS)?;
+        let mut added = [narrow(INSERTED); ROW_CELLS];
+        let unknown = Letter { written: [[narrow(REPLACED); ROW_CELLS], [NEVER; ROW_CELLS]], added };
+        let (mut letters, mut two_indices) = (vec![unknown; ADJACENT_KEYS.len()], vec![0u16; self.runs.len()]);
         let mut twos = Vec::with_capacity(64);
-        twos.push([[NEVER; PLACES]; TARGET_RUN]);
+        twos.push([[NEVER; ROW_CELLS]; TARGET_RUN]);
         for (from, runs) in begun.iter().enumerate() {
             for (more, run) in runs.iter().enumerate() {
                 for &(meant, cost) in &self.pairs[usize::from(*run)] {
@@ -120,12 +120,12 @@ impl Latin {
                         SourceSide::Nothing => &mut added,
                         SourceSide::One(letter) => &mut letters[usize::from(letter)].written[more],
                         SourceSide::Two(id) => {
-                            let place = &mut places[usize::from(id)];
-                            if *place == 0 {
-                                *place = twos.len() as u16;
-                                twos.push([[NEVER; PLACES]; TARGET_RUN]);
+                            let two_index = &mut two_indices[usize::from(id)];
+                            if *two_index == 0 {
+                                *two_index = twos.len() as u16;
+                                twos.push([[NEVER; ROW_CELLS]; TARGET_RUN]);
                             }
-                            &mut twos[usize::from(*place)][more]
+                            &mut twos[usize::from(*two_index)][more]
                         }
                     };
                     lower(&mut row[from + more + 1], cost);
@@ -144,14 +144,14 @@ impl Latin {
         }
         let letter = |at: usize| word.get(at).map_or(NEVER, |letter| narrow((*letter).into()));
         let last_two = [1, 2].map(|back| from_fn(|at| letter(at.wrapping_sub(back))));
-        Some(Profile { length, last_two, letters, twos, places })
+        Some(Profile { length, last_two, letters, twos, two_indices })
     }
 
     /// The cost of writing `source` as `target`; `None` if the source is so long that the cost could saturate.
     pub fn cost(&self, source: &[u8], target: &Profile) -> Option<u32> {
-        (source.len() <= SOURCE_MAX).then(|| match target.length < PLACES / 2 {
-            true => self.cost_within::<{ PLACES / 2 }>(source, target),
-            false => self.cost_within::<PLACES>(source, target),
+        (source.len() <= SOURCE_MAX).then(|| match target.length < ROW_CELLS / 2 {
+            true => self.cost_within::<{ ROW_CELLS / 2 }>(source, target),
+            false => self.cost_within::<ROW_CELLS>(source, target),
         })
     }
 
@@ -162,12 +162,12 @@ impl Latin {
         let first = from_fn(|at| if at == 0 { 0 } else { NEVER });
         let (mut two_up, mut up) = ([NEVER; N], with_added(first, part(&target.letters[letter(0)].added)));
         let (mut alone, mut before) = ([u32::MAX / 2, 0], 0);
-        for place in 0..source.len() {
-            let this = letter(place);
+        for position in 0..source.len() {
+            let this = letter(position);
             let [one, two] = [0, before].map(|before| usize::from(self.numbers[before][this]));
-            let [two_as_one, two_as_two] = &target.twos[usize::from(target.places[two])];
+            let [two_as_one, two_as_two] = &target.twos[usize::from(target.two_indices[two])];
             let (one, two) = (&self.runs[one], &self.runs[two]);
-            let (own, next) = (&target.letters[this], &target.letters[letter(place + 1)]);
+            let (current, next) = (&target.letters[this], &target.letters[letter(position + 1)]);
             let is = |row: &Row, letter: usize| -> [Cost; N] {
                 from_fn(|at| if row[at] == letter as Cost { narrow(SWAPPED) } else { NEVER })
             };
@@ -175,10 +175,10 @@ impl Latin {
             let swapped = from_fn(|at| here[at].max(ahead[at]));
             let as_none = least(sum(up, [one.left_out.min(narrow(DELETED)); N]), sum(two_up, [two.left_out; N]));
             let as_one =
-                least(sum(moved::<N, 1>(up), part(&own.written[0])), sum(moved::<N, 1>(two_up), part(two_as_one)));
+                least(sum(moved::<N, 1>(up), part(&current.written[0])), sum(moved::<N, 1>(two_up), part(two_as_one)));
             let two_as_two = least(part(two_as_two), swapped);
-            let as_two = least(sum(moved::<N, 2>(up), part(&own.written[1])), sum(moved::<N, 2>(two_up), two_as_two));
-            let row = with_added(least(as_none, least(as_one, as_two)), least(part(&own.added), part(&next.added)));
+            let as_two = least(sum(moved::<N, 2>(up), part(&current.written[1])), sum(moved::<N, 2>(two_up), two_as_two));
+            let row = with_added(least(as_none, least(as_one, as_two)), least(part(&current.added), part(&next.added)));
             alone = [alone[1], (alone[1] + one.alone.min(REPLACED)).min(alone[0] + two.alone)];
             (two_up, up, before) = (up, row, this);
         }

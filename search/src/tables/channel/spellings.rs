@@ -46,7 +46,7 @@ struct Search<'a> {
     /// The beam width.
     most: usize,
     /// The beams of all positions so far, in order.
-    kept: Vec<Spelling>,
+    beams: Vec<Spelling>,
     texts: Vec<u8>,
     forms: Vec<u8>,
     /// The costs and indices of the steps that are still to be tried.
@@ -67,20 +67,20 @@ impl Channel {
         let (most, tried) = if self.target_max == 1 { (READINGS_MAX, READINGS_MAX) } else { (SPELLINGS_MAX, RUNS_MAX) };
         let (spellings, queue) = (most * ends.len(), BinaryHeap::new());
         let [texts, forms] = [(); 2].map(|()| Vec::with_capacity(spellings * ends.len()));
-        let mut search = Search { form, most, kept: Vec::with_capacity(spellings), texts, forms, queue };
-        search.kept.push(Spelling::default());
+        let mut search = Search { form, most, beams: Vec::with_capacity(spellings), texts, forms, queue };
+        search.beams.push(Spelling::default());
         // Indexed by the position reached. Only the next few positions have steps, so the slots are reused in rotation.
         let mut steps: Vec<Vec<Step>> = (0..self.target_max).map(|_| Vec::with_capacity(most * tried)).collect();
         let (mut least, mut beam) = ([u32::MAX; LETTERS_MAX], 0);
         for at in 0..ends.len() - 1 {
-            let Search { kept, texts, .. } = &mut search;
-            kept[beam..].sort_unstable_by_key(|spelling| (spelling.cost, &texts[spelling.text.clone()]));
-            kept.truncate(beam + most);
+            let Search { beams, texts, .. } = &mut search;
+            beams[beam..].sort_unstable_by_key(|spelling| (spelling.cost, &texts[spelling.text.clone()]));
+            beams.truncate(beam + most);
             for to in at + 1..=(at + self.target_max).min(ends.len() - 1) {
                 let runs = self.latin_runs.get(&text[ends[at]..ends[to]]).map_or(&[][..], Vec::as_slice);
                 let runs = if runs.is_empty() && to == at + 1 { &[("", REPLACED as u16)] } else { runs };
                 let (steps, least) = (&mut steps[to % self.target_max], &mut least[to]);
-                for (spelling, after) in kept[beam..].iter().zip(beam as u32..) {
+                for (spelling, after) in beams[beam..].iter().zip(beam as u32..) {
                     for &(run, more) in runs.iter().take(tried) {
                         let cost = spelling.cost + u32::from(more);
                         *least = cost.min(*least);
@@ -94,14 +94,14 @@ impl Channel {
                     }
                 }
             }
-            beam = kept.len();
+            beam = beams.len();
             let next = &mut steps[(at + 1) % self.target_max];
             search.add_cheapest(next);
             next.clear();
         }
-        let Search { kept, forms, .. } = &mut search;
-        kept[beam..].sort_unstable_by_key(|spelling| (spelling.cost, &forms[spelling.form.clone()]));
-        let likeliest = kept[beam..].iter().take(most);
+        let Search { beams, forms, .. } = &mut search;
+        beams[beam..].sort_unstable_by_key(|spelling| (spelling.cost, &forms[spelling.form.clone()]));
+        let likeliest = beams[beam..].iter().take(most);
         likeliest.map(|spelling| Box::from(String::from_utf8_lossy(&forms[spelling.form.clone()]))).collect()
     }
 }
@@ -109,29 +109,29 @@ impl Channel {
 impl Search<'_> {
     /// Keeps the cheapest spelling of each of the `most` cheapest forms, and of those that tie with the last.
     fn add_cheapest(&mut self, steps: &[Step]) {
-        let Self { form, most, kept, texts, forms, queue } = self;
+        let Self { form, most, beams, texts, forms, queue } = self;
         queue.clear();
         queue.extend(steps.iter().zip(0u64..).map(|(step, at)| Reverse(u64::from(step.cost) << 32 | at)));
         // The rest of the word costs the same after any prefix, so a prefix too far behind the cheapest never catches
         // up.
         let mut limit = queue.peek().map_or(0, |Reverse(first)| (first >> 32) as u32 + SPELLINGS_WITHIN);
-        let beam = kept.len();
+        let beam = beams.len();
         while let Some(Reverse(next)) = queue.pop() {
             let Step { cost, after, run, is_spoken } = steps[next as u32 as usize];
             if cost > limit {
                 break;
             }
             let (text_from, form_from, vowel) = (texts.len(), forms.len(), is_spoken.then_some(b'a'));
-            texts.extend_from_within(kept[after as usize].text.clone());
+            texts.extend_from_within(beams[after as usize].text.clone());
             texts.extend(vowel.into_iter().chain(run.bytes()).chain(vowel));
             form(&texts[text_from..], forms);
-            if kept[beam..].iter().any(|other| equal_bytes(&forms[other.form.clone()], &forms[form_from..])) {
+            if beams[beam..].iter().any(|other| equal_bytes(&forms[other.form.clone()], &forms[form_from..])) {
                 texts.truncate(text_from);
                 forms.truncate(form_from);
                 continue;
             }
-            kept.push(Spelling { cost, text: text_from..texts.len(), form: form_from..forms.len() });
-            if kept.len() - beam == *most {
+            beams.push(Spelling { cost, text: text_from..texts.len(), form: form_from..forms.len() });
+            if beams.len() - beam == *most {
                 limit = cost;
             }
         }

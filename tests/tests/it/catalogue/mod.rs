@@ -150,13 +150,13 @@ fn exchange(site: &Site, whole: bool) -> Gateway {
     let (gateway, manager, started) = (site.gateway(), site.client("custodian"), Instant::now());
     failures.extend(wait_for("the exchange ends", 2 * WAIT_MAX, || {
         let is_over = started.elapsed() > WAIT_MAX;
-        let mut open: Vec<_> = partners.iter().filter_map(|it| it.check_deliveries(site, &stored).err()).collect();
-        if open.is_empty() || is_over {
-            open.extend(partners.iter().filter_map(|it| it.check_refusals(site, &manager).err()));
+        let mut problems: Vec<_> = partners.iter().filter_map(|it| it.check_deliveries(site, &stored).err()).collect();
+        if problems.is_empty() || is_over {
+            problems.extend(partners.iter().filter_map(|it| it.check_refusals(site, &manager).err()));
             // Once more, for anything that arrived in the meantime.
-            open.extend(partners.iter().filter(|_| !is_over).filter_map(|it| it.check_deliveries(site, &stored).err()));
+            problems.extend(partners.iter().filter(|_| !is_over).filter_map(|it| it.check_deliveries(site, &stored).err()));
         }
-        (open.is_empty() || is_over).then_some(open)
+        (problems.is_empty() || is_over).then_some(problems)
     }));
     assert!(failures.is_empty(), "{}\n{}", failures.join("\n"), run(site, "interface list --output text").stdout);
     gateway

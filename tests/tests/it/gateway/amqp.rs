@@ -78,8 +78,8 @@ fn quorum_queues_lose_neither_a_rejected_message_nor_one_near_the_delivery_limit
     let gateway = site.gateway();
     gateway.wait_metric("quorum", "received_total", 2..);
     stored_once(&site, 2);
-    let kept = collect(&broker, "quorum-in.rejected", |kept| kept.len() >= 2);
-    assert_eq!(Vec::from_iter(kept.iter().map(Vec::len)), [message(0..1).len(), TOO_LARGE]);
+    let rejected = collect(&broker, "quorum-in.rejected", |rejected| rejected.len() >= 2);
+    assert_eq!(Vec::from_iter(rejected.iter().map(Vec::len)), [message(0..1).len(), TOO_LARGE]);
     assert_eq!(dead_letters(&site, "quorum").len(), 2);
     gateway.stop();
     assert!(broker.drain("quorum-in").is_empty());

@@ -13,13 +13,13 @@ fn the_playgrounds_folders_answer_a_carrier_push_a_change_and_keep_bad_files() {
     site.drop_file("sample-feed", "cut.json", &LOOKOUT[..40]);
     site.drop_file("sample-feed", "huge.json", "x".repeat(TOO_LARGE));
     site.drop_file("sample-feed", "unfinished.part", "{");
-    let own = create(&site, "Outbound Person");
+    let lookout_id = create(&site, "Outbound Person");
     until("both may board", || count(&site.sent_files("sample-carrier"), BOARD) >= 2);
 
     site.drop_file("sample-feed", "lookout.json", LOOKOUT);
     until("the change is pushed", || count(&site.sent_files("sample-carrier"), REVIEW) > 0);
     assert_eq!(count(&site.sent_files("sample-carrier"), "ictional"), 0, "a carrier learns no reason");
-    until("the feed has the officer's lookout", || count(&site.sent_files("sample-feed"), &own) > 0);
+    until("the feed has the officer's lookout", || count(&site.sent_files("sample-feed"), &lookout_id) > 0);
 
     until("the huge file is kept", || site.files("sample-feed/rejected").iter().any(|file| file.len() == TOO_LARGE));
     let letters = dead_letters(&site, "sample-feed");

@@ -21,7 +21,7 @@ fn partners_exchange_lookouts_and_boarding_results_over_https() {
     site.trust("police", &police);
     site.trust("airline", &airline);
     site.secret("police.token", "outbound-secret\n");
-    let (own, gateway) = (create(&site, "Outbound Person"), site.gateway());
+    let (lookout_id, gateway) = (create(&site, "Outbound Person"), site.gateway());
 
     let (status, cusres) = gateway.post("airline", FLIGHT);
     assert_eq!((status, cusres.matches(BOARD).count()), (200, 2), "{cusres}");
@@ -40,7 +40,7 @@ fn partners_exchange_lookouts_and_boarding_results_over_https() {
     }
 
     until("the change is pushed", || count(&bodies(&airline), REVIEW) > 0);
-    until("the feed has the officer's lookout", || count(&bodies(&police), &own) > 0);
+    until("the feed has the officer's lookout", || count(&bodies(&police), &lookout_id) > 0);
     assert_eq!(police.requests()[0].headers["authorization"], "Bearer outbound-secret");
     until("it is alive and ready", || ["/healthz", "/readyz"].iter().all(|path| get(&gateway.http, path).0 == 200));
     gateway.wait_metric("police", "sent_total", 1..);
@@ -54,12 +54,12 @@ fn a_feed_outlasts_a_failing_partner_replays_what_it_rejected_and_follows_its_de
     let site = Site::start(1);
     let gateway = site.gateway_with_lease(8);
     let (status, accepted) = (Arc::new(AtomicU16::new(307)), Arc::new(Mutex::new(Vec::new())));
-    let (answer, kept) = (status.clone(), accepted.clone());
+    let (answer, accepted_bodies) = (status.clone(), accepted.clone());
     let partner = site.partner(move |request| match answer.load(SeqCst) {
         307 => (307, String::new()),
         422 if String::from_utf8_lossy(&request.body).contains("Awkward") => (422, String::new()),
         _ => {
-            kept.lock().unwrap().push(request.body.clone());
+            accepted_bodies.lock().unwrap().push(request.body.clone());
             (204, String::new())
         }
     });

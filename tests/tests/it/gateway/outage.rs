@@ -15,9 +15,9 @@ fn group_of(id: RecordId) -> String {
 fn losable_pair(playground: &Playground, lost: &str) -> Option<[u64; 2]> {
     let status = playground.cli_of(1).json(&["cluster", "status"]);
     let voters = |group: &Value| Vec::from_iter(group["voters"].as_array().unwrap().iter().filter_map(Value::as_u64));
-    let (own, others): (Vec<&Value>, Vec<&Value>) =
+    let (lost_group, others): (Vec<&Value>, Vec<&Value>) =
         status["groups"].as_array()?.iter().partition(|it| it["group"] == lost);
-    let [a, b, c] = voters(own.first()?).try_into().ok()?;
+    let [a, b, c] = voters(lost_group.first()?).try_into().ok()?;
     let keeps_quorum = |voters: Vec<u64>, pair: &[u64; 2]| {
         voters.iter().filter(|voter| !pair.contains(voter)).count() * 2 > voters.len()
     };

@@ -31,13 +31,13 @@ fn killing_gateways_and_leaders_in_mid_flow_loses_nothing_and_applies_nothing_tw
     let site = Site::start(3);
     // While `gate` is write-locked, the partner blocks requests. It then fails them with 500 without keeping them.
     let (gate, accepted) = (Arc::new(std::sync::RwLock::new(())), Arc::new(Mutex::new(Vec::new())));
-    let (barrier, kept) = (gate.clone(), accepted.clone());
+    let (barrier, accepted_bodies) = (gate.clone(), accepted.clone());
     let partner = site.partner(move |request| {
         if barrier.try_read().is_err() {
             drop(barrier.read());
             return (500, String::new());
         }
-        kept.lock().unwrap().push(request.body.clone());
+        accepted_bodies.lock().unwrap().push(request.body.clone());
         (200, String::new())
     });
     site.declare(lookouts(&site, "sender", "folder", "sender"));
@@ -57,12 +57,12 @@ fn killing_gateways_and_leaders_in_mid_flow_loses_nothing_and_applies_nothing_tw
 
     let groups = ["records-0", "records-1", "directory"];
     for (round, group) in groups.into_iter().enumerate() {
-        let (leader, closed, requests_before) =
+        let (leader, gate_guard, requests_before) =
             (site.playground.leader_of(group), gate.write(), partner.requests().len());
         let doomed = in_mid_flow(round + 1);
         site.playground.kill(leader);
         until("a page is on its way", || partner.requests().len() > requests_before);
-        drop((doomed, closed));
+        drop((doomed, gate_guard));
         site.playground.restart(leader);
         site.playground.wait_ready(leader);
     }

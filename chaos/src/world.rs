@@ -285,9 +285,9 @@ impl World {
             let mut islands = Rng::new(seed, 13);
             let port = Port { node: islands.between(1, nodes), spared: islands.percent(SPARED_PERCENT) };
             world.port = islands.percent(ISLANDS_PERCENT).then_some(port);
-            let beside = [world.outside, world.passwords, world.port.is_some()].map(u64::from);
-            let beside = OTHER_FOUNDERS + beside.iter().sum::<u64>();
-            let founders = beside + clients.agencies + clients.strangers + clients.auditors;
+            let other_accounts = [world.outside, world.passwords, world.port.is_some()].map(u64::from);
+            let other_accounts = OTHER_FOUNDERS + other_accounts.iter().sum::<u64>();
+            let founders = other_accounts + clients.agencies + clients.strangers + clients.auditors;
             clients.officers = clients.officers.min(4).min((FOUNDERS_MAX as u64).saturating_sub(founders));
             let mut harvest = Rng::new(seed, 7);
             if harvest.percent(HARVESTED_PERCENT) {
@@ -492,7 +492,7 @@ impl fmt::Display for World {
             writeln!(f, "  a carrier announces passengers")?;
         }
         if self.upgraded {
-            writeln!(f, "  its nodes begin with the oldest program")?;
+            writeln!(f, "  its nodes begin with the oldest software version")?;
         }
         if self.outside || self.passwords {
             writeln!(
@@ -503,7 +503,7 @@ impl fmt::Display for World {
         }
         writeln!(
             f,
-            "  {} faults within {} ms, and {} ms at most to come right:",
+            "  {} faults within {} ms, and {} ms at most to recover:",
             self.faults.len(),
             self.calm_at_ms(),
             self.calm_ms

@@ -121,8 +121,8 @@ async fn dispose(actor: &mut Actor, mut message: v1::DisposeRequest) -> bool {
         if is_listed && actor.rng.percent(10) {
             list_crossings(actor, &message.encounter).await;
         }
-        let again = if unknown { 80 } else { 5 };
-        if !actor.rng.percent(again) || !actor.next().await {
+        let retry_percent = if unknown { 80 } else { 5 };
+        if !actor.rng.percent(retry_percent) || !actor.next().await {
             break;
         }
     }

@@ -53,7 +53,7 @@ macro_rules! settled {
             let number = $of.actor.begin_operation(stringify!($call).replace('_', " "));
             let result = $of.$who.$call(message.clone()).await;
             match $of.actor.end_operation(number, result) {
-                Err(error) if is_open(&error) && !$of.actor.shared.is_closing() => {
+                Err(error) if is_worth_retrying(&error) && !$of.actor.shared.is_closing() => {
                     tokio::time::sleep(RETRY_PAUSE).await
                 }
                 result => break result,
@@ -62,7 +62,7 @@ macro_rules! settled {
     }};
 }
 
-fn is_open(error: &ClientError) -> bool {
+fn is_worth_retrying(error: &ClientError) -> bool {
     error.outcome_unknown || matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal)
 }
 
@@ -182,7 +182,7 @@ impl Liaison {
             let number = self.actor.begin_operation("list proposals".into());
             let result = self.second.list_proposals(v1::ListProposalsRequest::default()).await;
             match self.actor.end_operation(number, result) {
-                Err(error) if is_open(&error) && !self.actor.shared.is_closing() => {
+                Err(error) if is_worth_retrying(&error) && !self.actor.shared.is_closing() => {
                     tokio::time::sleep(RETRY_PAUSE).await
                 }
                 result => break result?.proposals,

@@ -33,8 +33,8 @@ fn ends(actor: &mut Actor) -> Option<(RecordId, RecordId)> {
     }
     // The group according to the initial slot map.
     let group = |id: &RecordId| id.slot().0 % actor.shared.world.records_groups;
-    let apart = others.iter().find(|other| group(other) != group(&from));
-    Some((from, apart.or_else(|| others.first()).copied()?))
+    let in_other_group = others.iter().find(|other| group(other) != group(&from));
+    Some((from, in_other_group.or_else(|| others.first()).copied()?))
 }
 
 /// Links two records, and retries with the same request id if the outcome is unknown.
@@ -55,9 +55,9 @@ async fn link(actor: &mut Actor) -> Option<String> {
         let number = actor.shared.history.begin(&actor.user, deadline(), call);
         let result = actor.client.create_link(message.clone()).await;
         id = result.as_ref().ok().map(|change| change.id.clone()).or(id);
-        let again = if result.as_ref().is_err_and(|error| error.outcome_unknown) { 80 } else { 5 };
+        let retry_percent = if result.as_ref().is_err_and(|error| error.outcome_unknown) { 80 } else { 5 };
         actor.shared.history.end(number, result.map(Answer::Changed));
-        if !actor.rng.percent(again) || !actor.next().await {
+        if !actor.rng.percent(retry_percent) || !actor.next().await {
             break;
         }
     }

@@ -136,9 +136,9 @@ impl Shared {
     /// Picks a known record that is unrestricted or belongs to this agency.
     fn pick_known(&self, rng: &mut Rng, agency: Option<u64>) -> Option<(RecordId, Known)> {
         let known = self.known();
-        let open = |(_, known): &(&RecordId, &Known)| known.kept_by.is_none() || known.kept_by == agency;
-        let at = rng.below(known.iter().filter(open).count() as u64) as usize;
-        known.iter().filter(open).nth(at).map(|(id, known)| (*id, *known))
+        let is_visible = |(_, known): &(&RecordId, &Known)| known.kept_by.is_none() || known.kept_by == agency;
+        let at = rng.below(known.iter().filter(is_visible).count() as u64) as usize;
+        known.iter().filter(is_visible).nth(at).map(|(id, known)| (*id, *known))
     }
 
     /// Picks any known record, restricted or not.
@@ -399,11 +399,11 @@ pub async fn work(shared: Shared, staff: Vec<(Role, u64)>, env: ClientEnv) {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     // One client for both workloads of the supervisor, since an account may have only a few sessions.
-    let decides = shared.world.edits && staff.contains(&(Role::Agency, 0));
-    let chief = decides.then(|| client_of(&shared.world, people::CHIEF, &env, CALL_DEADLINE)).flatten();
+    let has_edits = shared.world.edits && staff.contains(&(Role::Agency, 0));
+    let chief = has_edits.then(|| client_of(&shared.world, people::CHIEF, &env, CALL_DEADLINE)).flatten();
     for (role, number) in staff {
-        let asks = matches!(role, Role::Officer | Role::Stranger | Role::Outsider | Role::Clerk);
-        let deadline = if asks { QUERY_DEADLINE } else { CALL_DEADLINE };
+        let makes_queries = matches!(role, Role::Officer | Role::Stranger | Role::Outsider | Role::Clerk);
+        let deadline = if makes_queries { QUERY_DEADLINE } else { CALL_DEADLINE };
         let user = role.user(number);
         let existing = chief.clone().filter(|_| user == people::CHIEF);
         let Some(client) = existing.or_else(|| client_of(&shared.world, &user, &env, deadline)) else {

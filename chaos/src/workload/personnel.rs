@@ -42,9 +42,9 @@ pub(super) async fn work(actor: Actor, env: ClientEnv) {
         // Reuse the same clients, since an account may have only a few sessions.
         let rng = Rng::new(world.seed, mix(Role::Personnel as u64 + 10, 1));
         let (shared, client, user) = (actor.shared.clone(), actor.client.clone(), actor.user.clone());
-        let beside = Actor { shared, client, user, rng, calls: 0 };
+        let liaison_actor = Actor { shared, client, user, rng, calls: 0 };
         let makers = [&chief, &author, &approver].map(Client::clone);
-        drop(tokio::spawn(liaison::work(beside, env.clone(), makers)));
+        drop(tokio::spawn(liaison::work(liaison_actor, env.clone(), makers)));
     }
     if feeds::is_in(&world) {
         drop(tokio::spawn(feeds::work(actor.fork(81), env, [&chief, &author, &approver].map(Client::clone))));

@@ -47,8 +47,8 @@ async fn own_client(actor: &Actor, node: u64, env: &ClientEnv) -> Option<Client>
 
 pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
     let Some(node) = node_of(&actor) else { return };
-    let Some(own) = own_client(&actor, node, &env).await else { return };
-    actor.client = own;
+    let Some(port_client) = own_client(&actor, node, &env).await else { return };
+    actor.client = port_client;
     let has_several = !actor.shared.world.further_ports.is_empty();
     while !is_ready(&actor.client).await {
         if actor.shared.is_closing() {

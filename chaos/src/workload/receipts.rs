@@ -111,11 +111,11 @@ impl Auditor {
     async fn prove_all(&self, logs: Vec<GroupId>) -> Option<()> {
         let (client, all, year) = (&self.actor.client, self.receipts(), u32::from(YEAR));
         for group in logs {
-            let own = Vec::from_iter(all.iter().filter(|(of, _)| *of == group).map(|(_, receipt)| receipt.clone()));
-            for receipts in own.chunks(PROOFS_MAX) {
+            let of_log = Vec::from_iter(all.iter().filter(|(of, _)| *of == group).map(|(_, receipt)| receipt.clone()));
+            for receipts in of_log.chunks(PROOFS_MAX) {
                 let call = async {
-                    let whole = v1::CheckpointRequest { group: group.to_string(), year, ..Default::default() };
-                    let checkpoint = client.checkpoint(whole).await?;
+                    let whole_year = v1::CheckpointRequest { group: group.to_string(), year, ..Default::default() };
+                    let checkpoint = client.checkpoint(whole_year).await?;
                     let (group, size, receipts) = (group.to_string(), checkpoint.size, receipts.to_vec());
                     let request = v1::ProveAllRequest { group, year, size, receipts, indexes: Vec::new() };
                     Ok(Reply::Proofs(checkpoint, client.prove_events(request).await?.leaves))

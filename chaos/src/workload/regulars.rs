@@ -101,7 +101,7 @@ async fn inspect(mut actor: Actor, node: u64) {
         let message = inspection(actor.rng.below(REGULARS), actor.rng.between(1, 3));
         let call = Call::Inspect { message: message.clone() };
         let answer = async { actor.client.inspect(message).await.map(Box::new).map(Answer::Inspected) };
-        ask(&actor, node, call, answer).await;
+        record_call(&actor, node, call, answer).await;
         tokio::time::sleep(Duration::from_millis(4 * actor.shared.world.clients.pause_ms)).await;
     }
 }
@@ -111,7 +111,7 @@ async fn read(mut actor: Actor, node: u64, listed: Arc<Mutex<String>>) {
     while actor.next().await {
         let document = traveller(actor.rng.below(REGULARS)).document;
         let id = listed.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        let list = ask(&actor, node, Call::Travels { document: document.clone() }, async {
+        let list = record_call(&actor, node, Call::Travels { document: document.clone() }, async {
             let message = v1::CrossingsRequest { document, page_size: 100, ..Default::default() };
             let answer = actor.client.crossings(message).await;
             if let Some(newest) = answer.as_ref().ok().and_then(|answer| answer.crossings.first()) {
@@ -123,7 +123,7 @@ async fn read(mut actor: Actor, node: u64, listed: Arc<Mutex<String>>) {
             if !id.is_empty() {
                 let message = v1::GetCrossingRequest { id: id.clone() };
                 let answer = async { actor.client.get_crossing(message).await.map(Box::new).map(Answer::Crossing) };
-                ask(&actor, node, Call::GetCrossing { id }, answer).await;
+                record_call(&actor, node, Call::GetCrossing { id }, answer).await;
             }
         };
         join(list, get).await;
@@ -131,7 +131,7 @@ async fn read(mut actor: Actor, node: u64, listed: Arc<Mutex<String>>) {
     }
 }
 
-async fn ask(actor: &Actor, node: u64, call: Call, answer: impl Future<Output = Result<Answer, ClientError>>) {
+async fn record_call(actor: &Actor, node: u64, call: Call, answer: impl Future<Output = Result<Answer, ClientError>>) {
     let number = actor.shared.history.begin(&actor.user, QUERY_DEADLINE.as_millis() as u64, call);
     actor.shared.history.aim(number, node);
     actor.shared.history.end(number, answer.await);

@@ -37,7 +37,7 @@ pub(super) async fn work(mut actor: Actor, env: ClientEnv) {
                 let (lookout, id) = recorded.swap_remove(at);
                 end(&mut actor, lookout, id).await;
             }
-            _ => ask(&mut actor, known).await,
+            _ => query_as_namesake(&mut actor, known).await,
         }
     }
 }
@@ -72,9 +72,9 @@ async fn record(actor: &mut Actor, lookout: RecordId, known: Known) -> Option<St
         let number = actor.shared.history.begin(&actor.user, deadline(), call);
         let result = actor.client.record_override(message.clone()).await;
         let id = result.as_ref().ok().map(|change| change.id.clone());
-        let again = if result.as_ref().is_err_and(|error| error.outcome_unknown) { 80 } else { 5 };
+        let retry_percent = if result.as_ref().is_err_and(|error| error.outcome_unknown) { 80 } else { 5 };
         actor.shared.history.end(number, result.map(Answer::Overridden));
-        if !actor.rng.percent(again) || !actor.next().await {
+        if !actor.rng.percent(retry_percent) || !actor.next().await {
             return id;
         }
     }
@@ -99,7 +99,7 @@ async fn end(actor: &mut Actor, lookout: RecordId, id: String) {
 }
 
 /// Queries as a namesake, with the namesake's document or date of birth, or sometimes with the name alone.
-async fn ask(actor: &mut Actor, known: Known) {
+async fn query_as_namesake(actor: &mut Actor, known: Known) {
     let Some(name) = name(actor, known) else { return };
     let freshness = if actor.rng.percent(50) { "local" } else { "linearizable" }.to_string();
     let mut message = v1::ScreenRequest { name, freshness, limit: 100, threshold: Some(0.05), ..Default::default() };

@@ -149,10 +149,10 @@ fn entity(of: &Traveller) -> v1::ScreenWithRecordsRequest {
 }
 
 fn manifest(all: &[Traveller]) -> v1::SubmitManifestRequest {
-    let entry = |(place, of): (usize, &Traveller)| {
+    let entry = |(index, of): (usize, &Traveller)| {
         let v1::Traveller { name: surname, birth_date, nationality, .. } = traveller(of);
         let passport = |number| v1::ManifestDocument { kind: "passport".into(), number, ..Default::default() };
-        let (documents, reference) = (Vec::from_iter(of.document.clone().map(passport)), place.to_string());
+        let (documents, reference) = (Vec::from_iter(of.document.clone().map(passport)), index.to_string());
         v1::ManifestTraveller { surname, birth_date, nationality, documents, reference, ..Default::default() }
     };
     let [carrier, number, origin, departure] = ["ZZ", "ZZ1", "YYZ", "2027-01-02"].map(String::from);

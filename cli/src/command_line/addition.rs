@@ -77,11 +77,11 @@ impl Addition {
 
 fn insert(parent: Command, after: &str, added: &Command) -> Command {
     let mut order = listed(&parent);
-    let later = order.split_off(order.iter().position(|name| name == after).map_or(0, |place| place + 1));
+    let later = order.split_off(order.iter().position(|name| name == after).map_or(0, |index| index + 1));
     order.extend(listed(added).into_iter().chain(later));
     parent.subcommands(added.get_subcommands().cloned()).mut_subcommands(|sub| {
-        let place = order.iter().take_while(|name| name.as_str() != sub.get_name()).count();
-        sub.display_order(place)
+        let index = order.iter().take_while(|name| name.as_str() != sub.get_name()).count();
+        sub.display_order(index)
     })
 }
 

@@ -33,10 +33,10 @@ pub(super) fn apply(command: Command) -> Command {
 
 fn with_verb_aliases(group: Command) -> Command {
     let name = group.get_name().to_string();
-    let taken = |word: &str| group.find_subcommand(word).is_some();
+    let has_verb = |word: &str| group.find_subcommand(word).is_some();
     let listed = CREATORS.iter().chain(REPLACERS).find(|(of, _)| *of == name).map(|(_, verb)| *verb);
-    let creator = CREATING.into_iter().find(|word| taken(word)).or(listed);
-    let (has_add, has_create) = (taken("add"), taken("create"));
+    let creator = CREATING.into_iter().find(|word| has_verb(word)).or(listed);
+    let (has_add, has_create) = (has_verb("add"), has_verb("create"));
     group.mut_subcommands(|mut verb| {
         if Some(verb.get_name()) == creator {
             verb = verb.visible_aliases((!has_add).then_some("add")).aliases((!has_create).then_some("create"));
@@ -48,8 +48,8 @@ fn with_verb_aliases(group: Command) -> Command {
 
 fn with_flag_aliases(command: Command) -> Command {
     let is_paged = command.get_name() == "list" || has_flag(&command, "page-token");
-    let is_term = has_flag(&command, "effective");
-    let free = Vec::from_iter(
+    let has_validity_period = has_flag(&command, "effective");
+    let unused_aliases = Vec::from_iter(
         ["since", "until", "page-size", "birth-date", "port"].into_iter().filter(|it| !has_flag(&command, it)),
     );
     command.mut_args(|arg| {
@@ -60,14 +60,14 @@ fn with_flag_aliases(command: Command) -> Command {
             Some("first-day") => "since",
             Some("last-day") => "until",
             Some("effective") => "since",
-            Some("expires") if is_term => "until",
+            Some("expires") if has_validity_period => "until",
             // In commands without pages, `--limit` limits the hits of a query, or the whole output.
             Some("limit") if is_paged => "page-size",
             Some("dob") => "birth-date",
             Some("station") => "port",
             _ => return arg,
         };
-        match (free.contains(&alias), alias) {
+        match (unused_aliases.contains(&alias), alias) {
             (false, _) => arg,
             (true, "birth-date" | "port") => arg.alias(alias),
             (true, _) => arg.visible_alias(alias),
@@ -100,9 +100,9 @@ pub(super) fn without_replacing(arguments: &[OsString], matches: &ArgMatches) ->
         .map(|word| word.to_str().unwrap_or_default())
         .enumerate()
         .skip_while(|(_, word)| *word != group);
-    let (place, typed) = words.find(|(_, word)| *word == verb || CREATING.contains(word))?;
+    let (index, typed) = words.find(|(_, word)| *word == verb || CREATING.contains(word))?;
     let mut arguments = arguments.to_vec();
-    arguments.insert(place + 1, "--expected-version=0".into());
+    arguments.insert(index + 1, "--expected-version=0".into());
     (typed != verb).then_some(arguments)
 }
 
@@ -116,10 +116,10 @@ mod tests {
     /// Calls `check` with the words of every command, and its definition.
     fn walk(check: &mut dyn FnMut(&str, &Command)) {
         let root = command();
-        let mut open = Vec::from_iter(root.get_subcommands().map(|it| (it.get_name().to_string(), it)));
-        while let Some((path, command)) = open.pop() {
+        let mut pending = Vec::from_iter(root.get_subcommands().map(|it| (it.get_name().to_string(), it)));
+        while let Some((path, command)) = pending.pop() {
             check(&path, command);
-            open.extend(command.get_subcommands().map(|it| (format!("{path} {}", it.get_name()), it)));
+            pending.extend(command.get_subcommands().map(|it| (format!("{path} {}", it.get_name()), it)));
         }
     }
 

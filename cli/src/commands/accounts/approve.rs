@@ -283,8 +283,8 @@ fn show_list(globals: &Globals, proposals: Vec<v1::Proposal>) -> Result<(), CliE
         let table = columns(&["ID", "by", "proposal", "status"], proposals.iter().map(row));
         (!proposals.is_empty()).then(|| format!("{title}\n{}", table.trim_end()))
     };
-    let own = section(&waiting_title(&waiting), &waiting);
-    let text = paragraphs([Some(or_nothing(own.unwrap_or_default())), section("Other proposals:", &others)]);
+    let waiting_section = section(&waiting_title(&waiting), &waiting);
+    let text = paragraphs([Some(or_nothing(waiting_section.unwrap_or_default())), section("Other proposals:", &others)]);
     globals.output.show(&json!({ "waiting": rows(&waiting)?, "others": rows(&others)? }), |_| text)
 }
 

@@ -277,8 +277,8 @@ async fn own_control_officer(globals: &Globals, client: &Client) -> Result<Strin
     if !globals.may_use(client, Function::UserView).await {
         return Err(missing());
     }
-    let own = client.get_user(v1::GetUserRequest { user: client.config().user.clone() }).await?;
-    Some(own.control_officer).filter(|officer| !officer.is_empty()).ok_or_else(missing)
+    let own_account = client.get_user(v1::GetUserRequest { user: client.config().user.clone() }).await?;
+    Some(own_account.control_officer).filter(|officer| !officer.is_empty()).ok_or_else(missing)
 }
 
 async fn add(

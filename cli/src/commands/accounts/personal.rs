@@ -159,13 +159,13 @@ pub async fn change(globals: &Globals, args: ChangedPersonal) -> Result<(), CliE
     near.write(&mut personal)?;
     check(personal.clone())?;
     let expected_version = *versioned.expected_version.get_or_insert(found.version);
-    let whom = user.clone();
+    let holder_id = user.clone();
     let send = async |request_id| {
         let message = v1::SetPersonalRequest { request_id, user, expected_version, personal: Some(personal) };
         client.set_personal(message).await
     };
     let confirmation = |change: &crate::view::record::Change| {
-        format!("recorded personal details of {whom}, version {}", change.version)
+        format!("recorded personal details of {holder_id}, version {}", change.version)
     };
     versioned.send(globals, &client, expected_version, send, confirmation).await
 }

@@ -148,7 +148,7 @@ async fn propose(globals: &Globals, args: Propose) -> Result<(), CliError> {
     }
     let sha256 = to_hex(&Sha256::digest(text.as_bytes()));
     let client = globals.client_for(Function::AccessPolicies)?;
-    let in_force = async || Ok(answer(&client).await?.policies.map_or(0, |policies| policies.version));
+    let in_force = async || Ok(current_policies(&client).await?.policies.map_or(0, |policies| policies.version));
     let expected_version = versioned.or_read(in_force).await?;
     let send = async |request_id| {
         client.propose_access_policies(v1::ProposeAccessPoliciesRequest { request_id, text, expected_version }).await
@@ -159,7 +159,7 @@ async fn propose(globals: &Globals, args: Propose) -> Result<(), CliError> {
     versioned.send(globals, &client, expected_version, send, confirmation).await
 }
 
-async fn answer(client: &Client) -> Result<v1::AccessPoliciesResponse, client::ClientError> {
+async fn current_policies(client: &Client) -> Result<v1::AccessPoliciesResponse, client::ClientError> {
     client.access_policies(v1::GetAccessPoliciesRequest { version: 0 }).await
 }
 
@@ -176,7 +176,7 @@ async fn approve(globals: &Globals, args: Approve) -> Result<(), CliError> {
     let version = match version {
         Some(version) => version,
         None => {
-            let proposed = answer(&client).await?.proposed;
+            let proposed = current_policies(&client).await?.proposed;
             proposed.ok_or_else(|| CliError::Failed("nothing is proposed".into()))?.version
         }
     };

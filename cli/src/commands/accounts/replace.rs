@@ -22,7 +22,7 @@ use crate::install::succession::{NewFolder, Order, expect_successor};
 
 pub(super) const HELP: &str = r#"Run it in the installation's folder, best as the administrator who leaves. It writes admins/NEW with a context, certificate,
 signing key and invitation. Hand that folder over and keep no copy; then another administrator runs `portcullis approve ID`.
-NEW then keeps OLD's accounts, and OLD is closed for good. In the standard profile, the people who record standing and approve
+NEW then manages OLD's accounts, and OLD is closed for good. In the standard profile, the people who record eligibility and approve
 accounts sign too. Needs feature level 15.
 
 JSON: {"proposal","state","summary","changes","needs","folder"}.
@@ -84,15 +84,15 @@ impl Args {
 
 pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let (mut invitee, user) = (args.invitee()?, UserId::new(&args.with)?);
-    let (file, own) = (globals.context_path()?, globals.acting_for(Function::FunctionGrant)?);
+    let (file, context) = (globals.context_path()?, globals.acting_for(Function::FunctionGrant)?);
     let cluster =
-        own.cluster()?.ok_or_else(|| CliError::Usage("your context has no certificate of a cluster".into()))?;
-    let client = own.client(file)?;
+        context.cluster()?.ok_or_else(|| CliError::Usage("your context has no certificate of a cluster".into()))?;
+    let client = context.client(file)?;
     let team = client.team().await?;
     if !team.caller_is_administrator {
         return Err(CliError::Failed(format!(
             "only an administrator proposes a replacement, and {} is none",
-            own.user
+            context.user
         )));
     }
     if team.administrators.iter().all(|it| it.user != args.leaving) {
@@ -105,18 +105,18 @@ pub(super) async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     invitee.certificates = vec![CertificateName::user(cluster, user.clone()).to_string()];
 
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
-    let station = invitee.ports.first().unwrap_or(&own.port);
+    let station = invitee.ports.first().unwrap_or(&context.port);
     // Without a portal there is no link, and the successor uses the certificate.
     let invitation = Site::of(file).portal.map(|url| {
         let secret = invitees::new_secret(&entropy);
-        (portal::invitation::link(&url, &args.with, &own.agency, station, &secret), secret)
+        (portal::invitation::link(&url, &args.with, &context.agency, station, &secret), secret)
     });
     let (link, secret) = invitation.unzip();
-    let proposer = Proposer { agency: &own.agency, port: &own.port, control_officer: &own.user };
+    let proposer = Proposer { agency: &context.agency, port: &context.port, control_officer: &context.user };
     let successor = Some(invitee.account(proposer, secret.as_deref()));
     let (out, certificates) = (args.out.as_deref(), args.certificates.as_deref());
     let order = Order { cluster, user: &user, station, link: link.as_deref(), out, certificates };
-    let folder = NewFolder::create(&order, own.clone(), file, &entropy)?;
+    let folder = NewFolder::create(&order, context.clone(), file, &entropy)?;
 
     let (request_id, leaving, signing_key) = (String::new(), args.leaving.clone(), folder.key.to_vec());
     let answer =

@@ -209,9 +209,9 @@ impl Activity {
     }
 
     fn finish(mut self) -> Self {
-        let asked = std::mem::take(&mut self.query_counts).into_iter();
-        self.asked = asked.map(|((field, value), times)| QueriedValue { field, value, times }).collect();
-        self.asked.sort_by_key(|asked| std::cmp::Reverse(asked.times));
+        let counts = std::mem::take(&mut self.query_counts).into_iter();
+        self.asked = counts.map(|((field, value), times)| QueriedValue { field, value, times }).collect();
+        self.asked.sort_by_key(|queried| std::cmp::Reverse(queried.times));
         self.found = most_often_first(std::mem::take(&mut self.found_times));
         self.denied = most_often_first(std::mem::take(&mut self.denied_times));
         self

@@ -43,9 +43,9 @@ pub async fn run(
     globals: &Globals,
     group: Option<GroupId>,
     year: Option<u16>,
-    named: Option<&std::path::Path>,
+    policy_path: Option<&std::path::Path>,
 ) -> Result<(), CliError> {
-    let trust = chosen_policy(globals, named)?;
+    let trust = chosen_policy(globals, policy_path)?;
     let client = globals.client_for(Function::AuditRead)?;
     let group = super::one_group(&client, group).await?;
     let answer =

@@ -294,7 +294,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
 
 /// Calls `take` with each page of the matching entries. The paging ends, because this command's own queries add audit
 /// events but no disclosures. Fails if entries may be missing.
-async fn each(
+async fn for_each_page(
     client: &Client,
     args: &List,
     for_subject: bool,
@@ -341,13 +341,13 @@ async fn list(globals: &Globals, args: List) -> Result<(), CliError> {
     if args.csv {
         heading(globals, Entry::CELLS)?;
     }
-    each(&client, &args, false, |entries| show(globals, &entries, args.csv)).await
+    for_each_page(&client, &args, false, |entries| show(globals, &entries, args.csv)).await
 }
 
 async fn report(globals: &Globals, args: List) -> Result<(), CliError> {
     let client = globals.client_for(Function::DisclosureRead)?;
     let mut all = Vec::new();
-    each(&client, &args, false, |entries| {
+    for_each_page(&client, &args, false, |entries| {
         all.extend(entries);
         Ok(())
     })
@@ -366,7 +366,7 @@ async fn account(globals: &Globals, records: Vec<String>, as_csv: bool) -> Resul
     for record in records {
         let (agency, component) = (String::new(), String::new());
         let args = List { record, agency, component, since: None, until: None, csv: as_csv };
-        each(&client, &args, true, |entries| {
+        for_each_page(&client, &args, true, |entries| {
             all.extend(entries);
             Ok(())
         })
@@ -384,7 +384,7 @@ async fn form(globals: &Globals, record: String, receipt: Option<String>) -> Res
     let client = globals.client_with(Function::DisclosureRead, Function::Print).await?;
     let args = List { record, agency: String::new(), component: String::new(), since: None, until: None, csv: false };
     let (mut found, mut count) = (None, 0);
-    each(&client, &args, false, |entries| {
+    for_each_page(&client, &args, false, |entries| {
         for entry in entries.into_iter().filter(|it| receipt.as_ref().is_none_or(|wanted| *wanted == it.receipt)) {
             (found, count) = (Some(entry), count + 1);
         }

@@ -41,10 +41,10 @@ pub(super) async fn signed(client: &Client, log: &YearLog, wanted: u64) -> Resul
         let message = v1::PublishedRequest { group: log.group.clone(), year: log.year.into() };
         let published = client.published(message).await?;
         let (cosigned, latest) = (covers(&published.witnessed), covers(&published.latest));
-        let witnesses = !published.witnessed.is_empty() && started.elapsed() < COSIGNATURE_TIMEOUT;
+        let awaits_cosignatures = !published.witnessed.is_empty() && started.elapsed() < COSIGNATURE_TIMEOUT;
         match (cosigned, latest) {
             (Some(note), _) => return Ok(note),
-            (None, Some(note)) if !witnesses => return Ok(note),
+            (None, Some(note)) if !awaits_cosignatures => return Ok(note),
             _ if started.elapsed() >= SIGNATURE_TIMEOUT => {
                 // Export whatever is signed: an export is needed most when the log has stalled or witnesses reject it.
                 let newest = [published.witnessed, published.latest];

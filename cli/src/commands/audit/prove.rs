@@ -74,14 +74,14 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         None => online(globals, &args, trust.as_ref()).await?,
     };
     check_leaf(&raw, SystemClock.now()).map_err(|error| CliError::Verification(error.to_string()))?;
-    let wanted = match (&args.receipt, args.index) {
+    let is_requested_event = match (&args.receipt, args.index) {
         (Some(receipt), _) => {
             hash(receipt).is_some_and(|it| [receipt_of(&raw.leaf), leaf_hash(&raw.leaf)].contains(&it))
         }
         (None, index) => index == Some(raw.index),
     };
     // A position in the tree counts the events of one year; an index counts those of all years.
-    if !wanted || proof.index > raw.index {
+    if !is_requested_event || proof.index > raw.index {
         return Err(CliError::Verification("the log returned a different event from the one requested".into()));
     }
     // Verify the proof as its recipient will. Without a trust policy, only inclusion can be checked.
@@ -153,22 +153,22 @@ fn offline(dir: &Path, args: &Args) -> Result<(RawLeaf, Proof), CliError> {
     let verified = directory::verify(dir, |_| None)?;
     let size = verified.manifest.size;
     let hashes = directory::leaf_hashes(dir, size)?;
-    let place = match (&args.receipt, args.index) {
+    let leaf_position = match (&args.receipt, args.index) {
         (Some(receipt), _) => {
             let receipt = hash(receipt).ok_or_else(|| CliError::flag("--receipt", "expected 64 hexadecimal digits"))?;
-            directory::receipts(dir, &verified.manifest)?.iter().position(|it| *it == receipt).map(|place| place as u64)
+            directory::receipts(dir, &verified.manifest)?.iter().position(|it| *it == receipt).map(|leaf_position| leaf_position as u64)
         }
         (None, index) => index.and_then(|index| index.checked_sub(verified.manifest.first)),
     };
     let missing = || CliError::Failed(format!("no such event in the export of {size} leaves"));
-    let place = place.ok_or_else(missing)?;
-    let raw = directory::leaf(dir, &verified.manifest, place)?.ok_or_else(missing)?;
+    let leaf_position = leaf_position.ok_or_else(missing)?;
+    let raw = directory::leaf(dir, &verified.manifest, leaf_position)?.ok_or_else(missing)?;
     let mut nodes = std::collections::BTreeMap::new();
     let mut frontier = model::audit::merkle::Frontier::default();
     for leaf in hashes {
         nodes.extend(frontier.append(leaf));
     }
-    let path = inclusion_proof(&|node| nodes.get(&node).copied(), place, size)
+    let path = inclusion_proof(&|node| nodes.get(&node).copied(), leaf_position, size)
         .map_err(|error| CliError::Verification(error.to_string()))?;
-    Ok((raw, Proof { index: place, path, checkpoint: verified.checkpoint }))
+    Ok((raw, Proof { index: leaf_position, path, checkpoint: verified.checkpoint }))
 }

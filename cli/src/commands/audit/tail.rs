@@ -44,15 +44,15 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let message = v1::ReadAuditRequest { group, from: None, limit: 1, receipt: receipt.clone() };
         return show(globals, only_event(client.read_audit(message).await?.events, &receipt)?);
     }
-    let (mut cursors, mut own, mut newest) = (BTreeMap::new(), OwnReceipts::new(), Vec::new());
+    let (mut cursors, mut own_receipts, mut newest) = (BTreeMap::new(), OwnReceipts::new(), Vec::new());
     for group in groups(&client, group).await? {
         let mut keep = |event| {
             newest.push(event);
             Ok(())
         };
         let message = v1::ReadAuditRequest { group: group.to_string(), from: None, limit, receipt: String::new() };
-        let mut cursor = LogCursor::new(client.read_audit(message).await?, &mut own, &mut keep)?;
-        cursor.catch_up(&client, group, &mut own, &mut keep).await?;
+        let mut cursor = LogCursor::new(client.read_audit(message).await?, &mut own_receipts, &mut keep)?;
+        cursor.catch_up(&client, group, &mut own_receipts, &mut keep).await?;
         cursors.insert(group, cursor);
     }
     newest.sort_by(|one, other| one.recorded_at.cmp(&other.recorded_at));
@@ -69,9 +69,9 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             let newest = client.checkpoint(checkpoint).await?;
             cursors.entry(group).or_default().size = newest.first + newest.size;
         }
-        if cursors.values().map(|it| it.size.saturating_sub(it.next)).sum::<u64>() > own.len() as u64 {
+        if cursors.values().map(|it| it.size.saturating_sub(it.next)).sum::<u64>() > own_receipts.len() as u64 {
             for (group, cursor) in &mut cursors {
-                cursor.catch_up(&client, *group, &mut own, &mut |event| show(globals, event)).await?;
+                cursor.catch_up(&client, *group, &mut own_receipts, &mut |event| show(globals, event)).await?;
             }
         }
     }
@@ -111,10 +111,10 @@ type Show<'a> = dyn FnMut(v1::AuditEvent) -> Result<(), CliError> + 'a;
 
 impl LogCursor {
     /// Starts at the first event of the page, and shows that page.
-    fn new(page: v1::ReadAuditResponse, own: &mut OwnReceipts, show: &mut Show<'_>) -> Result<Self, CliError> {
+    fn new(page: v1::ReadAuditResponse, own_receipts: &mut OwnReceipts, show: &mut Show<'_>) -> Result<Self, CliError> {
         let next = page.events.first().map_or(page.size, |event| event.index);
         let mut cursor = Self { next, size: page.size };
-        cursor.page(page, own, show)?;
+        cursor.page(page, own_receipts, show)?;
         Ok(cursor)
     }
 
@@ -123,14 +123,14 @@ impl LogCursor {
         &mut self,
         client: &Client,
         group: GroupId,
-        own: &mut OwnReceipts,
+        own_receipts: &mut OwnReceipts,
         show: &mut Show<'_>,
     ) -> Result<(), CliError> {
         while self.next < self.size {
             let limit = u32::try_from((self.size - self.next).min(PAGE_MAX as u64)).unwrap_or(u32::MAX);
             let (group, from) = (group.to_string(), Some(self.next));
             let message = v1::ReadAuditRequest { group, from, limit, receipt: String::new() };
-            self.page(client.read_audit(message).await?, own, show)?;
+            self.page(client.read_audit(message).await?, own_receipts, show)?;
         }
         Ok(())
     }
@@ -139,10 +139,10 @@ impl LogCursor {
     fn page(
         &mut self,
         page: v1::ReadAuditResponse,
-        own: &mut OwnReceipts,
+        own_receipts: &mut OwnReceipts,
         show: &mut Show<'_>,
     ) -> Result<(), CliError> {
-        own.extend(page.audit.map(|audit| audit.receipt));
+        own_receipts.extend(page.audit.map(|audit| audit.receipt));
         let start = self.next;
         for event in page.events {
             if self.next >= self.size {
@@ -153,7 +153,7 @@ impl LogCursor {
                 return Err(CliError::Verification(text));
             }
             self.next += 1;
-            if !own.remove(&event.receipt) {
+            if !own_receipts.remove(&event.receipt) {
                 show(event)?;
             }
         }

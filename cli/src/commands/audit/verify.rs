@@ -124,7 +124,7 @@ pub(super) struct Verified {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     replicas: Vec<Replica>,
     #[serde(skip)]
-    memory: SavedState,
+    saved_state: SavedState,
 }
 
 /// Where the log is read from.
@@ -178,8 +178,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if let (Some(proof), Some(event)) = (&args.proof, &args.event) {
         return one_event(globals, proof, event, trust.as_ref());
     }
-    if let Some(kept) = &args.since_checkpoint {
-        std::fs::metadata(kept).map_err(|error| CliError::path(kept, error))?;
+    if let Some(checkpoint_file) = &args.since_checkpoint {
+        std::fs::metadata(checkpoint_file).map_err(|error| CliError::path(checkpoint_file, error))?;
         if args.dir.as_deref().is_some_and(evidence::is_one) {
             return Err(CliError::flag(
                 "--since-checkpoint",
@@ -200,7 +200,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         (None, Some(dir)) => Source::StoppedNode(dir),
         (None, None) => Source::Cluster(Box::new(globals.client_for(Function::AuditRead)?)),
     };
-    let all = match chosen(&source, &args, state).await {
+    let all = match groups_to_verify(&source, &args, state).await {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
         all => all?,
     };
@@ -253,7 +253,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 }
 
 /// The audit groups to verify. An export always holds exactly one.
-async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
+async fn groups_to_verify(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
     if let Some(group) = args.group {
         return Ok(vec![group]);
     }
@@ -394,15 +394,15 @@ async fn online(
         Some(trust) => Some(published(client, &log, trust, now).await?),
         None => None,
     };
-    let mut memory = SavedState::None;
+    let mut saved_state = SavedState::None;
     if let Some(remembered) = &mut remembered {
         if let Some(end) = &summary.follows {
             verify_previous_year(client, &cluster, &log, end, remembered).await?;
         }
         remembered.put(&cluster, &name, now)?;
-        memory = SavedState::JustSaved;
+        saved_state = SavedState::JustSaved;
     }
-    Ok(Verified { signed, ..verified(name, now, summary, earlier, memory) })
+    Ok(Verified { signed, ..verified(name, now, summary, earlier, saved_state) })
 }
 
 /// Proves that the saved checkpoint of the previous year is a prefix of that year's end, and saves the end.
@@ -485,15 +485,15 @@ pub(super) fn offline(
         directory::verify(dir, |manifest| seen(manifest).map(|seen| seen.size))?;
     let signed = trust.map(|trust| policy::check(trust, &checkpoint)).transpose()?;
     let signed = signed.as_ref().map(Signed::of);
-    let (earlier, memory) = compare_with_saved(&chain, seen(&manifest))?;
+    let (earlier, saved_state) = compare_with_saved(&chain, seen(&manifest))?;
     let (now, summary) = read_offline(&chain, &manifest.cluster_id, &manifest.group, remembered.as_ref())?;
     if let Some(receipt_check) = receipt_check {
         receipt_check.of_log(&manifest.cluster_id, &manifest.group);
         let receipts = directory::receipts(dir, &manifest)?;
-        (0..).zip(&receipts).for_each(|(place, leaf)| receipt_check.meet(leaf, place, chain.size()));
+        (0..).zip(&receipts).for_each(|(position, leaf)| receipt_check.meet(leaf, position, chain.size()));
         receipt_check.settle(chain.span(), chain.first() > 0);
     }
-    Ok(Verified { signed, ..verified(manifest.group, now, summary, earlier, memory) })
+    Ok(Verified { signed, ..verified(manifest.group, now, summary, earlier, saved_state) })
 }
 
 /// The log to verify: a group's newest, unless a year is given.
@@ -554,7 +554,7 @@ pub(super) fn stopped_node(
     if trust.is_some() && signed.is_none() {
         return Err(CliError::Verification("the directory holds no signed checkpoint".into()));
     }
-    let (earlier, memory) = compare_with_saved(&chain, seen)?;
+    let (earlier, saved_state) = compare_with_saved(&chain, seen)?;
     let (now, summary) = read_offline(&chain, &read.cluster, &read.group, remembered.as_ref())?;
     if let Some(receipt_check) = receipt_check {
         receipt_check.of_log(&read.cluster, &read.group);
@@ -562,7 +562,7 @@ pub(super) fn stopped_node(
         receipt_leaves.iter().for_each(|(index, leaf)| receipt_check.meet(leaf, index - chain.first(), covered));
         receipt_check.settle(chain.span(), chain.first() > 0);
     }
-    Ok(Verified { signed, ..verified(read.group, now, summary, earlier, memory) })
+    Ok(Verified { signed, ..verified(read.group, now, summary, earlier, saved_state) })
 }
 
 fn verified(
@@ -570,7 +570,7 @@ fn verified(
     now: Checkpoint,
     summary: Summary,
     earlier: Option<Checkpoint>,
-    memory: SavedState,
+    saved_state: SavedState,
 ) -> Verified {
     Verified {
         follows: summary.follows.map(|YearEnd { year, size, root }| PreviousYear { year, size, root: hex(&root) }),
@@ -580,11 +580,11 @@ fn verified(
         root: hex(&now.root),
         signed: None,
         consistent_with: earlier.map(|Checkpoint { size, root }| EarlierCheckpoint { size, root: hex(&root) }),
-        older_than_remembered: matches!(memory, SavedState::Later(_)),
+        older_than_remembered: matches!(saved_state, SavedState::Later(_)),
         payloads_destroyed: summary.destroyed,
         repeated: summary.repeated,
         replicas: Vec::new(),
-        memory,
+        saved_state,
     }
 }
 
@@ -592,10 +592,10 @@ impl Verified {
     /// For `--since-checkpoint`: fails unless the log was shown to extend the given checkpoint.
     fn require_consistency(self) -> Result<Self, CliError> {
         let Self { group, size, .. } = &self;
-        match (&self.consistent_with, &self.memory) {
+        match (&self.consistent_with, &self.saved_state) {
             (Some(_), _) => Ok(self),
-            (None, SavedState::Later(kept)) => Err(CliError::Verification(format!(
-                "{group} has {size} leaves, and the checkpoint {kept}: the log was truncated or is an older state"
+            (None, SavedState::Later(saved_size)) => Err(CliError::Verification(format!(
+                "{group} has {size} leaves, and the checkpoint {saved_size}: the log was truncated or is an older state"
             ))),
             (None, _) => {
                 Err(CliError::Verification(format!("the checkpoint belongs to another cluster or year than {group}")))
@@ -613,7 +613,7 @@ impl Verified {
         if let Some(PreviousYear { year, size, .. }) = &self.follows {
             text.push_str(&format!("It follows {year}, which ended with {size} leaves.\n"));
         }
-        text.push_str(&match (&self.consistent_with, &self.memory) {
+        text.push_str(&match (&self.consistent_with, &self.saved_state) {
             (Some(earlier), _) => format!("It extends the checkpoint of {} leaves seen before, unaltered.", earlier.size),
             (None, SavedState::JustSaved) => {
                 "No earlier checkpoint was saved; this one is saved for the next run.".to_string()

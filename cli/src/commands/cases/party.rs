@@ -30,23 +30,23 @@ pub async fn step(
         Action::Review(step) => (step, true),
         _ => return Err(CliError::flag("--party", "does not apply to this command")),
     };
-    let own: v1::ChangeCaseRequest = from_json(request)?;
+    let named_change: v1::ChangeCaseRequest = from_json(request)?;
     let party = case.party.clone().unwrap_or_default();
     if party.incomplete {
         note("warning: part of the cluster did not answer, so members of the party may be missing".to_string());
     }
-    let is_open = |it: &v1::PartyMember| if reviews { &it.review_steps } else { &it.steps }.contains(&step.field());
-    let (members, others): (Vec<_>, Vec<_>) = party.members.into_iter().partition(is_open);
+    let allows_step = |it: &v1::PartyMember| if reviews { &it.review_steps } else { &it.steps }.contains(&step.field());
+    let (members, others): (Vec<_>, Vec<_>) = party.members.into_iter().partition(allows_step);
     if members.is_empty() {
         return Err(CliError::flag("--party", format!("`{}` is not open to you for anyone in it", typed.verb.name)));
     }
     let change = |it: &v1::PartyMember| v1::MemberChange {
         id: it.id.clone(),
-        expected_version: if it.id == own.id { own.expected_version } else { it.version },
-        steps: own.steps.clone(),
+        expected_version: if it.id == named_change.id { named_change.expected_version } else { it.version },
+        steps: named_change.steps.clone(),
     };
     let request =
-        v1::ChangePartyRequest { request_id: own.request_id.clone(), members: members.iter().map(change).collect() };
+        v1::ChangePartyRequest { request_id: named_change.request_id.clone(), members: members.iter().map(change).collect() };
     let answer = if reviews {
         client.review_party(request).await
     } else {
@@ -65,7 +65,7 @@ pub async fn step(
         error
     })?;
     let numbers = Vec::from_iter(members.iter().map(|it| it.number.as_str()));
-    let changed = Changed { change: Change::new(answer, own.request_id), number: numbers[0].into(), record: None };
+    let changed = Changed { change: Change::new(answer, named_change.request_id), number: numbers[0].into(), record: None };
     globals.output.show(&changed, |it| it.to_text() + &view::also_changed(&numbers[1..]))?;
     for other in others.iter().filter(|it| it.state != "closed") {
         note(format!("case {} was left as it is ({})", other.number, other.state));

@@ -37,11 +37,11 @@ async fn get(client: &Client, argument: &str, request: v1::GetCaseRequest) -> Re
 pub async fn resolve_parent(
     globals: &Globals,
     client: &Client,
-    own: Function,
+    function: Function,
     parent: &mut String,
 ) -> Result<(), CliError> {
     if !parent.is_empty() && parent.parse::<RecordId>().is_err() {
-        globals.require(client, own, Function::RecordView, "give the id in --parent").await?;
+        globals.require(client, function, Function::RecordView, "give the id in --parent").await?;
         *parent = get(client, "--parent", v1::GetCaseRequest { id: parent.clone(), version: 0 }).await?.id;
     }
     Ok(())

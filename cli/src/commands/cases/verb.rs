@@ -195,14 +195,14 @@ impl Verb {
             "Fail with exit code 7 unless this is the current version [default: the newest]",
         );
         let version = version.arg().value_parser(clap::value_parser!(u64).range(1..));
-        let once = optional_text("request-id", "HEX", "Request ID for retrying a write whose outcome is unknown");
-        let once = once.arg().value_parser(clap::value_parser!(RequestId));
+        let request_id = optional_text("request-id", "HEX", "Request ID for retrying a write whose outcome is unknown");
+        let request_id = request_id.arg().value_parser(clap::value_parser!(RequestId));
         let command = match self.action {
-            Action::Create => command.arg(once),
+            Action::Create => command.arg(request_id),
             // `--request-id` needs `--expected-version`: a retry that read a newer version would be a different
             // request.
             Action::Step(_) | Action::Review(_) | Action::Override | Action::Escalate | Action::DecideHit => {
-                command.args([case, version, once.requires("expected-version")])
+                command.args([case, version, request_id.requires("expected-version")])
             }
             Action::CorrectRecord => correct::subcommands(command.args([case, version])),
             Action::Show | Action::Stops | Action::Letter => command.arg(case),

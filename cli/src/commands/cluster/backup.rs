@@ -83,7 +83,7 @@ async fn now(members: &[Client], wait: u64) -> Result<Coverage, CliError> {
     let before = status(members).await?;
     let nodes = Vec::from_iter(members.iter().flat_map(|it| it.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS))));
     let mut waiting = Vec::new();
-    for (node, _) in nodes.iter().zip(&before.backups.nodes).filter(|(_, kept)| kept.keeps) {
+    for (node, _) in nodes.iter().zip(&before.backups.nodes).filter(|(_, backups_of_node)| backups_of_node.keeps) {
         waiting.push((node, node.take_backup().await?.now_ms));
     }
     if waiting.is_empty() {

@@ -66,8 +66,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         }
         Command::Hold { secret, founders } => {
             let founding = Founding::read(&founders)?;
-            let shown = cli_base::files::read_text(&secret).map_err(|error| CliError::path(&secret, error))?;
-            globals.client()?.found(founding.to_message()?, shown.trim().as_bytes()).await?;
+            let secret_text = cli_base::files::read_text(&secret).map_err(|error| CliError::path(&secret, error))?;
+            globals.client()?.found(founding.to_message()?, secret_text.trim().as_bytes()).await?;
             let held = Held {
                 agency: founding.agency.id,
                 founders: founding.founders.into_iter().map(|founder| founder.user).collect(),
@@ -85,9 +85,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
 
 /// Generates the one-time bootstrap secret, and writes it and its digest to the two files.
 pub fn make_secret(secret: &std::path::Path, digest: &std::path::Path, entropy: &dyn Entropy) -> Result<(), CliError> {
-    let mut drawn = [0; 32];
-    entropy.fill(&mut drawn);
-    let text = to_hex(&drawn);
+    let mut random_bytes = [0; 32];
+    entropy.fill(&mut random_bytes);
+    let text = to_hex(&random_bytes);
     write_secret(secret, &(text.clone() + "\n"))?;
     write_atomically(digest, (to_hex(&Ceremony::signed(text.as_bytes()).digest) + "\n").as_bytes())
 }

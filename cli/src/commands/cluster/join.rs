@@ -58,11 +58,11 @@ pub(crate) async fn run(globals: &Globals, Command::Join(args): Command) -> Resu
     let token = Token::parse(&text).map_err(|error| CliError::flag("token", error))?;
     let node = join::run(&dir, &token, &Choices { backup_place, spools: spool_dir, api_port: None }).await?;
     globals.output.show(&node, |NewNode { node, address, .. }| {
-        format!("This is node {node} at {address}. Run `portcullis serve` in {} to make it a member.", place(&dir))
+        format!("This is node {node} at {address}. Run `portcullis serve` in {} to make it a member.", folder_text(&dir))
     })
 }
 
-fn place(dir: &Path) -> String {
+fn folder_text(dir: &Path) -> String {
     if dir == Path::new(".") { "this folder".to_string() } else { dir.display().to_string() }
 }
 

@@ -169,8 +169,8 @@ async fn list(globals: &Globals) -> Result<(), CliError> {
 async fn drain(globals: &Globals, node: u64, wait: Wait) -> Result<(), CliError> {
     let (context, path) = (globals.acting_for(Function::ClusterAdministration)?, globals.context_path()?);
     let client = context.client(path)?;
-    let (own, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
-    globals.require(&client, own, helper, "it first reads the placement").await?;
+    let (function, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(&client, function, helper, "it first reads the placement").await?;
     // Cancel the join first, or the cluster could admit the node again.
     let was_joining = match client.cancel_join(v1::CancelJoinRequest { node }).await {
         Ok(answer) => answer.cancelled > 0,
@@ -247,8 +247,8 @@ fn route(now: &Placement, node: u64) -> Result<Route, String> {
     let is_up = |id: u64| id != node && now.nodes.iter().any(|it| it.node == id && it.alive);
     let cores = now.nodes.iter().filter(|it| is_up(it.node) && it.port.is_none()).count() as u32;
     let voters = now.groups.iter().map(|group| group.voters.len()).max().unwrap_or(1) as u32;
-    let (is_under_way, own) = (now.state == "under-way", now.groups.iter().filter(|it| it.voters.contains(&node)));
-    if !is_under_way && own.clone().next().is_none() {
+    let (is_under_way, voted_groups) = (now.state == "under-way", now.groups.iter().filter(|it| it.voters.contains(&node)));
+    if !is_under_way && voted_groups.clone().next().is_none() {
         return Ok(Route { placed_voters: None, fewer_voters: None });
     }
     let wanted = if is_under_way { now.voters.unwrap_or(voters) } else { voters | 1 }.min(7);
@@ -258,7 +258,7 @@ fn route(now: &Placement, node: u64) -> Result<Route, String> {
     // Prefer a direct removal: the two remaining voters then both store every write, whereas a placement would keep
     // only one voter.
     let keeps_quorum = |voters: &[u64]| voters.iter().filter(|it| is_up(**it)).count() * 2 > voters.len() - 1;
-    if !is_under_way && own.clone().all(|group| keeps_quorum(&group.voters)) {
+    if !is_under_way && voted_groups.clone().all(|group| keeps_quorum(&group.voters)) {
         return Ok(Route { placed_voters: None, fewer_voters: Some(voters - 1) });
     }
     match cores {

@@ -100,29 +100,29 @@ pub enum To {
 
 impl To {
     fn order(self) -> Result<Order, CliError> {
-        let file = |code: &str| match code.contains(['/', '\\']) || code.starts_with('.') {
+        let check_file_name = |code: &str| match code.contains(['/', '\\']) || code.starts_with('.') {
             true => Err(CliError::Usage(format!("`{code}` cannot be the name of a file"))),
             false => Ok(()),
         };
         Ok(match self {
             Self::Node { id, host, days } => Order { bearer: Bearer::Node(NodeId(id)), hosts: host, days },
             Self::User { name, days } => {
-                file(&name)?;
+                check_file_name(&name)?;
                 Order { bearer: Bearer::User(UserId::new(&name)?), hosts: Vec::new(), days }
             }
             Self::Portal { name, days } => {
-                file(&name)?;
+                check_file_name(&name)?;
                 Order { bearer: Bearer::Portal(UserId::new(&name)?), hosts: Vec::new(), days }
             }
             Self::Terminal { agency, station, days } => {
-                file(&agency)?;
-                file(&station)?;
+                check_file_name(&agency)?;
+                check_file_name(&station)?;
                 let bearer = Bearer::Terminal(AgencyId::new(&agency)?, PortId::new(&station)?);
                 Order { bearer, hosts: Vec::new(), days }
             }
             Self::Service { agency, system, days } => {
-                file(&agency)?;
-                file(&system)?;
+                check_file_name(&agency)?;
+                check_file_name(&system)?;
                 let bearer = Bearer::Service(AgencyId::new(&agency)?, UserId::new(&system)?);
                 Order { bearer, hosts: Vec::new(), days }
             }

@@ -152,8 +152,8 @@ pub(super) async fn check_wait(globals: &Globals, client: &Client, seconds: u64)
     if seconds == 0 {
         return Ok(());
     }
-    let (own, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
-    globals.require(client, own, helper, "it waits for the result unless you give --wait 0").await
+    let (function, helper) = (Function::ClusterAdministration, Function::ClusterStatus);
+    globals.require(client, function, helper, "it waits for the result unless you give --wait 0").await
 }
 
 async fn apply(client: &Client, context: Context, path: &Path, wish: Wish, wait: Wait) -> Result<Placement, CliError> {
@@ -216,14 +216,14 @@ async fn add_audit_group(
     let (v1::AddAuditGroupRequest { group, region, plan }, begun) = (message, Instant::now());
     let waits = !plan && wait > 0;
     let is_partial = waits && client.shares().await.is_ok_and(|shares| shares.partial);
-    let is_whole = |now: v1::PlacementResponse| {
+    let has_leader_and_members = |now: v1::PlacementResponse| {
         let has_all = |it: &v1::PlacedGroup| is_partial || it.voters.len() + it.learners.len() == now.nodes.len();
         now.groups.iter().any(|it| it.group == group && it.leader != 0 && has_all(it))
     };
     let is_done = async || {
         let status = client.placement_status().await;
         discovery::refusal([&status])?;
-        Ok::<_, CliError>(status.is_ok_and(is_whole))
+        Ok::<_, CliError>(status.is_ok_and(has_leader_and_members))
     };
     while waits && !is_done().await? {
         if begun.elapsed().as_secs() >= wait {

@@ -100,8 +100,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Status => client.slots_status().await?.into(),
         Command::AddGroup { group, wait } => {
             let response = client.add_group(v1::AddGroupRequest { group: group.clone() }).await?;
-            let is_fit = |now: &Slots| now.groups.iter().any(|it| it.group == group && it.waits.is_none());
-            watch(&client, response.into(), wait, is_fit).await?
+            let is_group_ready = |now: &Slots| now.groups.iter().any(|it| it.group == group && it.waits.is_none());
+            watch(&client, response.into(), wait, is_group_ready).await?
         }
         Command::Move { to, slots, rate, dry_run: plan, wait } => {
             let message = v1::MoveSlotsRequest { to, slots: slots.unwrap_or_default(), rate: rate.unwrap_or(0), plan };

@@ -142,8 +142,8 @@ pub async fn screened(output: Output, client: &Client, response: v1::ScreenRespo
         answer.view.unchecked.extend((result.outcome == "hit").then(|| "partners: there is a hit to review".into()));
         answer
     };
-    let own = with(&Federated::default()).view;
-    let text = format!("LOCAL RECORDS ONLY. Partners follow: {}.\n{}", names.join(", "), own.to_text());
+    let local_view = with(&Federated::default()).view;
+    let text = format!("LOCAL RECORDS ONLY. Partners follow: {}.\n{}", names.join(", "), local_view.to_text());
     let mut follower = Follower::new(output, Federated::awaiting(names));
     output.show(&Combined { local: &with(&follower.result), federated: &follower.result }, |_| text)?;
     follower.await_verdict(client, token, obstacle).await?;

@@ -42,14 +42,14 @@ impl Secrets {
         let https = declaration.filter(|it| it.transport == Transport::Https);
         let posts = https.is_some_and(|it| !it.address.is_empty());
         let is_cluster = https.and_then(|it| it.query).is_some_and(|it| it.protocol == QueryProtocol::Portcullis);
-        let draw = || to_hex(&[entropy.sixteen(), entropy.sixteen()].concat());
+        let random_token = || to_hex(&[entropy.sixteen(), entropy.sixteen()].concat());
         let token = match token_file {
             Some(_) if !posts => return Err(CliError::flag("--token-file", "needs the partner's URL in --address")),
             Some(path) => Some(read_secret(path)?),
             None if is_cluster => return Err(CliError::flag("--token-file", "must hold the other cluster's API key")),
-            None => posts.then(draw),
+            None => posts.then(random_token),
         };
-        let inbound_token = https.is_some_and(|it| !it.inbound.is_empty()).then(draw);
+        let inbound_token = https.is_some_and(|it| !it.inbound.is_empty()).then(random_token);
         Ok(Self { key: generate(entropy), inbound_token, token })
     }
 
@@ -64,14 +64,14 @@ impl Secrets {
     /// is never replaced.
     pub(super) fn check_free(dir: &Path, id: &str) -> Result<(), CliError> {
         let files = [KEY, TOKEN, INBOUND_TOKEN].map(|ending| dir.join(format!("{id}.{ending}")));
-        let taken = Vec::from_iter(files.iter().filter(|file| file.exists()).map(|file| file.display().to_string()));
-        if taken.is_empty() {
+        let existing = Vec::from_iter(files.iter().filter(|file| file.exists()).map(|file| file.display().to_string()));
+        if existing.is_empty() {
             return Ok(());
         }
         Err(CliError::Failed(format!(
             "the gateway already has secrets for {id}: {}. For a second connection give another --id. If its proposal \
              was rejected, withdrawn or has expired, delete these files",
-            taken.join(", ")
+            existing.join(", ")
         )))
     }
 

@@ -92,7 +92,7 @@ fn may_take(record: &StoredRecord, step: Step, by: &UserId) -> Result<(), Refusa
 }
 
 fn no_such_step(record: &StoredRecord, step: Step, has_edit: bool) -> Refusal {
-    let stage = record.header.life.primary.as_ref().map(|place| place.stage.code()).unwrap_or_default();
+    let stage = record.header.life.primary.as_ref().map(|primary| primary.stage.code()).unwrap_or_default();
     let hint = if has_edit && step == Step::Approve { "; its pending edit needs `lookout approve-edit`" } else { "" };
     Refusal::new(RefusalCode::WrongState, format!("there is no `{step}` of a lookout that is `{stage}`{hint}"))
 }

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn an_entry_that_its_list_does_not_name_any_more_stays_while_it_is_held() {
+    fn a_delisted_entry_stays_while_it_is_held() {
         let mut world = World::default();
         let state =
             |world: &World| world.record(Dataset::Tecs, source_id("a")).expect("reads").expect("there").header.state;

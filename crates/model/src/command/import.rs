@@ -96,8 +96,8 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     let ids = command.drafts.iter().map(|draft| draft.id).chain(command.seen.iter().map(|seen| seen.id));
     let slots: BTreeSet<SlotId> =
         ids.clone().chain(command.kept.iter().map(|(_, id)| *id)).map(RecordId::slot).collect();
-    let of_drafts: usize = command.drafts.iter().map(|draft| draft.tokens.len() + WRITES_PER_ENTRY).sum();
-    let room = of_drafts + command.seen.len() + command.kept.len() + slots.len() + WRITES_PER_BATCH;
+    let draft_writes: usize = command.drafts.iter().map(|draft| draft.tokens.len() + WRITES_PER_ENTRY).sum();
+    let capacity = draft_writes + command.seen.len() + command.kept.len() + slots.len() + WRITES_PER_BATCH;
     if let Some(refusal) = misplaced_among(view, context, slots)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
@@ -105,7 +105,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         Ok(stamp) => stamp,
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
-    let (mut writes, mut changes) = (Vec::with_capacity(room), Vec::with_capacity(command.drafts.len()));
+    let (mut writes, mut changes) = (Vec::with_capacity(capacity), Vec::with_capacity(command.drafts.len()));
     let (mut outcome, mut purged) = (Imported::default(), BTreeSet::new());
     let has_tombstones = !command.drafts.is_empty() && TOMBSTONES.scan(view.state()).count(1).map_err(unreadable)? > 0;
     for draft in &command.drafts {
@@ -311,21 +311,21 @@ mod tests {
         let mut world = World::default();
         run(&mut world, 1, &[("a", "1"), ("b", "1")]);
         world.removed_by_two(source_id("b"));
-        let of_another = |mut envelope: Envelope| {
+        let as_other_agency = |mut envelope: Envelope| {
             envelope.caller.as_mut().expect("a caller").agency = crate::base::ids::AgencyId::new("IRS").expect("code");
             envelope
         };
-        let begin = of_another(world.import_begin(2));
+        let begin = as_other_agency(world.import_begin(2));
         assert_eq!(code(&world.apply(&begin)), Some(RefusalCode::ListOfAnother));
         // The other agency is also refused if it sends a batch under the owner's import id, even for a removed record
         // (`b`).
         for entries in [[("a", "2")], [("b", "2")]] {
-            let batch = of_another(world.import_batch(1, &entries));
+            let batch = as_other_agency(world.import_batch(1, &entries));
             assert_eq!(code(&world.apply(&batch)), Some(RefusalCode::ListOfAnother));
         }
         let begin = world.import_begin(3);
         world.apply(&begin);
-        let sweep = of_another(world.import_sweep(3, None));
+        let sweep = as_other_agency(world.import_sweep(3, None));
         assert!(matches!(world.apply(&sweep), Outcome::Imported(part) if part.removed == 0));
         assert_eq!((world.history(source_id("a")), world.history(source_id("b"))), (vec![1], vec![1, 2, 3]));
     }

@@ -77,7 +77,7 @@ impl Groups {
     }
 
     /// Delivers each message to the group that owns its slot. The acknowledgement may be lost.
-    fn deliver(&mut self, from: usize, messages: Vec<Posted>, heard: bool) {
+    fn deliver(&mut self, from: usize, messages: Vec<Posted>, is_acknowledged: bool) {
         for to in 0..self.worlds.len() {
             let is_for = |posted: &&Posted| match posted.lane.to {
                 Destination::Slot(slot) => usize::from(slot.0 % GROUPS) == to,
@@ -91,7 +91,7 @@ impl Groups {
             else {
                 panic!("group {to} takes what is for its slots");
             };
-            if heard {
+            if is_acknowledged {
                 self.worlds[from].apply(&system(Command::Acknowledge(Acknowledge { lanes })));
             }
         }
@@ -139,11 +139,11 @@ fn both_ends_know_a_link_and_forget_it_when_it_ends() {
 fn an_invalid_link_is_refused() {
     let mut groups = Groups::new();
     assert_eq!(code(&groups.link([record(2), record(2)])), Some(RefusalCode::Invalid));
-    let mut narrow = groups.worlds[0].envelope(Command::Tick(()));
-    let id = RecordId::of_request(narrow.request);
+    let mut restricted = groups.worlds[0].envelope(Command::Tick(()));
+    let id = RecordId::of_request(restricted.request);
     let draft = Draft { kind: RecordKind::Link, level: AccessLevel::Three, ..draft(id, "a link") };
-    narrow.command = Command::CreateLink(CreateLink { draft, ends: [record(2), record(3)], event: event() });
-    assert_eq!(code(&groups.propose(owner(id), narrow)), Some(RefusalCode::Invalid));
+    restricted.command = Command::CreateLink(CreateLink { draft, ends: [record(2), record(3)], event: event() });
+    assert_eq!(code(&groups.propose(owner(id), restricted)), Some(RefusalCode::Invalid));
 
     let mut world = World::default();
     let lookout = world.created("a lookout");
@@ -181,13 +181,13 @@ enum Event {
     Link(u8, u8),
     End(usize),
     /// A request is retried.
-    Again(usize),
+    Retry(usize),
     /// Some of a group's messages are delivered, possibly out of order or with a gap. The acknowledgement may be lost.
     Deliver {
         from: usize,
         skip: usize,
         take: usize,
-        heard: bool,
+        is_acknowledged: bool,
     },
 }
 
@@ -195,9 +195,9 @@ fn some_event() -> impl Strategy<Value = Event> {
     prop_oneof![
         3 => (2u8..7, 2u8..7).prop_map(|(from, to)| Event::Link(from, to)),
         2 => any::<usize>().prop_map(Event::End),
-        1 => any::<usize>().prop_map(Event::Again),
+        1 => any::<usize>().prop_map(Event::Retry),
         4 => (0..usize::from(GROUPS), 0usize..4, 1usize..6, any::<bool>())
-            .prop_map(|(from, skip, take, heard)| Event::Deliver { from, skip, take, heard }),
+            .prop_map(|(from, skip, take, is_acknowledged)| Event::Deliver { from, skip, take, is_acknowledged }),
     ]
 }
 
@@ -209,15 +209,15 @@ proptest! {
             match event {
                 Event::Link(from, to) => drop(groups.link([record(from), record(to)])),
                 Event::End(at) if !groups.links.is_empty() => drop(groups.end(at % groups.links.len())),
-                Event::Again(at) if !groups.proposed.is_empty() => {
+                Event::Retry(at) if !groups.proposed.is_empty() => {
                     let (group, envelope) = groups.proposed[at % groups.proposed.len()].clone();
                     groups.worlds[group].apply(&envelope);
                 }
-                Event::Deliver { from, skip, take, heard } => {
+                Event::Deliver { from, skip, take, is_acknowledged } => {
                     let some = groups.waiting(from).into_iter().skip(skip).take(take).collect();
-                    groups.deliver(from, some, heard);
+                    groups.deliver(from, some, is_acknowledged);
                 }
-                Event::End(_) | Event::Again(_) => {}
+                Event::End(_) | Event::Retry(_) => {}
             }
         }
         groups.settle();

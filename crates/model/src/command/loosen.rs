@@ -53,17 +53,17 @@ pub(super) fn decide(view: &dyn View, context: Context, envelope: &Envelope, com
         Loosening::Lift((it, _)) => (it.draft.dataset, it.draft.id, it.draft.content, &it.event),
     };
     once(view, context, envelope, (id, Some(request)), event, || {
-        let alone = match change {
+        let unapproved = match change {
             Loosening::Release(it) => hold::change(view, context, envelope, it)?,
             Loosening::Lift((it, _)) => update::change(view, context, envelope, it)?,
         };
         let takes_two = |header: &RecordHeader| !header.is_private();
-        match (alone, RECORDS.read(view, &(dataset, Slotted(id)))?) {
+        match (unapproved, RECORDS.read(view, &(dataset, Slotted(id)))?) {
             (Ok((writes, changed)), Some(before)) if changed.change.is_some() && takes_two(&before.header) => {
                 let allowed = AllowedRequest { before: &before.header, change, may_approve: *may_approve };
                 allowed.agree(view, context, envelope, writes, changed)
             }
-            (alone, _) => Ok(alone),
+            (unapproved, _) => Ok(unapproved),
         }
     })
 }

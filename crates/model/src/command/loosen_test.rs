@@ -66,11 +66,11 @@ fn a_report_is_lifted_only_by_two_who_ask_for_the_same_content() {
     let id = world.created("stolen");
     let mut lift = |who, content| {
         let Command::UpdateRecord(update) = world.update(id, 1, content).command else { unreachable!() };
-        let asked = update.draft.content;
+        let digest = update.draft.content;
         send(
             &mut world,
             who,
-            Later::Loosen(Box::new(Loosen { change: Loosening::Lift((update, asked)), may_approve: true })).into(),
+            Later::Loosen(Box::new(Loosen { change: Loosening::Lift((update, digest)), may_approve: true })).into(),
         )
     };
     assert_eq!([lift("ann", "valid"), lift("ann", "valid"), lift("bob", "other")], [Ok(Some(Submitted)); 3]);
@@ -78,7 +78,7 @@ fn a_report_is_lifted_only_by_two_who_ask_for_the_same_content() {
 }
 
 #[test]
-fn an_override_is_approved_by_another_person_of_the_lookouts_agency_and_its_owner_is_told() {
+fn an_override_is_approved_by_another_person_of_the_lookouts_agency_and_its_owner_is_notified() {
     let mut world = World::default();
     let id = world.created("one");
     let Command::RecordOverride(record) = world.record_override(id, 1, 1_000_000).command else { unreachable!() };

@@ -27,11 +27,11 @@ pub fn decide(view: &dyn View, context: Context, command: &MakeKey) -> Read<Effe
     let MakeKey { id, bucket, replaces, wrapped } = command.clone();
     let keys = DATA_KEYS.all(view)?;
     let existing = newest(&keys, bucket).map(|key| key.id);
-    let taken = keys.iter().any(|key| key.id >= id) || RETIRED_KEYS.read(view, &id)?.is_some();
-    let first = (existing == replaces && !taken) || planted(KnownBug::SecondKeyStands);
+    let is_id_used = keys.iter().any(|key| key.id >= id) || RETIRED_KEYS.read(view, &id)?.is_some();
+    let wins = (existing == replaces && !is_id_used) || planted(KnownBug::SecondKeyStands);
     let well_formed = id >= DATA_KEY_FIRST && wrapped.ciphertext.len() == WRAPPED_KEY_BYTES;
     let mut writes = Vec::new();
-    if first && well_formed && keys.len() < DATA_KEYS_MAX {
+    if wins && well_formed && keys.len() < DATA_KEYS_MAX {
         writes.push(DATA_KEYS.put(DataKey { id, bucket, made: context.time, wrapped }));
     }
     Ok(Effects { writes, outcome: Outcome::Done(()) })
@@ -55,7 +55,7 @@ mod tests {
     fn the_first_key_of_a_bucket_wins_and_only_a_proposer_that_saw_it_replaces_it() {
         let mut world = World::directory();
         let ids = |world: &World| world.data_keys().expect("reads").iter().map(|key| key.id).collect::<Vec<_>>();
-        for (id, expires, replaces, then) in [
+        for (id, expires, replaces, expected) in [
             (DATA_KEY_FIRST - 1, 1, None, vec![]),
             (16, 1, None, vec![16]),
             (17, 1, None, vec![16]),
@@ -67,7 +67,7 @@ mod tests {
         ] {
             let made = world.apply(&system(make(id, expires, replaces)));
             assert_eq!(made, Outcome::Done(()));
-            assert_eq!(ids(&world), then, "{id} for {expires} after {replaces:?}");
+            assert_eq!(ids(&world), expected, "{id} for {expires} after {replaces:?}");
         }
         let keys = world.data_keys().expect("reads");
         assert_eq!(newest(&keys, keys[0].bucket).map(|key| key.id), Some(18));

@@ -14,13 +14,13 @@ use serde::{Deserialize, Serialize};
 
 /// Puts the next version in force. Repeating it changes nothing.
 pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
-    let known = POLICIES.read(view, &())?;
-    if known.as_ref() == Some(policies) {
+    let current = POLICIES.read(view, &())?;
+    if current.as_ref() == Some(policies) {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
     }
-    let known = known.map_or(0, |known| known.version);
-    if policies.version != known + 1 {
-        let text = format!("the policies in force are version {known}; look at them and change those");
+    let current = current.map_or(0, |current| current.version);
+    if policies.version != current + 1 {
+        let text = format!("the policies in force are version {current}; look at them and change those");
         return Ok(Effects::refused(RefusalCode::StaleVersion, text));
     }
     if let Err(invalid) = policies.validate() {

@@ -84,7 +84,7 @@ pub fn decide(view: &dyn View, context: Context, MoveSlots { steps }: &MoveSlots
     let mut writes = Vec::new();
     for (slot, step) in steps {
         let held = HELD.read(view, slot)?.unwrap_or_else(|| Held::at_first(first.as_ref(), context.group, *slot));
-        match take(view, context, *slot, held, step, &mut writes) {
+        match apply_step(view, context, *slot, held, step, &mut writes) {
             Ok(after) => writes.extend((after != held).then_some(HELD.put(*slot, after))),
             Err(Stop::View(error)) => return Err(error),
             Err(Stop::NotTaken(why)) => {
@@ -100,9 +100,9 @@ pub fn decide(view: &dyn View, context: Context, MoveSlots { steps }: &MoveSlots
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-fn take(
+fn apply_step(
     view: &dyn View,
-    Context { group: me, index, .. }: Context,
+    Context { group: this_group, index, .. }: Context,
     slot: SlotId,
     mut held: Held,
     step: &Step,
@@ -110,16 +110,16 @@ fn take(
 ) -> Result<Held, Stop> {
     let before = held.holding;
     held.holding = match step {
-        Step::Begin(to) if *to != me && to.is_records() => before.begin(*to)?,
+        Step::Begin(to) if *to != this_group && to.is_records() => before.begin(*to)?,
         Step::Freeze(id) => before.freeze(*id)?,
         Step::CallOff(id) => before.call_off(*id)?,
-        Step::HandOver((id, own, sealed)) => before.hand_over(*id, *own, *sealed)?,
+        Step::HandOver((id, own_digest, sealed)) => before.hand_over(*id, *own_digest, *sealed)?,
         Step::Drop(id) => before.drop_kept(*id, !OUTBOX.any_from(view, slot)?)?,
         // Rows left by an earlier move are part of the digest, so they are overwritten or deleted like any other
         // difference.
         Step::Stage((id, part)) if !held.litter => {
             writes.extend(stage(view, slot, part, &mut held.staged)?);
-            before.stage(me, *id)?.0
+            before.stage(this_group, *id)?.0
         }
         Step::Seal((id, announced)) => before.seal(*id, held.staged, *announced)?,
         Step::Adopt((id, _)) => {

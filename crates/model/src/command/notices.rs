@@ -90,16 +90,16 @@ pub fn owner(header: &RecordHeader) -> Option<&UserId> {
 /// Adds notices to their recipients' mailboxes. An entry must post all of its notices in one call, or a mailbox would
 /// be overwritten.
 pub fn post(view: &dyn View, notices: Vec<(UserId, Notice)>) -> Read<Vec<Write>> {
-    let mut boxes: BTreeMap<UserId, Mailbox> = BTreeMap::new();
+    let mut mailboxes: BTreeMap<UserId, Mailbox> = BTreeMap::new();
     for (owner, notice) in notices {
-        let mut mailbox = match boxes.remove(&owner) {
+        let mut mailbox = match mailboxes.remove(&owner) {
             Some(mailbox) => mailbox,
             None => MAILBOXES.read(view, &owner)?,
         };
         mailbox.put(notice);
-        boxes.insert(owner, mailbox);
+        mailboxes.insert(owner, mailbox);
     }
-    Ok(boxes.into_values().map(|mailbox| MAILBOXES.put(mailbox)).collect())
+    Ok(mailboxes.into_values().map(|mailbox| MAILBOXES.put(mailbox)).collect())
 }
 
 /// The notice of a change for the lookout's creator, unless the creator made the change.
@@ -194,7 +194,7 @@ mod tests {
         Met { dataset, id, version, at, port, kind, question: RequestId(request) }
     }
 
-    fn deliver_met(world: &mut World, met: Vec<Met>) {
+    fn report_matches(world: &mut World, met: Vec<Met>) {
         let envelope = world.envelope(Command::TellOwners(TellOwners { met }));
         assert_eq!(world.apply(&envelope), Outcome::Done(()));
     }
@@ -205,7 +205,7 @@ mod tests {
         let id = world.created("one");
         let events = world.outbox().len();
         for _ in 0..2 {
-            deliver_met(&mut world, vec![met(id, 7, false), met(id, 8, true), met(RecordId([9; 16]), 9, false)]);
+            report_matches(&mut world, vec![met(id, 7, false), met(id, 8, true), met(RecordId([9; 16]), 9, false)]);
         }
         let notices = mailbox(&world).notices;
         let kinds: Vec<(u64, NoticeKind)> = notices.iter().map(|notice| (notice.number, notice.kind)).collect();
@@ -222,11 +222,11 @@ mod tests {
     fn a_full_mailbox_drops_the_oldest_notice_and_counts_it_if_unread() {
         let mut world = World::default();
         let id = world.created("one");
-        deliver_met(&mut world, vec![met(id, 1, false)]);
+        report_matches(&mut world, vec![met(id, 1, false)]);
         let read = world.envelope(Command::ReadNotices(ReadNotices { owner: officer(), numbers: vec![1] }));
         world.apply(&read);
         for question in 2..=NOTICES_MAX as u64 + 3 {
-            deliver_met(&mut world, vec![met(id, question, false)]);
+            report_matches(&mut world, vec![met(id, question, false)]);
         }
         let Mailbox { notices, posted, dropped, .. } = mailbox(&world);
         assert_eq!((notices.len(), posted, dropped), (NOTICES_MAX, NOTICES_MAX as u64 + 3, 2));

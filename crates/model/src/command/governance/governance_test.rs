@@ -23,9 +23,9 @@ fn govern(world: &mut World, who: &str, change: Change) -> Option<RefusalCode> {
     code(&world.ask(who, Command::Govern(Govern { change, event: event() })))
 }
 
-fn record(world: &mut World, who: &str, whom: &str, fact: Fact) -> Option<RefusalCode> {
-    let version = world.account(whom).version;
-    govern(world, who, Change::Record((user(whom), fact, version)))
+fn record(world: &mut World, who: &str, target: &str, fact: Fact) -> Option<RefusalCode> {
+    let version = world.account(target).version;
+    govern(world, who, Change::Record((user(target), fact, version)))
 }
 
 fn principal(world: &World, who: &str) -> Principal {
@@ -51,7 +51,7 @@ fn an_extension_needs_a_current_proposal_by_a_national_officer_and_only_new_func
     let world = &mut World::with_people();
     let extension = Extension { datasets: [Dataset::Niis].into(), role: Some(role_id("new")) };
     let propose =
-        |world: &mut World, who: &str, whom: &str| record(world, who, whom, Fact::ProposeExtension(extension.clone()));
+        |world: &mut World, who: &str, target: &str| record(world, who, target, Fact::ProposeExtension(extension.clone()));
     let confirm = |world: &mut World, who: &str| record(world, who, "sco", Fact::ConfirmExtension(extension.clone()));
     put_role(world, AuditRead);
     assert_eq!(propose(world, "root", "sco"), Some(Invalid), "the function predates feature level 8");
@@ -61,7 +61,7 @@ fn an_extension_needs_a_current_proposal_by_a_national_officer_and_only_new_func
     assert_eq!(propose(world, "root", "officer"), Some(Invalid), "not a control officer");
     assert_eq!(confirm(world, "desk"), Some(WrongState), "not proposed");
 
-    let spoilers: [fn(&mut World); 3] = [
+    let invalidations: [fn(&mut World); 3] = [
         |world| pass_days(world, 7),
         |world| {
             pass_days(world, 1);
@@ -69,9 +69,9 @@ fn an_extension_needs_a_current_proposal_by_a_national_officer_and_only_new_func
         },
         |world| world.edit("root", |account| account.standing.opr_hold = true),
     ];
-    for spoil in spoilers {
+    for invalidate in invalidations {
         assert_eq!(propose(world, "root", "sco"), None);
-        spoil(world);
+        invalidate(world);
         assert_eq!(confirm(world, "desk"), Some(WrongState));
     }
     assert_eq!(propose(world, "second", "sco"), None);

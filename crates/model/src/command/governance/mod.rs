@@ -62,17 +62,17 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         Change::LoadAgencies(_) => Section::Agencies.key("").object(),
         Change::Acknowledge(_) | Change::TakeTest(_) => RecordId::of_object("training", caller),
     };
-    let holder = |function| actor(view, context, envelope, function);
+    let actor_with = |function| actor(view, context, envelope, function);
     change_directory(view, context, envelope, (id, request_digest(&command.change)?), &command.event, || match &command
         .change
     {
         Change::Put((item, expected)) => {
-            register::put(view, context, &holder(item.key().section.writer())?, item, *expected)
+            register::put(view, context, &actor_with(item.key().section.writer())?, item, *expected)
         }
-        Change::Withdraw(key) => register::withdraw(view, &holder(key.section.writer())?, key),
-        Change::LoadAgencies(list) => register::load(view, context, &holder(Section::Agencies.writer())?, id, list),
+        Change::Withdraw(key) => register::withdraw(view, &actor_with(key.section.writer())?, key),
+        Change::LoadAgencies(list) => register::load(view, context, &actor_with(Section::Agencies.writer())?, id, list),
         Change::Record((user, fact, expected)) => {
-            personnel::record(view, &holder(recorder(fact))?, user, fact, *expected)
+            personnel::record(view, &actor_with(recorder(fact))?, user, fact, *expected)
         }
         Change::Acknowledge(notice) => training::acknowledge(view, context.time, envelope, *notice),
         Change::TakeTest(attempt) => training::take_test(view, context.time, envelope, attempt),

@@ -20,7 +20,7 @@ use crate::storage::handles::{AGENCIES, AGREEMENTS, REGISTER};
 use crate::storage::view::{View, Write};
 
 /// An agency maintains its own matters and authorities. The operator maintains the rest, and any agency's matters.
-fn may_keep(actor: &Actor, key: &ItemKey) -> Step<()> {
+fn may_maintain(actor: &Actor, key: &ItemKey) -> Step<()> {
     match (key.section, key.agency.as_ref() == Some(&actor.agency.id)) {
         (Section::Matters | Section::Transfers, true) => Ok(()),
         (Section::Transfers, false) => {
@@ -32,7 +32,7 @@ fn may_keep(actor: &Actor, key: &ItemKey) -> Step<()> {
 
 pub fn put(view: &dyn View, context: Context, actor: &Actor, item: &Item, expected: u64) -> Step<Done> {
     let key = item.key();
-    may_keep(actor, &key)?;
+    may_maintain(actor, &key)?;
     item.validate()?;
     check_version(view.state().registered(&key)?.map_or(0, |entry| entry.version), expected)?;
     let entry =
@@ -61,7 +61,7 @@ pub fn put(view: &dyn View, context: Context, actor: &Actor, item: &Item, expect
 }
 
 pub fn withdraw(view: &dyn View, actor: &Actor, key: &ItemKey) -> Step<Done> {
-    may_keep(actor, key)?;
+    may_maintain(actor, key)?;
     if !matches!(key.section, Section::Courses | Section::Matters | Section::Transfers) {
         return Err(Invalid::new("section", "only courses, matters and transfers can be withdrawn".into()).into());
     }

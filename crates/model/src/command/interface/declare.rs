@@ -71,7 +71,7 @@ pub(in crate::command) fn put_as(view: &dyn View, actor: &Actor, new: &Declarati
     }
     check_usable(view, new)?;
     match proposed {
-        Some((same, first)) if same == *new && still_counts(view, &first, by.at)? => {
+        Some((same, first)) if same == *new && is_proposal_valid(view, &first, by.at)? => {
             if first.by == by.by {
                 return Err(rejected(RefusalCode::SecondPerson, "another person must confirm this"));
             }
@@ -102,7 +102,7 @@ fn manager_stamp(view: &dyn View, context: Context, envelope: &Envelope) -> Step
 }
 
 /// Whether a proposal is recent, and its author could still make it.
-fn still_counts(view: &dyn View, proposed: &Stamp, now: UnixMillis) -> Step<bool> {
+fn is_proposal_valid(view: &dyn View, proposed: &Stamp, now: UnixMillis) -> Step<bool> {
     let (_, author) = agency_and_principal(view, &existing_account(view, &proposed.by)?, now)?;
     Ok(now.since(proposed.at) < PROPOSAL_VALID_MS
         && standing::standing(&author, now).is_ok()

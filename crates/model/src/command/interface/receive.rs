@@ -125,9 +125,9 @@ fn replace(mut before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write>
     }
     // If the record's time was corrected, delete its old rows from the time-ordered indexes. `put` adds new ones.
     if let Some(old) = before
-        && let Some(place) = Timed::of(&old.header).filter(|place| place.at != header.created.at)
+        && let Some(position) = Timed::of(&old.header).filter(|position| position.at != header.created.at)
     {
-        writes.extend(old.header.indexed_tokens().iter().map(|token| TIMED.delete(&(*token, place))));
+        writes.extend(old.header.indexed_tokens().iter().map(|token| TIMED.delete(&(*token, position))));
         before = None;
     }
     writes.extend(put(before, after));

@@ -20,7 +20,7 @@ use crate::storage::tables::{RECORDS, UNDELIVERED, UNJUDGED};
 fn decision(world: &mut World) -> (Envelope, DeliverRecords) {
     let mut direct = world.envelope(Command::Tick(()));
     let request = direct.request;
-    let record = |(place, kind)| (Draft { kind, ..draft(RecordId::of_request_at(request, place), "ann") }, None);
+    let record = |(offset, kind)| (Draft { kind, ..draft(RecordId::of_request_at(request, offset), "ann") }, None);
     let records = [(0, RecordKind::Crossing), (64, RecordKind::Secondary)].map(record).to_vec();
     let write = WriteRecords { records, content: Token([1; 16]), event: event() };
     direct.command = Command::WriteRecords(write.clone());
@@ -62,7 +62,7 @@ fn a_delivery_and_the_clients_retry_write_once_in_either_order() {
 }
 
 #[test]
-fn only_the_slots_group_takes_a_delivery_and_only_of_a_lanes_records() {
+fn a_delivery_is_accepted_only_by_the_slots_owner_and_only_for_kinds_that_a_lane_records() {
     let mut groups = [0, 1].map(|number| World::records(number, 2));
     let (_, mut delivery) = decision(&mut groups[0]);
     let codes = groups.each_mut().map(|group| code(&deliver(group, &delivery)));

@@ -38,12 +38,12 @@ impl HandOver {
 }
 
 /// A node's chain, and those positions named by the current upload that the log has already accepted.
-struct Known {
+struct KnownChain {
     chain: Chain,
     taken: BTreeSet<Place>,
 }
 
-impl ReadChain for Known {
+impl ReadChain for KnownChain {
     fn tip(&self) -> Place {
         self.chain.tip
     }
@@ -57,7 +57,7 @@ impl ReadChain for Known {
     }
 }
 
-impl Known {
+impl KnownChain {
     fn note(&mut self, before: Place, place: Place, taken: Taken) {
         let Chain { tip, lacks, .. } = &mut self.chain;
         self.taken.insert(place);
@@ -79,8 +79,8 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
     let node = command.node;
     let chain = CHAINS.read(view, &node)?.unwrap_or_else(|| Chain::begin(node));
     let mut episode = EPISODES.read(view, &(node, chain.episode))?;
-    let mut known = Known { chain, taken: BTreeSet::from([Place::begin(node)]) };
-    let (mut writes, mut events, mut handed) = (Vec::new(), Vec::new(), HandedOver::default());
+    let mut known = KnownChain { chain, taken: BTreeSet::from([Place::begin(node)]) };
+    let (mut writes, mut events, mut totals) = (Vec::new(), Vec::new(), HandedOver::default());
     let first = SHARDS.all(view)?.size();
     for spooled in &command.events {
         let entry = spooled.entry().map_err(|error| ViewError(error.to_string()))?;
@@ -95,22 +95,22 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
             continue;
         }
         known.note(entry.before, place, taken);
-        let (header, index) = (&spooled.event.header, first + handed.new);
+        let (header, index) = (&spooled.event.header, first + totals.new);
         if header.kind() == Some(EventKind::IslandOpen) {
             writes.extend(episode.take().map(|episode| EPISODES.put(episode)));
         }
-        let own = episode.get_or_insert_with(|| {
+        let current = episode.get_or_insert_with(|| {
             known.chain.episode += 1;
             let (number, opened) = (known.chain.episode, UnixMillis(header.at_ms));
             Episode { node: node.0, number, opened, ..Episode::default() }
         });
-        own.take(header, context.time);
+        current.take(header, context.time);
         let incident = taken.is_incident();
-        own.incidents += u64::from(incident);
-        handed = HandedOver { new: handed.new + 1, incidents: handed.incidents + u64::from(incident) };
+        current.incidents += u64::from(incident);
+        totals = HandedOver { new: totals.new + 1, incidents: totals.incidents + u64::from(incident) };
         writes.push(LEAF_BY_HASH.put(place.head, index));
         if is_judged(header) {
-            writes.push(UNJUDGED.put(index, Unjudged { node, episode: own.number }));
+            writes.push(UNJUDGED.put(index, Unjudged { node, episode: current.number }));
         }
         if carries_decision(header) && view.level()?.has(Feature::OfflineDecisions) {
             writes.push(UNDELIVERED.put(&index, &())?);
@@ -123,7 +123,7 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
         writes.extend(episode.map(|episode| EPISODES.put(episode)));
         writes.push(CHAINS.put(known.chain));
     }
-    Ok(Effects { writes, outcome: Outcome::HandedOver(handed) })
+    Ok(Effects { writes, outcome: Outcome::HandedOver(totals) })
 }
 
 /// As [`decide`], for a node from before a restore. Its answers are marked: their log positions refer to the old logs.

@@ -66,12 +66,12 @@ proptest! {
     fn each_event_gives_one_leaf_and_its_receipt_however_a_chain_is_split_or_repeated(
         pieces in prop::collection::vec((0usize..4, 1usize..5), 1..12),
     ) {
-        let (mut world, events, mut taken) = (World::audit(), chain(Place::begin(PORT), "oaaracoaaac"), 0_usize);
+        let (mut world, events, mut accepted) = (World::audit(), chain(Place::begin(PORT), "oaaracoaaac"), 0_usize);
         for (back, length) in pieces.into_iter().chain([(0, usize::MAX / 2)]) {
-            let from = taken.saturating_sub(back);
+            let from = accepted.saturating_sub(back);
             let to = (from + length).min(events.len());
-            prop_assert_eq!(hand_over(&mut world, &events[from..to]), (to.saturating_sub(taken) as u64, 0));
-            taken = taken.max(to);
+            prop_assert_eq!(hand_over(&mut world, &events[from..to]), (to.saturating_sub(accepted) as u64, 0));
+            accepted = accepted.max(to);
         }
         let receipts: Vec<_> = world.log().iter().map(|leaf| receipt_of(&leaf.bytes)).collect();
         prop_assert_eq!(receipts, events.iter().map(|event| place(event).head).collect::<Vec<_>>());
@@ -105,7 +105,7 @@ fn t30_a_truncated_or_rewritten_spool_is_accepted_and_marked_as_an_incident() {
 }
 
 #[test]
-fn an_answer_is_judged_once_however_many_judge_it() {
+fn an_answer_is_rechecked_once_however_often_the_result_is_submitted() {
     let mut world = World::audit();
     hand_over(&mut world, &chain(Place::begin(PORT), "oaac"));
     let late = Judged { index: 1, late_hits: 2, event: Some(event()), ..Judged::default() };
@@ -122,10 +122,10 @@ fn an_answer_is_judged_once_however_many_judge_it() {
 fn an_island_is_authorised_by_a_supervisor_of_its_port_for_three_days_at_most() {
     let mut world = World::with_people();
     let now = world.time;
-    let own = PortId::new("2404").expect("a code");
+    let own_port = PortId::new("2404").expect("a code");
     for (user, category) in [("chief", Category::Supervisor), ("keeper", Category::ControlOfficer)] {
         let mut account = an_account(user, "CBP", category, &[Function::IslandAuthorise], now);
-        account.stations.insert(own.clone());
+        account.stations.insert(own_port.clone());
         world.write(vec![Write::PutProfile(Box::new(account))]);
     }
     let mut ask = |who: &str, port: &PortId, hours: Option<u64>| {
@@ -137,15 +137,15 @@ fn an_island_is_authorised_by_a_supervisor_of_its_port_for_three_days_at_most() 
     let other = PortId::new("9999").expect("a code");
     for (who, port, hours, refusal) in [
         ("chief", &other, 12, RefusalCode::NotEntitled),
-        ("keeper", &own, 12, RefusalCode::NotEntitled),
-        ("chief", &own, 73, RefusalCode::Invalid),
-        ("chief", &own, 0, RefusalCode::Invalid),
+        ("keeper", &own_port, 12, RefusalCode::NotEntitled),
+        ("chief", &own_port, 73, RefusalCode::Invalid),
+        ("chief", &own_port, 0, RefusalCode::Invalid),
     ] {
         let (outcome, in_force) = ask(who, port, Some(hours));
         assert_eq!((code(&outcome), in_force), (Some(refusal), false), "{who} {port} {hours}");
     }
     for (hours, expected) in [(Some(72), true), (None, false)] {
-        let (outcome, in_force) = ask("chief", &own, hours);
+        let (outcome, in_force) = ask("chief", &own_port, hours);
         done(outcome);
         assert_eq!(in_force, expected);
     }

@@ -51,11 +51,11 @@ pub(in crate::command) fn put(view: &dyn View, actor: &Actor, agency: &Agency, e
             "the agency that runs the system stays in the department, and active",
         ));
     }
-    let was = |user| before.as_ref().is_some_and(|agency| agency.is_national(user));
-    if was(&actor.profile.user) != after.is_national(&actor.profile.user) {
+    let was_national = |user| before.as_ref().is_some_and(|agency| agency.is_national(user));
+    if was_national(&actor.profile.user) != after.is_national(&actor.profile.user) {
         actor.require_other_user(&actor.profile.user)?;
     }
-    for user in after.national.iter().filter(|user| !was(user)) {
+    for user in after.national.iter().filter(|user| !was_national(user)) {
         let officer = existing_account(view, user)?;
         let active = matches!(officer.state, AccountState::Active(_));
         if officer.agency != after.id || officer.category != Category::ControlOfficer || !active {

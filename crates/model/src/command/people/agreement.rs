@@ -177,13 +177,13 @@ fn step(view: &dyn View, actor: &Actor, before: &Agreement, step: AgreementStep)
         (step, stage) => return Err(rejected(RefusalCode::WrongState, format!("{step} does not follow on {stage}"))),
     }
     // The privacy officer who did the first review may also do the annual ones.
-    let again = step == AgreementStep::AnnualReview
+    let is_same_reviewer = step == AgreementStep::AnnualReview
         && before.reviewed.as_ref().is_some_and(|first| first.by == actor.profile.user);
     let by_small_team = match &before.reviewed {
         Some(reviewed) if step == AgreementStep::Approve => are_small_team(view, [&before.drafted.by, &reviewed.by])?,
         _ => false,
     };
-    if before.took_a_step(&actor.profile.user) && !again && !by_small_team {
+    if before.took_a_step(&actor.profile.user) && !is_same_reviewer && !by_small_team {
         let text = "who took another step of the agreement does not take this one";
         return Err(denied(RefusalCode::SeparationOfDuties, Denial::Approval, text));
     }

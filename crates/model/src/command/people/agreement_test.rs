@@ -31,13 +31,13 @@ fn draft(world: &mut World, who: &str, of: &str, expected_version: u64) -> Outco
 }
 
 fn step(world: &mut World, who: &str, step: AgreementStep) -> Outcome {
-    let expected_version = there(world).version;
+    let expected_version = stored_agreement(world).version;
     let agency = agency("FBI");
     let command = AdvanceAgreement { agreement: id(), agency, step, expected_version, event: event() };
     world.ask(who, Command::AdvanceAgreement(command))
 }
 
-fn there(world: &World) -> Agreement {
+fn stored_agreement(world: &World) -> Agreement {
     world.all(AGREEMENTS)[&(agency("FBI"), id())].clone()
 }
 
@@ -45,7 +45,7 @@ fn in_force() -> World {
     let mut world = World::with_people();
     done(draft(&mut world, "desk", "FBI", 0));
     done(step(&mut world, "privacy", Review));
-    assert!(!there(&world).in_force(world.time));
+    assert!(!stored_agreement(&world).in_force(world.time));
     done(step(&mut world, "head", Approve));
     world
 }
@@ -53,7 +53,7 @@ fn in_force() -> World {
 #[test]
 fn r06_an_agreement_is_in_force_after_three_steps_by_three_persons() {
     let world = in_force();
-    assert!(there(&world).in_force(world.time));
+    assert!(stored_agreement(&world).in_force(world.time));
     assert!(world.floors().is_empty(), "no access was reduced, so no revocation floor is raised");
 }
 
@@ -72,13 +72,13 @@ fn r22_every_combination_of_who_drafts_reviews_and_approves_an_agreement() {
                     world.all(AGREEMENTS).contains_key(&(agency("FBI"), id()))
                         && matches!(step(&mut world, approver, Approve), Outcome::Changed(_)),
                 ];
-                let may = [
+                let is_entitled = [
                     holds(drafter, Function::AgreementDraft),
                     holds(reviewer, Function::AgreementReview),
                     holds(approver, Function::AgreementApprove),
                 ];
-                let three = BTreeSet::from([drafter, reviewer, approver]).len() == 3;
-                let expected = may == [true; 3] && three;
+                let are_distinct = BTreeSet::from([drafter, reviewer, approver]).len() == 3;
+                let expected = is_entitled == [true; 3] && are_distinct;
                 assert_eq!(steps == [true; 3], expected, "{drafter} {reviewer} {approver}");
             }
         }
@@ -88,7 +88,7 @@ fn r22_every_combination_of_who_drafts_reviews_and_approves_an_agreement() {
 #[test]
 fn r06_the_annual_review_renews_and_its_absence_lapses() {
     let mut world = in_force();
-    let mut agreement = there(&world);
+    let mut agreement = stored_agreement(&world);
     agreement.terms.expires = UnixMillis(u64::MAX);
     world.set(AGREEMENTS, (agency("FBI"), id()), agreement.clone());
     let until = agreement.until().expect("reviewed");
@@ -102,7 +102,7 @@ fn r06_the_annual_review_renews_and_its_absence_lapses() {
         "the approver is excluded"
     );
     done(step(&mut world, "privacy", AnnualReview));
-    assert!(there(&world).in_force(until));
+    assert!(stored_agreement(&world).in_force(until));
 }
 
 #[test]
@@ -112,12 +112,12 @@ fn r06_an_ended_or_redrafted_agreement_is_not_in_force_and_raises_its_agencys_fl
     let mut redrafted = in_force();
     done(draft(&mut redrafted, "desk", "FBI", 3));
     for world in [&ended, &redrafted] {
-        assert!(!there(world).in_force(world.time));
+        assert!(!stored_agreement(world).in_force(world.time));
         let party = Party::Agency(agency("FBI"));
         assert!(world.floors().iter().all(|(_, floor)| (&floor.party, floor.epoch) == (&party, 1)));
         assert_eq!((world.floors().len(), world.all(AGENCIES)[&agency("FBI")].epoch), (3, 1));
     }
-    assert_eq!(there(&redrafted).stage, AgreementStage::Drafted);
+    assert_eq!(stored_agreement(&redrafted).stage, AgreementStage::Drafted);
     for after in [Review, Approve, AnnualReview, End] {
         let who = if after == Review || after == AnnualReview { "privacy" } else { "head" };
         assert_eq!(code(&step(&mut ended, who, after)), Some(RefusalCode::WrongState));
@@ -125,7 +125,7 @@ fn r06_an_ended_or_redrafted_agreement_is_not_in_force_and_raises_its_agencys_fl
 }
 
 #[test]
-fn an_agreement_is_checked_and_made_by_the_operator_with_others_alone() {
+fn an_agreement_is_validated_and_only_the_operator_makes_one_with_another_agency() {
     let mut world = World::with_people();
     assert_eq!(rule(&draft(&mut world, "desk", "CBP", 0)), "separation-of-duties R09 DUTY");
     assert_eq!(rule(&draft(&mut world, "agent", "FBI", 0)), "not-entitled R22 APPROVE");
@@ -170,8 +170,8 @@ fn r17_a_memorandum_opens_its_class_once_the_custodian_accepted_it_and_within_it
     done(memorandum(&mut world, "agent", |_| {}));
     let sees = |world: &World, now: UnixMillis| {
         let memoranda: Vec<_> = world.all(MEMORANDA).values().cloned().collect();
-        let its = world.all(AGENCIES)[&agency("CBP")].clone();
-        let found = principal(&world.account("officer"), &its, &[], &[], &memoranda, now);
+        let own_agency = world.all(AGENCIES)[&agency("CBP")].clone();
+        let found = principal(&world.account("officer"), &own_agency, &[], &[], &memoranda, now);
         found.classes.contains(&ClassId("FBI/fugitives".into()))
     };
     assert!(!sees(&world, world.time));
@@ -258,8 +258,8 @@ fn r17_level_four_is_opened_to_named_users_and_its_end_raises_the_floor_of_each(
     }));
     done(advance(&mut world, "custodian", MemorandumStep::Accept));
     let memoranda: Vec<_> = world.all(MEMORANDA).values().cloned().collect();
-    let its = world.all(AGENCIES)[&agency("CBP")].clone();
-    let classes = |id: &str| principal(&world.account(id), &its, &[], &[], &memoranda, world.time).classes;
+    let own_agency = world.all(AGENCIES)[&agency("CBP")].clone();
+    let classes = |id: &str| principal(&world.account(id), &own_agency, &[], &[], &memoranda, world.time).classes;
     let class = ClassId::level_four(&agency("FBI"));
     assert!(classes("officer").contains(&class) && classes("desk").contains(&class));
     assert!(!classes("boss").contains(&class));

@@ -102,12 +102,12 @@ pub fn change_directory(
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     once_here(view, context, envelope, (id, Some(content)), event, || {
-        let (change, agreed) = match change() {
+        let (change, pending_writes) = match change() {
             Ok(done) => with_second_person(view, context.time, envelope, done),
             Err(stop) => (Err(stop), Vec::new()),
         };
         let mut decided = settle(&cluster, event, change)?;
-        decided.writes.extend(agreed);
+        decided.writes.extend(pending_writes);
         Ok(decided)
     })
 }
@@ -129,8 +129,8 @@ fn with_second_person(view: &dyn View, now: UnixMillis, envelope: &Envelope, don
 pub fn settle(cluster: &ClusterInfo, event: &EventDraft, change: Step<Done>) -> Read<Decided> {
     match change {
         Ok(Done { mut writes, changed, also, floors }) => {
-            let own = changed.change.map(|kind| ChangedRecord::new(changed.id, changed.version, kind));
-            let changes: Vec<ChangedRecord> = own.into_iter().chain(also).collect();
+            let primary_change = changed.change.map(|kind| ChangedRecord::new(changed.id, changed.version, kind));
+            let changes: Vec<ChangedRecord> = primary_change.into_iter().chain(also).collect();
             let events = told(event, Verdict::Changed, None, Vec::new()).split(&changes);
             let mut posts: Vec<_> = events.into_iter().map(|event| (AUDIT, Message::Audit(event))).collect();
             posts.extend(floor_posts(cluster, &floors));
@@ -213,8 +213,8 @@ pub fn entitled(view: &dyn View, profile: Profile, function: Function, now: Unix
 fn may_use(view: &dyn View, actor: Actor, function: Function) -> Step<Actor> {
     let refuse = |denial, text: &str| denied(RefusalCode::NotEntitled, denial, text);
     let (principal, now) = (&actor.principal, actor.now);
-    let open = standing::standing(principal, now).and_then(|()| standing::function(principal, function, now));
-    open.map_err(|denial| refuse(denial, "the caller may not do this now"))?;
+    let allowed = standing::standing(principal, now).and_then(|()| standing::function(principal, function, now));
+    allowed.map_err(|denial| refuse(denial, "the caller may not do this now"))?;
     if !principal.national {
         return Err(refuse(Denial::Nationality, "people and powers are changed by nationals"));
     }

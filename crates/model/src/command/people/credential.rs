@@ -52,17 +52,17 @@ pub fn signing_key(view: &dyn View, actor: &Actor, before: &Profile, key: &[u8; 
 /// The writes to credentials and signing keys that accompany a change of an account.
 pub fn after(view: &dyn View, before: &Profile, change: &UserChange, actor: &Actor) -> Read<Vec<Write>> {
     let user = &before.user;
-    let held = || Ok(CREDENTIALS.read(view, user)?.unwrap_or_else(|| Credential::none(user.clone())));
+    let current_credential = || Ok(CREDENTIALS.read(view, user)?.unwrap_or_else(|| Credential::none(user.clone())));
     let put = |credential| vec![CREDENTIALS.put(credential)];
     Ok(match change {
         UserChange::Unlock(()) => {
-            let mut credential = held()?;
+            let mut credential = current_credential()?;
             credential.open();
             put(credential)
         }
         UserChange::Enrol(digest) => {
             let enrolment = Some(Enrolment { digest: *digest, until: actor.now.after(ENROLMENT_MS) });
-            put(Credential { enrolment, ..held()? })
+            put(Credential { enrolment, ..current_credential()? })
         }
         UserChange::SigningKey(key) => {
             let mut writes =

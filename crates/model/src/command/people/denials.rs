@@ -81,10 +81,10 @@ fn count(view: &dyn View, context: Context, denials: &[Denied]) -> Read<(Vec<Wri
             scores.insert(denied.user.clone(), known);
         }
         let Some(counted) = scores.get_mut(&denied.user) else { continue };
-        let over = counted.as_mut().is_some_and(|scores| scores.add(denied.kind, context.time));
-        if over && recovery::is_last_active(view.state(), &denied.user, &suspended).map_err(unreadable)? {
+        let is_over_limit = counted.as_mut().is_some_and(|scores| scores.add(denied.kind, context.time));
+        if is_over_limit && recovery::is_last_active(view.state(), &denied.user, &suspended).map_err(unreadable)? {
             *counted = Some(Scores::none(denied.user.clone()));
-        } else if over && let Some(mut profile) = PROFILES.read(view, &denied.user)? {
+        } else if is_over_limit && let Some(mut profile) = PROFILES.read(view, &denied.user)? {
             let suspension = Suspension { cause: Cause::Auto, at: context.time, by: None, agreed: None };
             profile.state = AccountState::Suspended(suspension);
             profile.version += 1;
@@ -104,10 +104,10 @@ fn count(view: &dyn View, context: Context, denials: &[Denied]) -> Read<(Vec<Wri
 fn suspension(event: &EventDraft, profile: &Profile) -> EventDraft {
     let object = Party::User(profile.user.clone()).object();
     let change = ChangedRecord::new(object, profile.version, ChangeKind::Updated);
-    let mut told = told(event, Verdict::Changed, None, vec![change]);
-    told.header.kind = EventKind::Suspend.number();
-    told.header.user = profile.user.to_string();
-    told.header.agency = profile.agency.to_string();
-    told.header.code = Some(Cause::Auto.code().to_string());
-    told
+    let mut draft = told(event, Verdict::Changed, None, vec![change]);
+    draft.header.kind = EventKind::Suspend.number();
+    draft.header.user = profile.user.to_string();
+    draft.header.agency = profile.agency.to_string();
+    draft.header.code = Some(Cause::Auto.code().to_string());
+    draft
 }

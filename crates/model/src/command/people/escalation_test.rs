@@ -44,12 +44,12 @@ enum Act {
     Open(usize, u64, u64),
     Close(usize, u64, u64),
     Affirm,
-    Under(usize),
+    SetControlOfficer(usize),
     Assign(Vec<(usize, usize)>),
     Suspend,
     Reinstate,
     Certify,
-    Shut,
+    CloseAccount,
     Wait(u64),
 }
 
@@ -74,12 +74,12 @@ fn act() -> impl Strategy<Value = Act> {
         5 => (function.clone(), 0..60u64, 1..90u64).prop_map(|(f, from, length)| Act::Open(f, from, length)),
         1 => (function.clone(), 0..60u64, 1..90u64).prop_map(|(f, from, length)| Act::Close(f, from, length)),
         3 => Just(Act::Affirm),
-        3 => (0..OFFICERS.len()).prop_map(Act::Under),
+        3 => (0..OFFICERS.len()).prop_map(Act::SetControlOfficer),
         1 => prop::collection::vec((function, 0..2usize), 0..4).prop_map(Act::Assign),
         1 => Just(Act::Suspend),
         1 => Just(Act::Reinstate),
         1 => Just(Act::Certify),
-        1 => Just(Act::Shut),
+        1 => Just(Act::CloseAccount),
         1 => (0..40u64).prop_map(Act::Wait),
     ]
 }
@@ -135,7 +135,7 @@ fn change(act: &Act, start: UnixMillis) -> Option<UserChange> {
         Act::Open(function, from, length) => UserChange::OpenTransaction(assignment(*function, *from, *length)),
         Act::Close(function, from, length) => UserChange::CloseTransaction(assignment(*function, *from, *length)),
         Act::Affirm => UserChange::Affirm(()),
-        Act::Under(officer) => {
+        Act::SetControlOfficer(officer) => {
             let control_officer = user(OFFICERS[*officer]);
             UserChange::Superiors(Superiors { control_officer, supervisors: BTreeSet::new() })
         }
@@ -143,7 +143,7 @@ fn change(act: &Act, start: UnixMillis) -> Option<UserChange> {
         Act::Suspend => UserChange::Suspend(Cause::ControlOfficer),
         Act::Reinstate => UserChange::Reinstate(()),
         Act::Certify => UserChange::Certify(()),
-        Act::Shut => UserChange::Close(()),
+        Act::CloseAccount => UserChange::Close(()),
         Act::Wait(_) => return None,
     })
 }
@@ -181,10 +181,10 @@ proptest! {
         let everybody = everybody();
         let before: Vec<BTreeSet<Function>> = everybody.iter().map(|id| held(&world, &world.account(id))).collect();
         let assign_before: Vec<_> = OFFICERS.map(|id| world.account(id).assign).into();
-        for (who, whom, act) in acts {
+        for (who, target, act) in acts {
             match change(&act, begun) {
                 Some(change) => {
-                    let outcome = world.change(OFFICERS[who], everybody[whom], change);
+                    let outcome = world.change(OFFICERS[who], everybody[target], change);
                     prop_assert!(matches!(outcome, Outcome::Changed(_) | Outcome::Refused(_)));
                 }
                 None => world.time.0 += if let Act::Wait(ms) = act { ms } else { 0 },

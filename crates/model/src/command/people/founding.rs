@@ -107,8 +107,8 @@ pub fn signed(view: &dyn View, context: Context, envelope: &Envelope, command: &
         }
         let mut done = found(context, id, agency, roles, &founders)?;
         let is_founder = |user: &UserId| founders.iter().any(|founder| founder.user == *user);
-        let keyed = !keys.is_empty() && agency.national.iter().all(|user| keys.contains_key(user));
-        if !keyed || !keys.iter().all(|(user, key)| is_founder(user) && is_key(key)) {
+        let officers_have_keys = !keys.is_empty() && agency.national.iter().all(|user| keys.contains_key(user));
+        if !officers_have_keys || !keys.iter().all(|(user, key)| is_founder(user) && is_key(key)) {
             let text = "signing_key: every national control officer among the founders needs one, since nobody else puts \
                         those of others on record";
             return Err(rejected(RefusalCode::Invalid, text));
@@ -190,14 +190,14 @@ fn founder_account(
     };
     founder.validate()?;
     check_count("assign", founder.assign.len(), ASSIGN_MAX)?;
-    let is = |user: &UserId, category| founders.iter().any(|one| one.user == *user && one.category == category);
-    let fits = founder.agency == agency.id
-        && founder.control_officer.as_ref().is_none_or(|user| is(user, Category::ControlOfficer))
-        && founder.supervisors.iter().all(|user| is(user, Category::Supervisor))
+    let has_category = |user: &UserId, category| founders.iter().any(|one| one.user == *user && one.category == category);
+    let is_consistent = founder.agency == agency.id
+        && founder.control_officer.as_ref().is_none_or(|user| has_category(user, Category::ControlOfficer))
+        && founder.supervisors.iter().all(|user| has_category(user, Category::Supervisor))
         && (founder.category == Category::ControlOfficer
             || (founder.assign.is_empty() && !agency.is_national(&founder.user)))
         && founder.roles.keys().all(|id| roles.iter().any(|role| role.id == *id));
-    if !fits {
+    if !is_consistent {
         let text =
             format!("founders: {} is of another agency, or stands under or beside what is not there", founder.user);
         return Err(rejected(RefusalCode::Invalid, text));

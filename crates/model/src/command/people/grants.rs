@@ -190,9 +190,9 @@ fn may_assign_one(
     if !to.datasets.is_subset(&actor.principal.datasets) {
         return refuse(Denial::Delegation, "the account is for datasets that you may not use");
     }
-    let covers = |(own, from, until): &(Function, UnixMillis, UnixMillis)| {
+    let covers = |(held, from, until): &(Function, UnixMillis, UnixMillis)| {
         let open = *from <= actor.now && actor.now < *until;
-        *own == function && open && window.is_some_and(|window| *from <= window.0 && window.1 <= *until)
+        *held == function && open && window.is_some_and(|window| *from <= window.0 && window.1 <= *until)
     };
     let uses = actor.principal.functions.contains(&function) || actor.principal.transactions.iter().any(covers);
     if !uses && is_administrator && function.needs_ncic() {

@@ -210,8 +210,8 @@ fn r21_a_new_control_officer_freezes_the_grants_until_they_are_affirmed() {
     assert_eq!(rule(&world.change("sco", "officer", superiors("root"))), "not-entitled R21 DELEG");
     done(world.change("second", "officer", superiors("root")));
     let holds = |world: &World| {
-        let its = world.all(AGENCIES)[&agency("CBP")].clone();
-        principal(&world.account("officer"), &its, &[], &[], &[], world.time).holds(PrimaryQuery, world.time)
+        let own_agency = world.all(AGENCIES)[&agency("CBP")].clone();
+        principal(&world.account("officer"), &own_agency, &[], &[], &[], world.time).holds(PrimaryQuery, world.time)
     };
     assert!(!holds(&world) && world.account("officer").epoch == 1);
     assert_eq!(rule(&world.change("sco", "officer", UserChange::Affirm(()))), "not-entitled R21 DELEG");

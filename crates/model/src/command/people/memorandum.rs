@@ -51,7 +51,7 @@ pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &D
     let id = object(&command.memorandum);
     change_directory(view, context, envelope, (id, request_digest(&command.terms)?), &command.event, || {
         let actor = actor(view, context, envelope, Function::AgreementDraft)?;
-        is_owner(&actor, &command.terms.owner)?;
+        require_owner(&actor, &command.terms.owner)?;
         command.terms.validate()?;
         if MEMORANDA.read(view, &command.memorandum)?.is_some() {
             return Err(rejected(RefusalCode::WrongState, "there is a memorandum of this id; it is never given again"));
@@ -98,7 +98,7 @@ fn object(id: &MemorandumId) -> RecordId {
     RecordId::of_object("memorandum", id.as_str())
 }
 
-fn is_owner(actor: &Actor, owner: &AgencyId) -> Step<()> {
+fn require_owner(actor: &Actor, owner: &AgencyId) -> Step<()> {
     let text = "only the owner opens its records to others, or shuts them again";
     owns(owner, &actor.agency.id).map_err(|denial| denied(RefusalCode::NotEntitled, denial, text))
 }
@@ -134,16 +134,16 @@ fn accept(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
 }
 
 fn end(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
-    is_owner(actor, &before.terms.owner)?;
+    require_owner(actor, &before.terms.owner)?;
     if before.stage == MemorandumStage::Ended {
         return Err(rejected(RefusalCode::WrongState, "it is ended already"));
     }
     let (id, version) = (object(&before.id), before.version + 1);
-    let took_away = before.in_force(actor.now).then(|| before.terms.grantee.clone());
+    let losing_grantee = before.in_force(actor.now).then(|| before.terms.grantee.clone());
     let after = Memorandum { stage: MemorandumStage::Ended, ended: Some(actor.stamp()), version, ..before };
     let mut done = Done::new(MEMORANDA.put(after), id, version);
     done.changed.change = Some(ChangeKind::Removed);
-    match took_away {
+    match losing_grantee {
         None => {}
         Some(Grantee::Agency(agency)) => {
             let (write, floor) = raise_agency_epoch(view, &agency)?;

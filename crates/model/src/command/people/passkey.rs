@@ -110,20 +110,20 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             if let Err(refusal) = directory_cluster(view, context)? {
                 return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
             }
-            let about = (RecordId::of_request(envelope.request), Some(request_digest(fault)?));
-            once_here(view, context, envelope, about, event, || {
-                let known =
+            let request_key = (RecordId::of_request(envelope.request), Some(request_digest(fault)?));
+            once_here(view, context, envelope, request_key, event, || {
+                let account =
                     password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
-                Ok(failed(event, *fault, known))
+                Ok(failed(event, *fault, account))
             })
         }
         UsePasskey::Add(it) => {
-            let about = (object(&it.handle), request_digest(&(it.challenge, &it.passkey))?);
-            change_directory(view, context, envelope, about, &it.event, || add(view, context, envelope, it))
+            let request_key = (object(&it.handle), request_digest(&(it.challenge, &it.passkey))?);
+            change_directory(view, context, envelope, request_key, &it.event, || add(view, context, envelope, it))
         }
         UsePasskey::Remove(it) => {
-            let about = (object(&it.handle), request_digest(&it.passkey)?);
-            change_directory(view, context, envelope, about, &it.event, || remove(view, context, envelope, it))
+            let request_key = (object(&it.handle), request_digest(&it.passkey)?);
+            change_directory(view, context, envelope, request_key, &it.event, || remove(view, context, envelope, it))
         }
     }
 }
@@ -157,8 +157,8 @@ fn with_assertion(
             return Ok(failed(event, PasskeyFault::Unknown, None));
         };
         let (mut passkeys, now) = (passkeys_of(view, &profile.user)?, context.time);
-        let taken = if credential.locked.is_some() { Err(PasskeyFault::Locked) } else { passkeys.take(assertion, now) };
-        if let Err(fault) = taken {
+        let consumed = if credential.locked.is_some() { Err(PasskeyFault::Locked) } else { passkeys.take(assertion, now) };
+        if let Err(fault) = consumed {
             return Ok(failed(event, fault, Some((profile, credential, context))));
         }
         let change = change().and_then(|done| confirm(view, &mut passkeys, &profile, *handle, now, now).map(|()| done));
@@ -171,8 +171,8 @@ fn with_assertion(
     })
 }
 
-fn failed(event: &EventDraft, fault: PasskeyFault, known: Option<(Profile, Credential, Context)>) -> Decided {
-    count_failure(event, fault.code(), PASSKEY_REFUSED, known.filter(|_| fault.counts()))
+fn failed(event: &EventDraft, fault: PasskeyFault, account: Option<(Profile, Credential, Context)>) -> Decided {
+    count_failure(event, fault.code(), PASSKEY_REFUSED, account.filter(|_| fault.counts()))
 }
 
 /// Whether this account must use a passkey: the cluster requires passkeys of approvers, and its holder is one.

@@ -126,7 +126,7 @@ fn event_count(office: &Office, fault: PasskeyFault) -> usize {
 }
 
 /// Whether this session still has to be confirmed with a required passkey.
-fn lacks(office: &Office, session: u8) -> bool {
+fn needs_confirmation(office: &Office, session: u8) -> bool {
     office.world.state().lacks_passkey(&office.world.all(SESSIONS)[&[session; 32]]).expect("reads")
 }
 
@@ -156,7 +156,7 @@ fn is_required(office: &Office) -> bool {
 }
 
 /// Passkeys are required. `ann` has session 1 and passkey 1, and `bob` the same with 2.
-fn requiring() -> Office {
+fn requiring_passkeys() -> Office {
     let mut office = with_passwords();
     for (who, number) in [("ann", 1), ("bob", 2)] {
         assert_eq!(office.send("ann", proposal(true)), Some(WrongState), "{who} has no passkey");
@@ -192,8 +192,8 @@ fn a_passkey_answers_a_challenge_once_in_time_and_only_for_its_holder() {
 #[test]
 fn a_sign_counter_that_is_in_use_must_grow() {
     let mut office = with_a_passkey();
-    for (number, counter, is_taken) in [(2, 0, true), (3, 5, true), (4, 5, false), (5, 0, false), (6, 6, true)] {
-        assert_eq!(begin_by(&mut office, "lee", number, 1, counter).is_none(), is_taken, "{number}");
+    for (number, counter, is_accepted) in [(2, 0, true), (3, 5, true), (4, 5, false), (5, 0, false), (6, 6, true)] {
+        assert_eq!(begin_by(&mut office, "lee", number, 1, counter).is_none(), is_accepted, "{number}");
     }
     assert_eq!(event_count(&office, PasskeyFault::Cloned), 2);
 }
@@ -266,7 +266,7 @@ fn a_reset_and_a_closure_drop_the_passkeys_and_so_does_a_new_password_unless_the
         let (password, codes) = (sealed("hash"), Some(sealed("codes")));
         Command::SetPassword(SetPassword { by, password, codes, content: Token([7; 16]), event: event() })
     };
-    for (mut office, who, left) in [(with_a_passkey(), "lee", 0), (requiring(), "ann", 1)] {
+    for (mut office, who, left) in [(with_a_passkey(), "lee", 0), (requiring_passkeys(), "ann", 1)] {
         let proven = Proven { version: 1, step: step_of(office.world.time) };
         assert_eq!(office.send(who, set(SetBy::Factors(proven))), None);
         assert_eq!(held(&office, who).keys.len(), left, "{who}");
@@ -287,37 +287,37 @@ fn a_reset_and_a_closure_drop_the_passkeys_and_so_does_a_new_password_unless_the
 
 #[test]
 fn one_person_cannot_switch_the_passkey_requirement_off() {
-    let mut office = requiring();
+    let mut office = requiring_passkeys();
     assert_eq!(office.send("ann", proposal(false)), None);
     for who in ["ann", "sco", "lee"] {
         assert!(approve(&mut office, who).is_some() && is_required(&office), "{who}");
     }
     assert_eq!(approve(&mut office, "bob"), None);
-    assert!(!is_required(&office) && !lacks(&office, 1));
+    assert!(!is_required(&office) && !needs_confirmation(&office, 1));
     assert_eq!(Level::of(&proposal(false)), Level::INTEGRITY);
     assert!(dropped_by_restore(GroupId::Directory).all(|tag| tag != PASSKEY_POLICY.tag && tag != PASSKEYS.tag));
 }
 
 #[test]
 fn a_password_can_neither_bypass_nor_replace_a_required_passkey() {
-    let mut office = requiring();
-    assert!(lacks(&office, 1));
+    let mut office = requiring_passkeys();
+    assert!(needs_confirmation(&office, 1));
     assert_eq!([add(&mut office, "ann", 1, key(3)), remove(&mut office, "ann", 1, 1)], [Some(NotEntitled); 2]);
     assert_eq!(begin_by(&mut office, "ann", 3, 1, 0), None);
-    assert!(lacks(&office, 1) && !lacks(&office, 3));
+    assert!(needs_confirmation(&office, 1) && !needs_confirmation(&office, 3));
     assert_eq!(prove(&mut office, "ann", 1, 1), None);
     assert_eq!(add(&mut office, "ann", 1, key(3)), None);
-    assert!(!lacks(&office, 1) && !lacks(&office, 3));
+    assert!(!needs_confirmation(&office, 1) && !needs_confirmation(&office, 3));
 
     let proven = Some(Proven { version: 1, step: step_of(office.world.time) });
     let by_password = ProveSession { handle: [1; 32], certificate: PORTAL, proven, event: event() };
     assert_eq!(office.send("ann", Command::ProveSession(by_password)), None);
-    assert!(lacks(&office, 1));
+    assert!(needs_confirmation(&office, 1));
 }
 
 #[test]
 fn ports_are_sent_only_the_sign_ins_of_those_who_need_a_passkey() {
-    let mut office = requiring();
+    let mut office = requiring_passkeys();
     sign_in(&mut office, "lee", 4, LogOnPath::Password);
     assert_eq!(add(&mut office, "lee", 4, key(4)), None);
     let mirrored = |office: &Office, who: &str| {

@@ -63,16 +63,16 @@ pub(in crate::command) fn request(
     personal: &Sealed,
 ) -> Step<Done> {
     let id = Party::User(draft.user.clone()).object();
-    let own = agency(view, &draft.agency)?;
+    let holders_agency = agency(view, &draft.agency)?;
     let supervisor = actor.agency.operator && actor.profile.category == Category::Supervisor;
-    if !supervisor && !actor.is_national_for(&own) {
+    if !supervisor && !actor.is_national_for(&holders_agency) {
         let text = "accounts are asked for by supervisors of the operator or by the agency's national control officers";
         return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
     }
     if PROFILES.read(view, &draft.user)?.is_some() || was_purged(view, &draft.user)? {
         return Err(rejected(RefusalCode::WrongState, "there is an account of this id; ids are never given again"));
     }
-    superiors(view, &own, &draft.user, Some(&draft.control_officer), &draft.supervisors)?;
+    superiors(view, &holders_agency, &draft.user, Some(&draft.control_officer), &draft.supervisors)?;
     let profile = requested(actor, draft, personal);
     profile.validate()?;
     let mut done = Done::new(PROFILES.put(profile), id, 1);

@@ -114,9 +114,9 @@ pub fn begun(view: &dyn View, context: Context, envelope: &Envelope, command: &B
         locked: false,
         factor: now,
     };
-    let gone = displaced(SESSIONS.of_user(view, &caller.user)?, profile.category, now);
+    let to_end = displaced(SESSIONS.of_user(view, &caller.user)?, profile.category, now);
     let mut done = Done::new(SESSIONS.put(session), object(&command.handle), 1);
-    done.writes.extend(gone.into_iter().map(|handle| SESSIONS.delete(caller.user.clone(), handle)));
+    done.writes.extend(to_end.into_iter().map(|handle| SESSIONS.delete(caller.user.clone(), handle)));
     if is_reinstated {
         let account = Party::User(caller.user.clone()).object();
         done.also.push(ChangedRecord::new(account, profile.version, ChangeKind::Updated));
@@ -143,12 +143,12 @@ fn ended(view: &dyn View, context: Context, envelope: &Envelope, id: RecordId, c
     if envelope.caller.as_ref().is_none_or(|caller| caller.user != command.user) {
         actor(view, context, envelope, Function::SessionEnd)?;
     }
-    let own = SESSIONS.of_user(view, &command.user)?.into_iter().map(|session| session.handle);
-    let gone: Vec<Hash> = own.filter(|handle| command.handle.is_none_or(|one| one == *handle)).collect();
-    if gone.is_empty() {
+    let handles = SESSIONS.of_user(view, &command.user)?.into_iter().map(|session| session.handle);
+    let to_end: Vec<Hash> = handles.filter(|handle| command.handle.is_none_or(|one| one == *handle)).collect();
+    if to_end.is_empty() {
         return Err(rejected(RefusalCode::UnknownObject, "there is no such session"));
     }
-    let writes = gone.into_iter().map(|handle| SESSIONS.delete(command.user.clone(), handle)).collect();
+    let writes = to_end.into_iter().map(|handle| SESSIONS.delete(command.user.clone(), handle)).collect();
     let changed = crate::command::Changed { id, version: 1, change: Some(ChangeKind::Removed) };
     Ok(Done { writes, changed, also: Vec::new(), floors: Vec::new() })
 }

@@ -72,7 +72,7 @@ fn a_cluster_has_the_screening_profile_if_all_its_national_officers_have() {
 }
 
 #[test]
-fn the_banner_of_the_screening_profile_counts_from_its_level() {
+fn the_screening_profiles_banner_is_accepted_only_from_its_feature_level() {
     let mut world = with_station();
     world.edit("officer", |it| it.stations = [PortId::new(NO_PORT).expect("code")].into());
     assert!(matches!(world.ask("officer", begin(1, NO_PORT, banner_digest_at(NO_PORT))), Outcome::Changed(_)));

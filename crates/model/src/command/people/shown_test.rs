@@ -23,7 +23,7 @@ use crate::storage::tables::SHOWN;
 const SMALL: Allowance = Allowance { own: 10, agency: Some(30), sparing: 4 };
 
 /// A node's report of an answer to a CBP user.
-fn told(who: &str, marks: impl IntoIterator<Item = u32>, allowance: Allowance) -> Told {
+fn report(who: &str, marks: impl IntoIterator<Item = u32>, allowance: Allowance) -> Told {
     let mut event = event();
     event.header = EventHeader::new(
         EventKind::BudgetSpent,
@@ -41,12 +41,12 @@ fn told(who: &str, marks: impl IntoIterator<Item = u32>, allowance: Allowance) -
     }
 }
 
-fn of_the_cluster(world: &mut World, told: Vec<Told>) -> Envelope {
+fn as_cluster(world: &mut World, told: Vec<Told>) -> Envelope {
     Envelope { caller: None, ..world.envelope(Command::RecordShown(RecordShown { told })) }
 }
 
-fn tell(world: &mut World, told: Vec<Told>) -> Vec<Counted> {
-    let envelope = of_the_cluster(world, told);
+fn submit(world: &mut World, told: Vec<Told>) -> Vec<Counted> {
+    let envelope = as_cluster(world, told);
     match world.apply(&envelope) {
         Outcome::Counted(counted) => counted,
         other => panic!("{other:?}"),
@@ -60,12 +60,12 @@ fn count(world: &World, holder: Holder) -> u32 {
 #[test]
 fn t02_reports_of_many_nodes_add_up_and_a_spent_budget_gives_one_event() {
     let mut world = World::with_people();
-    let counted = tell(&mut world, vec![told("officer", 0..6, SMALL), told("officer", 4..8, SMALL)]);
+    let counted = submit(&mut world, vec![report("officer", 0..6, SMALL), report("officer", 4..8, SMALL)]);
     assert_eq!(counted.iter().map(|one| (one.own, one.agency)).collect::<Vec<_>>(), [(6, 6), (8, 8)]);
     assert!(world.outbox().is_empty());
     // Another user of the same agency was shown the same records and more.
-    assert_eq!(tell(&mut world, vec![told("desk", 5..11, SMALL)]), [Counted { own: 6, agency: 11, is_news: false }]);
-    let spent = tell(&mut world, vec![told("officer", 8..12, SMALL)]);
+    assert_eq!(submit(&mut world, vec![report("desk", 5..11, SMALL)]), [Counted { own: 6, agency: 11, is_news: false }]);
+    let spent = submit(&mut world, vec![report("officer", 8..12, SMALL)]);
     assert_eq!(spent, [Counted { own: 12, agency: 12, is_news: true }]);
     let event = world.outbox().pop().expect("an event").header;
     assert_eq!(
@@ -73,8 +73,8 @@ fn t02_reports_of_many_nodes_add_up_and_a_spent_budget_gives_one_event() {
         ("officer", Some(EventKind::BudgetSpent), Some(Verdict::Refused))
     );
     assert_eq!(event.code.as_deref(), Some(BUDGET_SPENT));
-    assert!(!tell(&mut world, vec![told("officer", 12..14, SMALL)])[0].is_news, "a spent quota is reported only once");
-    tell(&mut world, vec![told("desk", 14..40, Allowance { own: 100, ..SMALL })]);
+    assert!(!submit(&mut world, vec![report("officer", 12..14, SMALL)])[0].is_news, "a spent quota is reported only once");
+    submit(&mut world, vec![report("desk", 14..40, Allowance { own: 100, ..SMALL })]);
     let codes: Vec<_> = world.outbox().into_iter().map(|event| (event.header.user, event.header.code)).collect();
     assert_eq!(codes.len(), 2, "{codes:?}");
     assert!(codes.contains(&("desk".to_string(), Some(AGENCY_BUDGET_SPENT.to_string()))), "{codes:?}");
@@ -83,12 +83,12 @@ fn t02_reports_of_many_nodes_add_up_and_a_spent_budget_gives_one_event() {
 #[test]
 fn t02_duplicate_reports_count_once_and_idle_holders_are_dropped_after_a_day() {
     let mut world = World::with_people();
-    let envelope = of_the_cluster(&mut world, vec![told("boss", 0..5, SMALL), told("officer", 0..5, SMALL)]);
+    let envelope = as_cluster(&mut world, vec![report("boss", 0..5, SMALL), report("officer", 0..5, SMALL)]);
     let first = world.apply(&envelope);
     assert_eq!(world.apply(&envelope), first);
     assert_eq!(world.all(SHOWN).len(), 3, "two accounts and their agency");
     world.time = world.time.after(26 * 60 * 60 * 1_000);
-    tell(&mut world, vec![told("boss", 7..8, SMALL)]);
+    submit(&mut world, vec![report("boss", 7..8, SMALL)]);
     assert_eq!(count(&world, Holder::Account(user("boss"))), 1);
     assert!(!world.all(SHOWN).contains_key(&(Holder::Account(user("officer")), Way::Desk)));
     assert_eq!(count(&world, Holder::Agency(agency("CBP"))), 1);
@@ -102,15 +102,15 @@ fn t02_only_the_cluster_reports_shown_records_to_the_directory_within_limits() {
         other => panic!("{other:?}"),
     };
     let by_somebody =
-        world.asked("officer", Command::RecordShown(RecordShown { told: vec![told("boss", 0..5, SMALL)] }));
+        world.asked("officer", Command::RecordShown(RecordShown { told: vec![report("boss", 0..5, SMALL)] }));
     assert_eq!(refused(world.apply(&by_somebody)), RefusalCode::NotEntitled);
-    let answers = of_the_cluster(&mut world, vec![told("officer", 0..1, SMALL); SHOWN_BATCH_MAX + 1]);
+    let answers = as_cluster(&mut world, vec![report("officer", 0..1, SMALL); SHOWN_BATCH_MAX + 1]);
     assert_eq!(refused(world.apply(&answers)), RefusalCode::Invalid);
-    let records = of_the_cluster(&mut world, vec![told("officer", 0..SHOWN_MARKS_MAX as u32 + 1, SMALL)]);
+    let records = as_cluster(&mut world, vec![report("officer", 0..SHOWN_MARKS_MAX as u32 + 1, SMALL)]);
     assert_eq!(refused(world.apply(&records)), RefusalCode::Invalid);
     assert!(world.all(SHOWN).is_empty());
     let mut elsewhere = World::default();
-    let envelope = of_the_cluster(&mut elsewhere, vec![told("officer", 0..1, SMALL)]);
+    let envelope = as_cluster(&mut elsewhere, vec![report("officer", 0..1, SMALL)]);
     assert_eq!(refused(elsewhere.apply(&envelope)), RefusalCode::WrongGroup);
 }
 
@@ -139,20 +139,20 @@ proptest! {
     /// otherwise see what the directory's count permits.
     #[test]
     fn t02_no_order_of_queries_by_one_or_many_accounts_harvests_more_than_the_budgets(
-        asked in proptest::collection::vec((0usize..8, proptest::collection::btree_set(0u32..400, 1..9)), 1..250),
-        together in 12u32..60,
+        queries in proptest::collection::vec((0usize..8, proptest::collection::btree_set(0u32..400, 1..9)), 1..250),
+        agency_quota in 12u32..60,
     ) {
         let accounts = ["officer", "boss", "chief", "desk", "opr", "privacy", "head", "sco"];
-        let allowance = Allowance { agency: Some(together), ..SMALL };
+        let allowance = Allowance { agency: Some(agency_quota), ..SMALL };
         let mut world = World::with_people();
         let mut seen: BTreeMap<&str, BTreeSet<u32>> = BTreeMap::new();
-        for (who, records) in asked {
+        for (who, records) in queries {
             let who = accounts[who];
             let (own, all) = (count(&world, Holder::Account(user(who))), count(&world, Holder::Agency(agency("CBP"))));
             if allowance.is_spent(own, all) {
                 continue;
             }
-            let counted = tell(&mut world, vec![told(who, records.iter().copied(), allowance)])[0];
+            let counted = submit(&mut world, vec![report(who, records.iter().copied(), allowance)])[0];
             if allowance.allows(counted.own, counted.agency) {
                 seen.entry(who).or_default().extend(records);
             }
@@ -161,7 +161,7 @@ proptest! {
             prop_assert!(records.len() as u32 <= allowance.own, "{} saw {}", who, records.len());
         }
         let harvested: BTreeSet<u32> = seen.values().flatten().copied().collect();
-        let most = together + accounts.len() as u32 * allowance.sparing;
+        let most = agency_quota + accounts.len() as u32 * allowance.sparing;
         prop_assert!(harvested.len() as u32 <= most, "{} of {}", harvested.len(), most);
     }
 }

@@ -105,9 +105,9 @@ pub fn set_password(view: &dyn View, context: Context, envelope: &Envelope, comm
         }
         credential.set(command.password.clone(), command.codes.clone(), context.time)?;
         // End the password sessions, so that knowing the old password is of no use.
-        let of_password =
+        let password_sessions =
             SESSIONS.of_user(view, &profile.user)?.into_iter().filter(|one| one.path == LogOnPath::Password);
-        let mut writes = Vec::from_iter(of_password.map(|session| SESSIONS.delete(session.user, session.handle)));
+        let mut writes = Vec::from_iter(password_sessions.map(|session| SESSIONS.delete(session.user, session.handle)));
         let is_reset = matches!(command.by, SetBy::Enrolment(_));
         if is_reset {
             writes.extend(resets::of_use(view, &profile.user, context.time)?);
@@ -159,8 +159,8 @@ pub fn fail(view: &dyn View, context: Context, envelope: &Envelope, command: &Fa
     }
     let (id, digest) = (RecordId::of_request(envelope.request), request_digest(&command.fault)?);
     once_here(view, context, envelope, (id, Some(digest)), &command.event, || {
-        let known = password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
-        Ok(failed(&command.event, command.fault, known))
+        let account = password_account(view, envelope)?.map(|(profile, credential)| (profile, credential, context));
+        Ok(failed(&command.event, command.fault, account))
     })
 }
 
@@ -175,8 +175,8 @@ pub(super) fn password_account(view: &dyn View, envelope: &Envelope) -> Read<Opt
 
 /// Handles a failure and counts it if applicable. The audit log gets the real cause, and the caller a generic message.
 /// A resulting lockout gets its own event.
-fn failed(event: &EventDraft, fault: LogOnFault, known: Option<(Profile, Credential, Context)>) -> Decided {
-    count_failure(event, fault.code(), LOG_ON_REFUSED, known.filter(|_| fault.counts()))
+fn failed(event: &EventDraft, fault: LogOnFault, account: Option<(Profile, Credential, Context)>) -> Decided {
+    count_failure(event, fault.code(), LOG_ON_REFUSED, account.filter(|_| fault.counts()))
 }
 
 /// Refuses a log-on by password or passkey, and counts the failure against the account in `counted`, if any. `cause`

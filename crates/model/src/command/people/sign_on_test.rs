@@ -234,9 +234,9 @@ fn an_account_unused_for_35_days_cannot_log_on_until_it_is_unlocked() {
     let proven = now(&world, 0);
     assert_eq!(code(world.ask("officer", by_certificate(3))), RefusalCode::Inactive.code());
     assert_eq!(code(world.ask("officer", begin(4, "2404", proven))), RefusalCode::Inactive.code());
-    for keeper in ["sco", "officer"] {
+    for who in ["sco", "officer"] {
         let day_before = UnixMillis(world.time.0 - DAY_MS);
-        world.edit(keeper, |it| it.standing.course_passed = Some(day_before));
+        world.edit(who, |it| it.standing.course_passed = Some(day_before));
     }
     done(world.change("sco", "officer", UserChange::Unlock(())));
     done(world.ask("officer", by_certificate(5)));
@@ -281,21 +281,21 @@ proptest! {
     /// starts one during a lockout.
     #[test]
     fn t11_t12_no_order_of_log_ons_takes_a_code_twice_or_passes_a_lock(
-        shown in proptest::collection::vec(proptest::option::of((-1i64..=1, 0u64..STEP_MS)), 1..24),
+        attempts in proptest::collection::vec(proptest::option::of((-1i64..=1, 0u64..STEP_MS)), 1..24),
     ) {
         let mut world = enrolled();
-        let mut taken = Vec::new();
-        for (number, shown) in shown.into_iter().enumerate() {
+        let mut used_steps = Vec::new();
+        for (number, attempt) in attempts.into_iter().enumerate() {
             let locked = credential(&world).locked.is_some();
-            match shown {
+            match attempt {
                 None => drop(world.ask("officer", failure(LogOnFault::Password))),
                 Some((steps, wait)) => {
                     world.time.0 += wait;
                     let proven = now(&world, steps);
                     if matches!(world.ask("officer", begin(number as u8 + 1, "2404", proven)), Outcome::Changed(_)) {
                         prop_assert!(!locked);
-                        prop_assert!(!taken.contains(&proven.step));
-                        taken.push(proven.step);
+                        prop_assert!(!used_steps.contains(&proven.step));
+                        used_steps.push(proven.step);
                     }
                 }
             }

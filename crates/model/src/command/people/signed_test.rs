@@ -78,8 +78,8 @@ fn signed(world: &mut World, who: &str, command: Command) -> Envelope {
     envelope
 }
 
-fn change(whom: &str, change: UserChange) -> Command {
-    Command::ChangeUser(ChangeUser { user: user(whom), change, expected_version: 1, event: event() })
+fn change(target: &str, change: UserChange) -> Command {
+    Command::ChangeUser(ChangeUser { user: user(target), change, expected_version: 1, event: event() })
 }
 
 fn policies() -> PolicyDraft {
@@ -95,7 +95,7 @@ fn commands(now: UnixMillis) -> Vec<(&'static str, Command, bool)> {
     let rights = rights(&[Function::RecordView], "CBP");
     let (moa, memorandum) = (AgreementId::new("moa").expect("code"), MemorandumId::new("m").expect("code"));
     let role = Grant::Role(role_id("lane"));
-    let opened = MemorandumTerms {
+    let memorandum_terms = MemorandumTerms {
         owner: agency("CBP"),
         subject: MemorandumSubject::Class(ClassId("CBP/air".into())),
         grantee: Grantee::Agency(agency("ICE")),
@@ -158,7 +158,7 @@ fn commands(now: UnixMillis) -> Vec<(&'static str, Command, bool)> {
         ("head", agreement(AgreementStep::Approve), false),
         (
             "desk",
-            Command::DraftMemorandum(DraftMemorandum { memorandum: memorandum.clone(), terms: opened, event: event() }),
+            Command::DraftMemorandum(DraftMemorandum { memorandum: memorandum.clone(), terms: memorandum_terms, event: event() }),
             true,
         ),
         (
@@ -194,15 +194,15 @@ fn commands(now: UnixMillis) -> Vec<(&'static str, Command, bool)> {
 
 /// The kind and code of the last event in the outbox.
 fn alarm(world: &World) -> (Option<EventKind>, Option<String>) {
-    let told = world.outbox();
-    let last = told.last().expect("an event");
+    let events = world.outbox();
+    let last = events.last().expect("an event");
     (last.header.kind(), last.header.code.clone())
 }
 
 #[test]
 fn t16_unsigned_forged_altered_replayed_or_late_grants_are_refused_and_signed_ones_apply() {
     let all = commands(world().time);
-    for (at, (who, command, takes_place)) in all.iter().enumerate() {
+    for (at, (who, command, succeeds)) in all.iter().enumerate() {
         let mut world = world();
         let good = signed(&mut world, who, command.clone());
         let other = &all[(at + 1) % all.len()].1;
@@ -230,16 +230,16 @@ fn t16_unsigned_forged_altered_replayed_or_late_grants_are_refused_and_signed_on
         }
         // None of those refusals is remembered: the same request succeeds once when correctly signed.
         let outcome = world.apply(&good);
-        assert_eq!(matches!(outcome, Outcome::Changed(_)), *takes_place, "{who} {command:?}: {outcome:?}");
+        assert_eq!(matches!(outcome, Outcome::Changed(_)), *succeeds, "{who} {command:?}: {outcome:?}");
         assert_ne!(code(&outcome), Some(RefusalCode::SignatureRefused));
-        let told = world.outbox().len();
+        let events = world.outbox().len();
         assert_eq!(world.apply(&good), outcome, "a replay is answered");
-        assert_eq!(world.outbox().len(), told, "a replay adds no event");
+        assert_eq!(world.outbox().len(), events, "a replay adds no event");
     }
 }
 
 #[test]
-fn t16_a_signed_request_is_too_old_once_nobody_remembers_it() {
+fn t16_a_signed_request_is_refused_as_too_old_after_the_request_id_memory() {
     let mut world = world();
     let good = signed(&mut world, "sco", change("officer", UserChange::Certify(())));
     done(world.apply(&good));
@@ -305,11 +305,11 @@ fn ceremony(change: impl FnOnce(&mut Founding)) -> (World, Envelope) {
     change(&mut founding);
     let command = Found { key: signer(SECRET).verifier().bytes(), founding, event: event() };
     let mut envelope = world.envelope(Command::Found(command));
-    envelope.signature = Some(held(&envelope, SECRET));
+    envelope.signature = Some(ceremony_signature(&envelope, SECRET));
     (world, envelope)
 }
 
-fn held(envelope: &Envelope, secret: &[u8]) -> Signature {
+fn ceremony_signature(envelope: &Envelope, secret: &[u8]) -> Signature {
     let Command::Found(command) = &envelope.command else { panic!("a ceremony") };
     let (caller, act) = (envelope.caller.as_ref().expect("somebody"), Act::found(&command.founding));
     let (request, user, agency) = (envelope.request, &caller.user, &caller.agency);
@@ -335,12 +335,12 @@ fn t16_the_ceremony_is_what_its_holder_signed_and_everybody_signs_from_then_on()
         |it| it.key = signer(b"another").verifier().bytes(),
         |it| it.key = proof(SECRET),
     ];
-    for (forge, signs_anew) in forged.into_iter().flat_map(|forge| [(forge, false), (forge, true)]) {
+    for (forge, signs_again) in forged.into_iter().flat_map(|forge| [(forge, false), (forge, true)]) {
         let (mut world, mut envelope) = ceremony(|_| {});
         let Command::Found(command) = &mut envelope.command else { panic!("a ceremony") };
         forge(command);
-        if signs_anew {
-            envelope.signature = Some(held(&envelope, b"another"));
+        if signs_again {
+            envelope.signature = Some(ceremony_signature(&envelope, b"another"));
         }
         assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::NotEntitled));
         assert!(world.all(PROFILES).is_empty());
@@ -348,9 +348,9 @@ fn t16_the_ceremony_is_what_its_holder_signed_and_everybody_signs_from_then_on()
     let (mut world, envelope) = ceremony(|_| {});
     let Command::Found(Found { founding, event, .. }) = envelope.command else { panic!("a ceremony") };
     let Founding { agency, roles, founders, .. } = founding;
-    let of_before = Command::Bootstrap(Bootstrap { proof: proof(SECRET), agency, roles, founders, event });
-    let of_before = world.envelope(of_before);
-    assert_eq!(code(&world.apply(&of_before)), Some(RefusalCode::NotEntitled), "the signature cannot be bypassed");
+    let legacy = Command::Bootstrap(Bootstrap { proof: proof(SECRET), agency, roles, founders, event });
+    let legacy = world.envelope(legacy);
+    assert_eq!(code(&world.apply(&legacy)), Some(RefusalCode::NotEntitled), "the signature cannot be bypassed");
     let (mut world, envelope) = ceremony(|founding| _ = founding.keys.remove(&user("second")));
     assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::Invalid), "each national control officer needs a key");
 }

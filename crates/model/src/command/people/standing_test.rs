@@ -252,8 +252,8 @@ pub fn request(world: &mut World, who: &str, draft: AccountDraft) -> Outcome {
 }
 
 /// A requested account of CBP that lacks only the approval.
-fn waiting(world: &mut World, asked_by: &str) {
-    done(request(world, asked_by, draft("new", "CBP")));
+fn request_eligible_account(world: &mut World, requester: &str) {
+    done(request(world, requester, draft("new", "CBP")));
     let recently = world.time.before(DAY_MS);
     let background = Background { kind: BackgroundKind::Anaci, completed: recently, adjudicated: true };
     for fact in [
@@ -267,20 +267,20 @@ fn waiting(world: &mut World, asked_by: &str) {
 
 #[test]
 fn r22_every_pair_of_account_requester_and_approver() {
-    let cast: Vec<UserId> = World::with_people().all(PROFILES).keys().cloned().collect();
-    for asked_by in ["boss", "root"] {
-        for approver in &cast {
+    let users: Vec<UserId> = World::with_people().all(PROFILES).keys().cloned().collect();
+    for requester in ["boss", "root"] {
+        for approver in &users {
             let mut world = World::with_people();
-            waiting(&mut world, asked_by);
+            request_eligible_account(&mut world, requester);
             let outcome = world.change(approver.as_str(), "new", UserChange::Approve(()));
             let holds = ["boss", "desk"].contains(&approver.as_str());
-            if holds && approver.as_str() != asked_by {
+            if holds && approver.as_str() != requester {
                 done(outcome);
                 assert!(world.account("new").is_active());
                 assert_eq!(world.account("new").standing.certified_at, Some(world.time));
             } else {
                 let expected = if holds { "separation-of-duties R22 APPROVE" } else { "not-entitled" };
-                assert!(rule(&outcome).starts_with(expected), "{asked_by} {approver}: {outcome:?}");
+                assert!(rule(&outcome).starts_with(expected), "{requester} {approver}: {outcome:?}");
                 assert!(!world.account("new").is_active());
             }
         }
@@ -299,13 +299,13 @@ fn r01_r02_r04_r05_only_an_eligible_account_is_approved() {
     ];
     for (change, expected) in lacks {
         let mut world = World::with_people();
-        waiting(&mut world, "boss");
+        request_eligible_account(&mut world, "boss");
         world.edit("new", change);
         let refused = world.change("desk", "new", UserChange::Approve(()));
         assert_eq!(rule(&refused), format!("wrong-state {expected}"));
     }
     let mut world = World::with_people();
-    waiting(&mut world, "boss");
+    request_eligible_account(&mut world, "boss");
     world.edit("new", |new| (new.standing.national, new.standing.foreign_service_national) = (false, true));
     done(world.change("desk", "new", UserChange::Approve(())));
 }
@@ -333,7 +333,7 @@ fn an_account_is_asked_for_by_a_supervisor_of_the_operator_or_a_national_control
 #[test]
 fn ids_and_certificates_are_never_reused() {
     let mut world = World::with_people();
-    waiting(&mut world, "boss");
+    request_eligible_account(&mut world, "boss");
     done(world.change("desk", "new", UserChange::Approve(())));
     done(world.change("sco", "new", UserChange::Close(())));
     assert_eq!(code(&request(&mut world, "boss", draft("new", "CBP"))), Some(RefusalCode::WrongState));
@@ -351,12 +351,12 @@ fn ids_and_certificates_are_never_reused() {
 fn a_request_is_applied_once_and_a_reused_request_id_is_refused() {
     let mut world = World::with_people();
     let command = RequestUser { draft: draft("new", "CBP"), personal: sealed("names"), event: event() };
-    let asked = world.asked("boss", Command::RequestUser(command));
-    let first = world.apply(&asked);
+    let envelope = world.asked("boss", Command::RequestUser(command));
+    let first = world.apply(&envelope);
     done(first.clone());
     let events = world.outbox().len();
     // A retry encrypts the personal data again.
-    let mut again = asked.clone();
+    let mut again = envelope.clone();
     let Command::RequestUser(command) = &mut again.command else { unreachable!() };
     command.personal = sealed("names, sealed once more");
     assert_eq!(world.apply(&again), first);
@@ -388,12 +388,12 @@ fn personal_data_is_updated_by_another_user_and_only_once() {
     let expected_version = world.account("officer").version;
     let change = UserChange::Personal(personal("relations"));
     let command = ChangeUser { user: user("officer"), change, expected_version, event: event() };
-    let asked = world.asked("opr", Command::ChangeUser(command));
-    let first = world.apply(&asked);
+    let envelope = world.asked("opr", Command::ChangeUser(command));
+    let first = world.apply(&envelope);
     done(first.clone());
     assert_eq!(world.account("officer").personal, sealed("relations"));
     // A retry encrypts the same data again.
-    let mut again = asked;
+    let mut again = envelope;
     let Command::ChangeUser(command) = &mut again.command else { unreachable!() };
     command.change = UserChange::Personal(personal("relations, sealed once more"));
     assert_eq!((world.apply(&again), world.account("officer").personal), (first, sealed("relations")));
@@ -429,8 +429,8 @@ fn a_stale_version_an_unknown_account_and_another_group_are_refused() {
         Some(RefusalCode::NotEntitled),
         "the refusal reveals nothing"
     );
-    let asked = world.asked("root", command("officer", 2));
-    assert_eq!(code(&World::default().apply(&asked)), Some(RefusalCode::WrongGroup));
+    let envelope = world.asked("root", command("officer", 2));
+    assert_eq!(code(&World::default().apply(&envelope)), Some(RefusalCode::WrongGroup));
 }
 
 #[test]
@@ -453,8 +453,8 @@ proptest! {
         let category = Category::ALL[at];
         let now = UnixMillis(1_800_000_000_000);
         let approver = an_account("approver", if own { "CBP" } else { "ICE" }, category, &[], now);
-        let its = an_agency(approver.agency.as_str());
-        let approver = principal(&approver, &its, &[], &[], &[], now);
+        let own_agency = an_agency(approver.agency.as_str());
+        let approver = principal(&approver, &own_agency, &[], &[], &[], now);
         let creator = user(if same { "approver" } else { "creator" });
         let allowed = !same && own && category == Category::Supervisor;
         prop_assert_eq!(duty::may_approve(&creator, &agency("CBP"), &approver).is_ok(), allowed);

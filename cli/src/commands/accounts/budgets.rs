@@ -23,7 +23,8 @@ pub struct Args {
 }
 
 const HELP: &str = r#"Each record counts once a day, however often and on whichever nodes it is shown. `desk` limits one account's subject
-queries, which are then refused (`budget-spent`). `lane` never blocks: above it, a hit shows only its action and identifiers.
+queries, which are then refused (`budget-spent`). `lane` never blocks: above it, a hit shows only its action and
+minimal identifiers.
 `vetting` applies to files and systems, which are then throttled. `agency` and `agency_outside` limit the subject queries
 of all of an agency's accounts together; once they are used up, each account still has `sparing`. `roles` and `agencies`
 set overrides. Omitted fields take their built-in defaults. Reaching a quota is audited as budget-spent.

@@ -198,11 +198,11 @@ async fn diagnose_authority(globals: &Globals) -> Option<Finding> {
 
 fn diagnose_directory(dir: &Path, node: Option<u64>) -> Result<Diagnosis, CliError> {
     let program = node_program()?;
-    let ran = std::process::Command::new(&program).args(["inspect", "--check", "--data-dir"]).arg(dir).output();
-    let ran = ran.map_err(|error| CliError::path(&program, error))?;
+    let finished = std::process::Command::new(&program).args(["inspect", "--check", "--data-dir"]).arg(dir).output();
+    let finished = finished.map_err(|error| CliError::path(&program, error))?;
     let parse_error =
-        |_| CliError::Failed(String::from_utf8_lossy(&ran.stderr).trim().trim_start_matches("error: ").to_string());
-    Ok(Diagnosis::of_directory(serde_json::from_slice(&ran.stdout).map_err(parse_error)?, node))
+        |_| CliError::Failed(String::from_utf8_lossy(&finished.stderr).trim().trim_start_matches("error: ").to_string());
+    Ok(Diagnosis::of_directory(serde_json::from_slice(&finished.stdout).map_err(parse_error)?, node))
 }
 
 /// An event of a node.

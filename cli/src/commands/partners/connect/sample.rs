@@ -79,7 +79,7 @@ pub(super) fn quoted(status: u16, body: &str) -> String {
 impl Sample {
     /// A test manifest for a carrier, and otherwise a message without items.
     pub(super) fn for_interface(interface: &v1::Interface, reference: String, now: UnixMillis) -> Result<Self, String> {
-        let format = Format::named(&interface.format).ok_or("its format needs a newer program")?;
+        let format = Format::named(&interface.format).ok_or("its format needs a newer version of Portcullis")?;
         let body = match format {
             Format::Edifact => manifest(&reference, now).into_bytes(),
             _ => format.encode(interface, &[]).map_err(|error| error.to_string())?,
@@ -95,8 +95,8 @@ impl Sample {
     fn accepted_text(&self) -> String {
         match self.format {
             Format::Edifact if self.expects_answer => "a test manifest was answered; nothing was stored".into(),
-            Format::Edifact => "a test manifest was taken; nothing was stored".into(),
-            _ => "a message without items was taken".into(),
+            Format::Edifact => "a test manifest was accepted; nothing was stored".into(),
+            _ => "a message without items was accepted".into(),
         }
     }
 

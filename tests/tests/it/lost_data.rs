@@ -19,7 +19,7 @@ async fn write(playground: &Playground, numbers: std::ops::Range<usize>) {
     }
 }
 
-/// Waits until every group is led by a node other than `LOSSY_NODE`, and that leader knows `LOSSY_NODE`'s log position. Otherwise
+/// Waits until every group is led by a node other than `LOSSY_NODE`, and that leader knows its log position. Otherwise
 /// the others could not detect that it has lost data.
 fn seen_by_the_others(playground: &Playground) {
     for group in ["directory", "records-0", "records-1", "audit-0"] {

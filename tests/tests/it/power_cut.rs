@@ -126,9 +126,9 @@ impl Load {
     }
 
     /// Asks for the lookout that was there before the first cut.
-    async fn ask(self, client: Client) {
+    async fn keep_screening(self, client: Client) {
         let query = query_named(ALWAYS_THERE, "linearizable");
-        while let Some(answer) = self.settled("a question", || client.screen(query.clone())).await {
+        while let Some(answer) = self.settled("a query", || client.screen(query.clone())).await {
             let mut seen = self.seen();
             if answer.hits.is_empty() {
                 seen.breaches.push("a missed lookout".into());
@@ -188,20 +188,20 @@ impl Watcher {
         let state = playground.path("checkpoints.json");
         let mut watcher = Self { state, oldest: Value::Null, cluster: String::new() };
         watcher.oldest = watcher.verified(playground)["root"].clone();
-        let kept: Value = serde_json::from_slice(&std::fs::read(&watcher.state).unwrap()).unwrap();
-        let logs = kept["logs"].as_object().unwrap();
+        let state_json: Value = serde_json::from_slice(&std::fs::read(&watcher.state).unwrap()).unwrap();
+        let logs = state_json["logs"].as_object().unwrap();
         let (log, checkpoint) = logs.iter().next().unwrap();
         (watcher.cluster, watcher.oldest) = (log.clone(), checkpoint.clone());
         watcher
     }
 
     fn keep(&self, checkpoint: &Value) {
-        let kept = json!({ "format": 1, "logs": { self.cluster.as_str(): checkpoint } });
-        std::fs::write(&self.state, kept.to_string()).unwrap();
+        let state_json = json!({ "format": 1, "logs": { self.cluster.as_str(): checkpoint } });
+        std::fs::write(&self.state, state_json.to_string()).unwrap();
     }
 
     /// The log's current checkpoint, which must never be rolled back.
-    async fn look(&self, client: &Client) -> Value {
+    async fn current_checkpoint(&self, client: &Client) -> Value {
         let message = v1::CheckpointRequest { group: "audit-0".into(), ..Default::default() };
         let checkpoint = client.checkpoint(message).await.unwrap();
         json!({ "size": checkpoint.size, "root": to_hex(&checkpoint.root) })
@@ -217,7 +217,7 @@ impl Watcher {
     }
 
     /// Checks that every replica's log verifies and extends a checkpoint.
-    fn grown_out_of(&self, playground: &Playground, checkpoint: &Value) {
+    fn assert_extends(&self, playground: &Playground, checkpoint: &Value) {
         self.keep(checkpoint);
         assert_eq!(self.verified(playground)["consistent_with"], *checkpoint);
     }
@@ -282,12 +282,12 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     let load = Load::default();
     let mut tasks = Vec::new();
     tasks.extend((0..WRITERS).map(|writer| tokio::spawn(load.clone().write(playground.client(), writer))));
-    tasks.extend((0..QUERY_CLIENTS).map(|_| tokio::spawn(load.clone().ask(playground.client()))));
+    tasks.extend((0..QUERY_CLIENTS).map(|_| tokio::spawn(load.clone().keep_screening(playground.client()))));
 
     let mut checked = BTreeMap::new();
     for turn in 1..=cuts {
         load.more_writes(WRITES_BETWEEN);
-        let checkpoint = watcher.look(&playground.auditor()).await;
+        let checkpoint = watcher.current_checkpoint(&playground.auditor()).await;
         let what = match turn % 2 {
             1 => cut_one(&playground, &load, &mut rng),
             _ => cut_all(&mut playground, &mut rng),
@@ -301,7 +301,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
         let new: Vec<Written> = new.map(|(id, last)| (id.clone(), last.clone())).collect();
         println!("{:?}: cut {turn}, {what}; {} records to find", begun.elapsed(), new.len());
         assert_eq!(lost(&clients, new).await, [""; 0], "Durable, after cut {turn}: {what}");
-        watcher.grown_out_of(&playground, &checkpoint);
+        watcher.assert_extends(&playground, &checkpoint);
         assert_eq!(load.seen().breaches, [""; 0], "after cut {turn}: {what}");
         checked = written;
         load.pause.store(false, Ordering::Relaxed);
@@ -315,7 +315,7 @@ async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_
     assert_eq!(breaches, [""; 0]);
     assert_eq!(lost(&clients, written.into_iter().collect()).await, [""; 0], "Durable");
     assert_eq!(without_event(&playground.auditor(), &receipts).await, [""; 0], "answers without an event");
-    watcher.grown_out_of(&playground, &watcher.oldest);
+    watcher.assert_extends(&playground, &watcher.oldest);
     (1..=3).for_each(|id| wait_ready_and_sound(&playground, id));
     println!(
         "{cuts} cuts in {:?}: {acknowledged} writes acknowledged, {} answers with receipts, {unanswered} attempts unanswered",
@@ -340,12 +340,12 @@ async fn a_leader_that_lost_replicated_entries_does_not_keep_leading() {
     for turn in 0..TURNS_MAX {
         let Some(&group) = groups.last() else { break };
         let leader = playground.leader_of(group);
-        let checkpoint = watcher.look(&playground.auditor()).await;
+        let checkpoint = watcher.current_checkpoint(&playground.auditor()).await;
         playground.disk(leader).power_off();
         let follower = 1 + leader % 3;
         let last = || playground.group_at(follower, group)["last_log"].as_u64().unwrap();
         let before = last();
-        let doubtful = (0..WRITERS * 4).map(|number| {
+        let unacknowledged = (0..WRITERS * 4).map(|number| {
             let (client, lookout) = (playground.client_of(leader), Some(wanted("Nobody Knows", &format!("N{number}"))));
             tokio::spawn(async move {
                 // Never acknowledged: the leader is cut off before its disk has it.
@@ -353,20 +353,20 @@ async fn a_leader_that_lost_replicated_entries_does_not_keep_leading() {
                 drop(client.create_lookout(message).await);
             })
         });
-        let doubtful: Vec<_> = doubtful.collect();
+        let unacknowledged: Vec<_> = unacknowledged.collect();
         if polled(Duration::from_secs(5), || (last() > before).then_some(())).is_some() {
             groups.pop();
         }
         playground.cut_power(leader, 0, Survives::Nothing, &mut rng);
         playground.restart(leader);
-        doubtful.iter().for_each(|task| task.abort());
+        unacknowledged.iter().for_each(|task| task.abort());
         written.extend(create(&client, &format!("A{turn}")).await);
         for id in 1..=3 {
             wait_ready_and_sound(&playground, id);
             let lost = lost(&[playground.client_of(id)], written.clone()).await;
             assert_eq!(lost, [""; 0], "at node {id}, after node {leader}, the leader of {group}, was cut off");
         }
-        watcher.grown_out_of(&playground, &checkpoint);
+        watcher.assert_extends(&playground, &checkpoint);
     }
     assert_eq!(groups, [""; 0], "in {TURNS_MAX} turns these groups' leaders lost no replicated entry");
 }
@@ -390,19 +390,19 @@ async fn disks_that_lie_about_syncs_are_detected_by_the_same_checks() {
     let mut playground = forgetful_playground(None).await;
     let client = playground.client();
     let clients = [client.clone()];
-    let honest = create(&client, "H").await;
+    let synced = create(&client, "H").await;
     playground.caught_up();
     (1..=3).for_each(|id| playground.disk(id).lie());
-    let lied = create(&client, "L").await;
+    let unsynced = create(&client, "L").await;
     let answer = client.screen(query_named(ALWAYS_THERE, "linearizable")).await.unwrap();
     let receipts = BTreeSet::from([answer.audit.unwrap().receipt]);
     let watcher = Watcher::new(&playground);
-    assert_eq!(lost(&clients, [honest.clone(), lied.clone()].concat()).await, [""; 0]);
+    assert_eq!(lost(&clients, [synced.clone(), unsynced.clone()].concat()).await, [""; 0]);
 
     playground.cut_power_of_all(1, 0, Survives::Nothing, &mut Rng::from_state(1));
     playground.start_again();
-    assert_eq!(lost(&clients, honest).await, [""; 0], "writes that were really synced survive");
-    assert_eq!(lost(&clients, lied).await.len(), 20, "every write that was not synced is reported as lost");
+    assert_eq!(lost(&clients, synced).await, [""; 0], "writes that were really synced survive");
+    assert_eq!(lost(&clients, unsynced).await.len(), 20, "every write that was not synced is reported as lost");
     assert_eq!(without_event(&playground.auditor(), &receipts).await.len(), 1);
     watcher.keep(&watcher.oldest);
     let state = watcher.state.to_string_lossy();

@@ -194,8 +194,8 @@ fn t04_a_lookout_that_is_hidden_refers_at_the_lane_and_leaves_no_trace_in_the_hi
     let inspected = inspect(&officer, &["--name", "Ambrose Fennimore"]);
     assert_eq!(inspected["advice"], "refer", "any lane is shown the action: {inspected}");
     assert!(!inspected.to_string().contains("warrant 17"), "{inspected}");
-    let of = |cli: &Cli| queries(cli, &["--name", "Ambrose Fennimore"]).remove(0);
-    let (shown, whole) = (of(&officer), of(&supervisor));
+    let latest_query = |cli: &Cli| queries(cli, &["--name", "Ambrose Fennimore"]).remove(0);
+    let (shown, whole) = (latest_query(&officer), latest_query(&supervisor));
     assert_eq!((&shown["referred"], &shown["hits"]), (&json!(false), &json!([])));
     assert!(!shown.to_string().contains(&hidden), "{shown}");
     assert_eq!((&whole["referred"], &whole["hits"]), (&json!(true), &json!([hidden])));

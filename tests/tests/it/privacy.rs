@@ -199,16 +199,16 @@ fn t27_a_nodes_memory_is_neither_dumped_nor_swapped_out() {
     let node_program = lock.then(|| program_with_flags(dir.path(), "--lock-memory"));
     let playground = Playground::start_with(PlaygroundOptions { node_program, ..Default::default() });
     for node in 1..=3 {
-        let of = |file: &str, name: &str| {
+        let proc_fields = |file: &str, name: &str| {
             let text = std::fs::read_to_string(format!("/proc/{}/{file}", playground.node(node).pid)).unwrap();
             let line = text.lines().find_map(|line| line.strip_prefix(name)).unwrap();
             line.split_whitespace().map(str::to_string).collect::<Vec<_>>()
         };
         // With a core size limit of 0 or 1 byte, the kernel writes no core file. A limit of 1 also stops it from piping
         // the dump to a handler.
-        let core = of("limits", "Max core file size");
+        let core = proc_fields("limits", "Max core file size");
         assert!(core[..2].iter().all(|size| size == "0" || size == "1"), "{core:?}");
-        let locked = of("status", "VmLck:");
+        let locked = proc_fields("status", "VmLck:");
         assert!(!lock || locked[0].parse::<u64>().unwrap() > 0, "{locked:?}");
     }
 }
@@ -232,8 +232,8 @@ fn t27_a_social_security_number_is_found_in_full_and_shown_by_its_last_four_digi
     for number in WHOLE {
         let found = cli.json(&["screen", "--document", number, "--freshness", "linearizable"]);
         assert_eq!((&found["hits"][0]["id"], &found["hits"][0]["version"]), (&id.into(), &2.into()), "{found}");
-        let met = &found["hits"][0]["explanation"][0];
-        assert_eq!(met["found"], "***-**-9306", "{found}");
+        let evidence = &found["hits"][0]["explanation"][0];
+        assert_eq!(evidence["found"], "***-**-9306", "{found}");
     }
     let masked = "social-security:***-**-0000";
     let wrong = ["lookout", "update", id, "--expected-version", "2", "--document", masked];

@@ -35,8 +35,8 @@ fn run_readmit(playground: &Playground, node: u64) {
 
 fn readmit(playground: &Playground, node: u64) {
     run_readmit(playground, node);
-    let kept = files_below(&playground.node_dir(node)).into_iter().filter(|file| file.ends_with("raft-log/CURRENT"));
-    assert_eq!(kept.filter(|file| std::fs::read(file).unwrap() == b"torn").count(), 1, "the old data is kept");
+    let pointer_files = files_below(&playground.node_dir(node)).into_iter().filter(|file| file.ends_with("raft-log/CURRENT"));
+    assert_eq!(pointer_files.filter(|file| std::fs::read(file).unwrap() == b"torn").count(), 1, "the old data is kept");
 }
 
 fn assert_finds(playground: &Playground, node: u64, id: &str) {

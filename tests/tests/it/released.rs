@@ -217,13 +217,13 @@ fn the_released_cluster_is_grown_and_sharded_under_queries_and_keeps_every_recor
 /// other one too.
 #[test]
 fn another_build_opens_this_builds_data_and_the_reverse() {
-    let own = portcullis_tests::binary("portcullis-node");
-    let other = std::env::var_os("PORTCULLIS_OTHER_NODE").map_or(own.clone(), Into::into);
+    let this_build = portcullis_tests::binary("portcullis-node");
+    let other = std::env::var_os("PORTCULLIS_OTHER_NODE").map_or(this_build.clone(), Into::into);
     let links = tempfile::tempdir().unwrap();
     let program = links.path().join("node");
     let mut playground =
         Playground::prepare(PlaygroundOptions { nodes: 1, node_program: Some(program.clone()), ..Default::default() });
-    for (turn, node) in [&own, &other, &own].into_iter().enumerate() {
+    for (turn, node) in [&this_build, &other, &this_build].into_iter().enumerate() {
         std::os::unix::fs::symlink(node, &program).unwrap();
         playground.start_again();
         let cli = playground.cli();

@@ -75,8 +75,8 @@ async fn two_of_five_nodes_die_for_good_and_no_inspection_fails_and_no_record_is
     OVER.store(true, Ordering::Relaxed);
     let (created, wrong) = load.await.unwrap();
     assert!(!created.is_empty() && wrong.is_empty(), "of {}: {wrong:?}", created.len());
-    let kept = BTreeSet::from_iter(listed(&playground.cli()));
-    assert_eq!(imported.iter().chain(&created).find(|id| !kept.contains(*id)), None);
+    let stored = BTreeSet::from_iter(listed(&playground.cli()));
+    assert_eq!(imported.iter().chain(&created).find(|id| !stored.contains(*id)), None);
 
     let (auditor, mut from, mut audited) = (playground.auditor(), 0, String::new());
     loop {

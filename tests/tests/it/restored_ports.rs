@@ -102,10 +102,10 @@ fn all_core_nodes_are_lost_and_restored_and_every_offline_crossing_and_late_hit_
 
     let voters = plan["layout"]["voters"].as_object().unwrap();
     let assigned = |node: u64| -> BTreeSet<String> {
-        let own = voters
+        let groups = voters
             .iter()
             .filter(|(group, nodes)| *group == "directory" || nodes.as_array().unwrap().contains(&json!(node)));
-        own.map(|(group, _)| group.clone()).collect()
+        groups.map(|(group, _)| group.clone()).collect()
     };
     let sparse = (11..=14).find(|node| assigned(*node).len() < voters.len()).unwrap();
     let applied = restore.apply(sparse);

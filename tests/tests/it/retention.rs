@@ -41,7 +41,7 @@ fn a_restored_backup_brings_back_no_purged_record_and_loses_no_hold() {
          held,2001-03-02,2404,1,Ben Held,admitted,LPR\nvisitor,2001-03-03,2404,1,Cleo Visitor,admitted,B2\n"
     );
     std::fs::write(&file, rows).unwrap();
-    let (load, kept) = (format!("crossing load --source old {file}"), json!(["Cleo Visitor", "Ben Held"]));
+    let (load, surviving_names) = (format!("crossing load --source old {file}"), json!(["Cleo Visitor", "Ben Held"]));
     assert_eq!(run(&cli, &load)["created"], 3);
     let [purged, held] = [CANARY, "held"].map(|reference| RecordId::of_source("crossing CBP old", reference));
     run(&playground.cli_of(1), "cluster snapshot");
@@ -64,7 +64,7 @@ fn a_restored_backup_brings_back_no_purged_record_and_loses_no_hold() {
     let changes = ["records", "records-2"].map(|user| run(&playground.cli_as(user), &destroy)["change"].take());
     assert_eq!(changes, ["submitted", "approved"]);
     wait_for_destruction(&cli);
-    assert_eq!(names(&cli), kept);
+    assert_eq!(names(&cli), surviving_names);
     let events = || cli.run(&["audit", "search", "--kind", "purge-certificate"]).ok().lines();
     assert_eq!(wait_for("the certificate is audited", SOON, || events().pop())["code"], "complete");
     assert_eq!(run(&cli, "audit verify")["ok"], true);
@@ -78,13 +78,13 @@ fn a_restored_backup_brings_back_no_purged_record_and_loses_no_hold() {
     fails(offline(&playground, &format!("{plan} {}", before.as_str().unwrap())), 2, "which was destroyed");
     copy_dir(&playground.path("data/backup-1/ledger"), &playground.path("newest/ledger"));
     let (nodes, cli) = restored(&playground, "--from @old-backup --from @newest");
-    assert_eq!(names(&cli), kept);
+    assert_eq!(names(&cli), surviving_names);
     assert_eq!(run(&cli, "retention certificates")["rows"], json!([certificate]));
     assert_eq!(run(&cli, "retention holds")["rows"][0]["record"], json!(held));
     wait_for_destruction(&cli);
     assert_eq!(run(&cli, &load)["created"], 0);
     assert_eq!(run(&cli, "retention purge --reason again --yes")["counts"], json!([]));
-    assert_eq!(names(&cli), kept);
+    assert_eq!(names(&cli), surviving_names);
     assert_eq!(run(&cli, "audit verify")["ok"], true);
     drop(nodes);
     assert!(!is_on_disk(&playground, "restored-11"));

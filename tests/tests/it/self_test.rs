@@ -13,7 +13,7 @@ const FAMILY: [&str; 5] = ["Thorne", "Kovacs", "Almqvist", "Brandtner", "Okonkwo
 /// new lookouts are skipped, and fewer than the 25 lookouts that the test then creates.
 const SKIPPED: u64 = 24;
 
-fn list(cli: &Cli, name: &str) {
+fn create_lookout(cli: &Cli, name: &str) {
     cli.json(&["lookout", "create", "--name", name, "--dob", "1970-01-02", "--action", "refer", "--reason", "warrant"]);
 }
 
@@ -37,7 +37,7 @@ fn raise_position(index: &Path, to: u64) {
 fn survives_a_wrong_position(env: Vec<(&'static str, &'static str)>) -> String {
     let options = PlaygroundOptions { nodes: 1, records_groups: 1, env, ..PlaygroundOptions::default() };
     let mut playground = Playground::start_with(options);
-    list(&playground.cli(), "Ottokar Pfefferkorn");
+    create_lookout(&playground.cli(), "Ottokar Pfefferkorn");
     playground.indexed();
     let applied = playground.group_at(1, "records-0")["applied"].as_u64().unwrap();
     playground.stop_node(1);
@@ -47,7 +47,7 @@ fn survives_a_wrong_position(env: Vec<(&'static str, &'static str)>) -> String {
     wait_for("the node takes writes", SOON, || (cli.run(&["lookout", "list"]).code == Some(0)).then_some(()));
 
     let later = GIVEN.map(|given| FAMILY.map(|family| format!("{given} {family}"))).concat();
-    later.iter().for_each(|name| list(&cli, name));
+    later.iter().for_each(|name| create_lookout(&cli, name));
     for name in &later {
         wait_for(&format!("{name} is referred"), SOON, || {
             let advice = advice(&cli, name);

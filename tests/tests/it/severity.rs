@@ -21,7 +21,7 @@ fn import_namesakes(playground: &Playground, source: &str, count: usize) {
     assert_eq!(playground.cli_of(1).json(&["import", "--format", "csv", "--source", source, &file])["created"], count);
 }
 
-fn ask(cli: &Cli, command: &[&str]) -> Value {
+fn query_traveller(cli: &Cli, command: &[&str]) -> Value {
     cli.json(&[command, &TRAVELLER].concat())
 }
 
@@ -33,7 +33,7 @@ fn assert_shortened(answer: &Value, first: &Value, shown: usize) {
 
 #[track_caller]
 fn assert_referred(cli: &Cli, armed: &Value) -> Value {
-    let answer = ask(cli, &["primary", "inspect", "--lane", "1"]);
+    let answer = query_traveller(cli, &["primary", "inspect", "--lane", "1"]);
     assert_eq!((&answer["advice"], &answer["safety"]), (&json!("refer"), &json!([ARMED])), "{answer}");
     assert_shortened(&answer["travellers"][0], armed, 10);
     answer
@@ -45,14 +45,14 @@ fn thirty_closer_matches_hide_nothing_at_the_lane_in_a_batch_or_in_a_look_back()
     let cli = playground.cli();
     import_namesakes(&playground, "first", 30);
     playground.indexed();
-    let passed = ask(&cli, &["primary", "inspect", "--lane", "1"]);
+    let passed = query_traveller(&cli, &["primary", "inspect", "--lane", "1"]);
     assert_eq!(passed["advice"], "go");
     let armed = create(&cli, "Tobias Wrenfeld", ARMED);
     playground.indexed();
 
-    let (inspected, screened) = (assert_referred(&cli, &armed), ask(&cli, &["screen", "--limit", "1"]));
+    let (inspected, screened) = (assert_referred(&cli, &armed), query_traveller(&cli, &["screen", "--limit", "1"]));
     assert_shortened(&screened, &armed, 1);
-    assert_eq!(ask(&cli, &["screen", "--limit", "31"])["more_hits"], Value::Null);
+    assert_eq!(query_traveller(&cli, &["screen", "--limit", "31"])["more_hits"], Value::Null);
     for answer in [&inspected, &screened] {
         let shown = cli.json(&["audit", "shown", "--receipt", answer["audit"]["receipt"].as_str().unwrap()]);
         assert_eq!(shown["compared"], "same", "{shown}");
@@ -82,8 +82,8 @@ fn overridden_matches_take_no_place_from_one_that_counts() {
         playground.cli_as("supervisor").json(&["override", "approve", id, waiting["id"].as_str().unwrap()]);
     }
     playground.indexed();
-    assert_shortened(&ask(&cli, &["screen", "--limit", "1", "--document", "X1234567"]), &wanted, 1);
-    let answer = ask(&cli, &["primary", "inspect", "--lane", "1", "--document", "X1234567"]);
+    assert_shortened(&query_traveller(&cli, &["screen", "--limit", "1", "--document", "X1234567"]), &wanted, 1);
+    let answer = query_traveller(&cli, &["primary", "inspect", "--lane", "1", "--document", "X1234567"]);
     assert_eq!((&answer["advice"], &answer["safety"]), (&json!("refer"), &json!([ARMED])), "{answer}");
     assert!(answer["travellers"][0]["hits"][1]["overridden"].is_object(), "{answer}");
 }

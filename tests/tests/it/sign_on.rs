@@ -118,17 +118,17 @@ fn files_with(dir: &Path, text: &str) -> Vec<String> {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn t11_a_code_shown_to_two_nodes_at_once_begins_one_session() {
-    let at = Terminal::start();
-    at.enrol();
-    at.at("officer", 1).run(&["login", "--acknowledge", &at.banner]).fails(7, &["factors-needed", "login --password"]);
-    let mut shown = 0;
+    let terminal = Terminal::start();
+    terminal.enrol();
+    terminal.at("officer", 1).run(&["login", "--acknowledge", &terminal.banner]).fails(7, &["factors-needed", "login --password"]);
+    let mut last_step = 0;
     for turn in 0..2 {
-        shown = wait_for_a_new_code(shown);
+        last_step = wait_for_a_new_code(last_step);
         let both: Vec<Ran> = std::thread::scope(|scope| {
             let log_on = [2, 3].map(|node| {
                 scope.spawn({
-                    let at = &at;
-                    move || at.log_on("officer", node, PASSWORD)
+                    let terminal = &terminal;
+                    move || terminal.log_on("officer", node, PASSWORD)
                 })
             });
             log_on.into_iter().map(|ran| ran.join().unwrap()).collect()
@@ -137,54 +137,54 @@ fn t11_a_code_shown_to_two_nodes_at_once_begins_one_session() {
         assert_eq!((good.len(), refused.len()), (1, 1), "turn {turn}: {good:?} {refused:?}");
         refused.into_iter().for_each(|ran| drop(ran.fails(7, &["log-on-refused"])));
     }
-    let officer = at.at("officer", 1);
+    let officer = terminal.at("officer", 1);
     officer.run(&["screen", "--name", "Nobody Inparticular"]).ok();
-    let own = &officer.json(&["session", "list"])["sessions"];
-    assert!(own.as_array().unwrap().iter().any(|row| row["path"] == "password"), "{own}");
-    let used = at.events("log-on");
+    let sessions = &officer.json(&["session", "list"])["sessions"];
+    assert!(sessions.as_array().unwrap().iter().any(|row| row["path"] == "password"), "{sessions}");
+    let used = terminal.events("log-on");
     assert!(used.iter().any(|event| event["code"] == "used-code" && event["user"] == "officer"), "{used:?}");
     // The terminal's certificate proves only its location. It gives no access at another station, or to a user without
     // a password.
     let elsewhere =
-        Context::read(&at.playground.path("terminal/context-officer-1.json")).with("else", "port", json!("9999"));
+        Context::read(&terminal.playground.path("terminal/context-officer-1.json")).with("else", "port", json!("9999"));
     Cli::with_context(&elsewhere.path).run(&["login", "--acknowledge", "x"]).fails(7, &["other-terminal"]);
-    at.at("supervisor", 1).run(&["whoami"]).fails(7, &["session-needed"]);
+    terminal.at("supervisor", 1).run(&["whoami"]).fails(7, &["session-needed"]);
 }
 
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn t12_failures_on_any_nodes_lock_only_the_password_and_do_not_reveal_which_users_exist() {
-    let at = Terminal::start();
-    at.enrol();
-    let unknown = at.log_on("no-such-user", 1, PASSWORD).fails(7, &["log-on-refused"]).stderr;
+    let terminal = Terminal::start();
+    terminal.enrol();
+    let unknown = terminal.log_on("no-such-user", 1, PASSWORD).fails(7, &["log-on-refused"]).stderr;
     for tried in 0..5 {
-        let refused = at.log_on("officer", 1 + tried % 3, "not the one at all").fails(7, &["log-on-refused"]);
+        let refused = terminal.log_on("officer", 1 + tried % 3, "not the one at all").fails(7, &["log-on-refused"]);
         assert_eq!(refused.stderr, unknown, "the message is the same as for an unknown user");
     }
     wait_for_a_new_code(0);
-    assert_eq!(at.log_on("officer", 2, PASSWORD).fails(7, &["log-on-refused"]).stderr, unknown, "locked");
+    assert_eq!(terminal.log_on("officer", 2, PASSWORD).fails(7, &["log-on-refused"]).stderr, unknown, "locked");
     // The officer's certificate still works and the account is not suspended, so guessing cannot lock a user out.
-    let own = at.playground.cli_as("officer");
-    own.run(&["logout"]);
-    own.run(&["screen", "--name", "Nobody Inparticular"]).ok();
-    let lock = wait_for("the lock is audited", SOON, || at.events("password-lock").pop());
+    let by_certificate = terminal.playground.cli_as("officer");
+    by_certificate.run(&["logout"]);
+    by_certificate.run(&["screen", "--name", "Nobody Inparticular"]).ok();
+    let lock = wait_for("the lock is audited", SOON, || terminal.events("password-lock").pop());
     assert_eq!((&lock["user"], &lock["verdict"]), (&json!("officer"), &json!("changed")), "{lock}");
-    let failures = at.events("log-on");
-    let coded = |code: &str| failures.iter().filter(|event| event["code"] == code).count();
-    assert_eq!((coded("wrong-password"), coded("unknown-account"), coded("path-locked")), (5, 1, 1), "{failures:?}");
-    assert_eq!(files_with(&at.playground.data_dir(), PASSWORD), [""; 0], "a password is in no log and no file");
-    assert!(!files_with(&at.playground.data_dir(), "officer").is_empty(), "`files_with` must find a known text");
-    at.playground.cli().run(&["user", "unlock", "officer"]).ok();
+    let failures = terminal.events("log-on");
+    let count_with_code = |code: &str| failures.iter().filter(|event| event["code"] == code).count();
+    assert_eq!((count_with_code("wrong-password"), count_with_code("unknown-account"), count_with_code("path-locked")), (5, 1, 1), "{failures:?}");
+    assert_eq!(files_with(&terminal.playground.data_dir(), PASSWORD), [""; 0], "a password is in no log and no file");
+    assert!(!files_with(&terminal.playground.data_dir(), "officer").is_empty(), "`files_with` must find a known text");
+    terminal.playground.cli().run(&["user", "unlock", "officer"]).ok();
     wait_for_a_new_code(0);
-    at.log_on("officer", 3, PASSWORD).ok();
+    terminal.log_on("officer", 3, PASSWORD).ok();
 }
 
 #[test]
 fn a_locked_session_answers_on_no_node_until_its_factor_is_shown_again() {
     let playground = Playground::start();
-    let own = Context::read(&playground.path("data/context-officer.json"));
+    let officer_context = Context::read(&playground.path("data/context-officer.json"));
     let at = |node: u64| {
-        let context = own.with(&format!("lock-{node}"), "endpoints", json!([playground.node(node).grpc]));
+        let context = officer_context.with(&format!("lock-{node}"), "endpoints", json!([playground.node(node).grpc]));
         Cli::with_context(&context.path)
     };
     let screen = ["screen", "--name", "Nobody Inparticular"];

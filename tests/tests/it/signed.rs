@@ -41,7 +41,7 @@ impl CompromisedMember {
     }
 
     /// A grant of a function, in the name of the user's control officer.
-    fn grant(&self, whom: &str, version: u64, function: Function) -> Envelope {
+    fn grant(&self, grantee: &str, version: u64, function: Function) -> Envelope {
         let time = SystemClock.now();
         let request = RequestId::new(time, [7; 16]);
         let caller = Caller {
@@ -55,7 +55,7 @@ impl CompromisedMember {
         let payload = EventPayload::default().to_cbor();
         let payload = self.keyring.seal(Scope::Event(header.id), [1; 12], &payload).unwrap();
         let command = Command::ChangeUser(ChangeUser {
-            user: UserId::new(whom).unwrap(),
+            user: UserId::new(grantee).unwrap(),
             change: UserChange::Grant(Grant::Function(function)),
             expected_version: version,
             event: EventDraft { header, payload, tokens: Vec::new() },
@@ -125,8 +125,8 @@ fn t16_commands_are_signed_automatically_and_a_key_is_valid_once_registered() {
     let playground = Playground::start();
     let grant = ["user", "grant", "officer", "--function", "batch-vetting"];
     playground.cli().run(&grant).ok();
-    let own = Context::read(&playground.path("data/context-control-officer.json"));
-    let with = |name: &str, key: Value| Cli::with_context(&own.with(name, "signing_key", key).path);
+    let context = Context::read(&playground.path("data/context-control-officer.json"));
+    let with = |name: &str, key: Value| Cli::with_context(&context.with(name, "signing_key", key).path);
     let revoke = ["user", "revoke", "officer", "--function", "batch-vetting"];
     with("unsigned", json!(null)).run(&revoke).ok();
     with("unsigned", json!(null)).run(&grant).fails(7, &["unsigned", "signing_key"]);

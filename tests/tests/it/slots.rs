@@ -52,19 +52,19 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     let cli = playground.cli();
     let imported = import(&playground, "300")["created"].as_u64().unwrap();
     let request = playground.client().new_request_id().to_string();
-    let once = ["--document", "P7654321", "--request-id", &request];
-    let (sought, friend) = (create(&cli, LISTED_NAME, &once), create(&cli, "Casimir Oyelaran-Thwaite", &[]));
-    cli.json(&["link", "add", &sought, &friend, "--kind", "associate", "--evidence", "seen together"]);
+    let fixed_request_flags = ["--document", "P7654321", "--request-id", &request];
+    let (lookout_id, friend) = (create(&cli, LISTED_NAME, &fixed_request_flags), create(&cli, "Casimir Oyelaran-Thwaite", &[]));
+    cli.json(&["link", "add", &lookout_id, &friend, "--kind", "associate", "--evidence", "seen together"]);
     let (innocent, expires) = (["--name", LISTED_NAME, "--document", "L9988777"], a_year_from_now());
     let why = ["--reason", "another woman", "--expires", &expires];
-    let waiting = cli.json(&[&["override", "record", &sought], &innocent[..], &why].concat());
-    playground.cli_as("supervisor").json(&["override", "approve", &sought, waiting["id"].as_str().unwrap()]);
-    let ask = |query: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], query].concat());
+    let waiting = cli.json(&[&["override", "record", &lookout_id], &innocent[..], &why].concat());
+    playground.cli_as("supervisor").json(&["override", "approve", &lookout_id, waiting["id"].as_str().unwrap()]);
+    let screen = |query: &[&str]| cli.json(&[&["screen", "--freshness", "linearizable"], query].concat());
     let known = || {
-        let links = cli.json(&["link", "show", &sought]);
-        [ask(&innocent)["hits"].clone(), ask(&["--document", "P7654321"])["hits"].clone(), links["nodes"].clone()]
+        let links = cli.json(&["link", "show", &lookout_id]);
+        [screen(&innocent)["hits"].clone(), screen(&["--document", "P7654321"])["hits"].clone(), links["nodes"].clone()]
     };
-    let (before, all, answered) = (known(), listed(&cli), ask(&["--name", LISTED_NAME]));
+    let (before, all, answered) = (known(), listed(&cli), screen(&["--name", LISTED_NAME]));
     assert!(before[0][0]["overridden"].is_object() && before[2].as_array().unwrap().len() == 2, "{before:?}");
 
     cli.run(&["slots", "move", "--to", "records-2"]).fails(7, &["not a records group of this cluster"]);
@@ -86,7 +86,7 @@ async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_
     (1..=3).for_each(|node| playground.restart(node));
     (1..=3).for_each(|node| playground.wait_ready(node));
     assert_eq!(known(), before);
-    assert_eq!(create(&cli, LISTED_NAME, &once), sought, "a request that is sent again is remembered");
+    assert_eq!(create(&cli, LISTED_NAME, &fixed_request_flags), lookout_id, "a request that is sent again is remembered");
     let now = listed(&cli);
     assert_eq!(now.len(), all.len() + done, "no write is lost, and none is made twice");
     assert_eq!(now.iter().filter(|id| all.contains(id)).collect::<Vec<_>>(), all.iter().collect::<Vec<_>>());
@@ -120,8 +120,8 @@ fn a_move_goes_on_when_its_mover_dies_is_stopped_half_way_and_undone_and_a_new_n
     playground.kill(leader);
     moved_beyond(some);
     let stopped = cli.json(&["slots", "stop"]);
-    let there = counts(&stopped)[2];
-    assert!(stopped["last"]["state"] == "stopped" && (1..1024).contains(&there), "{stopped}");
+    let slots_in_new_group = counts(&stopped)[2];
+    assert!(stopped["last"]["state"] == "stopped" && (1..1024).contains(&slots_in_new_group), "{stopped}");
     let token = first_page["next_page_token"].as_str().unwrap();
     let rest = cli.run(&["lookout", "list", "--all", "--page-token", token]).ok().lines();
     assert_eq!(rest.iter().map(id_of).collect::<Vec<_>>(), all[250..], "the page token survives the move");

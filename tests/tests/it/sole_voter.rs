@@ -13,7 +13,7 @@ use crate::file_sweep::replace;
 const SOON: Duration = Duration::from_secs(30);
 const LISTED: &str = "Persis Almqvist";
 
-fn alone() -> PlaygroundOptions {
+fn single_node_options() -> PlaygroundOptions {
     PlaygroundOptions { nodes: 1, records_groups: 1, ..Default::default() }
 }
 
@@ -63,7 +63,7 @@ fn stops(playground: &Playground, reason: &str) -> bool {
 
 #[test]
 fn the_backup_reveals_a_rollback_or_an_emptied_disk_and_restores_what_was_lost() {
-    let playground = Playground::start_with(PlaygroundOptions { backups: true, ..alone() });
+    let playground = Playground::start_with(PlaygroundOptions { backups: true, ..single_node_options() });
     let copy = snapshot(&playground);
     list(&playground);
     wait_for_backup(&playground);
@@ -78,8 +78,8 @@ fn the_backup_reveals_a_rollback_or_an_emptied_disk_and_restores_what_was_lost()
 
 const VOTERS: [u64; 3] = [1, 2, 3];
 
-fn three(backups: bool) -> Playground {
-    Playground::start_with(PlaygroundOptions { nodes: 3, backups, ..alone() })
+fn three_voters(backups: bool) -> Playground {
+    Playground::start_with(PlaygroundOptions { nodes: 3, backups, ..single_node_options() })
 }
 
 /// Stops three voters, takes a snapshot of each, and then lists a traveller.
@@ -116,7 +116,7 @@ fn are_stopped_by(playground: &Playground, witness: u64, nodes: &[u64]) {
 
 #[test]
 fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
-    let playground = three(true);
+    let playground = three_voters(true);
     list_after_snapshots(&playground);
     wait_for_backup(&playground);
     roll_back_voters(&playground, &[]);
@@ -126,7 +126,7 @@ fn the_backups_reveal_that_three_voters_were_rolled_back_together() {
 
 #[test]
 fn the_only_backup_store_stops_every_voter_that_was_rolled_back() {
-    let playground = three(true);
+    let playground = three_voters(true);
     list_after_snapshots(&playground);
     wait_for_backup(&playground);
     roll_back_voters(&playground, &[2, 3]);
@@ -137,7 +137,7 @@ fn the_only_backup_store_stops_every_voter_that_was_rolled_back() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn what_a_voter_wrote_after_a_rollback_is_not_preferred_to_the_backup() {
-    let playground = three(true);
+    let playground = three_voters(true);
     list_after_snapshots(&playground);
     (0..20).for_each(|_| list(&playground));
     wait_for_backup(&playground);
@@ -166,7 +166,7 @@ fn what_a_voter_wrote_after_a_rollback_is_not_preferred_to_the_backup() {
 
 #[test]
 fn a_backup_store_stops_no_voter_that_was_not_rolled_back() {
-    let playground = three(true);
+    let playground = three_voters(true);
     list_after_snapshots(&playground);
     wait_for_backup(&playground);
     roll_back(&playground, &playground.path("snapshot-1"));
@@ -177,7 +177,7 @@ fn a_backup_store_stops_no_voter_that_was_not_rolled_back() {
 /// Checks that a non-voting member stops three voters that were rolled back. It is node 4, started with `flags` and
 /// made a member by `add`.
 fn a_member_stops_three_voters(flags: &[&str], add: impl Fn(&Cli, &str)) {
-    let playground = three(false);
+    let playground = three_voters(false);
     add(&playground.cli_of(1), &playground.add_node(4, flags));
     playground.wait_ready(4);
     list_after_snapshots(&playground);
@@ -204,7 +204,7 @@ fn a_port_with_mirrors_stops_three_voters_that_were_rolled_back_together() {
 
 #[test]
 fn the_state_reveals_a_rollback_of_the_log_and_is_salvaged() {
-    let playground = Playground::start_with(alone());
+    let playground = Playground::start_with(single_node_options());
     let (copy, dir) = (snapshot(&playground), playground.node_dir(1));
     list(&playground);
     playground.stop_node(1);
@@ -220,7 +220,7 @@ fn the_state_reveals_a_rollback_of_the_log_and_is_salvaged() {
 
 #[test]
 fn a_learner_reveals_a_rollback_before_the_voter_serves() {
-    let playground = Playground::start_with(alone());
+    let playground = Playground::start_with(single_node_options());
     add_learner(&playground);
     let copy = snapshot(&playground);
     list(&playground);
@@ -235,7 +235,7 @@ fn a_learner_reveals_a_rollback_before_the_voter_serves() {
 fn a_learner_reveals_a_rollback_by_its_entries_alone() {
     let dir = tempfile::tempdir().unwrap();
     let node_program = Some(program_with_flags(dir.path(), "--feature-level 11"));
-    let playground = Playground::start_with(PlaygroundOptions { node_program, ..alone() });
+    let playground = Playground::start_with(PlaygroundOptions { node_program, ..single_node_options() });
     add_learner(&playground);
     let copy = snapshot(&playground);
     list(&playground);
@@ -246,7 +246,7 @@ fn a_learner_reveals_a_rollback_by_its_entries_alone() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_learner_that_was_away_stops_the_voter_and_keeps_the_only_good_copy() {
-    let playground = Playground::start_with(alone());
+    let playground = Playground::start_with(single_node_options());
     add_learner(&playground);
     let copy = snapshot(&playground);
     list(&playground);
@@ -264,7 +264,7 @@ fn a_learner_that_was_away_stops_the_voter_and_keeps_the_only_good_copy() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_learner_stops_a_voter_that_was_rolled_back_to_before_it_joined() {
-    let playground = Playground::start_with(alone());
+    let playground = Playground::start_with(single_node_options());
     let copy = snapshot(&playground);
     add_learner(&playground);
     list(&playground);

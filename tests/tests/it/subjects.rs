@@ -144,14 +144,14 @@ async fn forbidden_content_is_refused_by_its_field_and_nothing_is_stored() {
     let playground = Playground::start();
     let client = playground.client();
     let name = |full: &str| vec![v1::Name { kind: "primary".into(), full: full.into(), ..Default::default() }];
-    let of = |subject: &str| v1::Subject { subject: subject.into(), names: name("Somebody New"), ..Default::default() };
-    let person = |person: v1::PersonDetails| v1::Subject { person: Some(person), ..of("person") };
+    let subject_of_class = |subject: &str| v1::Subject { subject: subject.into(), names: name("Somebody New"), ..Default::default() };
+    let person = |person: v1::PersonDetails| v1::Subject { person: Some(person), ..subject_of_class("person") };
     let violation = |text: &str| v1::Violation { code: "c".into(), text: text.into(), ..Default::default() };
-    let shown = |narrative: v1::Narrative| v1::Subject { narratives: vec![narrative], ..of("person") };
+    let shown = |narrative: v1::Narrative| v1::Subject { narratives: vec![narrative], ..subject_of_class("person") };
     for (subject, field, reason) in [
-        (of("ghost"), "subject.subject", "unknown code; use one of person"),
-        (v1::Subject { names: vec![], ..of("person") }, "subject.names", "needs a name"),
-        (v1::Subject { names: name(&"x".repeat(10_000)), ..of("person") }, "subject.names[0].full", "at most"),
+        (subject_of_class("ghost"), "subject.subject", "unknown code; use one of person"),
+        (v1::Subject { names: vec![], ..subject_of_class("person") }, "subject.names", "needs a name"),
+        (v1::Subject { names: name(&"x".repeat(10_000)), ..subject_of_class("person") }, "subject.names[0].full", "at most"),
         (
             v1::Subject { subject: "vessel".into(), ..person(Default::default()) },
             "subject.person",
@@ -169,12 +169,12 @@ async fn forbidden_content_is_refused_by_its_field_and_nothing_is_stored() {
             "is in the future",
         ),
         (
-            v1::Subject { violations: vec![violation("t"); VIOLATIONS_MAX + 1], ..of("person") },
+            v1::Subject { violations: vec![violation("t"); VIOLATIONS_MAX + 1], ..subject_of_class("person") },
             "subject.violations",
             "at most",
         ),
         (
-            v1::Subject { violations: vec![violation("a\u{0}b")], ..of("person") },
+            v1::Subject { violations: vec![violation("a\u{0}b")], ..subject_of_class("person") },
             "subject.violations[0].text",
             "control character",
         ),
@@ -222,8 +222,8 @@ fn f10_r20_r25_a_partner_who_reads_a_record_is_accounted_for_and_tells_its_owner
     assert_eq!(found[0]["receipt"], viewed["audit"]["receipt"]);
     assert_eq!((&found[0]["subject"], &found[0]["version"]), (&json!("Ambrose Fennimore"), &json!(1)));
 
-    let differs = ["--version", "1", "--field", "eyes", "--on-record", "BRO", "--seen", "GRN"];
-    let note = id_of(&agent.json(&[&["subject", "note", &id], &differs[..]].concat()));
+    let discrepancy = ["--version", "1", "--field", "eyes", "--on-record", "BRO", "--seen", "GRN"];
+    let note = id_of(&agent.json(&[&["subject", "note", &id], &discrepancy[..]].concat()));
     let update = ["subject", "update", &id, "--expected-version", "1", "--eyes", "GRN"];
     agent.run(&update).fails(7, &[]);
     let record = show(&officer, &id);

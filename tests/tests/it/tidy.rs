@@ -145,16 +145,16 @@ const STATICS: [(&str, &str); 9] = [
 ];
 
 /// Files whose decisions must be identical on every replica.
-const DECIDES: [&str; 4] =
+const DETERMINISTIC_PATHS: [&str; 4] =
     ["crates/model/src/command/", "crates/model/src/storage/", "crates/model/src/compat/", "raft/src/machine/"];
 
 /// Documents that cite tests for their rows, and the minimum number of tests that each cites.
-const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
+const DOCUMENTS_CITING_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
 /// A name with at least this many words is taken for a test's. Function and field names there are shorter.
-const WORDS_OF_A_TEST: usize = 4;
+const TEST_NAME_WORDS_MIN: usize = 4;
 
-/// The only use of a float that is allowed in the files of [`DECIDES`]: a timing metric, which affects no decision.
-const MEASURES: &str = ".observe(begun.elapsed().as_secs_f64())";
+/// The only float allowed in [`DETERMINISTIC_PATHS`]: a timing metric, which affects no decision.
+const ALLOWED_FLOAT_USE: &str = ".observe(begun.elapsed().as_secs_f64())";
 
 struct Source {
     /// From the workspace's root, such as `raft/src/group.rs`.
@@ -176,8 +176,8 @@ impl Source {
 
     /// Lines of the product: without files of tests, and without what follows `#[cfg(test)]` up to the end of that item.
     fn product(&self) -> Vec<(usize, &str)> {
-        let of_tests = ["_test.rs", "/tests.rs", "/test_support.rs", "/fake.rs", "/conformance.rs", "/testing.rs"];
-        if !self.path.contains("/src/") || of_tests.iter().any(|ending| self.path.ends_with(ending)) {
+        let test_endings = ["_test.rs", "/tests.rs", "/test_support.rs", "/fake.rs", "/conformance.rs", "/testing.rs"];
+        if !self.path.contains("/src/") || test_endings.iter().any(|ending| self.path.ends_with(ending)) {
             return Vec::new();
         }
         let (mut lines, mut test): (Vec<_>, Option<usize>) = (Vec::new(), None);
@@ -255,31 +255,31 @@ fn collect(dir: &Path, files: &mut Vec<PathBuf>) {
     }
 }
 
-fn nowhere(found: Vec<String>, what: &str) {
+fn assert_none_found(found: Vec<String>, what: &str) {
     assert_eq!(found, [""; 0], "{what}");
 }
 
 /// Only one place decrypts records without checking their labels: the path for a node that runs without authentication.
 #[test]
 fn records_are_decrypted_without_access_control_in_one_place() {
-    let may = ["crates/model/src/access/admit.rs", "node/core/src/gate/cut.rs"];
-    let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
-    let own = |source: &Source| !source.path.ends_with("tidy.rs");
-    nowhere(others.filter(own).flat_map(|source| source.names("without_gate")).collect(), "opened in `cut.rs` alone");
+    let allowed_uses = ["crates/model/src/access/admit.rs", "node/core/src/gate/cut.rs"];
+    let others = sources().into_iter().filter(|source| !allowed_uses.contains(&source.path.as_str()));
+    let is_not_this_file = |source: &Source| !source.path.ends_with("tidy.rs");
+    assert_none_found(others.filter(is_not_this_file).flat_map(|source| source.names("without_gate")).collect(), "decrypt only in `cut.rs`");
 }
 
 /// A denied record is decrypted only in the one place that audits the denial, which returns nothing to callers.
 #[test]
 fn denied_records_are_decrypted_for_the_audit_in_one_place() {
-    let may = [
+    let allowed_uses = [
         "crates/model/src/access/admit.rs",
         "crates/model/src/access/grants_test.rs",
         "node/core/src/screening/replica/denied.rs",
     ];
-    let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
-    let own = |source: &Source| !source.path.ends_with("tidy.rs");
-    let found = others.filter(own).flat_map(|source| source.names("for_the_audit")).collect();
-    nowhere(found, "opened in `replica/denied.rs` alone");
+    let others = sources().into_iter().filter(|source| !allowed_uses.contains(&source.path.as_str()));
+    let is_not_this_file = |source: &Source| !source.path.ends_with("tidy.rs");
+    let found = others.filter(is_not_this_file).flat_map(|source| source.names("for_the_audit")).collect();
+    assert_none_found(found, "decrypt only in `replica/denied.rs`");
 }
 
 #[test]
@@ -299,11 +299,11 @@ fn dependencies_between_our_crates_point_down_only() {
     let mut wrong = Vec::new();
     for package in &packages {
         let name = ours(&text(package, "name")).unwrap_or_else(|| panic!("{} is no name of ours", package["name"]));
-        let may = allowed.get(name.as_str()).unwrap_or_else(|| panic!("{name} is not in the layout"));
+        let allowed_uses = allowed.get(name.as_str()).unwrap_or_else(|| panic!("{name} is not in the layout"));
         for dependency in list(package, "dependencies") {
             let (on, kind) = (text(&dependency, "name"), text(&dependency, "kind"));
             if let Some(other) = ours(&on)
-                && !may.contains(other.as_str())
+                && !allowed_uses.contains(other.as_str())
             {
                 wrong.push(format!("{name} -> {other} {kind}"));
             }
@@ -313,10 +313,10 @@ fn dependencies_between_our_crates_point_down_only() {
             }
         }
     }
-    nowhere(wrong, "dependencies against the layout");
-    let there: BTreeSet<String> = packages.iter().filter_map(|package| ours(&text(package, "name"))).collect();
+    assert_none_found(wrong, "dependencies against the layout");
+    let present: BTreeSet<String> = packages.iter().filter_map(|package| ours(&text(package, "name"))).collect();
     for name in allowed.keys().filter(|name| **name != "chaos") {
-        assert!(there.contains(*name), "{name} is missing in the workspace");
+        assert!(present.contains(*name), "{name} is missing in the workspace");
     }
 }
 
@@ -343,7 +343,7 @@ fn dependencies_between_folders_point_down_only() {
             if ["lib.rs", "main.rs", "mod.rs", "paths.rs"].contains(&path) || path.starts_with("compat/") {
                 continue;
             }
-            let own = rank(path.split('/').next().unwrap()).unwrap_or_else(|| panic!("{root}{path} is in no layer"));
+            let file_rank = rank(path.split('/').next().unwrap()).unwrap_or_else(|| panic!("{root}{path} is in no layer"));
             let to_root = "super::".repeat(path.split('/').count() - usize::from(path.ends_with("mod.rs")));
             for (at, line) in source.product() {
                 for rest in line.split(&module).skip(1).chain(line.split(&to_root).skip(1)) {
@@ -353,7 +353,7 @@ fn dependencies_between_folders_point_down_only() {
                     let is_export = line.starts_with("pub use ") || line.starts_with("pub(crate) use ");
                     let is_compat = name == "compat" && (is_export || rest.contains("_v1::"));
                     checked += 1;
-                    if !is_macro && !is_compat && rank(name).is_none_or(|used| used > own) {
+                    if !is_macro && !is_compat && rank(name).is_none_or(|used| used > file_rank) {
                         wrong.push(format!("{}:{at}: {}", source.path, line.trim()));
                     }
                 }
@@ -361,7 +361,7 @@ fn dependencies_between_folders_point_down_only() {
         }
     }
     assert!(checked > 1000, "only {checked} paths were found");
-    nowhere(wrong, "a later folder, or a path that bypasses the folders");
+    assert_none_found(wrong, "a later folder, or a path that bypasses the folders");
 }
 
 /// The sources of the node's services, in the core and in the back-office crates.
@@ -390,7 +390,7 @@ fn no_service_holds_the_whole_node_or_has_more_than_60_methods() {
     assert!(methods.values().sum::<usize>() > 700, "{methods:?}");
     methods.retain(|_, count| *count > 60);
     assert!(methods.is_empty(), "split these: {methods:?}");
-    nowhere(holders, "a service takes only the parts that it needs; see `wiring.rs`");
+    assert_none_found(holders, "a service takes only the parts that it needs; see `wiring.rs`");
 }
 
 #[test]
@@ -398,7 +398,7 @@ fn no_source_cites_a_document_outside_the_repository() {
     let cites = |source: &Source| {
         ["SECURITY", "DESIGN", "FEATURES", "ENGINEERING"].iter().any(|name| source.text.contains(&format!("{name}.md")))
     };
-    nowhere(sources().into_iter().filter(cites).map(|source| source.path).collect(), "state the rule instead");
+    assert_none_found(sources().into_iter().filter(cites).map(|source| source.path).collect(), "state the rule instead");
 }
 
 #[test]
@@ -406,7 +406,7 @@ fn services_read_records_through_the_store() {
     let services = services().into_iter();
     let reads = ["record", "records", "version", "history", "with_token", "timed", "image", "next_link", "overrides"];
     let found = services.flat_map(|source| reads.map(|read| source.names(&format!("state.{read}"))).concat());
-    nowhere(found.collect(), "use `RecordStore`");
+    assert_none_found(found.collect(), "use `RecordStore`");
 }
 
 #[test]
@@ -417,12 +417,12 @@ fn each_foreign_engine_is_named_in_its_one_place() {
         others.flat_map(|source| source.names(what)).collect()
     };
     for what in ["openraft::", "openraft_rt::", "openraft_rt_tokio::"] {
-        nowhere(outside(what, &|source| source.crate_dir() == "raft"), what);
+        assert_none_found(outside(what, &|source| source.crate_dir() == "raft"), what);
     }
-    nowhere(outside("rocksdb::", &|source| source.path == "raft/src/storage/rocks.rs"), "rocksdb");
-    nowhere(outside("cedar_policy::", &|source| source.crate_dir() == "access"), "cedar-policy");
-    nowhere(outside("tantivy::", &|source| source.crate_dir() == "search"), "tantivy");
-    nowhere(outside("bincode::", &|source| source.path == "crates/model/src/base/codec.rs"), "bincode");
+    assert_none_found(outside("rocksdb::", &|source| source.path == "raft/src/storage/rocks.rs"), "rocksdb");
+    assert_none_found(outside("cedar_policy::", &|source| source.crate_dir() == "access"), "cedar-policy");
+    assert_none_found(outside("tantivy::", &|source| source.crate_dir() == "search"), "tantivy");
+    assert_none_found(outside("bincode::", &|source| source.path == "crates/model/src/base/codec.rs"), "bincode");
     // Check that this search can find anything at all.
     assert!(!outside("rocksdb::", &|_| false).is_empty() && !outside("bincode::", &|_| false).is_empty());
 }
@@ -436,7 +436,7 @@ fn the_model_uses_no_clock_randomness_disk_or_unordered_map() {
             found.extend(source.names(what).into_iter().map(|place| format!("{place}: {what} ({reason})")));
         }
     }
-    nowhere(found, "banned in model");
+    assert_none_found(found, "banned in model");
 }
 
 /// Several nodes, clients and clusters live in one process in tests and in the simulation.
@@ -460,7 +460,7 @@ fn nodes_and_clients_have_no_process_wide_state() {
             }
         }
     }
-    nowhere(found, "state of the process");
+    assert_none_found(found, "state of the process");
     assert_eq!(seen.len(), STATICS.len(), "every entry of STATICS must still be found in the code");
 }
 
@@ -468,15 +468,15 @@ fn nodes_and_clients_have_no_process_wide_state() {
 #[test]
 fn nothing_that_replicas_decide_is_a_float() {
     let sources = sources();
-    let mut decides = sources.iter().filter(|source| DECIDES.iter().any(|place| source.path.starts_with(place)));
+    let mut decides = sources.iter().filter(|source| DETERMINISTIC_PATHS.iter().any(|place| source.path.starts_with(place)));
     let floats = |source: &Source| -> Vec<String> {
         let lines = source.product().into_iter();
         let floats =
-            lines.filter(|(_, line)| (line.contains("f64") || line.contains("f32")) && !line.contains(MEASURES));
+            lines.filter(|(_, line)| (line.contains("f64") || line.contains("f32")) && !line.contains(ALLOWED_FLOAT_USE));
         floats.map(|(at, line)| format!("{}:{at}: {}", source.path, line.trim())).collect()
     };
     assert!(decides.clone().count() > 10, "the rules have moved");
-    nowhere(decides.by_ref().flat_map(floats).collect(), "floats in what replicas decide");
+    assert_none_found(decides.by_ref().flat_map(floats).collect(), "floats in what replicas decide");
     let scores = sources.iter().find(|source| source.path == "crates/model/src/screening/screen.rs").unwrap();
     assert!(!floats(scores).is_empty(), "the search finds what it looks for");
 }
@@ -495,12 +495,12 @@ fn product_code_tests_for_features_instead_of_comparing_levels() {
     };
     assert!(names_a_level("level >= Level::LEAN") && !names_a_level("Level::told(1).has(Feature::Pipes)"));
     let mut found = Vec::new();
-    let of_commands = ["released", "later", "spec"].map(|file| format!("crates/model/src/command/{file}.rs"));
-    for source in sources().iter().filter(|source| !of_commands.contains(&source.path)) {
+    let command_files = ["released", "later", "spec"].map(|file| format!("crates/model/src/command/{file}.rs"));
+    for source in sources().iter().filter(|source| !command_files.contains(&source.path)) {
         let lines = source.product().into_iter().filter(|(_, line)| names_a_level(line));
         found.extend(lines.map(|(at, line)| format!("{}:{at}: {}", source.path, line.trim())));
     }
-    nowhere(found, "use `level.has(Feature::X)`; see `cluster/feature.rs`");
+    assert_none_found(found, "use `level.has(Feature::X)`; see `cluster/feature.rs`");
 }
 
 /// A mistyped key reads as null and raises no error, so screens use messages and views. The exceptions handle JSON whose
@@ -535,7 +535,7 @@ fn screens_do_not_look_up_json_by_key() {
             found.extend(lines.map(|(at, line)| format!("{}:{at}: {}", source.path, line.trim())));
         }
     }
-    nowhere(found, "use a generated message, or a view that derives `Serialize`");
+    assert_none_found(found, "use a generated message, or a view that derives `Serialize`");
 }
 
 /// Only `compat/handles.rs` knows which tables have methods in `View` and variants in `Write`.
@@ -564,41 +564,41 @@ fn rules_use_one_storage_api() {
         checked += 1;
     }
     assert!(checked > 100, "{checked} files of rules");
-    nowhere(found, "use the table's handle from `storage::handles`; see CONTRIBUTING.md");
+    assert_none_found(found, "use the table's handle from `storage::handles`; see CONTRIBUTING.md");
 }
 
 #[test]
 fn no_break_of_a_released_interface_is_excused() {
     let lines = include_str!("../../../formats/exceptions.txt").lines();
     let excused = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
-    nowhere(excused.map(str::to_string).collect(), "add beside the released type instead; see CONTRIBUTING.md");
+    assert_none_found(excused.map(str::to_string).collect(), "add beside the released type instead; see CONTRIBUTING.md");
 }
 
 #[test]
 fn every_file_begins_with_a_module_comment() {
-    let silent = sources().into_iter().filter(|source| !source.text.starts_with("//! "));
-    nowhere(silent.map(|source| source.path).collect(), "files that do not begin with `//! `");
+    let uncommented = sources().into_iter().filter(|source| !source.text.starts_with("//! "));
+    assert_none_found(uncommented.map(|source| source.path).collect(), "files that do not begin with `//! `");
 }
 
 #[test]
 fn every_test_that_a_document_names_is_there() {
     let sources = sources();
     let word = |c: char| c.is_alphanumeric() || c == '_';
-    let mut of_tests = BTreeSet::new();
+    let mut test_identifiers = BTreeSet::new();
     for source in &sources {
         let product: BTreeSet<usize> = source.product().into_iter().map(|(at, _)| at).collect();
         let tests = source.code().filter(|(at, _)| !product.contains(at));
-        of_tests.extend(tests.flat_map(move |(_, line)| line.split(move |c: char| !word(c))));
+        test_identifiers.extend(tests.flat_map(move |(_, line)| line.split(move |c: char| !word(c))));
     }
     let mut gone = Vec::new();
-    for (document, least) in SHOWN_BY_TESTS {
+    for (document, least) in DOCUMENTS_CITING_TESTS {
         let text = std::fs::read_to_string(workspace_root().join(document)).unwrap();
         let names = text.split('`').skip(1).step_by(2).filter(|name| name.chars().all(word));
-        let tests: BTreeSet<&str> = names.filter(|name| name.split('_').count() >= WORDS_OF_A_TEST).collect();
+        let tests: BTreeSet<&str> = names.filter(|name| name.split('_').count() >= TEST_NAME_WORDS_MIN).collect();
         assert!(tests.len() >= least, "{document} names {} tests", tests.len());
-        gone.extend(tests.difference(&of_tests).map(|name| format!("{document}: {name}")));
+        gone.extend(tests.difference(&test_identifiers).map(|name| format!("{document}: {name}")));
     }
-    nowhere(gone, "tests that are named and are not there");
+    assert_none_found(gone, "tests that are named and are not there");
 }
 
 #[test]
@@ -610,7 +610,7 @@ fn every_third_party_dependency_has_a_reason_and_is_declared_once() {
     let (ours, third): (Vec<&str>, Vec<&str>) = dependencies.partition(|line| line.contains("path = "));
     assert!(ours.len() >= 6 && third.len() > 30, "{} and {}", ours.len(), third.len());
     let bare = third.iter().filter(|line| line.split_once(" # ").is_none_or(|(_, reason)| reason.trim().len() < 4));
-    nowhere(bare.map(|line| line.to_string()).collect(), "dependencies without a reason");
+    assert_none_found(bare.map(|line| line.to_string()).collect(), "dependencies without a reason");
     let mut elsewhere = Vec::new();
     for member in members() {
         let manifest = std::fs::read_to_string(member.join("Cargo.toml")).unwrap();
@@ -626,7 +626,7 @@ fn every_third_party_dependency_has_a_reason_and_is_declared_once() {
             elsewhere.push(format!("{}: no [lints] workspace = true", member.display()));
         }
     }
-    nowhere(elsewhere, "versions outside the workspace's list");
+    assert_none_found(elsewhere, "versions outside the workspace's list");
 }
 
 /// Test builds have inert hooks for injected bugs. A default build and a build for packaging must not have them.
@@ -646,7 +646,7 @@ fn the_node_is_built_with_storage_and_without_known_bugs() {
         sources().into_iter().filter(|source| source.crate_dir() != "chaos" && !source.path.ends_with("tidy.rs"));
     let users = others
         .filter(|source| source.path != "crates/model/src/base/known_bugs.rs" && source.text.contains("known_bugs"));
-    nowhere(
+    assert_none_found(
         users.flat_map(|source| [source.names("plant"), source.names("inject")].concat()).collect(),
         "only the simulation injects a bug",
     );

@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 /// An officer of CBP, who asks for this purpose.
 fn officer(playground: &Playground, purpose: &str) -> Cli {
-    let own = Context::read(&playground.path("data/context-officer.json"));
-    Cli::with_context(&own.with(&format!("officer-{purpose}"), "purpose", json!(purpose)).path)
+    let context = Context::read(&playground.path("data/context-officer.json"));
+    Cli::with_context(&context.with(&format!("officer-{purpose}"), "purpose", json!(purpose)).path)
 }
 
 /// The CSV row for passport number `n` in an issuer's feed.
@@ -36,7 +36,7 @@ fn f54_an_issuers_reports_reach_the_lane_and_omitted_documents_are_removed() {
     let import = |path: &str, more: &[&str]| {
         counts(&cli.json(&[&["document", "import", "--source", "se-passports"], more, &[path]].concat()))
     };
-    let stands = |number: &str, more: &[&str]| {
+    let check_document = |number: &str, more: &[&str]| {
         playground.caught_up();
         let answer = lane.json(&[&["document", "check", "--number", number, "--country", "Sweden"], more].concat());
         (answer["state"].as_str().unwrap().to_string(), answer["holder_differs"].as_bool().unwrap())
@@ -44,9 +44,9 @@ fn f54_an_issuers_reports_reach_the_lane_and_omitted_documents_are_removed() {
     let whole = feed(&playground, (0..300).map(|n| row(n, if n == 7 { "stolen" } else { "" })));
     assert_eq!(import(&whole, &[]), [300, 0, 0, 0, 0]);
     assert_eq!(import(&whole, &[]), [0, 0, 300, 0, 0]);
-    assert_eq!(stands("p 000-0007", &["--name", "GRETA NILSSON"]), ("stolen".into(), false));
-    assert_eq!(stands("P0000008", &["--name", "Olga Berg"]), ("valid".into(), true));
-    assert_eq!(stands("P0000300", &[]), ("unknown".into(), false));
+    assert_eq!(check_document("p 000-0007", &["--name", "GRETA NILSSON"]), ("stolen".into(), false));
+    assert_eq!(check_document("P0000008", &["--name", "Olga Berg"]), ("valid".into(), true));
+    assert_eq!(check_document("P0000300", &[]), ("unknown".into(), false));
     let elsewhere = lane.json(&["document", "check", "--number", "P0000007", "--country", "NOR"]);
     assert_eq!(elsewhere["state"], "unknown", "another state's document of the same number");
     let found = cli.json(&["document", "find", "P0000007"]);
@@ -56,18 +56,18 @@ fn f54_an_issuers_reports_reach_the_lane_and_omitted_documents_are_removed() {
 
     let changed = feed(&playground, [row(8, "revoked")].into_iter());
     assert_eq!(import(&changed, &["--partial"]), [0, 1, 0, 0, 0], "omitted documents stay");
-    assert_eq!((stands("P0000008", &[]).0, stands("P0000009", &[]).0), ("revoked".into(), "valid".into()));
+    assert_eq!((check_document("P0000008", &[]).0, check_document("P0000009", &[]).0), ("revoked".into(), "valid".into()));
     let unstated = feed(&playground, (0..300).map(|n| row(n, "")));
     assert_eq!(import(&unstated, &[]), [0, 0, 300, 0, 0], "an empty status keeps the stored one");
     let newer = feed(&playground, (0..300).filter(|n| *n != 9).map(|n| row(n, "valid")));
     assert_eq!(import(&newer, &[]), [0, 2, 297, 1, 0]);
-    assert_eq!((stands("P0000007", &[]).0, stands("P0000009", &[]).0), ("valid".into(), "unknown".into()));
+    assert_eq!((check_document("P0000007", &[]).0, check_document("P0000009", &[]).0), ("valid".into(), "unknown".into()));
 
     // A lookout list with the same name is a separate source, and removes nothing.
     let list = CsvList::default().row("r1", "Ottoline Quist", "1970", "P0000001").write(&playground.path("list.csv"));
     let lookouts = |source: &str| cli.run(&["import", "--format", "csv", "--source", source, &list]);
     assert_eq!(counts(&lookouts("se-passports").ok().json()), [1, 0, 0, 0, 0]);
-    assert_eq!(stands("P0000001", &[]).0, "valid");
+    assert_eq!(check_document("P0000001", &[]).0, "valid");
     lookouts("documents:se-passports").fails(2, &["source: is the name of a feed of travel documents"]);
     assert_eq!(import(&newer, &[]), [0, 0, 299, 0, 0]);
     let hits = cli.json(&["screen", "--document", "P0000001", "--freshness", "linearizable"])["hits"].clone();

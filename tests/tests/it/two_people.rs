@@ -56,8 +56,8 @@ fn an_override_a_release_and_a_lifted_report_each_wait_for_a_supervisor() {
 
     assert_eq!(notices(&supervisor).iter().filter(|it| *it == "override-submitted").count(), 1);
 
-    let own = id(&json(&supervisor, &record));
-    supervisor.run(&["override", "approve", &lookout, &own]).fails(7, &["R22"]);
+    let supervisors_override = id(&json(&supervisor, &record));
+    supervisor.run(&["override", "approve", &lookout, &supervisors_override]).fails(7, &["R22"]);
     assert_eq!(json(&supervisor, &format!("override approve {lookout} {}", id(&waiting)))["change"], "approved");
     advice_becomes(&officer, listed, "go");
 

@@ -26,13 +26,13 @@ async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_
         playground.restart(node);
         playground.wait_ready(node);
     };
-    let known = |status: &Value| -> Vec<u64> {
+    let node_levels = |status: &Value| -> Vec<u64> {
         status["nodes"].as_array().unwrap().iter().map(|node| node["level"].as_u64().unwrap()).collect()
     };
 
     let load = tokio::spawn(load(playground.client(), &OVER));
     (1..=4).for_each(|node| roll(node, 2));
-    assert_eq!(known(&cli.json(&["upgrade", "status"])), [2, 2, 2, 2, 1]);
+    assert_eq!(node_levels(&cli.json(&["upgrade", "status"])), [2, 2, 2, 2, 1]);
     cli.run(&["upgrade", "raise", "2"]).fails(7, &["node 5 knows level 1"]);
     let new = playground.cli_of(1);
     new.run(&["placement", "apply"]).fails(7, &["needs feature level 2"]);
@@ -57,7 +57,7 @@ async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_
 
     OVER.store(true, Ordering::Relaxed);
     let (done, failed) = load.await.unwrap();
-    println!("{done} writes and as many questions");
+    println!("{done} writes and as many queries");
     assert!(done > 0 && failed.is_empty(), "of {done}: {failed:?}");
     // A linearizable query makes the node apply every acknowledged write before the lookouts are counted.
     new.json(&["screen", "--document", "T0000001", "--freshness", "linearizable"]);

@@ -39,8 +39,8 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(2);
 /// Keeps keys and decrypted records off the disk: disables core dumps and, with `lock`, swapping.
 fn protect_memory(lock: bool) -> Result<(), String> {
     // Limit core dumps to one byte, not zero: with zero the kernel still pipes a dump to a collector.
-    let most = getrlimit(Resource::Core).maximum.map_or(1, |most| most.min(1));
-    let size = Rlimit { current: Some(most), maximum: Some(most) };
+    let core_limit = getrlimit(Resource::Core).maximum.map_or(1, |hard_limit| hard_limit.min(1));
+    let size = Rlimit { current: Some(core_limit), maximum: Some(core_limit) };
     setrlimit(Resource::Core, size).map_err(|error| format!("cannot disable core dumps: {error}"))?;
     if !lock {
         return Ok(());
@@ -51,11 +51,11 @@ fn protect_memory(lock: bool) -> Result<(), String> {
     mlockall(all).map_err(|error| format!("--lock-memory: {error}; {hint}"))
 }
 
-/// The usual soft limit of 1,024 is for programs that use select(2); a node holds every file of its states open.
+/// The usual soft limit of 1,024 is for programs that use select(2); a node keeps all its database files open.
 fn allow_all_descriptors() {
-    let most = getrlimit(Resource::Nofile).maximum;
-    // Where it cannot be raised, the node watches the limit that it has.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most });
+    let hard_limit = getrlimit(Resource::Nofile).maximum;
+    // If the limit cannot be raised, the node monitors its usage against the existing one.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: hard_limit, maximum: hard_limit });
 }
 
 /// Starts logging, with each line tagged by its call, and returns the journal that receives the lines.

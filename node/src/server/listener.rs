@@ -49,10 +49,10 @@ async fn keep_health(
     stopping: CancellationToken,
 ) {
     let mut ready = false;
-    for look in (0..STORED_EVERY).cycle() {
-        ready = health.is_caught_up() && ((ready && look > 0) || health.has_indexes_and_keys());
-        let alone = || !stopping.is_cancelled() && island.as_ref().is_some_and(|island| island.closed().is_none());
-        for (service, serves) in [("", ready), ("portcullis.v1.Screening", ready || alone())] {
+    for check in (0..STORED_EVERY).cycle() {
+        ready = health.is_caught_up() && ((ready && check > 0) || health.has_indexes_and_keys());
+        let serves_offline = || !stopping.is_cancelled() && island.as_ref().is_some_and(|island| island.closed().is_none());
+        for (service, serves) in [("", ready), ("portcullis.v1.Screening", ready || serves_offline())] {
             reporter
                 .set_service_status(service, if serves { ServingStatus::Serving } else { ServingStatus::NotServing })
                 .await;
@@ -89,18 +89,18 @@ pub(super) async fn serve(
     parts: Arc<Parts>,
     node_health: Arc<Health>,
     clock: Arc<dyn Clock>,
-    unserved: Arc<OnceLock<String>>,
+    server_failure: Arc<OnceLock<String>>,
 ) {
     let (groups, stopping) = (parts.groups.clone(), parts.stopping.clone());
     let (health_reporter, health) = tonic_health::server::health_reporter();
     tokio::spawn(keep_health(health_reporter, node_health, parts.island.clone(), groups.clone(), stopping.clone()));
-    let described =
+    let reflection_builder =
         || tonic_reflection::server::Builder::configure().register_encoded_file_descriptor_set(proto::v1::DESCRIPTORS);
     // Python's reflection client knows only v1alpha.
-    let (reflection, older_reflection) = match (described().build_v1(), described().build_v1alpha()) {
+    let (reflection, older_reflection) = match (reflection_builder().build_v1(), reflection_builder().build_v1alpha()) {
         (Ok(current), Ok(older)) => (current, older),
         (Err(error), _) | (_, Err(error)) => {
-            unserved.get_or_init(|| error.to_string());
+            server_failure.get_or_init(|| error.to_string());
             return;
         }
     };
@@ -170,7 +170,7 @@ pub(super) async fn serve(
         .serve_with_incoming_shutdown(incoming, stopping.clone().cancelled_owned())
         .await;
     if !stopping.is_cancelled() {
-        unserved.get_or_init(|| served.err().map_or("the server ended".into(), |error| error.to_string()));
+        server_failure.get_or_init(|| served.err().map_or("the server ended".into(), |error| error.to_string()));
     }
     direct.close();
     direct.wait().await;

@@ -76,7 +76,7 @@ pub struct Node {
     keepers: TaskTracker,
     address: String,
     /// The reason, if the server ended without being told to stop.
-    unserved: Arc<OnceLock<String>>,
+    server_failure: Arc<OnceLock<String>>,
 }
 
 impl Node {
@@ -119,9 +119,9 @@ impl Node {
         // From here on, every part reads cluster time.
         let guard = options.clock.clone().unwrap_or_else(|| Arc::new(GuardedClock::new(env.clock.clone())));
         env.clock = guard.clone();
-        let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
-        let metrics = Metrics::new(config.searches).map_err(unregistered)?;
-        metrics.introduce(&config).map_err(unregistered)?;
+        let metrics_error = |error: prometheus::Error| NodeError::Metrics(error.to_string());
+        let metrics = Metrics::new(config.searches).map_err(metrics_error)?;
+        metrics.introduce(&config).map_err(metrics_error)?;
         let identity = identify(&config, &env, &metrics).await?;
         identity.write_check(&*env.storage)?;
         let expected = CertificateName::node(identity.cluster, config.node);
@@ -247,7 +247,7 @@ impl Node {
                 work: env.work,
                 events: (pipeline.clone(), env.entropy.clone(), reporter.caller.clone()),
                 backups,
-                metrics: metrics.of_backups().map_err(unregistered)?,
+                metrics: metrics.of_backups().map_err(metrics_error)?,
             };
             tasks.spawn(keeper.keep(stopping.clone()).boxed());
         }
@@ -278,13 +278,13 @@ impl Node {
                 limits: config.island,
                 metrics: metrics.island.clone(),
             };
-            let (own, waiting) = Island::open(dependencies, &env.spools).await;
-            keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
-            tasks.spawn(own.clone().keep_uploading(stopping.clone()).boxed());
-            tasks.spawn(own.clone().keep_seeking_successor(join.clone(), stopping.clone()).boxed());
-            tasks.spawn(own.clone().keep_monitoring(stopping.clone()).boxed());
-            tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
-            island = Some(own);
+            let (port_island, waiting) = Island::open(dependencies, &env.spools).await;
+            keepers.spawn(port_island.clone().keep_spooling(waiting, served.clone()).boxed());
+            tasks.spawn(port_island.clone().keep_uploading(stopping.clone()).boxed());
+            tasks.spawn(port_island.clone().keep_seeking_successor(join.clone(), stopping.clone()).boxed());
+            tasks.spawn(port_island.clone().keep_monitoring(stopping.clone()).boxed());
+            tasks.spawn(port_island.clone().keep_drilling(stopping.clone()).boxed());
+            island = Some(port_island);
         }
         if config.port != NO_PORT || island.is_some() {
             let (groups, records, island, port) =
@@ -447,19 +447,19 @@ impl Node {
             region: config.region.clone(),
             port: config.port.clone(),
         };
-        let held = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
-        tasks.spawn(bootstrap::run(groups.clone(), info, me, held, config.ceremony.clone(), stopping.clone()).boxed());
+        let held_root_keys = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
+        tasks.spawn(bootstrap::run(groups.clone(), info, me, held_root_keys, config.ceremony.clone(), stopping.clone()).boxed());
         tasks.spawn(level::keep(groups.clone(), identity.clone(), env.storage.clone(), stopping.clone()).boxed());
-        let unserved = Arc::new(OnceLock::new());
+        let server_failure = Arc::new(OnceLock::new());
         let clock = env.clock.clone();
-        tasks.spawn(serve(listener, routes, parts.clone(), health.clone(), clock, unserved.clone()).boxed());
+        tasks.spawn(serve(listener, routes, parts.clone(), health.clone(), clock, server_failure.clone()).boxed());
         if let Some(http) = http {
             tasks.spawn(admin.overview.keep_measuring(stopping.clone()));
             tasks.spawn(http::serve(http, admin.watch, stopping.clone()));
         }
         let version = env!("CARGO_PKG_VERSION");
         tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");
-        Ok(Self { groups, parts, health, _host: host, stopping, tasks, served, keepers, address, unserved })
+        Ok(Self { groups, parts, health, _host: host, stopping, tasks, served, keepers, address, server_failure })
     }
 
     /// Where the node listens.
@@ -510,7 +510,7 @@ impl Node {
     pub async fn failed(&self) -> NodeError {
         let mut checks = 0;
         loop {
-            if let Some(reason) = self.unserved.get() {
+            if let Some(reason) = self.server_failure.get() {
                 return NodeError::Unserved { reason: reason.clone() };
             }
             for group in self.groups.iter() {

@@ -10,7 +10,7 @@ use tokio::io::AsyncReadExt;
 use crate::cluster::people::{Person, call, route_to};
 use crate::cluster::{Cluster, DEADLINE, create, steps, until};
 
-const SHORT: Option<Use> = Some(Use { used: 950, limit: 1_000 });
+const NEARLY_FULL: Option<Use> = Some(Use { used: 950, limit: 1_000 });
 
 /// Whether a node leads any group, according to another node. A node with a stalled disk cannot persist that it has
 /// stepped down, and does not report it until then.
@@ -24,22 +24,22 @@ fn has(cluster: &Cluster, node: usize, ailment: Ailment) -> bool {
 
 /// Degrades a leader, writes through another node until the leader has lost all its groups, and then repairs it.
 fn assert_transfers_leadership(cluster: &Cluster, ailment: Ailment, harm: impl Fn(usize), repair: impl Fn(usize)) {
-    let ill = (1..=3).find(|node| leads(cluster, *node)).unwrap();
-    harm(ill);
-    cluster.run(ill % 3 + 1, async |channel| {
+    let degraded = (1..=3).find(|node| leads(cluster, *node)).unwrap();
+    harm(degraded);
+    cluster.run(degraded % 3 + 1, async |channel| {
         let officer = Person::new(&channel, "officer");
         let writes =
             async || call!(&officer, lookouts_client::LookoutsClient.create(create("Persis Almqvist"))).is_ok();
         until("it has transferred leadership", async || {
-            writes().await && has(cluster, ill, ailment) && !leads(cluster, ill)
+            writes().await && has(cluster, degraded, ailment) && !leads(cluster, degraded)
         })
         .await;
         for _ in 0..10 {
             until("the others take writes", writes).await;
         }
-        assert!(!leads(cluster, ill));
-        repair(ill);
-        until("the node has recovered", async || !has(cluster, ill, ailment)).await;
+        assert!(!leads(cluster, degraded));
+        repair(degraded);
+        until("the node has recovered", async || !has(cluster, degraded, ailment)).await;
     });
 }
 
@@ -57,11 +57,11 @@ fn a_leader_with_a_stalled_disk_transfers_leadership_and_writes_continue() {
 #[test]
 fn t26_a_leader_whose_clock_is_a_minute_behind_transfers_leadership() {
     let cluster = Cluster::start();
-    let put = |ms| {
+    let set_clock_ahead = |ms| {
         let cluster = &cluster;
         move |node| cluster.clock(node).put_ahead(ms)
     };
-    assert_transfers_leadership(&cluster, Ailment::Clock, put(-60_000), put(0));
+    assert_transfers_leadership(&cluster, Ailment::Clock, set_clock_ahead(-60_000), set_clock_ahead(0));
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn a_node_low_on_resources_refuses_batches_and_connections_but_serves_lanes() {
         let officer = Person::new(&channel, "officer");
         let query = || v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
         call!(&officer, screening_client::ScreeningClient.screen(query())).unwrap();
-        cluster.disk(1).room.send_replace(Room { disk: None, memory: SHORT, descriptors: SHORT });
+        cluster.disk(1).room.send_replace(Room { disk: None, memory: NEARLY_FULL, descriptors: NEARLY_FULL });
         until("the node reports low memory", async || has(&cluster, 1, Ailment::Memory) && !leads(&cluster, 1)).await;
 
         let (_send, rows) = steps::<v1::BatchRequest>();

@@ -104,10 +104,10 @@ fn a_step_of_every_clock_delays_a_query_and_refuses_none() {
 }
 
 /// Gives a user a temporary assignment, as their control officer.
-async fn assigned(cluster: &Cluster, whom: &str, assignment: Assignment) {
+async fn assign(cluster: &Cluster, user_id: &str, assignment: Assignment) {
     let (request, caller) = (new_id(), caller("sco"));
     let event = event(request, &caller, SystemClock.now());
-    let user = UserId::new(whom).unwrap();
+    let user = UserId::new(user_id).unwrap();
     let change = ChangeUser { user, change: UserChange::OpenTransaction(assignment), expected_version: 1, event };
     let (caller, command, time) = (Some(caller), Command::ChangeUser(change), UnixMillis(0));
     let outcome = cluster.inject(&Envelope { request, caller, decision: None, time, command, signature: None }).await;
@@ -120,11 +120,11 @@ fn t26_a_clock_ten_minutes_behind_revives_no_expired_assignment() {
     let now = SystemClock.now();
     let over = now.after(8_000);
     let assignment = Assignment { function: Function::PrimaryQuery, from: now.before(60_000), to: over };
-    cluster.run(1, async |_| assigned(&cluster, "ann", assignment).await);
+    cluster.run(1, async |_| assign(&cluster, "ann", assignment).await);
     cluster.clock(3).put_ahead(-TEN_MINUTES_MS);
     // A node that knows the session also knows the assignment, which is older.
     let session = cluster.signed_on("ann");
-    let asks = |node: usize| {
+    let query_at = |node: usize| {
         cluster.run(node, async |channel| {
             let ann = Person::new(&channel, "ann").in_session(&session, "primary");
             let query = v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
@@ -132,10 +132,10 @@ fn t26_a_clock_ten_minutes_behind_revives_no_expired_assignment() {
         })
     };
     for node in [1, 3] {
-        asks(node).unwrap();
+        query_at(node).unwrap();
     }
     cluster.run(1, async |_| until("the assignment ends", async || SystemClock.now() > over.after(500)).await);
     for node in [1, 3] {
-        assert_eq!(refused(asks(node)), "TXN R12 TXN", "at node {node}");
+        assert_eq!(refused(query_at(node)), "TXN R12 TXN", "at node {node}");
     }
 }

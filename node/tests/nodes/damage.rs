@@ -24,7 +24,7 @@ fn repairs(cluster: &Cluster, node: usize) -> Vec<String> {
     text.lines().filter_map(|line| line.strip_prefix("portcullis_store_repairs_total")).map(String::from).collect()
 }
 
-fn once(group: GroupId, store: &str) -> String {
+fn one_repair(group: GroupId, store: &str) -> String {
     format!("{{group=\"{group}\",store=\"{store}\"}} 1")
 }
 
@@ -68,7 +68,7 @@ fn a_damaged_state_is_received_again_while_the_log_and_the_vote_stay() {
         [keys::vote(group), keys::purged(group)].map(|key| log.get(&key).unwrap().unwrap())
     };
     let before = log(&cluster);
-    for counted in [vec![once(group, "state")], Vec::new()] {
+    for counted in [vec![one_repair(group, "state")], Vec::new()] {
         cluster.restart(1);
         let rebuilt = cluster.group(1, group);
         assert!(rebuilt.machine().is_rebuilding(Part::State) && rebuilt.watch_staleness().is_none());
@@ -131,7 +131,7 @@ fn states_that_do_not_open_are_rebuilt_at_the_same_start() {
     }
     cluster.restart(1);
     await_ready(&cluster, 1);
-    assert_eq!(repairs(&cluster, 1), [once(GroupId::Directory, "state"), once(group, "state")]);
+    assert_eq!(repairs(&cluster, 1), [one_repair(GroupId::Directory, "state"), one_repair(group, "state")]);
     cluster.cut_off(2);
     assert_finds(&cluster, 1, id);
 }
@@ -145,7 +145,7 @@ fn a_voter_whose_unread_mirror_was_damaged_still_elects_a_leader() {
     cluster.restart(1);
     cluster.restart(2);
     await_ready(&cluster, 1);
-    assert_eq!(repairs(&cluster, 1), [once(group, "mirror")]);
+    assert_eq!(repairs(&cluster, 1), [one_repair(group, "mirror")]);
     assert_finds(&cluster, 1, id);
 }
 
@@ -171,7 +171,7 @@ fn a_port_that_once_had_a_replica_gets_no_snapshot_for_its_damaged_state() {
     cluster.restart(port);
     let is_over = async || !cluster.group(port, group).machine().is_rebuilding(Part::State);
     cluster.run(port, async |_| until("the repair is over", is_over).await);
-    assert_eq!(repairs(&cluster, port), [once(group, "state")]);
+    assert_eq!(repairs(&cluster, port), [one_repair(group, "state")]);
     assert_eq!((last_snapshot(), applied(&cluster)), (before, None));
     assert_finds(&cluster, port, id);
 }
@@ -199,7 +199,7 @@ fn a_port_copies_its_damaged_mirrors_again() {
     disk.process_ends();
     cluster.restart(port);
     await_ready(&cluster, port);
-    assert_eq!(repairs(&cluster, port), [once(GroupId::Directory, "mirror"), once(group, "mirror")]);
+    assert_eq!(repairs(&cluster, port), [one_repair(GroupId::Directory, "mirror"), one_repair(group, "mirror")]);
     assert_finds(&cluster, port, id);
     let is_over = async || cluster.node(port).groups().iter().all(|it| !it.machine().is_rebuilding(Part::Mirror));
     cluster.run(port, async |_| until("the repair is over", is_over).await);

@@ -103,17 +103,17 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
 
     let [ncic, nlets, iii] = [ncic, nlets, iii].map(Relay::leased);
     for (status, outcome) in [("checked", "clear"), ("partial", "incomplete"), ("circuit-open", "incomplete")] {
-        let once = json!({"request_id": new_id().to_string()});
-        let id = query_partners(&ann, once.clone());
+        let fixed_id = json!({"request_id": new_id().to_string()});
+        let id = query_partners(&ann, fixed_id.clone());
         let task = ncic.answer(json!({}));
-        assert_eq!(query_partners(&ann, once), id);
+        assert_eq!(query_partners(&ann, fixed_id), id);
         assert_eq!(outcome_and_statuses(&ann, &id), json!(["pending", ["checked", "pending"]]));
         iii.0.fails(ANSWER, iii.reply(&task, json!({})), "no such query");
         nlets.answer(json!({"status": status}));
         assert_eq!(outcome_and_statuses(&ann, &id), json!([outcome, ["checked", status]]));
     }
     criminal_history_needs_a_purpose(&hub, &iii, &ncic);
-    a_hit_stands_until_its_holder_denies_it(&hub, &ncic);
+    a_hit_counts_until_its_holder_denies_it(&hub, &ncic);
 
     let (bob, clerk) = (hub.user("bob"), hub.user("clerk"));
     let version = clerk.call("Users/Get", json!({"user": "bob"}))["version"].take();
@@ -146,7 +146,7 @@ fn criminal_history_needs_a_purpose(hub: &Hub, iii: &Relay, ncic: &Relay) {
     assert!(["iii of FBI", "ncic of FBI", "Case 17"].iter().all(|term| event.contains(term)), "{event}");
 }
 
-fn a_hit_stands_until_its_holder_denies_it(hub: &Hub, ncic: &Relay) {
+fn a_hit_counts_until_its_holder_denies_it(hub: &Hub, ncic: &Relay) {
     let (ann, bob) = (hub.user("ann"), hub.user("bob"));
     for (confirmed, expected) in [(true, ["hit", "confirmed"]), (false, ["clear", "denied"])] {
         let id = query_partners(&bob, json!({"partners": ["ncic"]}));

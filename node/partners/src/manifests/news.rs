@@ -26,7 +26,7 @@ use crate::manifests::reach::GROUP_WAIT;
 /// How often a log is read while only other records change, so that few entries are left to read when a lookout
 /// changes.
 const IDLE_READ_INTERVAL: Duration = Duration::from_secs(5);
-/// With more changes than these in one poll, all travellers are screened through the index.
+/// If one poll finds more changed lookouts or more pages of changes than this, all travellers are screened again.
 const LOOKOUTS_MAX: usize = 32;
 const PAGES_MAX: usize = 8;
 
@@ -70,11 +70,11 @@ impl ChangeReader {
         for share in routing.shares() {
             let (head, applied) = share.group().read(|it| Ok((WATCH_HEAD.get(it.0, &())?, it.position()?.index())))?;
             let local = Local { watch_head: head.unwrap_or(applied), slots: share.slots() };
-            let is_read = self.groups.get(&share.id()).is_some_and(|group| {
+            let is_up_to_date = self.groups.get(&share.id()).is_some_and(|group| {
                 group.reported == Some(local)
                     && group.read.is_some_and(|(index, at)| index == applied || at.elapsed() < IDLE_READ_INTERVAL)
             });
-            if !is_read {
+            if !is_up_to_date {
                 due.push((share, local, applied));
             }
         }
@@ -83,7 +83,7 @@ impl ChangeReader {
         let (mut records, mut has_gap) = (Vec::new(), false);
         for ((share, local, applied), answer) in due.into_iter().zip(answers) {
             let group = self.groups.entry(share.id()).or_default();
-            let is_own = |slot: &SlotId| local.slots.contains(*slot);
+            let is_in_group = |slot: &SlotId| local.slots.contains(*slot);
             match answer {
                 Ok((cursor, changed)) => {
                     *group = Followed { reported: Some(local), read: Some((applied, begun)), failing_since: None };
@@ -100,7 +100,7 @@ impl ChangeReader {
                     let is_lasting = group.failing_since.get_or_insert(begun).elapsed() >= GROUP_WAIT;
                     if is_lasting && group.reported != Some(local) {
                         (group.reported, group.read, has_gap) = (Some(local), None, true);
-                        self.known = self.known.iter().filter(|slot| !is_own(slot)).collect();
+                        self.known = self.known.iter().filter(|slot| !is_in_group(slot)).collect();
                     }
                 }
             }

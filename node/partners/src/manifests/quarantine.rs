@@ -69,7 +69,7 @@ impl ManifestService {
         all.iter().map(|entry| Ok((entry.updated, entry.message()?))).collect()
     }
 
-    async fn open_quarantine(&self, admitted: &Admitted, to_change: bool) -> Result<()> {
+    async fn require_quarantine_access(&self, admitted: &Admitted, to_change: bool) -> Result<()> {
         self.manifests.require_manifests(admitted, Act::Read).await?;
         if !is_operator(admitted) {
             return Err(ApiError::only_for("the operating agency"));
@@ -109,7 +109,7 @@ impl ManifestService {
         admitted: &Admitted,
         request: v1::ListQuarantineRequest,
     ) -> Reply<v1::ListQuarantineResponse> {
-        self.open_quarantine(admitted, false).await?;
+        self.require_quarantine_access(admitted, false).await?;
         let (size, mut all) = (page_size(request.page_size)?, self.all_quarantined().await?);
         if !request.page_token.is_empty() {
             let first =
@@ -134,7 +134,7 @@ impl ManifestService {
         admitted: &Admitted,
         request: v1::GetQuarantinedRequest,
     ) -> Reply<v1::GetQuarantinedResponse> {
-        self.open_quarantine(admitted, false).await?;
+        self.require_quarantine_access(admitted, false).await?;
         let message = self.quarantined(&request.id).await?;
         let body = v1::GetQuarantinedResponse {
             edifact: self.quarantined_input(&message).await?,
@@ -149,7 +149,7 @@ impl ManifestService {
         admitted: &Admitted,
         request: v1::ResubmitQuarantinedRequest,
     ) -> Reply<v1::SubmitManifestResponse> {
-        self.open_quarantine(admitted, true).await?;
+        self.require_quarantine_access(admitted, true).await?;
         let message = self.quarantined(&request.id).await?;
         let input = if request.edifact.is_empty() { self.quarantined_input(&message).await? } else { request.edifact };
         let (sender, received) =
@@ -171,7 +171,7 @@ impl ManifestService {
         admitted: &Admitted,
         request: v1::DismissQuarantinedRequest,
     ) -> Reply<v1::DismissQuarantinedResponse> {
-        self.open_quarantine(admitted, true).await?;
+        self.require_quarantine_access(admitted, true).await?;
         text("reason", &request.reason, REASON_CHARS_MAX, false)?;
         self.delete_quarantined(admitted, &self.quarantined(&request.id).await?).await?;
         self.manifests.release_apis(admitted, KIND, Vec::new(), v1::DismissQuarantinedResponse::default()).await

@@ -65,7 +65,7 @@ struct Due {
     /// Their stored screening is incomplete.
     unchecked: Vec<RecordId>,
     /// Their stored screening is complete.
-    standing: Vec<RecordId>,
+    complete: Vec<RecordId>,
 }
 
 fn mark_unchecked(_: RecordId, stored: Option<&Opened<Passenger>>) -> Result<Option<Passenger>> {
@@ -123,7 +123,7 @@ impl ManifestScreening {
             let due = due.unwrap_or_else(|| Err(ApiError::Internal("a comparison panicked".into())))?;
             // One traveller whose search never finishes must not keep the others in the same search unchecked.
             let screen = if matches!(visit, Visit::Retry) { Screen::AgainSeparately } else { Screen::Again };
-            let unsearched = self.screen_due(node, id, sender, due.standing, Screen::Again, progress).await?;
+            let unsearched = self.screen_due(node, id, sender, due.complete, Screen::Again, progress).await?;
             self.screen_due(node, id, sender, due.unchecked, screen, progress).await?;
             if unsearched.is_empty() {
                 progress.unsearched_since.take_if(|_| progress.incomplete.is_empty() || matches!(visit, Visit::Retry));
@@ -203,7 +203,7 @@ impl ManifestScreening {
             };
             match (is_due, screening.is_complete) {
                 (false, _) => {}
-                (true, true) => due.standing.push(header.id),
+                (true, true) => due.complete.push(header.id),
                 (true, false) => due.unchecked.push(header.id),
             }
         }

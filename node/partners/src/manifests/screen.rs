@@ -79,7 +79,7 @@ struct Round<'a> {
     is_current: bool,
 }
 
-/// What every lane is shown, whoever its officer is.
+/// The visibility of a primary query by a user without any grants. Every lane sees at least these records.
 pub(super) fn any_lane(admitted: &Admitted) -> Visibility {
     let grants = Arc::new(Grants::none(admitted.caller.user.clone(), admitted.caller.agency.clone()));
     Visibility::Gated { grants, function: Function::PrimaryQuery, second: None }
@@ -185,8 +185,8 @@ impl ManifestScreening {
         let is_current = !entries.is_empty() && !left().is_zero() && self.catch_up_watch_set(left() / 2).await;
         let round =
             Round { admitted, rules: self.boarding_rules()?, visibility: any_lane(admitted), until, is_current };
-        let (together, at_once) = if separately { (1, 1) } else { (TRAVELLERS_PER_SEARCH, SEARCHES_AT_ONCE) };
-        let parts = Vec::from_iter(entries.chunks(together).map(|part| self.screen_together(&round, part)));
+        let (per_search, at_once) = if separately { (1, 1) } else { (TRAVELLERS_PER_SEARCH, SEARCHES_AT_ONCE) };
+        let parts = Vec::from_iter(entries.chunks(per_search).map(|part| self.screen_together(&round, part)));
         let (mut parts, mut all, begun) = (stream::iter(parts).buffered(at_once), Vec::new(), Instant::now());
         while let Some(screened) = parts.next().await {
             all.extend(screened);
@@ -218,16 +218,16 @@ impl ManifestScreening {
                 travellers.push((traveller, lookups, count));
             }
             let in_time = admitted.with_deadline(until.saturating_duration_since(Instant::now()));
-            let answered = Box::pin(self.searcher.search(&in_time, &Arc::new(queries), Freshness::Local)).await.ok();
+            let results = Box::pin(self.searcher.search(&in_time, &Arc::new(queries), Freshness::Local)).await.ok();
             let has_lists = self.searcher.require_current_lists(admitted).is_ok();
-            let is_searched = *is_current && has_lists && answered.as_ref().is_some_and(|answered| !answered.partial);
+            let is_searched = *is_current && has_lists && results.as_ref().is_some_and(|results| !results.partial);
             let (mut numbers, mut holders) = (Vec::new(), Vec::new());
             for (_, lookups, _) in &travellers {
                 numbers.extend(lookups.documents.iter().map(|document| document.number.as_str()));
                 holders.extend_from_slice(&lookups.holders);
             }
-            let issued = Box::pin(self.documents.issuer_records_with(&numbers, &holders)).await.ok();
-            let mut found = answered.map(|answered| answered.hits).unwrap_or_default().into_iter();
+            let issuer_records = Box::pin(self.documents.issuer_records_with(&numbers, &holders)).await.ok();
+            let mut found = results.map(|results| results.hits).unwrap_or_default().into_iter();
             let mut all = Vec::with_capacity(entries.len());
             for (entry, (traveller, Lookups { documents, holders, problems, .. }, count)) in
                 entries.iter().zip(travellers)
@@ -239,11 +239,11 @@ impl ManifestScreening {
                 screened.hits.retain(|hit| !hit.is_possible() || is_safety_warning(hit));
                 self.note_expiry(&mut screened.screening, entry, &traveller);
                 let has_hits_noted = self.note_hits(&mut screened).is_ok();
-                let has_documents_noted = issued.as_ref().is_some_and(|issued| {
+                let has_documents_noted = issuer_records.as_ref().is_some_and(|issuer_records| {
                     let (screening, papers) =
-                        (&mut screened.screening, self.documents.papers_of(visibility, &holders, issued));
+                        (&mut screened.screening, self.documents.papers_of(visibility, &holders, issuer_records));
                     let has_papers = self.note_papers(screening, round, &papers);
-                    let Ok(standings) = self.note_documents(screening, round, entry, &documents, issued) else {
+                    let Ok(standings) = self.note_documents(screening, round, entry, &documents, issuer_records) else {
                         return false;
                     };
                     self.note_entry(screening, round, arrival_of(entry, &traveller, &papers, &standings)) && has_papers
@@ -314,11 +314,11 @@ impl ManifestScreening {
         round: &Round<'_>,
         entry: &Passenger,
         documents: &'a [ShownDocument],
-        issued: &IssuerRecords,
+        issuer_records: &IssuerRecords,
     ) -> Result<Standings<'a>> {
         let (mut standings, mut outcome) = (Vec::new(), Ok(()));
         for shown in documents {
-            let standing_at = |at| self.documents.document_standing_among(&round.visibility, true, shown, at, issued);
+            let standing_at = |at| self.documents.document_standing_among(&round.visibility, true, shown, at, issuer_records);
             let mut standing = standing_at(round.admitted.at);
             // A visa need not be valid before the arrival.
             if standing.as_ref().is_ok_and(|it| it.state == VisaState::NotYetValid.code()) {

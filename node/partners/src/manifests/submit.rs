@@ -1,4 +1,4 @@
-//! Takes a carrier's messages and answers with boarding results.
+//! Receives a carrier's messages and answers with boarding results.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -78,9 +78,9 @@ fn answer_to(stated: &Traveller, id: RecordId, entry: &Passenger) -> v1::Boardin
 
 /// Makes a response fit a message, and says what it leaves out.
 pub(super) fn truncate_response(mut response: v1::SubmitManifestResponse) -> v1::SubmitManifestResponse {
-    let further = response.warnings.len().saturating_sub(WARNINGS_MAX);
+    let omitted = response.warnings.len().saturating_sub(WARNINGS_MAX);
     response.warnings.truncate(WARNINGS_MAX);
-    response.warnings.extend((further > 0).then(|| format!("and {further} further warnings")));
+    response.warnings.extend((omitted > 0).then(|| format!("and {omitted} further warnings")));
     if response.encoded_len() > BYTES_MAX {
         for it in response.receipts.iter_mut().flat_map(|receipt| &mut receipt.results) {
             let v1::BoardingResult { passenger, result, sequence, .. } = std::mem::take(it);
@@ -220,9 +220,9 @@ impl ManifestService {
         self.shards.fresh(admitted, flight).await?;
         let entries = self.manifests.flight_entries(admitted, flight).await?;
         let known: BTreeSet<u64> = entries.iter().flat_map(|entry| entry.body.traveller().selectors()).collect();
-        for (place, line) in message.travellers.iter().enumerate() {
+        for (index, line) in message.travellers.iter().enumerate() {
             if line.selector().is_none_or(|selector| !known.contains(&selector)) {
-                warnings.push(format!("traveller {}: matches nobody who was announced so far", place + 1));
+                warnings.push(format!("traveller {}: matches nobody who was announced so far", index + 1));
             }
         }
         Ok(known)

@@ -7,7 +7,7 @@ use model::base::time::UnixMillis;
 use model::records::case::Day;
 use model::screening::manifest::{Action, Document, Flight, Journey, Message, Part, Role, Sent, Transport, Traveller};
 
-fn written(value: Option<impl ToString>) -> String {
+fn to_text(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 
@@ -79,7 +79,7 @@ fn journey_of(manifest: &Manifest, sent: Day) -> Result<Journey, Invalid> {
         _ => return Err(Invalid::new("flight", "needs a number and a date of departure".into())),
     };
     let Leg { carrier, from: origin, to: destination, arrival, .. } = leg;
-    Ok(Journey { mode: Transport::Air, carrier, number, origin, destination, departure, arrival: written(arrival) })
+    Ok(Journey { mode: Transport::Air, carrier, number, origin, destination, departure, arrival: to_text(arrival) })
 }
 
 fn action_of(manifest: &Manifest) -> Action {
@@ -112,14 +112,14 @@ fn traveller_of(it: edifact::Traveller) -> Traveller {
             Some('V') => "visa",
             _ => "",
         };
-        Document { kind: kind.into(), number: it.number, country: it.issuer, expires: written(it.expiry) }
+        Document { kind: kind.into(), number: it.number, country: it.issuer, expires: to_text(it.expiry) }
     };
     let address = it.address.into_iter().flat_map(|it| [it.street, it.city, it.region, it.postcode, it.country]);
     Traveller {
         surname: it.surname,
         given_names: it.given,
         other_names: it.other_names.iter().map(|name| format!("{} {}", name.given, name.surname)).collect(),
-        birth_date: written(it.birth),
+        birth_date: to_text(it.birth),
         sex: it.sex,
         nationality: it.nationality,
         documents: it.documents.into_iter().map(document).collect(),
@@ -163,12 +163,12 @@ mod tests {
         // Without part numbers, only a message that lists as many travellers as it counts is the whole list.
         let unnumbered = |message: &str| message.replace("+01:F", "").replace("CNT+42:160", "CNT+42:3");
         for whole in [WHOLE, &unrevised, &unnumbered(WHOLE), &unnumbered(&unrevised)] {
-            let cut = &whole[..whole.rfind("NAD+").expect("a traveller")];
-            assert!(lacks_parts(&[cut]), "{cut}");
-            assert!(!lacks_parts(&[cut, whole]) && !lacks_parts(&[whole, cut]), "{cut}");
-            let later = cut.replace(":0700", ":0800");
-            assert!(lacks_parts(&[whole, &later]) && lacks_parts(&[&later, whole]), "{cut}");
-            assert!(!lacks_parts(&[whole, &later, &whole.replace(":0700", ":0900")]), "{cut}");
+            let truncated_input = &whole[..whole.rfind("NAD+").expect("a traveller")];
+            assert!(lacks_parts(&[truncated_input]), "{truncated_input}");
+            assert!(!lacks_parts(&[truncated_input, whole]) && !lacks_parts(&[whole, truncated_input]), "{truncated_input}");
+            let later = truncated_input.replace(":0700", ":0800");
+            assert!(lacks_parts(&[whole, &later]) && lacks_parts(&[&later, whole]), "{truncated_input}");
+            assert!(!lacks_parts(&[whole, &later, &whole.replace(":0700", ":0900")]), "{truncated_input}");
         }
         let revised = WHOLE.replace(":::002", ":::099");
         assert!(lacks_parts(&[WHOLE, &revised[..revised.rfind("NAD+").expect("a traveller")]]));

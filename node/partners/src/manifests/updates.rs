@@ -101,9 +101,9 @@ impl ManifestService {
         bounded("ids", request.ids.len(), PAGE_MAX)?;
         let reachable = self.vetting.reachable(admitted).await?;
         let (mut flights, mut outcome) = (BTreeMap::<RecordId, BTreeMap<RecordId, u32>>::new(), Ok(()));
-        for (place, id) in request.ids.iter().enumerate() {
+        for (index, id) in request.ids.iter().enumerate() {
             let Some((id, sequence)) = read_id(id) else {
-                return Err(Invalid::new(format!("ids[{place}]"), "is not the ID of an update".into()).into());
+                return Err(Invalid::new(format!("ids[{index}]"), "is not the ID of an update".into()).into());
             };
             if !reachable.has(id) {
                 outcome = reachable.whole();

@@ -91,18 +91,18 @@ impl ManifestScreening {
     /// Runs until the node stops. While no flight is watched, it only looks at one index of each group that it leads.
     pub(crate) async fn keep_watching_flights(self, node: Caller) {
         let work = async {
-            let (mut watch, mut current, mut is_failing) = (None, Instant::now(), false);
+            let (mut watch, mut last_current_at, mut is_failing) = (None, Instant::now(), false);
             loop {
                 self.groups.pause(PAUSE).await;
                 let begun = Instant::now();
                 let round = Box::pin(self.watch_round(&node, &mut watch)).await;
                 match &round {
-                    Ok(()) if watch.as_ref().is_none_or(Watch::is_current) => current = begun,
+                    Ok(()) if watch.as_ref().is_none_or(Watch::is_current) => last_current_at = begun,
                     Err(error) if !is_failing => tracing::warn!(%error, "cannot watch flights; retrying"),
                     _ => {}
                 }
                 is_failing = round.is_err();
-                self.metrics.manifests.lag.set(current.elapsed().as_secs() as i64);
+                self.metrics.manifests.lag.set(last_current_at.elapsed().as_secs() as i64);
             }
         };
         self.stopping.run_until_cancelled(work).await;
@@ -154,8 +154,8 @@ impl ManifestScreening {
         mut known: BTreeMap<RecordId, Watched>,
     ) -> Result<BTreeMap<RecordId, Watched>> {
         let (mut flights, mut outcome) = (BTreeMap::new(), Ok(()));
-        let own = Vec::from_iter(routing.shares().filter(|share| self.watches(share.group())));
-        for share in own {
+        let watched_shares = Vec::from_iter(routing.shares().filter(|share| self.watches(share.group())));
+        for share in watched_shares {
             let listed = self.watched_flights(share).await.unwrap_or_else(|error| {
                 outcome = Err(error);
                 Vec::new()

@@ -21,7 +21,7 @@ use super::{CLEAR, ClearedMatchService, Match, WITHDRAW, collection, person};
 const NEEDS_SECOND: &str = "The row has a birth date or number of the listed entry, so colleagues see the match as open until one clears it too.";
 
 /// Adds the match's key to the request's audit terms, so that all events about one match can be found together.
-fn naming(admitted: &Admitted, found: &Match) -> Admitted {
+fn with_match_key(admitted: &Admitted, found: &Match) -> Admitted {
     let mut admitted = admitted.clone();
     admitted.terms.extend(stated([("cleared_match", found.key.clone())]));
     admitted
@@ -38,7 +38,7 @@ impl ClearedMatchService {
         admitted: &Admitted,
         request: message::ClearMatchRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
+        let (id, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
         let by = person(admitted).ok_or(ApiError::NotAPerson)?.to_owned();
         text("note", &request.note, NOTE_CHARS_MAX, false)?;
         let found = self.read_match(admitted, request.row.unwrap_or_default())?;
@@ -54,17 +54,17 @@ impl ClearedMatchService {
             }
         }
 
-        let of = collection(admitted);
-        self.entries.catch_up(of, admitted.left()?).await?;
-        let entry = self.entries.get(of, &found.key).await?;
+        let decisions = collection(admitted);
+        self.entries.catch_up(decisions, admitted.left()?).await?;
+        let entry = self.entries.get(decisions, &found.key).await?;
         let earlier = entry.as_ref().map(|entry| entry.json::<Cleared>()).transpose()?;
         let generation = self.generation()?;
         let cleared = Cleared { listed, by, at: admitted.at, note: request.note, also_by: None, generation };
         let cleared = cleared.replacing(earlier);
         let (mut batch, expires) = (Batch::default(), Some(admitted.at.years_later(KEPT_YEARS)));
-        batch.put_json(of, &found.key, Expect::unchanged(entry.as_ref()), &cleared, expires)?;
-        let audited = naming(admitted, &found);
-        let changed = self.writer.write_entries_audited(&audited, CLEAR.kind, own, &request_bytes, batch).await?;
+        batch.put_json(decisions, &found.key, Expect::unchanged(entry.as_ref()), &cleared, expires)?;
+        let audited = with_match_key(admitted, &found);
+        let changed = self.writer.write_entries_audited(&audited, CLEAR.kind, id, &request_bytes, batch).await?;
         let mut warnings = Vec::new();
         if !cleared.applies(None, found.row.is_close_to(&lookout)) {
             warnings.push(message::Warning { field: "row".into(), text: NEEDS_SECOND.into() });
@@ -77,13 +77,13 @@ impl ClearedMatchService {
         admitted: &Admitted,
         request: message::WithdrawClearedMatchRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
+        let (id, request_bytes) = (request_id(&request.request_id)?, request.encode_to_vec());
         person(admitted).ok_or(ApiError::NotAPerson)?;
         let found = self.read_match(admitted, request.row.unwrap_or_default())?;
         self.reader.get_visible(admitted, found.lookout).await?;
-        let (mut batch, audited) = (Batch::default(), naming(admitted, &found));
+        let (mut batch, audited) = (Batch::default(), with_match_key(admitted, &found));
         batch.delete(collection(admitted), &found.key, Expect::Any);
-        let changed = self.writer.write_entries_audited(&audited, WITHDRAW.kind, own, &request_bytes, batch).await?;
+        let changed = self.writer.write_entries_audited(&audited, WITHDRAW.kind, id, &request_bytes, batch).await?;
         Ok(answer(changed, Vec::new()))
     }
 }

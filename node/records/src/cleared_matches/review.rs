@@ -72,17 +72,17 @@ impl ClearedMatchService {
 
     /// The agency's decisions on these matches by key, including every acknowledged withdrawal.
     async fn stored(&self, admitted: &Admitted, matches: &[Match]) -> Result<BTreeMap<String, Cleared>, ApiError> {
-        let (of, mut cleared) = (collection(admitted), BTreeMap::new());
+        let (decisions, mut cleared) = (collection(admitted), BTreeMap::new());
         let parked = admitted.park();
-        self.entries.catch_up(of, WAIT_MAX.min(admitted.left()? / 2)).await?;
+        self.entries.catch_up(decisions, WAIT_MAX.min(admitted.left()? / 2)).await?;
         drop(parked);
-        if self.entries.usage(of).await?.entries == 0 {
+        if self.entries.usage(decisions).await?.entries == 0 {
             return Ok(cleared);
         }
-        for some in matches.chunks(READS_AT_ONCE) {
+        for chunk in matches.chunks(READS_AT_ONCE) {
             let mut reads = Vec::new();
-            for found in some {
-                reads.push(self.entries.get(of, &found.key));
+            for found in chunk {
+                reads.push(self.entries.get(decisions, &found.key));
             }
             let entries = try_join_all(reads).await?;
             for entry in entries.into_iter().flatten() {

@@ -217,13 +217,13 @@ impl DocumentService {
     ) -> Result<Released<message::FindDocumentsResponse>, ApiError> {
         let number = written::number_in(&request.number);
         let token = self.records.keys().ring().token(&key_of(number)?);
-        let of = match request.country.trim() {
+        let issuer = match request.country.trim() {
             "" => None,
             text => Some(state_of("country", text)?),
         };
         let (mut found, mut bytes) = (Vec::new(), 0);
         self.store.catch_up(None, admitted.left()?).await?;
-        let shown = ShownDocument { number: number.to_string(), country: of.map(str::to_string), ..Default::default() };
+        let shown = ShownDocument { number: number.to_string(), country: issuer.map(str::to_string), ..Default::default() };
         let mut spellings = vec![(token, None)];
         for other in shown.other_spellings() {
             spellings.push((self.records.keys().ring().token(&key_of(&other.number)?), Some(other.number)));
@@ -241,7 +241,7 @@ impl DocumentService {
                             it.country == alien_number::ISSUER && alien_number::may_be_card(&it.kind, number)
                         })
                     };
-                    if of.is_none_or(|of| document.is_some_and(|it| it.country == of))
+                    if issuer.is_none_or(|issuer| document.is_some_and(|it| it.country == issuer))
                         && respelt.as_deref().is_none_or(is_card)
                     {
                         bytes += record.get().sealed.ciphertext.len();

@@ -27,8 +27,8 @@ use crate::sources::compare::papers_unavailable;
 const FEED: Call = Call::new("paper_feed", EventKind::DocumentFeed, Function::DocumentFeed);
 
 /// An audit term of a paper's document.
-fn term(paper: &Option<message::Paper>, of: fn(&Option<message::TravelDocument>) -> String) -> String {
-    paper.as_ref().map(|paper| of(&paper.document)).unwrap_or_default()
+fn term(paper: &Option<message::Paper>, extract: fn(&Option<message::TravelDocument>) -> String) -> String {
+    paper.as_ref().map(|paper| extract(&paper.document)).unwrap_or_default()
 }
 
 rpcs! { papers_server::Papers for DocumentService, |service, admitted, call, it| {

@@ -25,6 +25,7 @@ use crate::sources::compare::{Body, Compared, Listed, Tally, Unchanged, Weakened
 struct Share {
     drafts: Vec<Draft>,
     unchanged: Vec<Unchanged>,
+    /// Records that stay as they are. They only get the import's mark, so that the sweep does not remove them.
     kept: Vec<(Dataset, RecordId)>,
 }
 
@@ -58,7 +59,7 @@ impl ImportService {
             Body::Lookout(_) => None,
         }));
         self.writer.mark_papers(admitted, &papers).await?;
-        let drafts = self.seal_listed(admitted, running, changed).await?;
+        let drafts = self.encrypt_listed(admitted, running, changed).await?;
         if running.import_kind == ImportKind::Lookouts && !drafts.is_empty() {
             let _parked = admitted.park();
             self.replicas.pace_import().await;
@@ -85,7 +86,7 @@ impl ImportService {
         Ok(progress)
     }
 
-    async fn seal_listed(
+    async fn encrypt_listed(
         &self,
         admitted: &Admitted,
         running: &ActiveImport,
@@ -96,7 +97,7 @@ impl ImportService {
         }
         self.records.keys().ready_for(DATASET, admitted.left()?).await?;
         let (records, owner, list) = (self.records.clone(), admitted.caller.agency.clone(), running.source.clone());
-        let seal = move |Listed { id, reference, body }| {
+        let encrypt_entry = move |Listed { id, reference, body }| {
             let source = Some(Source { list: list.clone(), reference });
             match body {
                 Body::Lookout(lookout) => records.draft(id, &lookout, owner.clone(), LEVEL, Vec::new(), source),
@@ -107,8 +108,8 @@ impl ImportService {
                 }
             }
         };
-        let sealed = self.work.run(move || entries.into_iter().map(seal).collect::<Result<Vec<_>, _>>()).await;
-        sealed.unwrap_or_else(|| Err(ApiError::Internal("sealing a batch panicked".into())))
+        let encrypted = self.work.run(move || entries.into_iter().map(encrypt_entry).collect::<Result<Vec<_>, _>>()).await;
+        encrypted.unwrap_or_else(|| Err(ApiError::Internal("sealing a batch panicked".into())))
     }
 
     /// Proposes a share in commands of bounded size.
@@ -124,7 +125,7 @@ impl ImportService {
         while !(drafts.is_empty() && unchanged.is_empty() && kept.is_empty()) {
             let count = fitting(drafts.iter());
             let part: Vec<Draft> = drafts.drain(..count).collect();
-            let spare = (!unchanged.is_empty()).then(|| part.clone());
+            let drafts_to_resend = (!unchanged.is_empty()).then(|| part.clone());
             let command = ImportBatch {
                 source: running.source.clone(),
                 import: running.import,
@@ -138,7 +139,7 @@ impl ImportService {
             };
             let outcome =
                 self.writer.propose(group, admitted, self.gate.request_id(), Command::ImportBatch(command)).await?;
-            match (outcome, spare) {
+            match (outcome, drafts_to_resend) {
                 (Outcome::Imported(imported), _) => {
                     total.created += imported.created;
                     total.updated += imported.updated;
@@ -151,7 +152,7 @@ impl ImportService {
                 (Outcome::Refused(refusal), Some(part)) if refusal.code == RefusalCode::StaleVersion => {
                     let entries = unchanged.drain(..).map(|it| it.listed).collect();
                     drafts.extend(part);
-                    drafts.extend(self.seal_listed(admitted, running, entries).await?);
+                    drafts.extend(self.encrypt_listed(admitted, running, entries).await?);
                 }
                 (other, _) => return Err(unexpected(other)),
             }

@@ -1,4 +1,4 @@
-//! Loads: subject records and crossings of another system, in bulk, by the steps of an import (`imports.rs`).
+//! Loads: subject records and crossings of another system, in bulk, by the steps of an import (`mod.rs`).
 
 use std::collections::BTreeMap;
 
@@ -100,11 +100,11 @@ impl ImportService {
     /// A bulk load needs the same permissions as individual writes.
     async fn may_load(&self, admitted: &Admitted, entries: &[message::LoadEntry]) -> Result<(), ApiError> {
         self.writer.may_enter(admitted, AccessLevel::One)?;
-        for (is_there, function, dataset) in [
+        for (is_in_batch, function, dataset) in [
             (entries.iter().any(|entry| entry.subject.is_some()), Function::RecordCreate, DATASET),
             (entries.iter().any(|entry| entry.crossing.is_some()), Function::CrossingRecord, CROSSINGS),
         ] {
-            if is_there {
+            if is_in_batch {
                 let mut maker = admitted.clone();
                 self.gate.authorise(&mut maker, Need::Function(function)).await?;
                 self.writer.may_make(&maker, dataset, AccessLevel::One, &[])?;

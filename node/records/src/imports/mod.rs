@@ -407,8 +407,8 @@ fn counts(progress: &message::ImportProgress) -> Vec<Term> {
         ("removed", progress.removed),
         ("rejected", progress.rejected.len() as u64),
     ];
-    let some = counts.into_iter().filter(|(_, count)| *count > 0);
-    some.map(|(field, count)| Term { field: field.to_string(), value: count.to_string() }).collect()
+    let non_zero = counts.into_iter().filter(|(_, count)| *count > 0);
+    non_zero.map(|(field, count)| Term { field: field.to_string(), value: count.to_string() }).collect()
 }
 
 fn add(progress: &mut message::ImportProgress, imported: &Imported) {
@@ -425,9 +425,9 @@ async fn one_step(
     running: Option<ActiveImport>,
     step: Option<Step>,
 ) -> Result<Released<message::ImportProgress>, Status> {
-    let place = service.admission.turn(&admitted).await;
+    let permit = service.admission.turn(&admitted).await;
     let mut admitted = service.for_step(&admitted, step_terms(&step), running.as_ref());
-    admitted.hold(&place);
+    admitted.hold(&permit);
     let run = async |admitted: &Admitted, step| service.step(call, admitted, &running, step).await;
     let result = service.requests.run(call, admitted, step, run).await;
     result.map_err(Status::from)

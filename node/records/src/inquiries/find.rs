@@ -172,7 +172,7 @@ impl InquiryService {
             };
             Ok::<_, ApiError>(Similarity::of(&query, prepared.as_ref(), &person, &self.tables))
         };
-        let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
+        let (mut denied, mut visible_count, mut hidden_count) = (Vec::new(), 0, 0);
         let (mut ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
         let (routing, missing) = (self.groups.routing()?, &findings.missing);
         let is_reachable = |id: &RecordId| {
@@ -198,8 +198,8 @@ impl InquiryService {
                 continue;
             }
             let Ok(seen) = admitted.visibility.admit(Hidden::new(record.clone())) else {
-                hidden += 1;
-                if hidden > HIDDEN_SCORED_MAX {
+                hidden_count += 1;
+                if hidden_count > HIDDEN_SCORED_MAX {
                     continue;
                 }
                 denied.extend(denied_record(screening_query, Hidden::new(record), |record| {
@@ -207,8 +207,8 @@ impl InquiryService {
                 }));
                 continue;
             };
-            opened += 1;
-            if opened > LIST_LOOKED_AT_MAX {
+            visible_count += 1;
+            if visible_count > LIST_LOOKED_AT_MAX {
                 let reason = "matches too many records: add more of the name, a date of birth or a number";
                 return Err(Invalid::new("name", reason.into()).into());
             }

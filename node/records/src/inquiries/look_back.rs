@@ -53,7 +53,7 @@ const TIME_SLICE: Duration = Duration::from_millis(50);
 /// A lookout that was written, and by whom.
 pub struct Written(RecordId, Admitted);
 
-/// What a look-back has to tell the writer.
+/// The encounters that a look-back found, of which the lookout's writer is notified.
 struct Missed {
     reader: Admitted,
     version: u64,
@@ -257,11 +257,11 @@ impl InquiryService {
     async fn notify_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
         let Missed { reader, version, encounters: missed, is_shortened } = missed;
         let (id, mut reader) = (*id, reader.with_deadline(DEADLINE));
-        let met = missed.iter().filter_map(|(query, row)| {
+        let new_notices = missed.iter().filter_map(|(query, row)| {
             let (at, port) = row.time_and_port.clone()?;
             Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *query })
         });
-        let mut met: Vec<Met> = met.collect();
+        let mut new_notices: Vec<Met> = new_notices.collect();
         // Before the writer is notified, the crossings are charged, accounted for and audited as if the writer had
         // queried them.
         reader.request = self.gate.request_id();
@@ -269,7 +269,7 @@ impl InquiryService {
             && self.shards.routing()?.holder(id.slot())?.read(|state| state.level())?.has(Feature::IncompleteLookBacks)
         {
             let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);
-            met.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });
+            new_notices.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });
         }
         reader.terms = vec![
             Term { field: "lookout".into(), value: id.to_string() },
@@ -278,7 +278,7 @@ impl InquiryService {
         reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
         let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };
         drop(self.release_page(LOOK_BACK, &reader, findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None }).await?);
-        self.notices.send(&writer.caller.user, met);
+        self.notices.send(&writer.caller.user, new_notices);
         Ok(())
     }
 }

@@ -102,12 +102,12 @@ pub(crate) struct Similarity {
 impl Similarity {
     /// None below the query's threshold.
     fn of(query: &Query, prepared: &PreparedQuery, person: &Lookout, tables: &Tables) -> Option<Self> {
-        let held = PreparedRecord::new(person, tables);
-        let Scored { score, mut evidence, name, .. } = score(query, prepared, person, &held, tables);
+        let prepared_record = PreparedRecord::new(person, tables);
+        let Scored { score, mut evidence, name, .. } = score(query, prepared, person, &prepared_record, tables);
         if score < query.threshold || score == Score::default() {
             return None;
         }
-        WordTeller::new(query, prepared, tables).tell(person, &held, name.as_ref(), &mut evidence);
+        WordTeller::new(query, prepared, tables).tell(person, &prepared_record, name.as_ref(), &mut evidence);
         Some(Self { name: person.display_name().to_string(), score, sentence: sentence(&evidence) })
     }
 }
@@ -123,7 +123,7 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    /// The row of a passage, scored by its best-matching traveller.
+    /// The row of a passage (a crossing or a lane's query), scored by its best-matching traveller.
     fn of_passage(passage: &Passage, similarity: impl Fn(&Query) -> Option<Similarity>) -> Option<Self> {
         let similarity = passage.who.iter().filter_map(similarity).max_by_key(|similarity| similarity.score)?;
         let kind = if passage.crossing.is_some() { Kind::Record(RecordKind::Crossing) } else { Kind::Query };
@@ -152,7 +152,7 @@ impl Row {
 }
 
 /// Bytes of a row's sort key.
-const PLACE_BYTES: usize = 4 + 8 + 16;
+const SORT_KEY_BYTES: usize = 4 + 8 + 16;
 
 /// All that an inquiry found.
 #[derive(Default)]
@@ -235,7 +235,7 @@ rpcs! { inquiries_server::Inquiries for InquiryService, |service, admitted, call
 
 impl InquiryService {
     fn page_of(&self, size: u32, token: &str) -> Result<Page, ApiError> {
-        let after = self.records.place_of(token).filter(|place| place.len() == PLACE_BYTES);
+        let after = self.records.place_of(token).filter(|key| key.len() == SORT_KEY_BYTES);
         if after.is_none() && !token.is_empty() {
             return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
@@ -257,11 +257,11 @@ impl InquiryService {
         admitted: &Admitted,
         work: impl FnOnce(Self, Admitted) -> F,
     ) -> Result<T, ApiError> {
-        let place = tokio::time::timeout(admitted.left()?, self.permits.clone().acquire_owned()).await;
-        let place = place.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })?;
+        let permit = tokio::time::timeout(admitted.left()?, self.permits.clone().acquire_owned()).await;
+        let permit = permit.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })?;
         let work = work(self.clone(), admitted.clone());
         let with_permit = async move {
-            let _permit = place;
+            let _permit = permit;
             work.await
         };
         let done = self.work.drive(Box::pin(with_permit)).await;

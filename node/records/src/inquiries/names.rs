@@ -59,28 +59,28 @@ impl InquiryService {
 
     /// Each kind has a list of its own, so that many crossings do not crowd out a subject record.
     fn scopes(&self, admitted: &Admitted, kinds: &[Kind], from: UnixMillis) -> Vec<Scope> {
-        let of = |reader: &Admitted, all: &[RecordKind], from| {
+        let scope_for = |reader: &Admitted, all: &[RecordKind], from| {
             let wanted = all.iter().copied().filter(|kind| kinds.contains(&Kind::Record(*kind))).collect();
             scope(reader, wanted, from, CANDIDATES_MAX)
         };
-        let own = Some(admitted.caller.agency.clone());
-        let records = of(admitted, &[RecordKind::Subject, RecordKind::TravelDocument], UnixMillis(0));
+        let own_agency = Some(admitted.caller.agency.clone());
+        let records = scope_for(admitted, &[RecordKind::Subject, RecordKind::TravelDocument], UnixMillis(0));
         let cases = Vec::from_iter(RecordKind::CASES.into_iter().filter(|kind| *kind != RecordKind::Redress));
         let mut scopes = vec![
             Scope { hidden: true, limit: HIDDEN_SCORED_MAX, ..records.clone() },
             records,
-            of(admitted, &cases, from),
+            scope_for(admitted, &cases, from),
         ];
         if self.case_reader.can_use(admitted, Function::RedressCase) {
-            scopes.push(Scope { owner: own.clone(), ..of(admitted, &[RecordKind::Redress], from) });
+            scopes.push(Scope { owner: own_agency.clone(), ..scope_for(admitted, &[RecordKind::Redress], from) });
         }
         if let Some(reader) = self.gate.with_function(admitted, Function::QueryHistory) {
-            scopes.push(of(&reader, &[RecordKind::Crossing], from));
+            scopes.push(scope_for(&reader, &[RecordKind::Crossing], from));
         }
         if let Some(reader) = self.gate.with_function(admitted, Function::ManifestView) {
             scopes.push(Scope {
-                owner: own.filter(|_| is_carrier(&reader)),
-                ..of(&reader, &[RecordKind::Manifest], from)
+                owner: own_agency.filter(|_| is_carrier(&reader)),
+                ..scope_for(&reader, &[RecordKind::Manifest], from)
             });
         }
         scopes

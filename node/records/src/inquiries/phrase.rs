@@ -165,14 +165,14 @@ impl InquiryService {
     /// The text of an inspection or a redress case is only for those of its agency who work on such cases.
     fn text_scopes(&self, viewer: &Admitted, kinds: &[RecordKind], from: UnixMillis) -> Vec<Scope> {
         let can_use = |function| self.case_reader.can_use(viewer, function);
-        let (mut own, shared): (Vec<RecordKind>, Vec<RecordKind>) =
+        let (mut own_agency_only, shared): (Vec<RecordKind>, Vec<RecordKind>) =
             kinds.iter().partition(|kind| matches!(kind, RecordKind::Secondary | RecordKind::Redress));
-        own.retain(|kind| match kind {
+        own_agency_only.retain(|kind| match kind {
             RecordKind::Redress => can_use(Function::RedressCase),
             _ => can_use(Function::SecondaryInspect) || can_use(Function::CaseApprove),
         });
         let owner = Some(viewer.caller.agency.clone());
-        vec![scope(viewer, shared, from, CANDIDATES_MAX), Scope { owner, ..scope(viewer, own, from, CANDIDATES_MAX) }]
+        vec![scope(viewer, shared, from, CANDIDATES_MAX), Scope { owner, ..scope(viewer, own_agency_only, from, CANDIDATES_MAX) }]
     }
 
     /// A row that quotes the record's best address, or the first of several.

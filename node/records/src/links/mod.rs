@@ -34,7 +34,7 @@ use proto::v1 as message;
 
 /// The records and links that a traversal has decrypted.
 #[derive(Default)]
-struct Opened {
+struct Decrypted {
     records: BTreeMap<RecordId, Visible<StoredRecord>>,
     links: BTreeMap<RecordId, (Visible<StoredRecord>, Link)>,
 }
@@ -155,13 +155,13 @@ impl LinkService {
         self.shards.current(admitted).await?;
         let start = linkable(admitted, self.store.any(id, 0).await?)?;
         self.reader.readable(admitted, &start)?;
-        let mut opened = Opened { records: BTreeMap::from([(id, start)]), ..Opened::default() };
+        let mut decrypted = Decrypted { records: BTreeMap::from([(id, start)]), ..Decrypted::default() };
         let mut walker = Walker::new(id, depth, limit);
         while let Some((record, after)) = walker.wanted() {
-            walker.take(self.next_link(admitted, record, after, &mut opened).await?);
+            walker.take(self.next_link(admitted, record, after, &mut decrypted).await?);
         }
         let graph = walker.graph;
-        let Opened { records, links } = &opened;
+        let Decrypted { records, links } = &decrypted;
         let (mut nodes, mut results) = (Vec::new(), Vec::new());
         for (id, distance) in &graph.records {
             let Some(record) = records.get(id).map(Visible::get) else { continue };
@@ -189,12 +189,12 @@ impl LinkService {
         admitted: &Admitted,
         record: RecordId,
         mut after: Option<RecordId>,
-        opened: &mut Opened,
+        decrypted: &mut Decrypted,
     ) -> Result<Option<Step>, ApiError> {
         while let Some(link) = self.store.next_link(record, after).await? {
             admitted.left()?;
             after = Some(link);
-            if let Some(to) = self.open_link(admitted, record, link, opened).await? {
+            if let Some(to) = self.decrypt_link(admitted, record, link, decrypted).await? {
                 return Ok(Some(Step { link, to }));
             }
         }
@@ -202,14 +202,14 @@ impl LinkService {
     }
 
     /// Decrypts a link and returns the record at its other end. None if either is hidden.
-    async fn open_link(
+    async fn decrypt_link(
         &self,
         admitted: &Admitted,
         record: RecordId,
         link: RecordId,
-        opened: &mut Opened,
+        decrypted: &mut Decrypted,
     ) -> Result<Option<RecordId>, ApiError> {
-        if let Some((_, known)) = opened.links.get(&link) {
+        if let Some((_, known)) = decrypted.links.get(&link) {
             return Ok(known.other(record));
         }
         let in_force = |stored: &StoredRecord| stored.header.state == RecordState::Active;
@@ -219,11 +219,11 @@ impl LinkService {
         // Do not follow a separation (a link that says that two records are about different people): it would connect
         // one person with the other's associates.
         let Some(to) = content.other(record).filter(|_| content.separation().is_none()) else { return Ok(None) };
-        if let Entry::Vacant(place) = opened.records.entry(to) {
+        if let Entry::Vacant(vacant) = decrypted.records.entry(to) {
             let Ok(other) = linkable(admitted, self.store.any(to, 0).await?) else { return Ok(None) };
-            place.insert(other);
+            vacant.insert(other);
         }
-        opened.links.insert(link, (stored, content));
+        decrypted.links.insert(link, (stored, content));
         Ok(Some(to))
     }
 }

@@ -157,7 +157,7 @@ impl LookoutService {
         admitted: &Admitted,
         request: message::DecideLookoutEditRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let (own, id) = (request_id(&request.request_id)?, record_id(&request.id)?);
+        let (operation_id, id) = (request_id(&request.request_id)?, record_id(&request.id)?);
         let decision = EditDecision::from_code(&request.decision)
             .ok_or_else(|| codes("decision", EditDecision::ALL.iter().map(|it| it.code())))?;
         let expected_version = request.expected_version;
@@ -191,9 +191,9 @@ impl LookoutService {
             self.records.keys().ready_for(DATASET, admitted.left()?).await?;
             draft = Some(self.records.redraft(&seen.header, &self.records.open_proposal(&edit)?.lookout)?);
         }
-        let event = self.writer.change_event(admitted, EventKind::Advance, own)?;
+        let event = self.writer.change_event(admitted, EventKind::Advance, operation_id)?;
         let command =
             Command::Later(Later::DecideEdit(Box::new(DecideEdit { id, expected_version, decision, draft, event })));
-        change_answer(self.writer.propose_about(id, admitted, own, command).await?, Vec::new())
+        change_answer(self.writer.propose_about(id, admitted, operation_id, command).await?, Vec::new())
     }
 }

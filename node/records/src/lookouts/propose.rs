@@ -1,4 +1,5 @@
-//! Chooses the command for an update or a take-off: the plain one, or one that waits for a second person.
+//! Chooses the command for an update or for taking a lookout off primary: the plain one, or one that waits for a
+//! second person.
 
 use model::access::function::Function;
 use model::access::principal::Category;
@@ -48,7 +49,7 @@ fn warning(field: &str, text: String) -> message::Warning {
     message::Warning { field: field.into(), text }
 }
 
-fn waits(outcome: &Outcome) -> bool {
+fn awaits_approval(outcome: &Outcome) -> bool {
     matches!(outcome, Outcome::Changed(changed) if changed.change == Some(ChangeKind::Submitted))
 }
 
@@ -72,7 +73,7 @@ impl LookoutService {
 
     /// Whether a provisional lookout was approved earlier, and became provisional again through an edit.
     async fn was_approved(&self, header: &RecordHeader) -> Result<bool, ApiError> {
-        if header.life.primary.as_ref().is_none_or(|place| place.since == header.created.at) {
+        if header.life.primary.as_ref().is_none_or(|primary| primary.since == header.created.at) {
             return Ok(false);
         }
         let page = self.store.history(DATASET, header.id, header.version, PAGE_MAX).await?;
@@ -133,7 +134,7 @@ impl LookoutService {
         before: Option<&Lookout>,
         lookout: &Lookout,
     ) -> Option<message::Warning> {
-        let before = before.filter(|_| waits(outcome))?;
+        let before = before.filter(|_| awaits_approval(outcome))?;
         let parts = split(before, lookout);
         let additions = if parts.at_once == *before { "" } else { " Its additions are in force now." };
         let text = format!(
@@ -194,7 +195,7 @@ impl LookoutService {
         outcome: &Outcome,
     ) -> Option<message::Warning> {
         let text = match step {
-            Step::TakeOff if waits(outcome) => {
+            Step::TakeOff if awaits_approval(outcome) => {
                 "the lookout is still on primary: the request is kept as a pending edit until a second person approves \
                  it. In an emergency, a supervisor who gives a reason can take it off at once."
             }

@@ -169,9 +169,9 @@ impl NoticeService {
             let answers = routing.query_all(&Mailboxes { owners: owners.to_vec() }).await?;
             let boxes = routing.shares().zip(answers).flat_map(|(share, all)| std::iter::repeat(share.id()).zip(all));
             for (group, Mailbox { owner, notices, dropped, .. }) in boxes {
-                let own = owner == *me;
-                lost += if own { dropped } else { 0 };
-                let shown = notices.into_iter().filter(|notice| !own || read || !notice.read);
+                let is_own = owner == *me;
+                lost += if is_own { dropped } else { 0 };
+                let shown = notices.into_iter().filter(|notice| !is_own || read || !notice.read);
                 found.extend(shown.map(|notice| Found { group, owner: owner.clone(), notice }));
             }
         }
@@ -202,7 +202,7 @@ impl NoticeService {
                 of_subscriptions.push(notice);
                 continue;
             }
-            let (group, number) = place_of(id).ok_or_else(|| {
+            let (group, number) = parse_notice_id(id).ok_or_else(|| {
                 Invalid::new(format!("ids[{at}]"), "is not a notice ID, such as records-0/7".to_string())
             })?;
             of_group.entry(group).or_default().push(number);
@@ -228,7 +228,7 @@ impl NoticeService {
 }
 
 /// The group and number in a notice's id.
-fn place_of(id: &str) -> Option<(GroupId, u64)> {
+fn parse_notice_id(id: &str) -> Option<(GroupId, u64)> {
     let (group, number) = id.split_once('/')?;
     let group = group.parse::<GroupId>().ok().filter(|group| group.is_records())?;
     Some((group, number.parse().ok()?))

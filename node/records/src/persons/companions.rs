@@ -93,8 +93,8 @@ impl<'a> Pool<'a> {
         let Travel { encounters, plates, bookings } = self.travel(grouping, start)?;
         let mut journeys = Journeys::default();
         let is_in_vehicle = |seen: &Seen| {
-            let held = seen.crossing().and_then(|it| it.plate.as_deref());
-            held.is_some_and(|held| plates.iter().any(|own| is_same_plate(own, held)))
+            let crossing_plate = seen.crossing().and_then(|it| it.plate.as_deref());
+            crossing_plate.is_some_and(|crossing_plate| plates.iter().any(|own| is_same_plate(own, crossing_plate)))
         };
         if !plates.is_empty() {
             let ways = Vec::from_iter(plates.iter().flat_map(|plate| Way::plate(plate)));
@@ -125,24 +125,24 @@ impl<'a> Pool<'a> {
 
     /// The other people of some journeys. Those who only used the same vehicle come last.
     fn companions(&self, grouping: &Grouping, start: usize, journeys: &Journeys) -> Result<Vec<Companion>> {
-        let mut met = Companion::new();
+        let mut mentions_together = Companion::new();
         for (&id, &connection) in &journeys.records {
-            met.extend(grouping.of_record(id).iter().map(|at| (*at, connection)));
+            mentions_together.extend(grouping.of_record(id).iter().map(|at| (*at, connection)));
         }
         // A crossing from an encounter beyond `ENCOUNTERS_MAX` may be found by its vehicle. It still counts as travel
         // in one party if the person was in that encounter.
-        let mut own = BTreeSet::<RequestId>::new();
+        let mut own_encounters = BTreeSet::<RequestId>::new();
         for at in grouping.members(start) {
-            own.extend(self.get(grouping.mentions[*at].record)?.crossing().map(|it| it.encounter));
+            own_encounters.extend(self.get(grouping.mentions[*at].record)?.crossing().map(|it| it.encounter));
         }
-        met.retain(|(at, _)| grouping.group_id(*at) != grouping.group_id(start));
-        met.sort_by_key(|(at, _)| (Reverse(grouping.mentions[*at].created), *at));
+        mentions_together.retain(|(at, _)| grouping.group_id(*at) != grouping.group_id(start));
+        mentions_together.sort_by_key(|(at, _)| (Reverse(grouping.mentions[*at].created), *at));
         let (mut companions, mut counted) = (BTreeMap::<usize, Companion>::new(), BTreeSet::new());
-        for (at, connection) in met {
+        for (at, connection) in mentions_together {
             // A referred traveller has two crossings in one encounter, and a booking can be listed beside its entry.
             let (journey, connection) = match &self.get(grouping.mentions[at].record)?.body {
                 Body::Crossing(it) => {
-                    (it.encounter.0, if own.contains(&it.encounter) { Connection::Party } else { connection })
+                    (it.encounter.0, if own_encounters.contains(&it.encounter) { Connection::Party } else { connection })
                 }
                 Body::Entry(it) => (it.body.flight.0, connection),
                 _ => continue,
@@ -152,9 +152,9 @@ impl<'a> Pool<'a> {
             }
         }
         let mut companions = Vec::from_iter(companions.into_values());
-        companions.sort_by_key(|met| {
-            let newest = met.first().map(|(at, _)| (Reverse(grouping.mentions[*at].created), *at));
-            (met.iter().all(|(_, connection)| *connection == Connection::Vehicle), newest)
+        companions.sort_by_key(|mentions_together| {
+            let newest = mentions_together.first().map(|(at, _)| (Reverse(grouping.mentions[*at].created), *at));
+            (mentions_together.iter().all(|(_, connection)| *connection == Connection::Vehicle), newest)
         });
         Ok(companions)
     }
@@ -162,7 +162,7 @@ impl<'a> Pool<'a> {
     /// One mention of each companion that will be listed.
     pub fn listed_companions(&self, grouping: &Grouping, start: usize, journeys: &Journeys) -> Result<Vec<usize>> {
         let companions = self.companions(grouping, start, journeys)?;
-        Ok(companions.iter().take(COMPANIONS_MAX).filter_map(|met| met.first()).map(|(at, _)| *at).collect())
+        Ok(companions.iter().take(COMPANIONS_MAX).filter_map(|mentions_together| mentions_together.first()).map(|(at, _)| *at).collect())
     }
 
     /// The companions as the answer lists them, and whether there are more.
@@ -174,16 +174,16 @@ impl<'a> Pool<'a> {
     ) -> Result<(Vec<message::PersonCompanion>, bool)> {
         let companions = self.companions(grouping, start, journeys)?;
         let listed = companions.iter().take(COMPANIONS_MAX);
-        let messages = Vec::from_iter(listed.map(|met| self.companion_message(grouping, met)));
+        let messages = Vec::from_iter(listed.map(|mentions_together| self.companion_message(grouping, mentions_together)));
         Ok((try_join_all(messages).await?, journeys.is_truncated || companions.len() > COMPANIONS_MAX))
     }
 
     async fn companion_message(
         &self,
         grouping: &Grouping,
-        met: &[(usize, Connection)],
+        mentions_together: &[(usize, Connection)],
     ) -> Result<message::PersonCompanion> {
-        let (listed, more) = met.split_at(met.len().min(JOURNEYS_MAX));
+        let (listed, more) = mentions_together.split_at(mentions_together.len().min(JOURNEYS_MAX));
         let mut journeys = Vec::new();
         for &(at, connection) in listed {
             journeys.push(journey_message(self.get(grouping.mentions[at].record)?, connection));

@@ -90,7 +90,7 @@ impl PersonService {
         admitted: &Admitted,
         request: message::CorrectGroupingRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, link) = (request_id(&request.request_id)?, link_of(&request)?);
+        let (operation_id, link) = (request_id(&request.request_id)?, link_of(&request)?);
         let readers = Readers::new(&self.gate, admitted);
         for (field, id) in [("record", link.from), ("other", link.to)] {
             let seen = self.requested(&readers, id).await?;
@@ -111,10 +111,10 @@ impl PersonService {
             let reason = "an earlier correction says the opposite about these records; undo it first";
             return Err(Invalid::new("verdict", reason.into()).into());
         }
-        let answer = self.links.write_link(admitted, own, SubjectKind::Person, &link).await?;
+        let answer = self.links.write_link(admitted, operation_id, SubjectKind::Person, &link).await?;
         // The correction is stored either way. Waiting only lets the caller's next read show it.
         let wait = DELIVERY_WAIT.min(admitted.left().unwrap_or_default() / 2);
-        let _ = tokio::time::timeout(wait, self.delivered(RecordId::of_request(own), link.ends())).await;
+        let _ = tokio::time::timeout(wait, self.delivered(RecordId::of_request(operation_id), link.ends())).await;
         Ok(answer)
     }
 

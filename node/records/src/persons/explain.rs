@@ -73,22 +73,22 @@ impl Grouping {
 
     /// The codes of the reasons that hold a mention's group together, strongest first.
     pub fn reasons(&self, at: usize) -> Vec<&'static str> {
-        let own = self.ties.iter().filter(|tie| self.group_id(tie.0) == self.group_id(at));
-        let mut codes = Vec::from_iter(BTreeSet::from_iter(own.map(|tie| &tie.2)).into_iter().map(Reason::code));
+        let own_ties = self.ties.iter().filter(|tie| self.group_id(tie.0) == self.group_id(at));
+        let mut codes = Vec::from_iter(BTreeSet::from_iter(own_ties.map(|tie| &tie.2)).into_iter().map(Reason::code));
         codes.dedup();
         codes
     }
 
     /// One mention of each other group that shares an identifier or a statement with the group of this one.
     pub fn kept_apart(&self, start: usize) -> Vec<Apart> {
-        let (own, mut found) = (self.group_id(start), BTreeMap::<usize, Apart>::new());
+        let (own_group, mut found) = (self.group_id(start), BTreeMap::<usize, Apart>::new());
         let mut note = |mention: usize, obstacle: Obstacle, document: Option<String>| {
             let apart = found.entry(self.group_id(mention)).or_insert(Apart { mention, obstacle, document: None });
             apart.obstacle = apart.obstacle.min(obstacle);
             apart.document = apart.document.take().or(document);
         };
         for &(one, other, claim) in &self.claims {
-            let mention = match (self.group_id(one) == own, self.group_id(other) == own) {
+            let mention = match (self.group_id(one) == own_group, self.group_id(other) == own_group) {
                 (true, false) => other,
                 (false, true) => one,
                 _ => continue,
@@ -104,7 +104,7 @@ impl Grouping {
         }
         for (key, holders) in self.holders() {
             let (members, others): (Vec<usize>, Vec<usize>) =
-                holders.into_iter().partition(|at| self.group_id(*at) == own);
+                holders.into_iter().partition(|at| self.group_id(*at) == own_group);
             if members.is_empty() {
                 continue;
             }
@@ -119,8 +119,8 @@ impl Grouping {
                         (Obstacle::Name, Some(number.clone()))
                     }
                 };
-                let is_born_otherwise = !self.group(start).may_share_birth_date(self.group(other));
-                note(other, if is_born_otherwise { Obstacle::BirthDate } else { obstacle }, document);
+                let has_other_birth_date = !self.group(start).may_share_birth_date(self.group(other));
+                note(other, if has_other_birth_date { Obstacle::BirthDate } else { obstacle }, document);
             }
         }
         let mut all = Vec::from_iter(found.into_values());

@@ -71,20 +71,20 @@ impl Pool<'_> {
         }
     }
 
-    /// Adds the lookouts, subject records and documents of the groups of the mentions in `of`, so that warnings about
+    /// Adds the lookouts, subject records and documents of the groups that contain `mentions`, so that warnings about
     /// those people can be shown. Then groups all records again.
-    pub async fn complete(&mut self, grouping: Grouping, of: &[usize]) -> Result<Grouping> {
-        let (keys, before) = (self.new_keys(&grouping, of), self.records.len());
+    pub async fn complete(&mut self, grouping: Grouping, mentions: &[usize]) -> Result<Grouping> {
+        let (keys, before) = (self.new_keys(&grouping, mentions), self.records.len());
         self.add_descriptive_records(&keys).await?;
         self.add_verdicts(&keys).await?;
         if self.records.len() == before { Ok(grouping) } else { self.group().await }
     }
 
-    /// The identifiers not yet looked up, of the groups that contain the mentions in `of`. A mention is one person in
+    /// The identifiers not yet looked up, of the groups that contain `mentions`. A mention is one person in
     /// one record.
-    fn new_keys(&mut self, grouping: &Grouping, of: &[usize]) -> Keys {
+    fn new_keys(&mut self, grouping: &Grouping, mentions: &[usize]) -> Keys {
         let mut keys = Keys::new();
-        for &member in of.iter().flat_map(|at| grouping.members(*at)) {
+        for &member in mentions.iter().flat_map(|at| grouping.members(*at)) {
             for (key, written) in grouping.mentions[member].identity.keys() {
                 if self.searched.contains(&key) {
                     continue;
@@ -215,11 +215,11 @@ impl Pool<'_> {
         }
         self.gaps.extend((keys.len() > KEYS_MAX).then_some(TOO_MANY));
         keys.truncate(KEYS_MAX);
-        let (mut walk, mut wanted, mut opened) =
+        let (mut walk, mut wanted, mut case_count) =
             (service.case_reader.walk_cases(&reader, &keys, (None, None)), Vec::new(), 0);
         while let Some(seen) = walk.next().await? {
-            opened += 1;
-            if opened > PASSAGES_MAX {
+            case_count += 1;
+            if case_count > PASSAGES_MAX {
                 self.gaps.insert(OLDER_MATCHES);
                 break;
             }

@@ -235,13 +235,13 @@ impl Grouping {
         if a == b || self.apart.iter().any(separates) {
             return;
         }
-        let (kept, emptied) =
+        let (surviving, emptied) =
             if self.groups[a].members.len() >= self.groups[b].members.len() { (a, b) } else { (b, a) };
         let Group { members, days, years, nationalities } = std::mem::take(&mut self.groups[emptied]);
         for &member in &members {
-            self.group_of[member] = kept;
+            self.group_of[member] = surviving;
         }
-        let group = &mut self.groups[kept];
+        let group = &mut self.groups[surviving];
         group.members.extend(members);
         group.days.extend(days);
         group.years.extend(years);

@@ -57,9 +57,9 @@ impl Pool<'_> {
     /// A person as some mentions of one group describe them, with the warnings of the whole group.
     pub async fn person_message(&self, grouping: &Grouping, listed: Vec<usize>) -> Result<message::GroupedPerson> {
         let first = *listed.first().ok_or_else(|| ApiError::Internal("a person has no record".into()))?;
-        let (mut drawn, mut warned) = (BTreeSet::from_iter(listed), BTreeMap::new());
+        let (mut source_mentions, mut first_with_warning) = (BTreeSet::from_iter(listed), BTreeMap::new());
         let members = grouping.members(first);
-        drawn.extend(
+        source_mentions.extend(
             members
                 .iter()
                 .copied()
@@ -68,14 +68,14 @@ impl Pool<'_> {
         );
         for &at in members {
             for warning in &self.get(grouping.mentions[at].record)?.warnings {
-                drawn.insert(*warned.entry(*warning).or_insert(at));
+                source_mentions.insert(*first_with_warning.entry(*warning).or_insert(at));
             }
         }
-        let drawn = Vec::from_iter(drawn.into_iter().map(|at| &grouping.mentions[at]));
-        let photograph = self.photograph(&drawn).await?;
+        let source_mentions = Vec::from_iter(source_mentions.into_iter().map(|at| &grouping.mentions[at]));
+        let photograph = self.photograph(&source_mentions).await?;
         let Identity { names, birth_dates, nationalities, documents } =
-            combined(&Vec::from_iter(drawn.iter().map(|it| &it.identity)));
-        let warnings = warned.into_iter().map(|(warning, at)| message::PersonWarning {
+            combined(&Vec::from_iter(source_mentions.iter().map(|it| &it.identity)));
+        let warnings = first_with_warning.into_iter().map(|(warning, at)| message::PersonWarning {
             code: warning.code().into(),
             record: grouping.mentions[at].record.to_string(),
             kind: grouping.mentions[at].kind.to_string(),
@@ -90,7 +90,7 @@ impl Pool<'_> {
             warnings: warnings.collect(),
             photograph,
             reasons: grouping.reasons(first).into_iter().map(String::from).collect(),
-            records: BTreeSet::from_iter(drawn.iter().map(|it| it.record.to_string())).into_iter().collect(),
+            records: BTreeSet::from_iter(source_mentions.iter().map(|it| it.record.to_string())).into_iter().collect(),
         })
     }
 

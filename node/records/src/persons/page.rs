@@ -88,7 +88,7 @@ impl Pool<'_> {
             body.apart.push(message::PersonApart { person, record, reason, document });
         }
         body.corrections = self.correction_messages(&grouping, start)?;
-        body.unchecked = self.closed().into_iter().chain(self.gaps.iter().copied()).map(String::from).collect();
+        body.unchecked = self.inaccessible_parts().into_iter().chain(self.gaps.iter().copied()).map(String::from).collect();
         Ok(body)
     }
 
@@ -162,7 +162,7 @@ impl Pool<'_> {
     }
 
     /// What the caller's account cannot search. It does not depend on whether there are such records.
-    fn closed(&self) -> Vec<&'static str> {
+    fn inaccessible_parts(&self) -> Vec<&'static str> {
         let readers = &self.readers;
         let parts = [
             (

@@ -84,19 +84,19 @@ impl<'a> Pool<'a> {
     }
 
     /// The current records among these that the caller may see.
-    async fn open_all(&self, mut records: Vec<StoredRecord>) -> Result<OpenRecords> {
-        let mut opened = BTreeMap::new();
+    async fn decrypt_all(&self, mut records: Vec<StoredRecord>) -> Result<OpenRecords> {
+        let mut decrypted = BTreeMap::new();
         while !records.is_empty() {
             self.pause().await?;
-            let some = records.split_off(records.len().saturating_sub(AT_ONCE));
-            let opening = Vec::from_iter(some.into_iter().map(|it| self.service.open(&self.readers, it)));
+            let chunk = records.split_off(records.len().saturating_sub(AT_ONCE));
+            let opening = Vec::from_iter(chunk.into_iter().map(|it| self.service.open(&self.readers, it)));
             for seen in try_join_all(opening).await?.into_iter().flatten() {
                 if seen.is_current() {
-                    opened.insert(seen.header().id, seen);
+                    decrypted.insert(seen.header().id, seen);
                 }
             }
         }
-        Ok(opened)
+        Ok(decrypted)
     }
 
     /// Adds those of these records that pass a test, up to a limit. Returns whether more would have passed.
@@ -107,16 +107,16 @@ impl<'a> Pool<'a> {
         is_wanted: &(dyn Fn(&Seen) -> bool + Sync),
     ) -> Result<bool> {
         wanted.retain(|(_, id, _)| !self.records.contains_key(id));
-        for some in wanted.chunks(BATCH) {
-            let stored = Vec::from_iter(self.service.store.get_many(some).await?.into_iter().flatten());
-            let mut opened = self.open_all(stored).await?;
-            opened.retain(|_, seen| is_wanted(seen));
-            if opened.len() > limit {
-                self.records.extend(opened.into_iter().take(limit));
+        for chunk in wanted.chunks(BATCH) {
+            let stored = Vec::from_iter(self.service.store.get_many(chunk).await?.into_iter().flatten());
+            let mut decrypted = self.decrypt_all(stored).await?;
+            decrypted.retain(|_, seen| is_wanted(seen));
+            if decrypted.len() > limit {
+                self.records.extend(decrypted.into_iter().take(limit));
                 return Ok(true);
             }
-            limit -= opened.len();
-            self.records.extend(opened);
+            limit -= decrypted.len();
+            self.records.extend(decrypted);
         }
         Ok(false)
     }
@@ -139,16 +139,16 @@ impl<'a> Pool<'a> {
                     unread.extend(record);
                 }
             }
-            let (is_last, mut opened) = (ids.len() < AT_ONCE, self.open_all(unread).await?);
+            let (is_last, mut decrypted) = (ids.len() < AT_ONCE, self.decrypt_all(unread).await?);
             for id in ids {
-                if !self.records.get(&id).or(opened.get(&id)).is_some_and(is_wanted) {
+                if !self.records.get(&id).or(decrypted.get(&id)).is_some_and(is_wanted) {
                     continue;
                 }
                 if added.len() == limit {
                     return Ok((added, true));
                 }
                 added.push(id);
-                self.records.extend(opened.remove_entry(&id));
+                self.records.extend(decrypted.remove_entry(&id));
             }
             if is_last {
                 return Ok((added, false));
@@ -177,10 +177,10 @@ impl<'a> Pool<'a> {
             }
             named.extend(corrections.iter().flat_map(|it| [it.statement.from, it.statement.to]));
             named.retain(|id| !self.records.contains_key(id));
-            let opened = self.open_named(Vec::from_iter(named)).await?;
+            let decrypted = self.decrypt_by_id(Vec::from_iter(named)).await?;
             if step < STEPS_MAX && self.records.len() < RECORDS_MAX {
-                self.records.extend(opened);
-            } else if !opened.is_empty() {
+                self.records.extend(decrypted);
+            } else if !decrypted.is_empty() {
                 self.gaps.insert(TOO_MANY);
             }
             corrections
@@ -190,15 +190,15 @@ impl<'a> Pool<'a> {
         Ok(())
     }
 
-    /// Opens records whose datasets are not known.
-    async fn open_named(&self, ids: Vec<RecordId>) -> Result<OpenRecords> {
+    /// Reads and decrypts records whose datasets are not known.
+    async fn decrypt_by_id(&self, ids: Vec<RecordId>) -> Result<OpenRecords> {
         let mut stored = Vec::new();
-        for some in ids.chunks(AT_ONCE) {
-            let reads = Vec::from_iter(some.iter().map(|id| self.service.store.any(*id, 0)));
+        for chunk in ids.chunks(AT_ONCE) {
+            let reads = Vec::from_iter(chunk.iter().map(|id| self.service.store.any(*id, 0)));
             let found = try_join_all(reads).await?;
             stored.extend(found.into_iter().flatten());
         }
-        self.open_all(stored).await
+        self.decrypt_all(stored).await
     }
 
     /// A false match for each record that an override of one of the lookouts clears.

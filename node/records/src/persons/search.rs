@@ -50,8 +50,8 @@ type Entry = Vec<(Row, Option<usize>)>;
 fn mention_of(grouping: &Grouping, row: &Row, birth_date: &str) -> Option<usize> {
     grouping.of_record(row.id).iter().copied().min_by_key(|at| {
         let identity = &grouping.mentions[*at].identity;
-        let is_born = identity.birth_dates.iter().any(|date| date.to_string() == birth_date);
-        (!identity.names.contains(&row.similarity.name), !is_born)
+        let has_birth_date = identity.birth_dates.iter().any(|date| date.to_string() == birth_date);
+        (!identity.names.contains(&row.similarity.name), !has_birth_date)
     })
 }
 
@@ -70,7 +70,7 @@ fn entries(mut rows: Vec<Row>, grouping: &Grouping, birth_date: &str) -> Vec<Ent
     entries
 }
 
-fn place_of(entry: &[(Row, Option<usize>)]) -> Vec<u8> {
+fn sort_key_of(entry: &[(Row, Option<usize>)]) -> Vec<u8> {
     entry.first().map(|(row, _)| row.place()).unwrap_or_default()
 }
 
@@ -124,11 +124,11 @@ impl Pool<'_> {
 impl PersonService {
     /// The position that a page token continues after.
     fn after(&self, token: &str) -> Result<Option<Vec<u8>>> {
-        let place = self.records.place_of(token).and_then(|it| it.strip_prefix(TOKEN_TAG).map(<[u8]>::to_vec));
-        if place.is_none() && !token.is_empty() {
+        let position = self.records.place_of(token).and_then(|it| it.strip_prefix(TOKEN_TAG).map(<[u8]>::to_vec));
+        if position.is_none() && !token.is_empty() {
             return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
-        Ok(place)
+        Ok(position)
     }
 
     pub(super) async fn search_persons(
@@ -155,11 +155,11 @@ impl PersonService {
         let grouping = grouping.unwrap_or_default();
 
         let mut page = entries(rows, &grouping, &birth_date);
-        page.retain(|entry| after.as_ref().is_none_or(|after| place_of(entry) < *after));
+        page.retain(|entry| after.as_ref().is_none_or(|after| sort_key_of(entry) < *after));
         let has_more = page.len() > size;
         page.truncate(size);
-        let next = page.last().filter(|_| has_more).map(|last| [TOKEN_TAG, &place_of(last)[..]].concat());
-        let next_page_token = next.map(|place| self.records.place_token(&place)).transpose()?.unwrap_or_default();
+        let next = page.last().filter(|_| has_more).map(|last| [TOKEN_TAG, &sort_key_of(last)[..]].concat());
+        let next_page_token = next.map(|position| self.records.place_token(&position)).transpose()?.unwrap_or_default();
 
         // A search by plate or number finds a traveller's crossings, and must still show the lookout's warning.
         let on_page = Vec::from_iter(page.iter().filter_map(|entry| entry.first()?.1));
@@ -182,11 +182,11 @@ impl PersonService {
         }
         let more_queries = queries.len().saturating_sub(QUERIES_MAX) as u32;
         queries.truncate(QUERIES_MAX);
-        let mut drawn = Vec::from_iter(persons.iter().flat_map(|it| sources(it.person.as_ref())));
-        drawn.sort_unstable();
-        drawn.dedup();
-        drawn.retain(|id| results.iter().all(|it| it.id != id.0));
-        let beside = Beside::of(drawn, queries.iter().map(|row| RequestId(row.id.0)).collect());
+        let mut source_records = Vec::from_iter(persons.iter().flat_map(|it| sources(it.person.as_ref())));
+        source_records.sort_unstable();
+        source_records.dedup();
+        source_records.retain(|id| results.iter().all(|it| it.id != id.0));
+        let beside = Beside::of(source_records, queries.iter().map(|row| RequestId(row.id.0)).collect());
         let mut unchecked = Vec::from_iter(findings.not_searched().iter().map(|gap| plain_answer(gap).into_owned()));
         unchecked.extend(pool.gaps.iter().copied().map(String::from));
         let body = message::SearchPersonsResponse {

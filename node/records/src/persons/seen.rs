@@ -1,4 +1,4 @@
-//! Opens a record of any kind under the access rule of that kind. Nothing else in this service decrypts a person's
+//! Decrypts a record of any kind under the access rule of that kind. Nothing else in this service decrypts a person's
 //! record for the caller.
 
 use access::Object;

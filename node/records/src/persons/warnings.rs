@@ -60,9 +60,9 @@ fn warns_of_arms(seen: &SeenCase, reader: &Admitted) -> bool {
     let is_shown = !seen.result_only && is_open_at_callers_port(reader, &seen.case);
     let code = Warning::ArmedAndDangerous.code();
     let is_stated = seen.inspection().is_some_and(|it| it.safety.iter().any(|stated| stated == code));
-    let own = seen.case.matches.iter().filter(|it| matches!(it.hit, Some((Action::ArmedAndDangerous, _))));
+    let lookout_matches = seen.case.matches.iter().filter(|it| matches!(it.hit, Some((Action::ArmedAndDangerous, _))));
     let of_partners = seen.annex.partner_hits.iter().filter(|it| it.dangerous);
-    let verdicts = Vec::from_iter(own.map(|it| it.verdict).chain(of_partners.map(|it| it.verdict)));
+    let verdicts = Vec::from_iter(lookout_matches.map(|it| it.verdict).chain(of_partners.map(|it| it.verdict)));
     is_shown && is_stated && (verdicts.is_empty() || verdicts.iter().any(|it| *it != MatchVerdict::Rejected))
 }
 

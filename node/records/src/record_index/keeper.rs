@@ -68,17 +68,17 @@ struct Open {
 impl IndexKeeper {
     /// Runs until the node stops. A step that has begun is finished, because it holds the lock of its files.
     pub async fn keep(mut self, stopping: CancellationToken) {
-        let (mut watches, mut held) = (BTreeMap::<GroupId, Watch>::new(), None);
+        let (mut watches, mut cleaned_up_for) = (BTreeMap::<GroupId, Watch>::new(), None);
         while !stopping.is_cancelled() {
             if let Some(gate) = &mut self.gate {
                 stopping.run_until_cancelled(async { gate.wait_for(|is_open| *is_open).await.is_ok() }).await;
             }
             let replicas = Vec::from_iter(self.indexes.groups.records().filter(|it| !it.is_mirror()).cloned());
             let ids = BTreeSet::from_iter(replicas.iter().map(Group::id));
-            if held.as_ref() != Some(&ids) {
+            if cleaned_up_for.as_ref() != Some(&ids) {
                 watches.keys().filter(|id| !ids.contains(id)).for_each(|id| self.forget(*id));
                 watches.retain(|id, _| ids.contains(id));
-                held = self.delete_others(&ids).await.then_some(ids);
+                cleaned_up_for = self.delete_others(&ids).await.then_some(ids);
             }
             let mut has_more = false;
             for group in replicas {

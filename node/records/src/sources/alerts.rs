@@ -28,10 +28,10 @@ impl SourceService {
         if self.may_read_sources(admitted) {
             let read = self.shards.directory(admitted, |state| Ok((state.limited_sources()?, state.policies()?)));
             let (sources, policies) = read.await?;
-            let own = sources.iter().filter(|source| source.state.agency == admitted.caller.agency);
-            alerts.extend(own.clone().flat_map(|source| alerts_of(source, admitted.at)));
+            let own_sources = sources.iter().filter(|source| source.state.agency == admitted.caller.agency);
+            alerts.extend(own_sources.clone().flat_map(|source| alerts_of(source, admitted.at)));
             let (policies, lanes) = (policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
-            let lists = own.map(|it| Some(&it.state.source)).filter(|it| it.and_then(feed_of).is_none()).chain([None]);
+            let lists = own_sources.map(|it| Some(&it.state.source)).filter(|it| it.and_then(feed_of).is_none()).chain([None]);
             alerts.extend(lists.filter(|list| !includes_default(policies.hold(*list, &lanes))).map(|list| {
                 let source = list.map(ToString::to_string).unwrap_or_default();
                 message::SourceAlert { source, kind: "policy".into(), ..Default::default() }

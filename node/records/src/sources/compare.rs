@@ -241,7 +241,7 @@ impl SourceRuns {
             let stored = service.imported_records(&running, &ids).await?;
             for ((id, entry), stored) in ids.into_iter().zip(entries).zip(stored) {
                 let row = entry.row;
-                let taken = match seen.contains(&id) {
+                let row_result = match seen.contains(&id) {
                     true => {
                         Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into())
                     }
@@ -249,7 +249,7 @@ impl SourceRuns {
                         service.compare_entry(&admitted, &running, (id, entry), stored, &mut compared, &mut counts)
                     }
                 };
-                match taken {
+                match row_result {
                     Ok(()) => {
                         seen.insert(id);
                     }

@@ -79,9 +79,9 @@ impl SourceService {
             Some(previous) => previous.await.map_err(|_| Status::aborted("an earlier step of the preview failed"))?,
             None => None,
         };
-        let place = self.admission.turn(&admitted).await;
+        let permit = self.admission.turn(&admitted).await;
         let mut admitted = self.imports.for_step(&admitted, request.terms(), preview.as_ref().map(|it| &it.running));
-        admitted.hold(&place);
+        admitted.hold(&permit);
         let step = async |admitted: &Admitted, request: message::PreviewRequest| {
             let (mut preview, mut payload) = (preview, admitted.payload());
             let answer =

@@ -211,7 +211,7 @@ impl SubjectService {
         admitted: &Admitted,
         request: message::NoteDiscrepancyRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let own = request_id(&request.request_id)?;
+        let note_request = request_id(&request.request_id)?;
         let id = record_id(&request.id)?;
         let token = self.records.keys().ring().noted(id);
         let store = self.shards.fresh(admitted, id).await?;
@@ -230,14 +230,14 @@ impl SubjectService {
         let name = self.records.display_name(read.get())?;
         let note = discrepancy_from(&request, id, &name, &admitted.caller.agency)?;
         // A retry gets the log's stored outcome, however many notes there are now.
-        if store.attached(id, token).await?.len() >= NOTES_MAX && !store.remembers(id, own).await? {
+        if store.attached(id, token).await?.len() >= NOTES_MAX && !store.remembers(id, note_request).await? {
             // The actual count would reveal other agencies' notes.
             let owner = &header.owner;
             let reason = format!("has {NOTES_MAX} notes that {owner} has not settled; contact that agency directly");
             return Err(Invalid::new("id", reason).into());
         }
-        let heading = Heading::attached_to(header, RecordId::of_note(id, own), RecordKind::Note);
-        self.record_handlers.handlers(NOTE, admitted).write(own, heading, None, &note).await
+        let heading = Heading::attached_to(header, RecordId::of_note(id, note_request), RecordKind::Note);
+        self.record_handlers.handlers(NOTE, admitted).write(note_request, heading, None, &note).await
     }
 
     async fn list_notes(

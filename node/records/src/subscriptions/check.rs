@@ -38,10 +38,10 @@ impl SubscriptionService {
         part: u32,
         scope: &Scope,
     ) -> Result<(), ApiError> {
-        let place = self.searches.enter(DEADLINE).await?;
+        let permit = self.searches.enter(DEADLINE).await?;
         let (service, caller, scope) = (self.clone(), owner.clone(), scope.clone());
         let prepared = self.work.run(move || service.prepare_subscription_part(&caller, address, part, &scope)).await;
-        drop(place);
+        drop(permit);
         let mut outcome = Ok(());
         for query in prepared.ok_or_else(|| ApiError::Internal("preparing a query panicked".into()))?? {
             if let Err(error) = Box::pin(self.check_subscribed_query(owner, address, query)).await {
@@ -96,9 +96,9 @@ impl SubscriptionService {
                 new.push(found);
             }
         }
-        for some in new.chunks(HITS_AT_A_TIME) {
+        for chunk in new.chunks(HITS_AT_A_TIME) {
             let edit: &Edit<'_> = &|head, batch| {
-                for found in some {
+                for found in chunk {
                     // Check again now that the subscription's state (`head`) has been read: another leader may have
                     // stored this match meanwhile.
                     let Some(reported) = self.with_reported(address, row.row, found)? else { continue };

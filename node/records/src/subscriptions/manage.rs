@@ -61,12 +61,12 @@ impl SubscriptionService {
         admitted: &Admitted,
         request: message::CreateSubscriptionRequest,
     ) -> Reply<message::ChangeResponse> {
-        let (own, until) = (request_id(&request.request_id)?, last_day(&request.until, admitted.at)?);
+        let (change_request, until) = (request_id(&request.request_id)?, last_day(&request.until, admitted.at)?);
         text("name", &request.name, NAME_CHARS_MAX, true)?;
         if !(1..=ROWS_MAX).contains(&(request.rows as usize)) {
             return Err(Invalid::new("rows", format!("is {}, must be 1 to {ROWS_MAX}", request.rows)).into());
         }
-        let address = Address::own(admitted, RecordId::of_object("subscription", &own.to_string()));
+        let address = Address::own(admitted, RecordId::of_object("subscription", &change_request.to_string()));
         let others = self.own_subscriptions(admitted).await?.iter().filter(|head| head.address != address).count();
         if others >= SUBSCRIPTIONS_MAX {
             let reason = format!("you have {SUBSCRIPTIONS_MAX} already; cancel one");
@@ -86,7 +86,7 @@ impl SubscriptionService {
         let (mut batch, request_bytes) =
             (Batch::default(), [address.key().into_bytes(), request.encode_to_vec()].concat());
         batch.put_json(address.heads(), &address.key(), Expect::Absent, &head, None)?;
-        let changed = self.writer.write_entries_audited(admitted, CREATE.kind, own, &request_bytes, batch).await?;
+        let changed = self.writer.write_entries_audited(admitted, CREATE.kind, change_request, &request_bytes, batch).await?;
         Ok(Released::by_outbox(&Changed { id: address.id, ..changed }, Vec::new()))
     }
 
@@ -222,7 +222,7 @@ impl SubscriptionService {
         encoded: &[u8],
         edit: &Edit<'_>,
     ) -> Result<Changed, ApiError> {
-        let (own, address, mut attempt) = (request_id(request)?, Address::named(admitted, subscription)?, 1);
+        let (change_request, address, mut attempt) = (request_id(request)?, Address::named(admitted, subscription)?, 1);
         let request_bytes = [call.name.as_bytes(), address.key().as_bytes(), encoded].concat();
         loop {
             self.entries.catch_up(address.heads(), admitted.left()?).await?;
@@ -230,14 +230,14 @@ impl SubscriptionService {
                 Ok(batch) => batch,
                 // A retry can fail validation because its first attempt already changed the state. Propose a batch
                 // without writes, so that the log answers with the first attempt's outcome.
-                Err(_) if self.store.remembers(address.heads().id, own).await? => {
+                Err(_) if self.store.remembers(address.heads().id, change_request).await? => {
                     let mut nothing = Batch::default();
                     nothing.check(address.heads(), &address.key(), Expect::Any);
                     nothing
                 }
                 Err(error) => return Err(error),
             };
-            match self.writer.write_entries_audited(admitted, call.kind, own, &request_bytes, batch).await {
+            match self.writer.write_entries_audited(admitted, call.kind, change_request, &request_bytes, batch).await {
                 Err(error) if is_conflict(&error) && attempt < ATTEMPTS => attempt += 1,
                 written => return Ok(Changed { id: address.id, change: Some(ChangeKind::Updated), ..written? }),
             }

@@ -29,16 +29,16 @@ mod tests {
 
     use super::*;
 
-    fn of(record: &str, possible: bool, action: &str, state: &str) -> KnownMatch {
+    fn known_match(record: &str, possible: bool, action: &str, state: &str) -> KnownMatch {
         KnownMatch { record: record.into(), possible, action: action.into(), document_state: state.into() }
     }
 
     #[test]
     fn a_match_is_new_if_it_became_a_hit_or_has_another_action_or_report() {
-        let (hit, possible) = (of("a", false, "refer", ""), of("a", true, "refer", ""));
+        let (hit, possible) = (known_match("a", false, "refer", ""), known_match("a", true, "refer", ""));
         assert!(repeats(&hit, &hit) && repeats(&possible, &hit) && !repeats(&hit, &possible));
         for new in
-            [of("b", false, "refer", ""), of("a", true, "armed-and-dangerous", ""), of("a", false, "refer", "lost")]
+            [known_match("b", false, "refer", ""), known_match("a", true, "armed-and-dangerous", ""), known_match("a", false, "refer", "lost")]
         {
             assert!(!repeats(&new, &hit), "{new:?}");
         }
@@ -51,12 +51,12 @@ mod tests {
                 .iter()
                 .map(|it| ScreenRequest { document: it.to_string(), ..Default::default() })
                 .collect(),
-            known: vec![of("", false, "", "stolen")],
+            known: vec![known_match("", false, "", "stolen")],
             ..Default::default()
         };
-        assert!(was_known(&of("d", false, "", "stolen"), &row(&["X1", "X1"])));
-        assert!(!was_known(&of("d", false, "", "stolen"), &row(&["X1", "X2"])));
-        assert!(!was_known(&of("d", false, "", "revoked"), &row(&["X1"])));
-        assert!(!was_known(&of("a", false, "refer", "stolen"), &row(&["X1"])));
+        assert!(was_known(&known_match("d", false, "", "stolen"), &row(&["X1", "X1"])));
+        assert!(!was_known(&known_match("d", false, "", "stolen"), &row(&["X1", "X2"])));
+        assert!(!was_known(&known_match("d", false, "", "revoked"), &row(&["X1"])));
+        assert!(!was_known(&known_match("a", false, "refer", "stolen"), &row(&["X1"])));
     }
 }

@@ -26,7 +26,7 @@ const HITS_KEPT_DAYS: u32 = 30;
 /// Attempts at a change, while the owner and the worker write the same head.
 pub const ATTEMPTS: usize = 16;
 
-/// Changes a head, and adds what goes with that to a batch. It runs again after a conflict.
+/// Changes a subscription's `Head`, and adds the related writes to a batch. It runs again after a conflict.
 pub type Edit<'a> = dyn Fn(&mut Head, &mut Batch) -> Result<(), ApiError> + Send + Sync + 'a;
 
 /// The heads of one shard.
@@ -110,13 +110,13 @@ pub struct Added {
     pub unchecked: u32,
 }
 
-/// What was found and read.
+/// How many hits were found, and how far the owner has read them.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Progress {
     pub hits: u32,
     pub last_hit: UnixMillis,
     pub acknowledged: u32,
-    /// The hits whose notice was read.
+    /// The number of hits whose notice was read.
     pub noticed: u32,
     pub checked: Option<UnixMillis>,
     pub problem: Option<String>,
@@ -196,7 +196,7 @@ impl SubscriptionService {
         Ok(batch)
     }
 
-    /// Makes a change as the cluster.
+    /// Makes a change on behalf of the cluster, not of a caller. Retries after a conflict.
     pub(super) async fn update_subscription(
         &self,
         address: Address,

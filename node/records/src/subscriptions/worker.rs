@@ -46,9 +46,9 @@ pub enum Scope {
 impl Scope {
     fn with(self, other: Option<Self>) -> Self {
         match (self, other) {
-            (own, None) => own,
-            (Self::Changed(own, some), Some(Self::Changed(other, more))) if some + more <= CHANGED_MAX => {
-                Self::Changed([own, other].concat(), some + more)
+            (scope, None) => scope,
+            (Self::Changed(records, count), Some(Self::Changed(other, more))) if count + more <= CHANGED_MAX => {
+                Self::Changed([records, other].concat(), count + more)
             }
             _ => Self::All,
         }

@@ -61,7 +61,7 @@ impl Run {
             self.notes.insert(NO_REDRESS.into());
             return Ok(());
         }
-        if !self.opens(kind.spec().dataset) {
+        if !self.can_read_dataset(kind.spec().dataset) {
             return Ok(());
         }
         // One key at a time, because a walk reads ahead under each of its keys.

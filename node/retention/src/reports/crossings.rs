@@ -18,7 +18,7 @@ const INDEXING: &str = "Crossings are still being indexed after an upgrade or a 
 
 impl Run {
     pub(super) async fn count_crossings(&mut self) -> Result<(), ApiError> {
-        if !self.opens(CROSSINGS) {
+        if !self.can_read_dataset(CROSSINGS) {
             return Ok(());
         }
         // Read once: a crossing that gets its token meanwhile must still count in only one of the two ways.
@@ -46,7 +46,7 @@ impl Run {
         self.in_time()?;
         let (mut tokens, mut samples) = (Vec::new(), Vec::new());
         for (token, sample) in page {
-            let Some(sample) = self.wanted(sample)? else { continue };
+            let Some(sample) = self.decrypt_if_wanted(sample)? else { continue };
             tokens.push(token);
             samples.push(sample);
         }
@@ -85,7 +85,7 @@ impl Run {
                 let day = Day::of(record.header.created.at);
                 if is_counted(&record.header)
                     && days.contains(&day)
-                    && let Some((header, crossing)) = self.wanted(record)?
+                    && let Some((header, crossing)) = self.decrypt_if_wanted(record)?
                 {
                     self.sheet.add_crossings(&header, &crossing, day, 1);
                 }
@@ -96,7 +96,7 @@ impl Run {
         }
     }
 
-    fn wanted(&self, record: StoredRecord) -> Result<Option<(RecordHeader, Crossing)>, ApiError> {
+    fn decrypt_if_wanted(&self, record: StoredRecord) -> Result<Option<(RecordHeader, Crossing)>, ApiError> {
         let Some(record) = self.visible(record) else { return Ok(None) };
         let crossing: Crossing = self.service.records.open_as(&record)?;
         Ok(self.sheet.wants(&crossing).then_some((record.header, crossing)))

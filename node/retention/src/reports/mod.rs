@@ -177,13 +177,13 @@ impl Run {
     }
 
     /// Whether the caller has access to a dataset. If not, the report says so.
-    fn opens(&mut self, dataset: Dataset) -> bool {
+    fn can_read_dataset(&mut self, dataset: Dataset) -> bool {
         let Visibility::Gated { grants, .. } = &self.admitted.visibility else { return true };
-        let is_open = grants.datasets().contains(&Label::Dataset(dataset));
-        if !is_open {
+        let has_access = grants.datasets().contains(&Label::Dataset(dataset));
+        if !has_access {
             self.notes.insert(format!("Your account lacks the dataset {dataset}, so none of its records are counted."));
         }
-        is_open
+        has_access
     }
 
     fn visible(&self, record: StoredRecord) -> Option<StoredRecord> {

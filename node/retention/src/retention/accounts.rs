@@ -28,7 +28,7 @@ fn id_of(user: &UserId) -> String {
     format!("{PREFIX}{user}")
 }
 
-fn audited(account: &Profile) -> ResultRef {
+fn audit_reference_of(account: &Profile) -> ResultRef {
     audit_reference(Party::User(account.user.clone()).object(), account.version)
 }
 
@@ -80,7 +80,7 @@ impl RetentionService {
                 let status = if found.is_held { Status::Held } else { Status::Due };
                 *counts.entry(status).or_default() += 1;
                 if !request.counts_only {
-                    results.push(audited(&account));
+                    results.push(audit_reference_of(&account));
                     body.records.push(message::ExpiredRecord {
                         id: id_of(&account.user),
                         kind: class.into(),
@@ -111,24 +111,24 @@ impl RetentionService {
         body: &mut message::ListLegalHoldsResponse,
         results: &mut Vec<ResultRef>,
     ) -> Result<()> {
-        let (size, viewer, own) = (page_size(request.page_size)?, Viewer::of(self, admitted), &admitted.caller.agency);
+        let (size, viewer, own_agency) = (page_size(request.page_size)?, Viewer::of(self, admitted), &admitted.caller.agency);
         let from = only.clone().or_else(|| self.account_cursor(&request.page_token));
         let next = self.shards.directory(admitted, |state| {
             let rows = from.iter().fold(ACCOUNT_RETENTION.scan(state.0), |scan, from| scan.from(from));
             let mut rows = rows.rows(PAGE_MAX + 1, |user, row| (user, row.holds.holds))?;
             rows.retain(|(user, _)| only.as_ref().is_none_or(|only| only == user));
             for (scanned, (user, mut holds)) in rows.into_iter().enumerate() {
-                holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && agency == own));
+                holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && agency == own_agency));
                 let account =
                     state.profile(&user)?.filter(|it| !holds.is_empty() && viewer.sees_accounts_of(&it.agency));
                 if scanned == PAGE_MAX || (account.is_some() && results.len() == size) {
                     return Ok(Some(user));
                 }
                 if let Some(account) = account {
-                    results.push(audited(&account));
+                    results.push(audit_reference_of(&account));
                     let kind = Class::Account.code();
                     body.holds
-                        .extend(holds.iter().map(|(key, hold)| hold_message((id_of(&user), kind), key, hold, own)));
+                        .extend(holds.iter().map(|(key, hold)| hold_message((id_of(&user), kind), key, hold, own_agency)));
                 }
             }
             Ok(None)

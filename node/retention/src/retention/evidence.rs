@@ -33,10 +33,10 @@ struct Events<'a> {
 impl Events<'_> {
     /// The next event from `reading` that is encrypted under the key.
     async fn next(&self, reading: &mut Reading<'_>) -> Result<Option<MergedLeaf>> {
-        while let Some(met) = reading.next().await? {
+        while let Some(event) = reading.next().await? {
             self.admitted.left()?;
-            if met.stored.payload.as_ref().is_some_and(|it| it.key == self.key) {
-                return Ok(Some(met));
+            if event.stored.payload.as_ref().is_some_and(|it| it.key == self.key) {
+                return Ok(Some(event));
             }
         }
         Ok(None)
@@ -69,10 +69,10 @@ impl Events<'_> {
         loop {
             let mut ids = Vec::new();
             while ids.len() < PAGE_MAX
-                && let Some(met) = self.next(&mut reading).await?
+                && let Some(event) = self.next(&mut reading).await?
             {
                 let disclosure =
-                    self.service.reader.decrypt_event(met.index, &met.stored)?.1.and_then(|payload| payload.disclosure);
+                    self.service.reader.decrypt_event(event.index, &event.stored)?.1.and_then(|payload| payload.disclosure);
                 ids.extend(disclosure.iter().flat_map(|it| &it.records).map(|it| RecordId(it.id)));
             }
             if ids.is_empty() {

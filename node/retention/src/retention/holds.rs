@@ -31,7 +31,7 @@ fn record_of(text: &str) -> Result<RecordId> {
 
 /// For each id, the record on which its holds are stored: the record itself, or the parent of an attachment. An id is
 /// left out unless the caller may see its record and all of that record's parents.
-async fn bearers(survey: &Survey, viewer: &Viewer, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, RecordHeader>> {
+async fn hold_targets(survey: &Survey, viewer: &Viewer, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, RecordHeader>> {
     let (mut seen, mut ids_of_parents) = (Vec::new(), Vec::new());
     for found in survey.find(ids).await?.into_values() {
         if viewer.sees(&found.record.header) {
@@ -40,19 +40,19 @@ async fn bearers(survey: &Survey, viewer: &Viewer, ids: Vec<RecordId>) -> Result
             seen.push((found.record.header, parents));
         }
     }
-    let (found, mut bearers) = (survey.find(ids_of_parents).await?, BTreeMap::new());
+    let (found, mut hold_targets) = (survey.find(ids_of_parents).await?, BTreeMap::new());
     for (header, parents) in seen {
         let mut parents = Vec::from_iter(parents.iter().filter_map(|id| found.get(id)).map(|it| &it.record.header));
         if parents.iter().all(|parent| viewer.sees(parent)) {
             let parent = parents.pop().filter(|_| header.kind != RecordKind::Link);
-            bearers.insert(header.id, parent.cloned().unwrap_or(header));
+            hold_targets.insert(header.id, parent.cloned().unwrap_or(header));
         }
     }
-    Ok(bearers)
+    Ok(hold_targets)
 }
 
-async fn bearer(survey: &Survey, viewer: &Viewer, id: RecordId) -> Result<RecordHeader> {
-    bearers(survey, viewer, vec![id]).await?.remove(&id).ok_or(ApiError::NoRecord)
+async fn hold_target(survey: &Survey, viewer: &Viewer, id: RecordId) -> Result<RecordHeader> {
+    hold_targets(survey, viewer, vec![id]).await?.remove(&id).ok_or(ApiError::NoRecord)
 }
 
 /// Another agency's matter may be secret, so only the fact of its hold is shown.
@@ -93,7 +93,7 @@ impl RetentionService {
         }
         let (request, id) = (request_id(&requested.request_id)?, record_of(&requested.record)?);
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
-        let found = self.run_survey(async move { bearer(&survey, &viewer, id).await });
+        let found = self.run_survey(async move { hold_target(&survey, &viewer, id).await });
         let RecordHeader { dataset, id, .. } = found.await?;
         let event = self.writer.change_event(admitted, CHANGE_HOLD.kind, request)?;
         let command =
@@ -125,29 +125,29 @@ impl RetentionService {
         wanted: Option<MatterId>,
     ) -> Result<(message::ListLegalHoldsResponse, Vec<ResultRef>)> {
         let item = Queue::parse(&request.record)?;
-        let of = (!request.record.is_empty() && item.is_none()).then(|| record_of(&request.record)).transpose()?;
+        let only_record = (!request.record.is_empty() && item.is_none()).then(|| record_of(&request.record)).transpose()?;
         let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
-        let (viewer, own) = (Viewer::of(self, admitted), admitted.caller.agency.clone());
+        let (viewer, own_agency) = (Viewer::of(self, admitted), admitted.caller.agency.clone());
         let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
         let item = match item {
             Some((queue, key)) => Some(self.item_entries(admitted, &queue, key.as_str()).await?.0),
             None => None,
         };
         let items =
-            if of.is_none() && viewer.sees_queues() { self.held_items(admitted).await? } else { BTreeMap::new() };
+            if only_record.is_none() && viewer.sees_queues() { self.held_items(admitted).await? } else { BTreeMap::new() };
         let page = self.run_survey(async move {
-            let of = match of {
-                Some(id) => Some(bearer(&survey, &viewer, id).await?.id),
+            let only_record = match only_record {
+                Some(id) => Some(hold_target(&survey, &viewer, id).await?.id),
                 None => item,
             };
-            let mut rows = survey.holds(of, cursor.1, LIST_LOOKED_AT_MAX).await?;
+            let mut rows = survey.holds(only_record, cursor.1, LIST_LOOKED_AT_MAX).await?;
             let (mut more, mut holds, mut results) = (rows.len() == LIST_LOOKED_AT_MAX, Vec::new(), Vec::new());
             for (_, row) in &mut rows {
-                row.holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && *agency == own));
+                row.holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && *agency == own_agency));
             }
             'list: for rows in rows.chunks(BATCH) {
                 let held = Vec::from_iter(rows.iter().filter(|(_, row)| !row.holds.is_empty()).map(|(id, _)| *id));
-                let headers = bearers(&survey, &viewer, held).await?;
+                let headers = hold_targets(&survey, &viewer, held).await?;
                 for (id, row) in rows {
                     let record = headers.get(id).map(|it| (it.id.to_string(), it.kind.code(), it.version));
                     let item = items.get(id).filter(|_| !row.holds.is_empty());
@@ -160,7 +160,7 @@ impl RetentionService {
                         }
                         results.push(audit_reference(*id, version));
                         for (key, hold) in &row.holds {
-                            holds.push(hold_message((name.clone(), kind), key, hold, &own));
+                            holds.push(hold_message((name.clone(), kind), key, hold, &own_agency));
                         }
                     }
                     cursor.1 = *id;

@@ -23,15 +23,15 @@ use crate::retention::{Result, RetentionService};
 
 /// Where a preview continues. A preview that began with a scan, or with the index, uses that method for all its pages.
 #[derive(Clone, Copy)]
-enum Place {
+enum Position {
     Scan(Cursor),
     Index(Option<Filed>),
 }
 
 /// Records, each with the position after it, and the position after all of them if more follow.
-type Found = (Vec<(Place, Surveyed)>, Option<Place>);
+type Found = (Vec<(Position, Surveyed)>, Option<Position>);
 
-impl Place {
+impl Position {
     async fn page(self, survey: &Survey, reach: &Reach, limit: usize) -> Result<Found> {
         match self {
             Self::Scan(after) => {
@@ -73,7 +73,7 @@ impl RetentionService {
         scope: PurgeScope,
     ) -> Result<(message::PreviewPurgeResponse, Vec<ResultRef>)> {
         let viewer = Viewer::of(self, admitted);
-        let (size, from) = (page_size(request.page_size)?, self.preview_place(&request.page_token)?);
+        let (size, from) = (page_size(request.page_size)?, self.preview_position(&request.page_token)?);
         let (counts_only, survey) = (request.counts_only, self.retention_survey(admitted, scope.on).await?);
         let has_index = self.shards.directory(admitted, |state| state.level()).await?.has(Feature::ExpiryIndex);
         // End the page after half the remaining time. On a busy node a full page would outlast the request, and so
@@ -83,22 +83,22 @@ impl RetentionService {
             let (mut records, mut results, mut counts) = (Vec::new(), Vec::new(), BTreeMap::<_, u64>::new());
             let from = match from {
                 Some(from) => from,
-                None if has_index && survey.is_indexed().await? => Place::Index(None),
-                None => Place::Scan(START),
+                None if has_index && survey.is_indexed().await? => Position::Index(None),
+                None => Position::Scan(START),
             };
             let (reach, mut next, mut left) = (Reach::of(&survey.schedule, &scope), Some(from), LIST_LOOKED_AT_MAX);
             'scan: while let Some(after) = next
                 && left > 0
             {
                 let (found, end) = after.page(&survey, &reach, left.min(PAGE_MAX)).await?;
-                let (places, rows): (Vec<Place>, Vec<Surveyed>) = found.into_iter().unzip();
+                let (positions, rows): (Vec<Position>, Vec<Surveyed>) = found.into_iter().unzip();
                 let assessed = survey.assess(&rows, &|it| viewer.sees(it)).await?;
-                for ((row, place), found) in rows.iter().zip(places).zip(assessed) {
+                for ((row, position), found) in rows.iter().zip(positions).zip(assessed) {
                     let found = found.filter(|it| it.status != Status::WithinTerm && scope.includes(it.basis.class));
                     if found.is_some() && records.len() == size {
                         break 'scan;
                     }
-                    next = Some(place);
+                    next = Some(position);
                     let Some(Assessment { basis, due, status }) = found else { continue };
                     *counts.entry((basis.class, status)).or_default() += 1;
                     if !counts_only {
@@ -128,22 +128,22 @@ impl RetentionService {
         });
         let (mut body, results, next) = page.await?;
         body.next_page_token = match next {
-            Some(Place::Index(Some(after))) => self.records.place_token(&EXPIRY.key(&after))?,
-            Some(Place::Scan(after)) => self.survey_token(Some(after))?,
-            Some(Place::Index(None)) | None => String::new(),
+            Some(Position::Index(Some(after))) => self.records.place_token(&EXPIRY.key(&after))?,
+            Some(Position::Scan(after)) => self.survey_token(Some(after))?,
+            Some(Position::Index(None)) | None => String::new(),
         };
         Ok((body, results))
     }
 
     /// None for the first page.
-    fn preview_place(&self, token: &str) -> Result<Option<Place>> {
+    fn preview_position(&self, token: &str) -> Result<Option<Position>> {
         if token.is_empty() {
             return Ok(None);
         }
         let key = self.records.place_of(token).filter(|key| key.starts_with(EXPIRY.tag));
         Ok(Some(match key.and_then(|key| EXPIRY.parse(&key)) {
-            Some(after) => Place::Index(Some(after)),
-            None => Place::Scan(self.survey_cursor(token)?),
+            Some(after) => Position::Index(Some(after)),
+            None => Position::Scan(self.survey_cursor(token)?),
         }))
     }
 }

@@ -17,7 +17,7 @@ fn state() -> Authority {
     Authority::new("SWE", 1)
 }
 
-fn checked(field: &str) -> String {
+fn with_check_digit(field: &str) -> String {
     let weighted = field.chars().zip([7, 3, 1].into_iter().cycle()).map(|(c, by)| c.to_digit(36).unwrap_or(0) * by);
     format!("{field}{}", weighted.sum::<u32>() % 10)
 }
@@ -25,18 +25,18 @@ fn checked(field: &str) -> String {
 /// Birth and expiry, each with its check digit. The document ends in a year.
 fn dates() -> [String; 2] {
     let expiry = Day(Day::of(new_id().time()).0 + 365).to_string().replace('-', "");
-    [checked("740812"), checked(&expiry[2..])]
+    [with_check_digit("740812"), with_check_digit(&expiry[2..])]
 }
 
 fn zone(name: &str, number: &str) -> String {
-    let (number, [born, expiry], optional) = (checked(number), dates(), checked(&"<".repeat(14)));
-    let composite = checked(&format!("{number}{born}{expiry}{optional}")).pop().unwrap();
+    let (number, [born, expiry], optional) = (with_check_digit(number), dates(), with_check_digit(&"<".repeat(14)));
+    let composite = with_check_digit(&format!("{number}{born}{expiry}{optional}")).pop().unwrap();
     format!("P<SWE{name:<<39}\n{number}SWE{born}F{expiry}{optional}{composite}")
 }
 
 fn visa_zone(name: &str) -> String {
     let [born, expiry] = dates();
-    format!("V<SWE{name:<<31}\n{}SWE{born}F{expiry}<<<<<<<<", checked("V47110815"))
+    format!("V<SWE{name:<<31}\n{}SWE{born}F{expiry}<<<<<<<<", with_check_digit("V47110815"))
 }
 
 fn anna() -> String {
@@ -112,12 +112,12 @@ fn each_chip_and_seal_gets_its_verdict_at_a_port_and_is_rebuilt_from_the_audit_l
     let forged = |forgery| scan(1, &state().forged(&anna(), FACE, forgery));
     let changed = |sod: Vec<u8>| scan(1, &Chip { sod, dg1: genuine.dg1.clone(), dg2: genuine.dg2.clone() });
     let typed = |name: &str, number: &str| json!({"name": name, "birth_date": "1974-08-12", "document": number});
-    let (own, other) = (typed("Eriksson, Anna Maria", "L898902C3"), typed("Anna Maria Eriksson", "K55512340"));
+    let (same_number, other_number) = (typed("Eriksson, Anna Maria", "L898902C3"), typed("Anna Maria Eriksson", "K55512340"));
     for (traveller, read, result, expected) in [
         (&printed, scan(1, &genuine), "valid", json!(["go", []])),
         (&json!({}), scan(1, &genuine), "valid", json!(["go", []])),
-        (&own, scan(1, &genuine), "valid", json!(["go", []])),
-        (&other, scan(1, &genuine), "valid", json!(["refer", ["chip-differs"]])),
+        (&same_number, scan(1, &genuine), "valid", json!(["go", []])),
+        (&other_number, scan(1, &genuine), "valid", json!(["refer", ["chip-differs"]])),
         (&json!({"mrz": nils()}), scan(1, &genuine), "valid", json!(["refer", ["chip-differs"]])),
         (&printed, forged(Forgery::ChangedZone), "invalid", json!(["refer", ["chip-invalid"]])),
         (&printed, forged(Forgery::Revoked), "invalid", json!(["refer", ["chip-invalid"]])),
@@ -142,8 +142,8 @@ fn each_chip_and_seal_gets_its_verdict_at_a_port_and_is_rebuilt_from_the_audit_l
     // The sealed visa has no issuer's record, so even a valid seal gives `compare` and not `go`.
     for (traveller, seal, expected) in [
         (&printed, sound.clone(), json!(["compare", []])),
-        (&own, sound.clone(), json!(["compare", []])),
-        (&other, sound.clone(), json!(["refer", ["seal-differs"]])),
+        (&same_number, sound.clone(), json!(["compare", []])),
+        (&other_number, sound.clone(), json!(["refer", ["seal-differs"]])),
         (&printed, seal("HOLGERSSON<<NILS"), json!(["refer", ["seal-differs"]])),
         (&printed, broken, json!(["refer", ["seal-invalid"]])),
         (&printed, vec![0xdc], json!(["compare", ["scan-unreadable"]])),
@@ -158,7 +158,7 @@ fn each_chip_and_seal_gets_its_verdict_at_a_port_and_is_rebuilt_from_the_audit_l
 
     // A seal's visa is checked, and must have the dates that are printed on the visa.
     let current = visa_zone("ERIKSSON<<ANNA<MARIA");
-    let ended = state().visa_seal(&current.replace(&dates()[1], &checked("200101")), "L898902C3", 1, 90);
+    let ended = state().visa_seal(&current.replace(&dates()[1], &with_check_digit("200101")), "L898902C3", 1, 90);
     for (seals, visa, advice, reason) in [
         (vec![&ended], "", "refer", Some("visa-expired")),
         (vec![&ended], current.as_str(), "refer", Some("seal-differs")),
@@ -182,11 +182,11 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
         "reason": "Bought a visa", "documents": [{"kind": "visa", "number": "V47110815"}]});
     let visa = ann.call("Lookouts/Create", json!({"lookout": visa}))["id"].take();
     ann.call("Lookouts/Get", json!({"id": visa}));
-    let of_nils = scan(1, &state().passport(&nils(), FACE));
+    let nils_scan = scan(1, &state().passport(&nils(), FACE));
     for (traveller, read, lookout) in [
         (json!({"mrz": nils()}), json!({"traveller": 1, "sod": STANDARD.encode("?")}), &wanted),
-        (json!({"mrz": anna()}), of_nils.clone(), &wanted),
-        (json!({}), of_nils.clone(), &wanted),
+        (json!({"mrz": anna()}), nils_scan.clone(), &wanted),
+        (json!({}), nils_scan.clone(), &wanted),
         (json!({"mrz": anna()}), json!({"traveller": 1, "visa": "V47110815"}), &visa),
     ] {
         let answer = ann.examine(traveller, &read);
@@ -198,7 +198,7 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
     assert_eq!(each(&overlong["travellers"][0]["warnings"], "field"), json!(["visa"]));
     ann.rebuilt(&overlong);
     for (scans, field) in [
-        (json!([{"traveller": 1}, of_nils]), "scans[1].traveller"),
+        (json!([{"traveller": 1}, nils_scan]), "scans[1].traveller"),
         (json!([{"traveller": 3}]), "scans[0].traveller"),
         (json!([{"traveller": 0}]), "scans[0].traveller"),
     ] {
@@ -209,10 +209,10 @@ fn whatever_is_wrong_with_a_scan_every_identity_and_the_visa_are_screened() {
         assert_eq!(each(&second["hits"], "id"), json!([wanted]));
         ann.rebuilt(&answer);
     }
-    ann.fails("Primary/Examine", examination(json!([]), json!([of_nils])), "scans[0].traveller");
+    ann.fails("Primary/Examine", examination(json!([]), json!([nils_scan])), "scans[0].traveller");
 
     // The secondary inspection gets the safety warning of Nils's lookout, although only the chip named him.
-    let answer = ann.examine(json!({"mrz": anna()}), &of_nils);
+    let answer = ann.examine(json!({"mrz": anna()}), &nils_scan);
     let case = ann.get(&ann.call("Primary/Decide", decision(&answer, &anna(), "referred"))["cases"][0]["id"]);
     let secondary = &case["details"]["secondary"];
     assert_eq!(secondary["safety"], json!(["armed-and-dangerous"]));

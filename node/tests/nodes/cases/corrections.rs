@@ -93,21 +93,21 @@ fn officers_correct_their_own_mistakes_and_supervisors_everyone_elses() {
     let [ann, bob, chief, deputy] = ["ann", "bob", "chief", "deputy"].map(|user| User::signed_on(&cluster, user));
     let [first, second] =
         ["Zoe Marchand", "Luc Fournier"].map(|name| ann.crossed(admit(&national(name, "FRA"), "LPR")));
-    let own = chief.crossed(admit(&national("Ida Berg", "SWE"), "LPR"));
+    let chiefs_own = chief.crossed(admit(&national("Ida Berg", "SWE"), "LPR"));
     let rights = |user: &User, id: &Value| {
         let answer = user.call("Primary/CrossingVersions", json!({"id": id}));
         [answer["can_correct"] == true, answer["can_void"] == true]
     };
-    let all = [rights(&ann, &first), rights(&bob, &first), rights(&chief, &first), rights(&chief, &own)];
+    let all = [rights(&ann, &first), rights(&bob, &first), rights(&chief, &first), rights(&chief, &chiefs_own)];
     assert_eq!(all, [[true, false], [false, false], [true, true], [true, false]]);
     let (by_air, void) = (json!({"mode": "air"}), json!({"void": true}));
     bob.fails(CORRECT, correction(&first, 1, by_air.clone()), "only a supervisor");
     ann.fails(CORRECT, correction(&first, 1, void.clone()), "void: needs a supervisor");
-    chief.fails(CORRECT, correction(&own, 1, void.clone()), "void: needs a supervisor");
+    chief.fails(CORRECT, correction(&chiefs_own, 1, void.clone()), "void: needs a supervisor");
     chief.call(CORRECT, correction(&first, 1, by_air.clone()));
     ann.fails(CORRECT, correction(&first, 2, json!({"mode": "land"})), "only a supervisor");
-    deputy.call(CORRECT, correction(&own, 1, void));
-    deputy.fails(CORRECT, correction(&own, 2, by_air.clone()), "this crossing is void");
+    deputy.call(CORRECT, correction(&chiefs_own, 1, void));
+    deputy.fails(CORRECT, correction(&chiefs_own, 2, by_air.clone()), "this crossing is void");
     bob.fails("Primary/FlaggedCrossings", json!({}), "FUNC");
 
     cluster.pass(Duration::from_secs(16 * 60));

@@ -71,7 +71,7 @@ fn a_redress_number_is_audited_and_neither_clears_nor_stops_anyone() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
     ann.lookout("Ivo Brandt", "refer", "1");
-    for (number, kept) in [
+    for (number, stored) in [
         ("7KQ2M9X4TB1", "7KQ2M9X4TB1"),
         ("<\u{7}>", "<?>"),
         ("123-45-6789", "***-**-6789"),
@@ -84,11 +84,11 @@ fn a_redress_number_is_audited_and_neither_clears_nor_stops_anyone() {
             assert_eq!((&inspected["advice"], screened["hits"].as_array().unwrap().len()), (&json!(advice), hits));
             for answer in [inspected, screened] {
                 let shown = ann.call("Audit/Shown", json!({"receipt": answer["audit"]["receipt"]}));
-                assert!(shown["compared"] == "same" && shown["event"]["terms"].to_string().contains(kept), "{shown}");
+                assert!(shown["compared"] == "same" && shown["event"]["terms"].to_string().contains(stored), "{shown}");
             }
         }
         let case = ann
             .dispose(json!({"traveller": {"name": "Ivo Brandt", "redress_number": number}, "disposition": "referred"}));
-        assert!(ann.get(&case)["details"].to_string().contains(kept));
+        assert!(ann.get(&case)["details"].to_string().contains(stored));
     }
 }

@@ -55,10 +55,10 @@ impl Row {
             TRAVELLERS.lines().filter(|it| !it.starts_with('#') && !LEFT_OUT.iter().any(|mark| it.contains(mark)));
         let rows = rows.map(|row| Vec::from_iter(row.split('|').map(str::trim)));
         let rows = rows.filter(|cells| cells.get(3).is_some_and(|it| it.starts_with("passport:") && !it.contains(' ')));
-        let row = |(place, cells): (u32, _)| Self {
+        let row = |(number, cells): (u32, _)| Self {
             cells,
-            passport: format!("PX{}", 4_100_000 + place),
-            born: Day(place * 40).to_string(),
+            passport: format!("PX{}", 4_100_000 + number),
+            born: Day(number * 40).to_string(),
         };
         (1..).zip(rows).map(row).collect()
     }
@@ -152,7 +152,7 @@ fn the_travellers_of_the_table_get_one_answer_at_the_lane_in_a_query_and_on_a_ma
 }
 
 #[test]
-fn missing_data_is_said_once_and_only_an_arrival_with_a_document_gets_a_line() {
+fn missing_data_is_reported_once_and_only_an_arrival_with_a_document_gets_a_result_line() {
     let cluster = Cluster::start();
     let today = noon(&cluster);
     let ann = User::of(&cluster, "ann", "CBP");
@@ -192,7 +192,7 @@ fn visa_of(name: &str, country: &str, status: &str) -> Value {
 }
 
 #[test]
-fn only_a_valid_visa_of_the_own_state_marks_visa_data_and_the_scan_finds_one_that_set_no_mark() {
+fn only_a_valid_domestic_visa_counts_as_visa_data_even_if_stored_while_the_rules_were_off() {
     let cluster = Cluster::start();
     let ann = User::of(&cluster, "ann", "CBP");
     let table = || ann.call("Reference/Get", json!({"table": "entry-rules-switch"}));
@@ -212,8 +212,8 @@ fn only_a_valid_visa_of_the_own_state_marks_visa_data_and_the_scan_finds_one_tha
     assert!(says("has no visa or authorisation data; switched off"));
     switch("on", 1);
     eventually(|| says("has visa data").then_some(()));
-    let needs_one = (json!("compare"), "Needs a visa".to_string());
-    eventually(|| (by_air(&ann, national("Omar Haddad", "JOR")) == needs_one).then_some(()));
+    let needs_a_visa = (json!("compare"), "Needs a visa".to_string());
+    eventually(|| (by_air(&ann, national("Omar Haddad", "JOR")) == needs_a_visa).then_some(()));
 }
 
 #[test]
@@ -256,8 +256,8 @@ fn a_visa_that_is_tied_to_the_passport_lets_only_its_holder_in_but_refers_anybod
     };
     enter("Z1000002", "N4471902", "valid");
     eventually(|| by_air(&ann, with("Mina Rao", "Z1000002")).1.starts_with("May enter as B2").then_some(()));
-    let (other, needs_one) = (with("Other Man", "Z1000002"), (json!("compare"), "Needs a visa".to_string()));
-    eventually(|| (by_air(&ann, other.clone()) == needs_one).then_some(()));
+    let (other, needs_a_visa) = (with("Other Man", "Z1000002"), (json!("compare"), "Needs a visa".to_string()));
+    eventually(|| (by_air(&ann, other.clone()) == needs_a_visa).then_some(()));
     assert_eq!(notices(&ann.call("Screening/Screen", other)["verdict"])[0].line, "Needs a visa");
 
     enter("Z7700431", "R7730999", "revoked");

@@ -58,10 +58,10 @@ fn a_port_shows_each_source_and_no_sign_of_a_hidden_lookout() {
     // Not even the lane is told the record ID of an enhanced licence.
     assert_eq!(eventually(|| Some(standing()).filter(|it| it["state"] == "valid"))["id"], "");
     let licence = json!(model::base::ids::RecordId::of_source("documents:enhanced-licence", "1").to_string());
-    let of_issuer = with(image(&passport, "Issued"), json!({"content": STANDARD.encode(JPEG_2000)}));
-    assert!(analyst.call("Images/Attach", of_issuer)["warnings"].to_string().contains("PNG of 48 by 64"));
-    let cut = with(image(&passport, "Cut"), json!({"content": STANDARD.encode(&JPEG_2000[..500])}));
-    analyst.fails("Images/Attach", cut, "content: is damaged");
+    let issuer_photograph = with(image(&passport, "Issued"), json!({"content": STANDARD.encode(JPEG_2000)}));
+    assert!(analyst.call("Images/Attach", issuer_photograph)["warnings"].to_string().contains("PNG of 48 by 64"));
+    let truncated = with(image(&passport, "Cut"), json!({"content": STANDARD.encode(&JPEG_2000[..500])}));
+    analyst.fails("Images/Attach", truncated, "content: is damaged");
     let crossings = ["Oldest", "Older", ""].map(|caption| {
         let id = ann.call("Primary/Dispose", decision(&json!({"name": "Ivo Brandt"})))["crossings"][0].take();
         if !caption.is_empty() {
@@ -205,21 +205,21 @@ fn a_comparison_informs_the_officer_and_never_changes_the_verdict() {
 }
 
 #[test]
-fn a_stored_photograph_leaves_only_if_it_may_and_is_then_a_disclosure() {
+fn a_stored_photograph_is_sent_to_a_partner_only_if_allowed_and_is_recorded_as_a_disclosure() {
     let hub = hub();
     let system = hub.agree("FBI", "isa", json!({"levels": ["1", "3", "4"]}));
     declare(&hub, 30_000);
     lease(&system);
     let [ann, analyst, keeper] = ["ann", "analyst", "keeper"].map(|user| hub.user(user));
-    let pictured = |user: &Caller, record: Value| json!({"image": user.call("Images/Attach", image(&record, "Face"))["id"], "record": record});
+    let attach_photograph = |user: &Caller, record: Value| json!({"image": user.call("Images/Attach", image(&record, "Face"))["id"], "record": record});
     let [open, restricted, hidden] = ["1", "3", "4"].map(|level| {
         let names = json!([{"kind": "primary", "full": "Ivo Brandt"}]);
         let lookout = json!({"subject": "person", "names": names, "action": "refer", "reason": "Wanted"});
-        pictured(&analyst, analyst.call("Lookouts/Create", json!({"lookout": lookout, "level": level}))["id"].take())
+        attach_photograph(&analyst, analyst.call("Lookouts/Create", json!({"lookout": lookout, "level": level}))["id"].take())
     });
     let holder = json!({"name": "Anna Eriksson", "document": "D23145890:USA", "document_kind": "enhanced-licence"});
-    let with_licence = pictured(&ann, ann.call("Primary/Dispose", decision(&holder))["crossings"][0].take());
-    let disclosures = |of: &Value| keeper.call("Disclosures/List", json!({"record": of["record"]}))["entries"].take();
+    let with_licence = attach_photograph(&ann, ann.call("Primary/Dispose", decision(&holder))["crossings"][0].take());
+    let disclosures = |photo: &Value| keeper.call("Disclosures/List", json!({"record": photo["record"]}))["entries"].take();
 
     let (answer, task) = compare(&ann, &system, open.clone(), |_| conclusion("same"));
     assert_eq!(json!([answer["result"], task["reference"]["content"]]), json!(["same", PNG]));

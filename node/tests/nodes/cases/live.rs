@@ -21,7 +21,7 @@ fn wait(user: &User, seen: &Value, ms: u32) -> Value {
 }
 
 /// Follows the topics until they have these counts.
-fn counted(user: &User, seen: &Value, counts: Value) -> Value {
+fn await_counts(user: &User, seen: &Value, counts: Value) -> Value {
     let mut seen = seen.clone();
     eventually(|| {
         seen = wait(user, &seen, 2_000);
@@ -42,7 +42,7 @@ fn a_referral_ends_a_wait_and_raises_an_alert_that_is_acknowledged_once() {
     let family = [traveller("Ines Quintanilla", "G2000002"), traveller("Casimiro Dolgorukov", "G1000001")];
     let decided = Vec::from_iter(family.iter().map(|it| json!({"traveller": it, "disposition": "referred"})));
     ann.call("Primary/Dispose", json!({"encounter": new_id().to_string(), "lane": "7", "travellers": decided}));
-    let raised = counted(&bob, &quiet, json!([2, 1]));
+    let raised = await_counts(&bob, &quiet, json!([2, 1]));
     let alerts = bob.call("SafetyAlerts/List", json!({}))["alerts"].take();
     assert_eq!(each(&alerts, "names"), json!([["Casimiro Dolgorukov", "Ines Quintanilla"]]));
     let alert = &alerts[0];
@@ -60,7 +60,7 @@ fn a_referral_ends_a_wait_and_raises_an_alert_that_is_acknowledged_once() {
     );
     bob.call("SafetyAlerts/Acknowledge", json!({"inspections": alert["inspections"]}));
     assert_eq!(acknowledged_by(), "chief");
-    counted(&bob, &raised, json!([2, 0]));
+    await_counts(&bob, &raised, json!([2, 0]));
 
     bob.fails("SafetyAlerts/Acknowledge", json!({}), "inspections");
     bob.fails("SafetyAlerts/Acknowledge", json!({"inspections": [{"id": "none", "warnings": 1}]}), "no such alert");
@@ -76,9 +76,9 @@ fn a_hidden_record_ends_no_wait_and_a_wait_keeps_no_session() {
     let cluster = port();
     let [ann, bob, _, analyst, _] = STAFF.map(|user| User::signed_on(&cluster, user));
     let names = ["approvals", "lapsing", "lookouts", "notices"];
-    let (before, own) = (state(&ann, &names), state(&analyst, &names));
+    let (before, analyst_before) = (state(&ann, &names), state(&analyst, &names));
     analyst.lookout("Casimiro Dolgorukov", "refer", "4");
-    counted(&analyst, &own, json!([0, 1, 0, 0]));
+    await_counts(&analyst, &analyst_before, json!([0, 1, 0, 0]));
     assert_eq!(wait(&ann, &before, 200), before);
     analyst.lookout("Olaf Tennant", "refer", "1");
     eventually(|| (wait(&ann, &before, 2_000)[0] != before[0]).then_some(()));
@@ -86,7 +86,7 @@ fn a_hidden_record_ends_no_wait_and_a_wait_keeps_no_session() {
     // The analyst lacks the dataset of crossings.
     let (lanes, hidden) = (state(&ann, &["lanes"]), state(&analyst, &["lanes"]));
     ann.dispose(json!({"traveller": traveller("Ines Quintanilla", "G2000002"), "disposition": "referred"}));
-    counted(&ann, &lanes, json!([1]));
+    await_counts(&ann, &lanes, json!([1]));
     assert_eq!(wait(&analyst, &hidden, 200), hidden);
 
     cluster.pass(10 * MINUTE);

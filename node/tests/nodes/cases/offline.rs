@@ -137,9 +137,9 @@ fn an_island_records_referrals_and_final_decisions_and_delivers_them_once() {
     assert_eq!(each(&crossings["crossings"], "lane"), json!(["secondary", "secondary", "4", "4"]));
 
     let log = chief.call("Audit/Read", json!({"limit": 1000}));
-    let own = log["events"].as_array().unwrap().iter().find(|it| it["id"] == request["request_id"]).unwrap();
-    assert_eq!(json!([own["user"], own["verdict"], own["text"]]), json!(["ann", "begun", ""]));
-    assert!(own["terms"].to_string().contains("Mia Solano"), "{own}");
+    let event = log["events"].as_array().unwrap().iter().find(|it| it["id"] == request["request_id"]).unwrap();
+    assert_eq!(json!([event["user"], event["verdict"], event["text"]]), json!(["ann", "begun", ""]));
+    assert!(event["terms"].to_string().contains("Mia Solano"), "{event}");
 }
 
 #[test]

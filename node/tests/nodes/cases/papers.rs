@@ -64,7 +64,7 @@ fn a_revoked_visa_refers_its_holder_everywhere_until_a_later_one_is_issued() {
 }
 
 #[test]
-fn of_a_hidden_visa_the_lane_learns_only_that_it_is_revoked() {
+fn the_lane_learns_only_that_a_hidden_visa_is_revoked() {
     let others = [Dataset::Bci, Dataset::Niis];
     let cluster = Cluster::staffed_by(&[
         ("ann", General, &[RecordCreate, DocumentFeed], Dataset::ALL),

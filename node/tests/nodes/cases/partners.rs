@@ -52,7 +52,7 @@ fn get(user: &Caller, id: &Value) -> Value {
 }
 
 #[track_caller]
-fn newest(user: &Caller, id: &Value, fields: Value) -> Value {
+fn on_newest_version(user: &Caller, id: &Value, fields: Value) -> Value {
     with(json!({"id": id, "expected_version": get(user, id)["version"]}), fields)
 }
 
@@ -71,18 +71,18 @@ fn a_partner_hit_is_stored_warns_everyone_and_is_decided_by_someone_who_may_see_
     assert_eq!(companion["details"]["secondary"]["safety"], json!(["companion-armed-and-dangerous"]));
     assert_eq!(json!([companion["partner_hits"], companion["unchecked_partners"]]), json!([[], []]));
 
-    novice.call("Secondary/Change", newest(&novice, id, json!({"steps": [{"take": ""}]})));
+    novice.call("Secondary/Change", on_newest_version(&novice, id, json!({"steps": [{"take": ""}]})));
     assert_eq!(each(&get(&novice, id)["partner_hits"], "dangerous"), json!([true]));
-    novice.fails("Secondary/Change", newest(&novice, id, conclusion()), "every partner hit");
+    novice.fails("Secondary/Change", on_newest_version(&novice, id, conclusion()), "every partner hit");
     let hit = json!({"partner_hit": 1, "reason": "Cannot see it"});
     let verdict = json!({"partner_hit": 1, "verdict": "confirmed", "reason": format!("{WARRANT} confirmed")});
-    novice.fails("Secondary/DecideHit", newest(&novice, id, verdict.clone()), "cannot see");
-    ann.fails("Secondary/DecideHit", newest(&ann, id, verdict.clone()), "novice has this inspection");
-    novice.call("Secondary/Escalate", newest(&novice, id, hit));
+    novice.fails("Secondary/DecideHit", on_newest_version(&novice, id, verdict.clone()), "cannot see");
+    ann.fails("Secondary/DecideHit", on_newest_version(&ann, id, verdict.clone()), "novice has this inspection");
+    novice.call("Secondary/Escalate", on_newest_version(&novice, id, hit));
     assert_eq!(each(&ann.call("Secondary/Escalations", json!({}))["cases"], "id"), json!([id]));
     assert_eq!(get(&ann, id)["partner_hits"][0]["record"]["summary"], WARRANT);
-    ann.call("Secondary/DecideHit", newest(&ann, id, verdict));
-    novice.call("Secondary/Change", newest(&novice, id, conclusion()));
+    ann.call("Secondary/DecideHit", on_newest_version(&ann, id, verdict));
+    novice.call("Secondary/Change", on_newest_version(&novice, id, conclusion()));
 
     let shown = get(&novice, id);
     assert_eq!(json!([shown["state"], shown["partner_hits"][0]["verdict"]]), json!(["submitted", "confirmed"]));
@@ -98,10 +98,10 @@ fn a_late_hit_stops_the_conclusion_or_the_sign_off_that_finds_it() {
         // The two cases also differ in their plate, so that neither check could reuse the other's answer.
         let check = json!({"lane": "1", "travellers": family(), "plate": if is_concluded { "TX:ABC1234" } else { "" }});
         let id = &refer(&ann, &ann.call("Primary/Inspect", check)["encounter"])[0];
-        novice.call("Secondary/Change", newest(&novice, id, json!({"steps": [{"take": ""}]})));
+        novice.call("Secondary/Change", on_newest_version(&novice, id, json!({"steps": [{"take": ""}]})));
         assert_eq!(get(&novice, id)["unchecked_partners"], json!(["ncic: pending"]));
         if is_concluded {
-            let warnings = novice.call("Secondary/Change", newest(&novice, id, conclusion()))["warnings"].to_string();
+            let warnings = novice.call("Secondary/Change", on_newest_version(&novice, id, conclusion()))["warnings"].to_string();
             assert!(warnings.contains("ncic: pending"), "{warnings}");
         }
         answer(&hub);
@@ -109,8 +109,8 @@ fn a_late_hit_stops_the_conclusion_or_the_sign_off_that_finds_it() {
             true => (&chief, "Cases/Review", json!({"steps": [{"sign_off": ""}]})),
             false => (&novice, "Secondary/Change", conclusion()),
         };
-        user.fails(call, newest(user, id, steps.clone()), "a partner has reported a new hit");
-        user.fails(call, newest(user, id, steps), "partner hit");
+        user.fails(call, on_newest_version(user, id, steps.clone()), "a partner has reported a new hit");
+        user.fails(call, on_newest_version(user, id, steps), "partner hit");
         let case = get(&novice, id);
         assert_eq!(
             json!([case["details"]["secondary"]["safety"], case["unchecked_partners"]]),
@@ -124,9 +124,9 @@ fn the_sign_off_asks_a_partner_that_nobody_could_ask_before() {
     let hub = hub();
     let [novice, chief] = ["novice", "chief"].map(|user| hub.user(user));
     let id = &refer(&novice, &inspect(&novice))[0];
-    novice.call("Secondary/Change", newest(&novice, id, json!({"steps": [{"take": ""}]})));
-    novice.call("Secondary/Change", newest(&novice, id, conclusion()));
-    let sign_off = newest(&chief, id, json!({"steps": [{"sign_off": ""}]}));
+    novice.call("Secondary/Change", on_newest_version(&novice, id, json!({"steps": [{"take": ""}]})));
+    novice.call("Secondary/Change", on_newest_version(&novice, id, conclusion()));
+    let sign_off = on_newest_version(&chief, id, json!({"steps": [{"sign_off": ""}]}));
     std::thread::scope(|scope| {
         scope.spawn(|| answer(&hub));
         chief.fails("Cases/Review", sign_off, "a partner has reported a new hit");

@@ -20,8 +20,8 @@ const EXPIRED: [&str; 3] = ["2005-01-01", "USC", "USA"];
 
 /// The sections of all index rows on node 1, in order.
 fn sections(cluster: &Cluster) -> Vec<Section> {
-    let of = |group| cluster.group(1, group).read(|it| EXPIRY.scan(it.0).keys(usize::MAX, |row| row.section)).unwrap();
-    let mut sections = GROUPS.map(of).concat();
+    let sections_in = |group| cluster.group(1, group).read(|it| EXPIRY.scan(it.0).keys(usize::MAX, |row| row.section)).unwrap();
+    let mut sections = GROUPS.map(sections_in).concat();
     sections.sort();
     sections
 }

@@ -184,7 +184,7 @@ fn crossings_are_purged_whole_the_day_after_their_term_and_held_ones_outlive_the
 }
 
 #[test]
-fn a_shorter_term_takes_two_and_a_purge_reveals_no_hidden_record() {
+fn a_shorter_term_needs_two_people_and_a_purge_reveals_no_hidden_record() {
     let cluster = Cluster::cut_by_agency();
     let [ann, bob, eve] = [("ann", "CBP"), ("bob", "CBP"), ("eve", "IRS")].map(|it| User::of(&cluster, it.0, it.1));
     let (own, open, hidden, held) =

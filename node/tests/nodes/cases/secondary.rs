@@ -72,7 +72,7 @@ fn a_referral_is_worked_by_one_officer_and_closed_by_a_supervisor() {
 fn a_partner_sees_only_the_disposition_and_comment() {
     let cluster = Cluster::start();
     let [ann, chief, partner] =
-        [("ann", "CBP"), ("chief", "CBP"), ("pat", "IRS")].map(|(user, of)| User::of(&cluster, user, of));
+        [("ann", "CBP"), ("chief", "CBP"), ("pat", "IRS")].map(|(user, agency)| User::of(&cluster, user, agency));
     let lookout = ann.lookout("Casimiro Dolgorukov", "refer", "1");
     let licence = json!({"name": "Casimiro Dolgorukov", "birth_date": "1981-06-14", "document": "WA5550123", "document_kind": "enhanced-licence"});
     let id = &ann.dispose(json!({"traveller": licence, "disposition": "referred", "comment": "secret hunch"}));

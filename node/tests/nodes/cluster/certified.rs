@@ -23,10 +23,10 @@ impl Network for Certified {
             let Some(name) = &self.0 else { return Tcp.connect(address).await };
             let socket = TcpSocket::new_v4()?;
             socket.bind("127.0.0.1:0".parse().unwrap())?;
-            let own = socket.local_addr()?.to_string();
-            PRESENTED.lock().unwrap().insert(own.clone(), name.clone());
+            let local_address = socket.local_addr()?.to_string();
+            PRESENTED.lock().unwrap().insert(local_address.clone(), name.clone());
             let stream = socket.connect(address.parse().unwrap()).await;
-            let stream = stream.inspect_err(|_| drop(PRESENTED.lock().unwrap().remove(&own)))?;
+            let stream = stream.inspect_err(|_| drop(PRESENTED.lock().unwrap().remove(&local_address)))?;
             stream.set_nodelay(true)?;
             Ok(Box::new(stream) as Box<dyn Stream>)
         })

@@ -416,12 +416,12 @@ impl Cluster {
             let lines = metrics.lines().filter(|it| it.starts_with("portcullis_peer_calls_total{call=\"query\""));
             lines.map(|line| line.rsplit(' ').next().unwrap().parse::<u64>().unwrap()).sum()
         };
-        let once = |_| {
+        let count_one_run = |_| {
             let before = sent();
             call();
             sent() - before
         };
-        (0..8).map(once).min().unwrap()
+        (0..8).map(count_one_run).min().unwrap()
     }
 
     /// The node that clients connect to: `front` if it is set, otherwise `node`.

@@ -38,10 +38,10 @@ impl Link {
 impl Network for Partitioned {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
         Box::pin(async move {
-            let way = Link { ends: [self.0.clone(), address.into()], side: self.1.clone() };
-            way.require_open()?;
+            let link = Link { ends: [self.0.clone(), address.into()], side: self.1.clone() };
+            link.require_open()?;
             let stream = Certified(None).connect(address).await?;
-            Ok(Box::new(Connection(stream, way)) as Box<dyn Stream>)
+            Ok(Box::new(Connection(stream, link)) as Box<dyn Stream>)
         })
     }
 

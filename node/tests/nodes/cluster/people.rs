@@ -114,11 +114,11 @@ fn founder(id: &str, category: Category, functions: &[Function], now: UnixMillis
 }
 
 fn founders(now: UnixMillis) -> Vec<Profile> {
-    let kept = [ACCOUNT_FUNCTIONS.as_slice(), &[PrimaryQuery, RecordView]].concat();
+    let sco_functions = [ACCOUNT_FUNCTIONS.as_slice(), &[PrimaryQuery, RecordView]].concat();
     vec![
         founder("root", ControlOfficer, &ACCOUNT_FUNCTIONS, now),
         founder("second", ControlOfficer, &ACCOUNT_FUNCTIONS, now),
-        founder("sco", ControlOfficer, &kept, now),
+        founder("sco", ControlOfficer, &sco_functions, now),
         founder("boss", Supervisor, &[UserRequest, UserReinstate, UserView], now),
         founder("desk", General, &[UserApprove, AgreementDraft, AgencyAdministration, UserView, ReferenceTables], now),
         founder("opr", General, &[StandingRecord, UserSuspend, UserView, ReferenceTables], now),
@@ -368,18 +368,18 @@ impl Person {
     }
 
     /// Reads an account.
-    pub async fn sees(&self, whom: &str) -> Result<v1::UserRecord, Status> {
-        call!(self, users_client::UsersClient.get(v1::GetUserRequest { user: whom.into() }))
+    pub async fn sees(&self, user_id: &str) -> Result<v1::UserRecord, Status> {
+        call!(self, users_client::UsersClient.get(v1::GetUserRequest { user: user_id.into() }))
     }
 
     /// Changes a given version of an account.
     pub async fn changes_from(
         &self,
-        whom: &str,
+        user_id: &str,
         expected_version: u64,
         change: v1::change_user_request::Change,
     ) -> Result<v1::ChangeResponse, Status> {
-        let (request_id, user) = (new_id().to_string(), whom.to_string());
+        let (request_id, user) = (new_id().to_string(), user_id.to_string());
         let message = v1::ChangeUserRequest { request_id, user, expected_version, change: Some(change) };
         call!(self, users_client::UsersClient.change(message))
     }
@@ -387,26 +387,26 @@ impl Person {
     /// Changes the current version of an account.
     pub async fn changes(
         &self,
-        whom: &str,
+        user_id: &str,
         change: v1::change_user_request::Change,
     ) -> Result<v1::ChangeResponse, Status> {
-        let version = Person { user: "root".into(), agency: "CBP".into(), ..self.clone() }.sees(whom).await?.version;
-        self.changes_from(whom, version, change).await
+        let version = Person { user: "root".into(), agency: "CBP".into(), ..self.clone() }.sees(user_id).await?.version;
+        self.changes_from(user_id, version, change).await
     }
 
     /// Requests an account with `sco` as its control officer.
-    pub async fn requests(&self, whom: &str, agency: &str) -> Result<v1::ChangeResponse, Status> {
+    pub async fn requests(&self, user_id: &str, agency: &str) -> Result<v1::ChangeResponse, Status> {
         let personal = v1::Personal { name: "Ann Lee".into(), contact: "ann@example".into(), ..Default::default() };
         let message = v1::RequestUserRequest {
             request_id: new_id().to_string(),
-            user: whom.into(),
+            user: user_id.into(),
             agency: agency.into(),
             category: "general".into(),
             control_officer: "sco".into(),
             supervisors: if agency == "CBP" { vec!["boss".into()] } else { Vec::new() },
             stations: vec!["2404".into()],
             datasets: vec!["tecs".into()],
-            certificates: vec![format!("CN={whom}")],
+            certificates: vec![format!("CN={user_id}")],
             personal: Some(personal),
         };
         call!(self, users_client::UsersClient.request(message))

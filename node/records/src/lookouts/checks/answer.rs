@@ -22,8 +22,8 @@ use node_core::services::requests::{Call, page_size};
 const POSITION_BYTES: usize = 1 + 8 + 16 + 2;
 
 /// The sort key of a row, highest first: by rank, then the newest, then in the order of the party.
-pub(super) fn position(rank: u8, at: UnixMillis, id: [u8; 16], place: u16) -> Vec<u8> {
-    [&[rank][..], &at.0.to_be_bytes(), &id, &(u16::MAX - place).to_be_bytes()].concat()
+pub(super) fn position(rank: u8, at: UnixMillis, id: [u8; 16], party_position: u16) -> Vec<u8> {
+    [&[rank][..], &at.0.to_be_bytes(), &id, &(u16::MAX - party_position).to_be_bytes()].concat()
 }
 
 /// The requested page.
@@ -34,7 +34,7 @@ pub(super) struct Page {
 
 impl Page {
     pub fn read(records: &Records, size: u32, token: &str) -> Result<Self, ApiError> {
-        let after = records.place_of(token).filter(|place| place.len() == POSITION_BYTES);
+        let after = records.place_of(token).filter(|position| position.len() == POSITION_BYTES);
         if after.is_none() && !token.is_empty() {
             return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
@@ -60,7 +60,7 @@ impl Labelled for Header<'_> {
     }
 }
 
-/// Whether an answer may show a record that was opened under another function. Disclosures are accounted for by the
+/// Whether an answer may show a record that was read under another function. Disclosures are accounted for by the
 /// call's own visibility, so that must admit the record too.
 pub(super) fn may_show(admitted: &Admitted, header: &RecordHeader) -> bool {
     admitted.visibility.admit(Hidden::new(Header(header))).is_ok()

@@ -33,7 +33,7 @@ const FURTHER_VALUES: &str = "names, dates and numbers after the eighth of each 
 /// A lookout as a query, and whether values were left out.
 fn entity_of(lookout: &Lookout) -> (message::ScreenEntityRequest, bool) {
     let plate = |plate: &Plate| match &plate.jurisdiction {
-        Some(place) => format!("{}:{place}", plate.number),
+        Some(jurisdiction_code) => format!("{}:{jurisdiction_code}", plate.number),
         None => plate.number.clone(),
     };
     let nationalities =

@@ -72,16 +72,16 @@ impl Search {
         let visits = self.visits(&mut gaps).await?;
         for seen in listings::inspections(inquiries, &self.viewer, self.id, &self.lookout, &mut gaps).await? {
             if !seen.inspection().is_some_and(|it| visits.iter().any(|(visit, _)| visit.is_in(&it.crossing))) {
-                let place = position(0, seen.header.created.at, seen.header.id.0, 0);
-                rows.push((place, Source::Secondary(Box::new(seen))));
+                let sort_key = position(0, seen.header.created.at, seen.header.id.0, 0);
+                rows.push((sort_key, Source::Secondary(Box::new(seen))));
             }
         }
         for (visit, causes) in visits {
             rows.push((visit.position(0), Source::Lane(Box::new(visit), causes)));
         }
         for (entry, causes) in listings::passengers(inquiries, &self.viewer, self.id, &self.lookout, &mut gaps).await? {
-            let place = position(0, entry.header.created.at, entry.header.id.0, 0);
-            rows.push((place, Source::Manifest(Box::new(entry), causes)));
+            let sort_key = position(0, entry.header.created.at, entry.header.id.0, 0);
+            rows.push((sort_key, Source::Manifest(Box::new(entry), causes)));
         }
         gaps.add_if(lacks_dataset(&self.viewer, Dataset::Seacats), NO_SEIZURES);
         let (rows, next_page_token) = page.cut(&inquiries.records, rows)?;
@@ -112,9 +112,9 @@ impl Search {
                 party = Visit::of_decided(inspection, crossings, &self.inquiries.tables);
             }
             for visit in party {
-                let own = inspection.grounds.iter().filter(|it| it.record == Some(self.id) && it.whom == visit.place);
+                let grounds_of_visit = inspection.grounds.iter().filter(|it| it.record == Some(self.id) && it.whom == visit.place);
                 // A possible match without a safety warning has no effect at the lane, so it is not listed.
-                let causes = BTreeSet::from_iter(own.map(|it| it.cause).filter(|it| *it != Cause::Possible));
+                let causes = BTreeSet::from_iter(grounds_of_visit.map(|it| it.cause).filter(|it| *it != Cause::Possible));
                 if !causes.is_empty() {
                     hits.push((visit, causes));
                 }

@@ -78,12 +78,12 @@ pub(super) async fn passengers(
         return Ok(Vec::new());
     };
     gaps.add_if(lacks_birth_date(lookout), OTHER_SPELLINGS);
-    let mut own = keys(lookout);
-    own.extend(lookout.birth_dates.iter().map(|date| CaseKey::traveller(&Way::Born(date.to_string()))));
-    let own = Vec::from_iter(own.into_iter().map(|key| Listing::Person(key).key()));
+    let mut person_keys = keys(lookout);
+    person_keys.extend(lookout.birth_dates.iter().map(|date| CaseKey::traveller(&Way::Born(date.to_string()))));
+    let person_keys = Vec::from_iter(person_keys.into_iter().map(|key| Listing::Person(key).key()));
     let (mut found, mut known) = (Vec::new(), BTreeSet::new());
     // Also search the queue of undecided hits, to find travellers who share no key with the lookout.
-    for listed in [own, vec![Listing::Hits.key()]] {
+    for listed in [person_keys, vec![Listing::Hits.key()]] {
         if listed.is_empty() {
             continue;
         }

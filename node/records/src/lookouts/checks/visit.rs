@@ -35,7 +35,7 @@ pub(super) struct Visit {
 }
 
 impl Visit {
-    /// Each traveller, then the vehicle. None if the caller may see nothing of what was presented.
+    /// Each traveller, then the vehicle. Empty if the caller may see nothing of what was presented.
     pub fn of_inspection(inspection: &PastInspection, tables: &Tables) -> Vec<Self> {
         let PastInspection { encounter, at, port, request, .. } = inspection;
         let Ok(Party { travellers, vehicle, .. }) = Party::read(request, *at, tables) else { return Vec::new() };
@@ -52,7 +52,7 @@ impl Visit {
         members.map(visit).collect()
     }
 
-    /// The traveller and the vehicle. None for the outcome of a secondary inspection, which no lane screened.
+    /// The traveller and the vehicle. Empty for the outcome of a secondary inspection, which no lane screened.
     pub fn of_crossing(VisibleCrossing { header, crossing, .. }: VisibleCrossing, tables: &Tables) -> Vec<Self> {
         if crossing.lane == SECONDARY {
             return Vec::new();
@@ -135,10 +135,10 @@ impl Visit {
     /// The visit as a response shows it, with the lane's decision, which is looked up in the encounter's `crossings`.
     pub fn show(&self, crossings: &[VisibleCrossing], shown: &mut Shown) -> message::LookoutTraveller {
         let at_the_lane = || crossings.iter().filter(|it| it.crossing.lane != SECONDARY);
-        let own = at_the_lane().filter(|it| self.is_in(&it.crossing)).min_by_key(|it| it.crossing.place);
+        let matching = at_the_lane().filter(|it| self.is_in(&it.crossing)).min_by_key(|it| it.crossing.place);
         let corrected = || at_the_lane().find(|it| it.header.version > 1 && it.crossing.place == self.place);
         let mut traveller = self.traveller();
-        if let Some(VisibleCrossing { header, crossing, .. }) = own.or_else(corrected) {
+        if let Some(VisibleCrossing { header, crossing, .. }) = matching.or_else(corrected) {
             (traveller.crossing, traveller.disposition) = (header.id.to_string(), crossing.disposition.clone());
             shown.record(header);
         }
@@ -171,11 +171,11 @@ impl Visit {
 pub(super) fn with_repeats<T>(mut visits: Vec<(Visit, T)>) -> Vec<(Visit, T, bool)> {
     visits.sort_by_key(|(visit, _)| Reverse(visit.at));
     let (mut later, mut marked) = (BTreeMap::new(), Vec::new());
-    for (visit, beside) in visits {
+    for (visit, extra) in visits {
         let message::LookoutTraveller { port, lane, name, birth_date, document, plate, .. } = visit.traveller();
         let next = later.insert([port, lane, name, birth_date, document, plate], visit.at);
         let is_repeated = next.is_some_and(|next: UnixMillis| next.since(visit.at) <= REPEAT_MS);
-        marked.push((visit, beside, is_repeated));
+        marked.push((visit, extra, is_repeated));
     }
     marked
 }

@@ -62,7 +62,7 @@ pub fn plan_file(
     Ok(format!("{text}\n{}", repairs_line(&repairs).trim_end()))
 }
 
-fn open_repairs(layout: &Assignment, line: &str, ring: &Keyring) -> Result<Vec<u8>> {
+fn decrypt_repairs(layout: &Assignment, line: &str, ring: &Keyring) -> Result<Vec<u8>> {
     let changed = || refused("the last line of the plan file is missing or was changed: use an exact copy");
     let bytes = layout.repairs_in(line).ok_or_else(changed)?;
     let (nonce, ciphertext) = bytes.split_first_chunk().ok_or_else(changed)?;
@@ -75,11 +75,11 @@ pub async fn restore_node(restore: NodeRestore<'_>, plan: &Plan, layout: &Assign
     let NodeRestore { engine, node, found, ledgers, ring, note, begins } = restore;
     check_note(note, plan, node)?;
     layout.check(&plan.wish.members).map_err(refused)?;
-    let (repairs, own) = (open_repairs(layout, repairs, ring)?, layout.groups_of(node));
+    let (repairs, own_groups) = (decrypt_repairs(layout, repairs, ring)?, layout.groups_of(node));
     let mut share = plan.clone();
-    share.sources.retain(|group, _| own.contains(group));
+    share.sources.retain(|group, _| own_groups.contains(group));
     let (picks, mut restoring) = (picks_of(found, &share)?, Restoring::new(engine.clone())?);
-    for &group in &own {
+    for &group in &own_groups {
         match picks.get(&group).zip(plan.sources.get(&group)) {
             None if group == GroupId::Directory => return Err(refused(MISMATCH)),
             None => restoring.take_empty(group)?,
@@ -87,8 +87,8 @@ pub async fn restore_node(restore: NodeRestore<'_>, plan: &Plan, layout: &Assign
                 begins(group, found);
                 let open = |object| found.archive.get(&found.name, object).map_err(|error| error.to_string());
                 let index = restoring.take(group, (&found.chain, &open), plan.wish.until(group)).await?;
-                let of = found.chain.last().map(|(_, last)| (last.cluster, last.epoch));
-                if index != source.index || of != Some((plan.cluster, plan.epoch)) {
+                let origin = found.chain.last().map(|(_, last)| (last.cluster, last.epoch));
+                if index != source.index || origin != Some((plan.cluster, plan.epoch)) {
                     return Err(refused(MISMATCH));
                 }
             }
@@ -108,7 +108,7 @@ pub async fn restore_node(restore: NodeRestore<'_>, plan: &Plan, layout: &Assign
     restoring.begin_sharded(&stored, &applied, plan.wish.planned, events).await?;
     let groups = Vec::from_iter(layout.voters.keys().copied());
     // As on any node that only mirrors them, the other groups have empty stores.
-    for group in groups.iter().filter(|group| !own.contains(group)) {
+    for group in groups.iter().filter(|group| !own_groups.contains(group)) {
         engine.state(*group)?;
     }
     let epoch = epoch_of(note);

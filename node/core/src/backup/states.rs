@@ -30,7 +30,7 @@ impl Running {
         if !is_requested && !self.is_due().await {
             return Ok(());
         }
-        // Do not read the states while the backup could not finish.
+        // Back up the logs first: if that fails, the new backup could not finish, and reading the states is wasted.
         self.ship(&mut None).await?;
         if !is_requested && !self.is_due().await {
             return Ok(());
@@ -67,9 +67,9 @@ impl Running {
                 _ => task == Task::MissingStates && ends.contains_key(&GroupId::Directory),
             };
             if is_next && !ends.contains_key(&group.id()) && applied(&group) > 0 {
-                let taken = self.take_states(task, std::slice::from_ref(&group), BTreeSet::new()).await;
+                let group_result = self.take_states(task, std::slice::from_ref(&group), BTreeSet::new()).await;
                 if Placed::of(&self.keeper.groups)?.holds(group.id()) {
-                    result = result.and(taken);
+                    result = result.and(group_result);
                 }
             }
         }
@@ -80,18 +80,18 @@ impl Running {
     async fn take_states(&self, task: Task, groups: &[Group], reused: BTreeSet<String>) -> Result<()> {
         let writing = self.writing.read().await;
         tracing::info!(groups = ?Vec::from_iter(groups.iter().map(Group::id)), "backing up states");
-        let taken = async { self.seal(task, self.draft(task, groups, reused).await?).await }.await;
+        let result = async { self.seal(task, self.draft(task, groups, reused).await?).await }.await;
         self.hold_logs(task, BTreeMap::new());
         // Prune after a failed attempt too, or leftovers would fill the device.
         self.needs_pruning.store(true, Ordering::SeqCst);
         drop(writing);
-        let (name, digest) = taken?;
+        let (name, digest) = result?;
         tracing::info!(event = "backup", backup = name, "a backup was taken");
         self.record(&name, digest).await;
         Ok(())
     }
 
-    /// Stores the states, and nearly all entries that were applied meanwhile. A group that leaves is left out.
+    /// Stores the states, and nearly all log entries that were applied meanwhile. Omits a group that leaves this node.
     async fn draft(&self, task: Task, groups: &[Group], reused: BTreeSet<String>) -> Result<Open> {
         let (begun, archive, work) = (self.now(), self.archive(), self.keeper.work);
         let (listed, root_key) = (archive.clone(), archive.ring.in_force());
@@ -121,9 +121,9 @@ impl Running {
 
         let states = parts.values().filter_map(|part| part.state.as_ref());
         let objects: Vec<Digest> = states.flat_map(|it| &it.files).flat_map(|it| it.objects.clone()).collect();
-        let taken = self.last_number.clone();
+        let last_number = self.last_number.clone();
         let name =
-            run_blocking(work, move || archive.expect_objects(&objects).and_then(|()| archive.next_after(&taken)));
+            run_blocking(work, move || archive.expect_objects(&objects).and_then(|()| archive.next_after(&last_number)));
         let (name, live) = (name.await?, parts.keys().copied().collect());
         let mut draft = Open { name, begun, root_key, manifests: 0, last: None, parts, live };
         for _ in 0..CATCH_UP_PASSES {
@@ -143,12 +143,12 @@ impl Running {
         let (name, begun, mut waiting) = (draft.name.clone(), Instant::now(), Some((task, draft)));
         loop {
             let shipped = self.ship(&mut waiting).await;
-            let is_alone = self.chains.lock().await.as_ref().is_none_or(|chains| chains.ends().is_empty());
+            let has_no_backups = self.chains.lock().await.as_ref().is_none_or(|chains| chains.ends().is_empty());
             let is_empty = waiting.as_ref().is_none_or(|(_, draft)| draft.live.is_empty());
             let is_late = begun.elapsed() >= SEAL_WAIT;
             match shipped {
                 Ok(Some(digest)) => return Ok((name, digest)),
-                Ok(None) if is_late || is_alone || is_empty => {
+                Ok(None) if is_late || has_no_backups || is_empty => {
                     return Err(refused("a replica or the store was replaced during the backup; retrying"));
                 }
                 Err(error) if is_late || !matches!(error, BackupError::Group(_)) => return Err(error),
@@ -188,7 +188,7 @@ impl Running {
         }
         // This can take seconds, so do it before taking the lock that blocks state backups.
         let elsewhere = backed_up_elsewhere(&self.keeper.groups).await?;
-        let Ok(_alone) = self.writing.try_write() else { return Ok(()) };
+        let Ok(_exclusive) = self.writing.try_write() else { return Ok(()) };
         let known = self.chains.lock().await;
         if !self.is_intact(known.as_ref()).await? {
             return Ok(());
@@ -205,8 +205,8 @@ impl Running {
         drop(known);
         let archive = self.archive();
         let kept = run_blocking(self.keeper.work, move || archive.prune(&retention)).await?;
-        let whole = kept.iter().filter(|first| first.groups.contains_key(&GroupId::Directory));
-        let oldest = whole.map(|first| first.time).min().unwrap_or_default();
+        let with_directory = kept.iter().filter(|first| first.groups.contains_key(&GroupId::Directory));
+        let oldest = with_directory.map(|first| first.time).min().unwrap_or_default();
         self.change(|standing| standing.oldest = oldest);
         self.needs_pruning.store(false, Ordering::SeqCst);
         Ok(())

@@ -25,7 +25,8 @@ pub(super) struct Stored {
 }
 
 impl Stored {
-    /// Trusts the files of these backups whose objects are all there, under the root key in force.
+    /// Lists the store. A file of one of these backups can be reused if all its objects exist and the backup is under
+    /// the current root key.
     pub fn read(archive: &Archive, backups: &BTreeSet<String>) -> Result<Self> {
         let (objects, mut files) = (archive.objects()?, BTreeMap::new());
         for name in backups {
@@ -34,8 +35,8 @@ impl Stored {
                 _ => continue,
             };
             let all = first.groups.into_values().filter_map(|part| part.state).flat_map(|state| state.files);
-            let whole = all.filter(|file| file.objects.iter().all(|object| objects.contains(object)));
-            files.extend(whole.map(|file| (file.sha256, file.objects)));
+            let complete = all.filter(|file| file.objects.iter().all(|object| objects.contains(object)));
+            files.extend(complete.map(|file| (file.sha256, file.objects)));
         }
         Ok(Self { objects: Arc::new(objects), files })
     }
@@ -118,7 +119,8 @@ impl Writer<'_> {
         (self.on_progress)(written);
     }
 
-    /// A replica's entries after a mark, up to an index or the first gap, and the mark of the last.
+    /// Stores a replica's log entries after the position `after`, up to the index `upto` or the first gap. Returns the
+    /// stored objects and the position of the last entry.
     pub async fn log(&self, replica: &Replica, after: Option<Mark>, upto: u64) -> Result<(Vec<Digest>, Option<Mark>)> {
         let (mut objects, mut end) = (Vec::new(), after);
         while end.is_none_or(|end| end.index < upto) {

@@ -27,7 +27,7 @@ pub async fn run(
     stopping: CancellationToken,
 ) {
     loop {
-        match once(&groups, &info, &me, &held, ceremony.as_ref()).await {
+        match try_bootstrap(&groups, &info, &me, &held, ceremony.as_ref()).await {
             Ok(true) => return,
             Ok(false) => {}
             Err(error) => tracing::debug!(%error, "the cluster is not set up yet"),
@@ -39,7 +39,7 @@ pub async fn run(
     }
 }
 
-async fn once(
+async fn try_bootstrap(
     groups: &Groups,
     info: &ClusterInfo,
     me: &NodeInfo,

@@ -27,7 +27,7 @@ const DEADLINE: Duration = Duration::from_secs(3);
 pub async fn keep(groups: Groups, mut identity: Identity, engine: Arc<dyn Engine>, stopping: CancellationToken) {
     let work = async {
         loop {
-            match once(&groups, &mut identity, &*engine).await {
+            match propagate_level(&groups, &mut identity, &*engine).await {
                 Ok(lowest) if lowest >= groups.router().level() => return,
                 Ok(_) => {}
                 Err(error) => tracing::debug!(%error, "propagating the feature level will be retried"),
@@ -71,7 +71,7 @@ async fn poll_ports(groups: &Groups) -> Result<(), GroupError> {
 }
 
 /// Returns the lowest level found in any group.
-async fn once(groups: &Groups, identity: &mut Identity, engine: &dyn Engine) -> Result<Level, ApiError> {
+async fn propagate_level(groups: &Groups, identity: &mut Identity, engine: &dyn Engine) -> Result<Level, ApiError> {
     let wanted = groups.get(GroupId::Directory)?.read(|state| state.level())?;
     let mut lowest = wanted;
     for group in groups.iter() {

@@ -52,17 +52,17 @@ pub struct Survey {
 }
 
 impl Survey {
-    /// Probes every member and these further nodes. A group counts as leaderless unless its leader confirms this node's
+    /// Probes every member and `extra_nodes`. A group counts as leaderless unless its leader confirms this node's
     /// view within `wait`.
-    pub async fn of(groups: &Groups, further: &[(NodeId, String)], wait: Duration) -> Result<Self, GroupError> {
-        Self::without(&BTreeSet::new(), groups, further, wait).await
+    pub async fn of(groups: &Groups, extra_nodes: &[(NodeId, String)], wait: Duration) -> Result<Self, GroupError> {
+        Self::without(&BTreeSet::new(), groups, extra_nodes, wait).await
     }
 
     /// Like `of`, but treats the `dead` nodes as unresponsive without probing them.
     async fn without(
         dead: &BTreeSet<NodeId>,
         groups: &Groups,
-        further: &[(NodeId, String)],
+        extra_nodes: &[(NodeId, String)],
         wait: Duration,
     ) -> Result<Self, GroupError> {
         let router = groups.router();
@@ -71,7 +71,7 @@ impl Survey {
             let group::Status { voters, learners, leader, addresses, joint, .. } = group.status();
             (group.id(), Members { voters, learners, leader: leader.filter(|_| is_current && !joint) }, addresses)
         }));
-        let (mut addresses, mut cluster) = (further.iter().cloned().collect::<BTreeMap<_, _>>(), Cluster::default());
+        let (mut addresses, mut cluster) = (extra_nodes.iter().cloned().collect::<BTreeMap<_, _>>(), Cluster::default());
         for (group, members, of_group) in members.await {
             cluster.groups.insert(group, members);
             addresses.extend(of_group);
@@ -106,9 +106,9 @@ impl Survey {
                     }
                 }
                 None => {
-                    let once = known.iter().find(|known| known.node == node);
+                    let registered = known.iter().find(|known| known.node == node);
                     let site =
-                        once.map(|once| crate::runtime::topology::site(&once.region, "", &once.port)).unwrap_or_else(
+                        registered.map(|registered| crate::runtime::topology::site(&registered.region, "", &registered.port)).unwrap_or_else(
                             || Site { port: ports.contains_key(&node).then(String::new), ..Site::default() },
                         );
                     Found { address, site, alive: false }
@@ -199,11 +199,11 @@ impl Reconciler {
     /// Whether a step was taken.
     async fn step(&self) -> Result<bool, ApiError> {
         let directory = self.groups.get(GroupId::Directory)?;
-        let open = || directory.read(|state| state.placement()).map(|applied| applied.filter(|it| !it.reached));
+        let unfinished_placement = || directory.read(|state| state.placement()).map(|applied| applied.filter(|it| !it.reached));
         if !directory.leads() {
             return Ok(false);
         }
-        let Some(applied) = open()? else {
+        let Some(applied) = unfinished_placement()? else {
             return Ok(self.release_port(directory).await? || self.admit_port(directory).await?);
         };
         let survey = Survey::towards(&self.groups, &applied, DEADLINE).await?;
@@ -232,7 +232,7 @@ impl Reconciler {
         }
         // The leader or the placement may have changed during the survey.
         directory.linearize(DEADLINE).await?;
-        if !directory.leads() || open()? != Some(applied) {
+        if !directory.leads() || unfinished_placement()? != Some(applied) {
             return Ok(false);
         }
         if let Some(nodes @ [one, other]) = pair {

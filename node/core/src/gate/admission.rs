@@ -180,7 +180,7 @@ pub struct OpenStream {
 impl Admission {
     pub fn new(capacity: Capacity, metrics: AdmissionMetrics) -> Self {
         let (least, start, most) = capacity.questions;
-        let line = |limit| Permits::new(limit, metrics.permits.clone());
+        let new_pool = |limit| Permits::new(limit, metrics.permits.clone());
         let rates = capacity.rate_factor.map(|factor| {
             Mutex::new(Rates {
                 questions: Buckets::new(QUESTION_RATE.times(factor), RATES_MAX),
@@ -199,9 +199,9 @@ impl Admission {
             began: Instant::now(),
             rates,
             brakes: Brakes::new(metrics.braked.clone()),
-            control: line(Limit::fixed(CONTROL_PERMITS)),
-            writes: line(Limit::fixed(WRITE_PERMITS)),
-            work: line(Limit::between(least, start, most)),
+            control: new_pool(Limit::fixed(CONTROL_PERMITS)),
+            writes: new_pool(Limit::fixed(WRITE_PERMITS)),
+            work: new_pool(Limit::between(least, start, most)),
             exchanges: Arc::new(Semaphore::new(EXCHANGE_PERMITS)),
             streams: Mutex::default(),
             metrics,
@@ -264,13 +264,13 @@ impl Admission {
         self.within_rate(Priority::Control, admitted, Duration::ZERO).await?;
         let who = RateKey::of(admitted);
         let mut streams = lock(&self.0.streams);
-        let (all, own) = (streams.values().sum::<usize>(), streams.get(&who).copied().unwrap_or(0));
-        if all >= STREAMS_MAX || own >= USER_STREAMS_MAX {
+        let (all, own_streams) = (streams.values().sum::<usize>(), streams.get(&who).copied().unwrap_or(0));
+        if all >= STREAMS_MAX || own_streams >= USER_STREAMS_MAX {
             drop(streams);
             self.count_refused(Priority::Batch, Exceeded::Streams);
             return Err(ApiError::Overloaded { again: Duration::from_nanos(Priority::Batch.come_again()) });
         }
-        streams.insert(who.clone(), own + 1);
+        streams.insert(who.clone(), own_streams + 1);
         self.0.metrics.streams.set(all as i64 + 1);
         Ok(OpenStream { admission: self.clone(), who })
     }
@@ -414,10 +414,10 @@ impl Rates {
     }
 
     fn exceeded(&mut self, who: &RateKey, caller: &Caller, count: u64) {
-        let room = self.excess.len() < EXCESS_USERS_MAX;
+        let has_space = self.excess.len() < EXCESS_USERS_MAX;
         if let Some(excess) = self.excess.get_mut(who) {
             excess.count += count;
-        } else if room {
+        } else if has_space {
             self.excess.insert(who.clone(), Excess { caller: caller.clone(), count });
         } else {
             self.others += count;
@@ -426,8 +426,8 @@ impl Rates {
 
     fn unidentified(&mut self, (code, origin): (&'static str, String), count: u64) {
         let key = (code, origin);
-        let room = self.unidentified.len() < EXCESS_USERS_MAX || self.unidentified.contains_key(&key);
-        let key = if room { key } else { (code, "elsewhere".to_string()) };
+        let has_space = self.unidentified.len() < EXCESS_USERS_MAX || self.unidentified.contains_key(&key);
+        let key = if has_space { key } else { (code, "elsewhere".to_string()) };
         *self.unidentified.entry(key).or_default() += count;
     }
 }
@@ -437,7 +437,7 @@ fn origin(remote: Option<&Remote>) -> String {
     let Some(remote) = remote else { return "elsewhere".to_string() };
     let host = remote.address.rsplit_once(':').map_or(remote.address.as_str(), |(host, _)| host);
     match &remote.certificate {
-        Some(shown) => format!("{host} by certificate {}", to_hex(&shown.fingerprint)),
+        Some(presented) => format!("{host} by certificate {}", to_hex(&presented.fingerprint)),
         None => host.to_string(),
     }
 }
@@ -486,9 +486,9 @@ impl Summaries {
 impl Drop for OpenStream {
     fn drop(&mut self) {
         let mut streams = lock(&self.admission.0.streams);
-        if let Some(own) = streams.get_mut(&self.who) {
-            *own -= 1;
-            if *own == 0 {
+        if let Some(stream_count) = streams.get_mut(&self.who) {
+            *stream_count -= 1;
+            if *stream_count == 0 {
                 streams.remove(&self.who);
             }
         }

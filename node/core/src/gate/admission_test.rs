@@ -25,9 +25,9 @@ fn request_of(user: &str, purpose: &str) -> Admitted {
     gate.admit(&fields, None).expect("whole")
 }
 
-fn admission(places: usize, rate_factor: Option<u32>) -> Admission {
+fn admission(permit_count: usize, rate_factor: Option<u32>) -> Admission {
     let metrics = AdmissionMetrics::new(&Registry::default()).expect("registers");
-    Admission::new(Capacity { questions: (places, places, places), ..Capacity::of(places, rate_factor) }, metrics)
+    Admission::new(Capacity { questions: (permit_count, permit_count, permit_count), ..Capacity::of(permit_count, rate_factor) }, metrics)
 }
 
 async fn question(admission: &Admission, user: &str, purpose: &str) -> Result<Permit, ApiError> {
@@ -40,7 +40,7 @@ fn at_primary(admission: &Admission) -> [i64; 3] {
     [&gauges.in_service, &gauges.waiting, &gauges.parked].map(|by| by[Priority::Primary as usize].get())
 }
 
-fn again(refused: Result<Permit, ApiError>) -> (&'static str, Duration) {
+fn refusal_of(refused: Result<Permit, ApiError>) -> (&'static str, Duration) {
     let error = refused.err().expect("refused");
     (error.code(), error.again().expect("has a retry delay"))
 }
@@ -144,7 +144,7 @@ async fn without_free_permits_subject_queries_are_refused_early_and_rows_wait() 
     let admission = admission(1, None);
     let held = question(&admission, "first", "primary").await.expect("free");
     let (code, hint) =
-        again(admission.enter(Need::Question, &request_of("clerk", "other").with_deadline(2 * A_WHILE)).await);
+        refusal_of(admission.enter(Need::Question, &request_of("clerk", "other").with_deadline(2 * A_WHILE)).await);
     assert_eq!((code, hint), ("busy", Duration::from_secs(2)));
     // Revocations and writes have their own permits.
     let suspend = Need::Function(model::access::function::Function::UserSuspend);

@@ -13,7 +13,7 @@ use model::base::time::UnixMillis;
 use super::admission::lock;
 
 /// The local state of a session.
-enum Kept {
+enum LocalState {
     Begun(Session),
     /// A directory session was last used at this time.
     Seen(UnixMillis),
@@ -23,27 +23,27 @@ enum Kept {
 
 /// Sessions by the digest of their handle.
 #[derive(Default)]
-pub struct OfflineSessions(Mutex<BTreeMap<Hash, Kept>>);
+pub struct OfflineSessions(Mutex<BTreeMap<Hash, LocalState>>);
 
 impl OfflineSessions {
     /// The island's view of a session. `copied` is the version in the directory replica.
     pub fn session(&self, handle: &Hash, copied: Option<Session>) -> Option<Session> {
         match lock(&self.0).get(handle) {
             None => copied,
-            Some(Kept::Begun(session)) => Some(session.clone()),
-            Some(Kept::Seen(at)) => copied.map(|session| Session { seen: session.seen.max(*at), ..session }),
-            Some(Kept::Ended(_)) => None,
+            Some(LocalState::Begun(session)) => Some(session.clone()),
+            Some(LocalState::Seen(at)) => copied.map(|session| Session { seen: session.seen.max(*at), ..session }),
+            Some(LocalState::Ended(_)) => None,
         }
     }
 
     /// Whether a directory session was ended here. It stays ended after reconnection.
     pub fn was_ended(&self, handle: &Hash) -> bool {
-        matches!(lock(&self.0).get(handle), Some(Kept::Ended(_)))
+        matches!(lock(&self.0).get(handle), Some(LocalState::Ended(_)))
     }
 
     /// Ends the sessions that began here once the directory is reachable, because it could not revoke them.
     pub fn rejoined(&self) {
-        lock(&self.0).retain(|_, kept| !matches!(kept, Kept::Begun(_)));
+        lock(&self.0).retain(|_, state| !matches!(state, LocalState::Begun(_)));
     }
 
     /// Records activity in a valid session.
@@ -51,10 +51,10 @@ impl OfflineSessions {
         let mut all = lock(&self.0);
         let has_space = has_space(&mut all, now);
         match all.get_mut(&handle) {
-            Some(Kept::Begun(Session { seen, .. }) | Kept::Seen(seen)) => *seen = now.max(*seen),
-            Some(Kept::Ended(_)) => {}
+            Some(LocalState::Begun(Session { seen, .. }) | LocalState::Seen(seen)) => *seen = now.max(*seen),
+            Some(LocalState::Ended(_)) => {}
             // If the map is full, the session expires as the replica says, and the user logs on again.
-            None if has_space => drop(all.insert(handle, Kept::Seen(now))),
+            None if has_space => drop(all.insert(handle, LocalState::Seen(now))),
             None => {}
         }
     }
@@ -62,32 +62,32 @@ impl OfflineSessions {
     /// Begins a session and ends the user's oldest local ones over the limit. Returns false if the map is full.
     pub fn begin(&self, session: Session, category: Category) -> bool {
         let (mut all, now) = (lock(&self.0), session.begun);
-        let own = all.values().filter_map(|kept| match kept {
-            Kept::Begun(other) if other.user == session.user => Some(other.clone()),
+        let user_sessions = all.values().filter_map(|state| match state {
+            LocalState::Begun(other) if other.user == session.user => Some(other.clone()),
             _ => None,
         });
-        for handle in displaced(own.collect(), category, now) {
+        for handle in displaced(user_sessions.collect(), category, now) {
             all.remove(&handle);
         }
-        has_space(&mut all, now) && all.insert(session.handle, Kept::Begun(session)).is_none()
+        has_space(&mut all, now) && all.insert(session.handle, LocalState::Begun(session)).is_none()
     }
 
     /// Ends a valid session, even if the map is full. The map stays bounded, because a valid session is either in the
     /// map already or in the directory replica.
     pub fn end(&self, handle: Hash, now: UnixMillis) {
         let mut all = lock(&self.0);
-        if !matches!(all.remove(&handle), Some(Kept::Begun(_))) {
-            all.insert(handle, Kept::Ended(now));
+        if !matches!(all.remove(&handle), Some(LocalState::Begun(_))) {
+            all.insert(handle, LocalState::Ended(now));
         }
     }
 }
 
 /// Drops expired entries, and returns whether another fits.
-fn has_space(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
+fn has_space(all: &mut BTreeMap<Hash, LocalState>, now: UnixMillis) -> bool {
     if all.len() >= ISLAND_SESSIONS_MAX {
-        all.retain(|_, kept| match kept {
-            Kept::Begun(session) => !session.is_over(now),
-            Kept::Seen(at) | Kept::Ended(at) => now.since(*at) < TOTAL_MAX_MS,
+        all.retain(|_, state| match state {
+            LocalState::Begun(session) => !session.is_over(now),
+            LocalState::Seen(at) | LocalState::Ended(at) => now.since(*at) < TOTAL_MAX_MS,
         });
     }
     all.len() < ISLAND_SESSIONS_MAX
@@ -120,32 +120,32 @@ mod tests {
 
     #[test]
     fn local_use_extends_a_replicated_session_until_either_side_ends_it() {
-        let (alone, copied) = (OfflineSessions::default(), session(1));
+        let (offline, copied) = (OfflineSessions::default(), session(1));
         let later = copied.begun.after(IDLE_MAX_MS);
-        alone.seen(copied.handle, later.before(1));
+        offline.seen(copied.handle, later.before(1));
         assert!(
-            copied.is_over(later) && !alone.session(&copied.handle, Some(copied.clone())).expect("kept").is_over(later)
+            copied.is_over(later) && !offline.session(&copied.handle, Some(copied.clone())).expect("kept").is_over(later)
         );
-        assert_eq!(alone.session(&copied.handle, None), None, "the replica shows that the session ended");
-        alone.end(copied.handle, later);
-        alone.seen(copied.handle, later);
-        assert_eq!(alone.session(&copied.handle, Some(copied.clone())), None);
+        assert_eq!(offline.session(&copied.handle, None), None, "the replica shows that the session ended");
+        offline.end(copied.handle, later);
+        offline.seen(copied.handle, later);
+        assert_eq!(offline.session(&copied.handle, Some(copied.clone())), None);
     }
 
     #[test]
     fn sessions_begun_or_ended_on_an_island_are_invalid_after_reconnection() {
-        let (alone, begun, ended) = (OfflineSessions::default(), session(1), session(2));
-        assert!(alone.begin(begun.clone(), Category::General));
-        alone.end(ended.handle, ended.begun);
-        alone.rejoined();
-        assert_eq!(alone.session(&begun.handle, None), None);
-        assert!(alone.was_ended(&ended.handle));
+        let (offline, begun, ended) = (OfflineSessions::default(), session(1), session(2));
+        assert!(offline.begin(begun.clone(), Category::General));
+        offline.end(ended.handle, ended.begun);
+        offline.rejoined();
+        assert_eq!(offline.session(&begun.handle, None), None);
+        assert!(offline.was_ended(&ended.handle));
     }
 
     #[test]
     fn the_session_limit_applies_on_an_island() {
-        let alone = OfflineSessions::default();
-        (1..=3).for_each(|number| assert!(alone.begin(session(number), Category::General)));
-        assert_eq!([1, 2, 3].map(|number| alone.session(&[number; 32], None).is_some()), [false, true, true]);
+        let offline = OfflineSessions::default();
+        (1..=3).for_each(|number| assert!(offline.begin(session(number), Category::General)));
+        assert_eq!([1, 2, 3].map(|number| offline.session(&[number; 32], None).is_some()), [false, true, true]);
     }
 }

@@ -143,8 +143,8 @@ impl Authority {
     fn policies(&self) -> Result<(u64, Arc<Bundle>), ApiError> {
         let privilege_changes = self.directory.machine().progress_now().powers;
         let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
-        let stays = planted(KnownBug::FirstPoliciesStay) && in_force.version > 0;
-        if in_force.privilege_changes != Some(privilege_changes) && !stays {
+        let never_reloads = planted(KnownBug::FirstPoliciesStay) && in_force.version > 0;
+        if in_force.privilege_changes != Some(privilege_changes) && !never_reloads {
             let stored = self.directory.read(|state| state.policy_bundle())?;
             let version = stored.as_ref().map_or(0, |bundle| bundle.version);
             if version != in_force.version || in_force.privilege_changes.is_none() {
@@ -172,8 +172,8 @@ impl Authority {
 
     /// Fails if the directory replica may have missed a revocation.
     fn fresh(&self) -> Result<(), ApiError> {
-        let decides = planted(KnownBug::StaleDirectoryDecides);
-        if decides || self.directory.staleness().is_some_and(|age| age <= FRESH) {
+        let ignores_staleness = planted(KnownBug::StaleDirectoryDecides);
+        if ignores_staleness || self.directory.staleness().is_some_and(|age| age <= FRESH) {
             return Ok(());
         }
         let reason =
@@ -496,8 +496,8 @@ impl Authority {
             self.sessions.find(&digest, left).await?
         };
         // Another user's session is treated as absent.
-        let own = found.filter(|session| session.user == caller.user && session.agency == caller.agency);
-        own.ok_or(ApiError::NoSession)
+        let callers_session = found.filter(|session| session.user == caller.user && session.agency == caller.agency);
+        callers_session.ok_or(ApiError::NoSession)
     }
 
     /// Builds an island session, applying the directory's rules to the local replica.
@@ -575,9 +575,9 @@ fn latest(clock: UnixMillis, proven: UnixMillis) -> UnixMillis {
 /// Refuses a privileged function without recent re-authentication. Check it last, so that a caller who lacks the
 /// function gets that error instead.
 fn require_step_up(function: Option<Function>, session: Option<&Session>, now: UnixMillis) -> Result<(), ApiError> {
-    let asked = function.is_some_and(|function| STEP_UP_FUNCTIONS.contains(&function));
+    let needs_step_up = function.is_some_and(|function| STEP_UP_FUNCTIONS.contains(&function));
     match session {
-        Some(session) if asked && !session.is_fresh(now) => Err(ApiError::StepUpNeeded),
+        Some(session) if needs_step_up && !session.is_fresh(now) => Err(ApiError::StepUpNeeded),
         _ => Ok(()),
     }
 }
@@ -620,13 +620,13 @@ mod tests {
     #[test]
     fn t26_a_clock_set_back_is_distrusted_but_normal_skew_is_accepted() {
         let noon = UnixMillis(1_800_000_000_000);
-        for (clock, taken) in [
+        for (clock, expected) in [
             (noon.before(600_000), noon),
             (noon.before(CLOCK_BEHIND_MAX_MS + 1), noon),
             (noon.before(CLOCK_BEHIND_MAX_MS), noon.before(CLOCK_BEHIND_MAX_MS)),
             (noon.after(600_000), noon.after(600_000)),
         ] {
-            assert_eq!(latest(clock, noon), taken);
+            assert_eq!(latest(clock, noon), expected);
         }
     }
 
@@ -647,15 +647,15 @@ mod tests {
             locked: false,
             factor: begun,
         };
-        let ask = |function, after| {
+        let check = |function, after| {
             let now = begun.after(after);
             require_step_up(Some(function), Some(&session), now).map_err(|error| error.code())
         };
         for function in [Function::FunctionGrant, Function::UserApprove, Function::AccessPolicies] {
-            assert_eq!(ask(function, FACTOR_FRESH_MS - 1), Ok(()), "{function}");
-            assert_eq!(ask(function, FACTOR_FRESH_MS), Err("step-up-needed"), "{function}");
+            assert_eq!(check(function, FACTOR_FRESH_MS - 1), Ok(()), "{function}");
+            assert_eq!(check(function, FACTOR_FRESH_MS), Err("step-up-needed"), "{function}");
         }
-        assert_eq!(ask(Function::PrimaryQuery, FACTOR_FRESH_MS), Ok(()), "a lane is not stopped");
+        assert_eq!(check(Function::PrimaryQuery, FACTOR_FRESH_MS), Ok(()), "a lane is not stopped");
         assert!(require_step_up(None, Some(&session), begun.after(FACTOR_FRESH_MS)).is_ok());
     }
 }

@@ -42,9 +42,9 @@ impl Brakes {
     /// Wraps a connection in the throttle of its certificate, if it has one.
     pub fn on(&self, stream: Box<dyn Stream>, remote: &Remote) -> Box<dyn Stream> {
         let Some(certificate) = &remote.certificate else { return stream };
-        let (stream, written) = tokio::io::split(stream);
+        let (stream, writer) = tokio::io::split(stream);
         let read = Braked { stream, brakes: self.clone(), certificate: certificate.fingerprint, pause: None };
-        Box::new(tokio::io::join(read, written))
+        Box::new(tokio::io::join(read, writer))
     }
 
     fn pause(&self, certificate: &[u8; 32]) -> Duration {
@@ -98,14 +98,14 @@ mod tests {
         let brakes = Brakes::new(IntCounter::new("pauses", "Pauses.").expect("a name"));
         (0..2_000).for_each(|_| brakes.refused(Some(&holder(1))));
         let sent: Vec<u8> = (0..200).collect();
-        for (who, at_once, at_least) in
+        for (who, first_read_bytes, at_least) in
             [(1, READ_CHUNK_BYTES, Duration::from_millis(100)), (2, sent.len(), Duration::ZERO)]
         {
             let (mut client, server) = tokio::io::duplex(1_024);
             client.write_all(&sent).await.expect("has room");
             let (mut server, mut read, begun) = (brakes.on(Box::new(server), &holder(who)), [0; 200], Instant::now());
-            assert_eq!(server.read(&mut read).await.expect("reads"), at_once);
-            server.read_exact(&mut read[at_once..]).await.expect("reads");
+            assert_eq!(server.read(&mut read).await.expect("reads"), first_read_bytes);
+            server.read_exact(&mut read[first_read_bytes..]).await.expect("reads");
             assert!(read[..] == sent && begun.elapsed() >= at_least);
         }
     }

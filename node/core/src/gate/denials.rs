@@ -143,8 +143,8 @@ impl Denials {
         let mut held: Vec<Denied> = Vec::new();
         while let Some(queued) = gather(&mut queued_denials, LINGER, DENIALS_MAX, &served).await {
             self.metrics.waiting.sub(queued.len() as i64);
-            let (shared, own): (Vec<Queued>, Vec<Queued>) = queued.into_iter().partition(|it| it.shared.is_some());
-            let mut batch = Vec::from_iter(own.into_iter().map(|it| it.denied));
+            let (shared, unshared): (Vec<Queued>, Vec<Queued>) = queued.into_iter().partition(|it| it.shared.is_some());
+            let mut batch = Vec::from_iter(unshared.into_iter().map(|it| it.denied));
             if planted(KnownBug::DenialsCountedPerNode) {
                 held.append(&mut batch);
                 let enough = |user: &UserId| held.iter().filter(|one| one.user == *user).count() >= 3;

@@ -22,7 +22,7 @@ use raft::group::Group;
 use raft::machine::Facts;
 
 /// The cache size. When it is full, the next entry in id order is evicted.
-const KEPT_MAX: usize = 8_192;
+const CACHED_MAX: usize = 8_192;
 /// A caller is rebuilt after this long, because memoranda and agreements start and end with time. Account dates are
 /// checked in every decision.
 const FRESH_FOR_MS: u64 = 1_000;
@@ -135,14 +135,15 @@ impl Callers {
     ) -> Result<Arc<Known>, Unknown> {
         // Read this counter before the state, so that any later change shows as a new number.
         let privilege_changes = directory.machine().progress_now().powers;
-        let kept = self.kept(agency, user);
+        let cached = self.cached(agency, user);
+        // The inner `Err` is no failure: it holds the cached caller, which is still valid.
         let found = directory.read(|state| {
             let key = PROFILES.key(user);
             let Some(row) = state.0.get(&key)? else { return Ok(None) };
-            let kept = kept.filter(|known| {
+            let cached = cached.filter(|known| {
                 known.privilege_changes == privilege_changes && now.since(known.made_at) < FRESH_FOR_MS
             });
-            if let Some(known) = kept.as_ref().filter(|known| known.version > 0 && known.row == row) {
+            if let Some(known) = cached.as_ref().filter(|known| known.version > 0 && known.row == row) {
                 return Ok(Some(Err(known.clone())));
             }
             let profile = Profile::from_row(&key, &row)?;
@@ -151,7 +152,7 @@ impl Callers {
             }
             // A user's activity changes the stored row but not the profile's version, so the cached caller is still
             // valid.
-            if let Some(known) = kept.filter(|known| known.version == profile.version) {
+            if let Some(known) = cached.filter(|known| known.version == profile.version) {
                 return Ok(Some(Err(known)));
             }
             let index = state.position()?.applied.map_or(0, |id| id.index);
@@ -170,7 +171,7 @@ impl Callers {
                     directory_index: index,
                     made_at: now,
                 };
-                self.keep(bundle, facts, epochs, small_team, read)
+                self.build_and_cache(bundle, facts, epochs, small_team, read)
             }
         }
     }
@@ -192,7 +193,7 @@ impl Callers {
                 && known.privilege_changes == privilege_changes
                 && now.since(known.made_at) < FRESH_FOR_MS
         };
-        if let Some(known) = self.kept(agency, system).filter(same) {
+        if let Some(known) = self.cached(agency, system).filter(same) {
             return Ok(known);
         }
         let found = directory.read(|state| {
@@ -205,18 +206,18 @@ impl Callers {
         let (facts, index) = found.ok_or(Unknown::Nobody)?;
         let epochs = Epochs { user: 0, agency: facts.agency.epoch };
         let read = Provenance { privilege_changes, version: 0, row: Vec::new(), directory_index: index, made_at: now };
-        self.keep(bundle, facts, epochs, false, read)
+        self.build_and_cache(bundle, facts, epochs, false, read)
     }
 
-    fn kept(&self, agency: &AgencyId, user: &UserId) -> Option<Arc<Known>> {
-        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+    fn cached(&self, agency: &AgencyId, user: &UserId) -> Option<Arc<Known>> {
+        let cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if planted(KnownBug::CallerOfAnother) {
-            return kept.iter().find(|((of, _), _)| of == agency).map(|(_, known)| known.clone());
+            return cached.iter().find(|((of, _), _)| of == agency).map(|(_, known)| known.clone());
         }
-        kept.get(&(agency.clone(), user.clone())).cloned()
+        cached.get(&(agency.clone(), user.clone())).cloned()
     }
 
-    fn keep(
+    fn build_and_cache(
         &self,
         bundle: &Bundle,
         facts: Facts,
@@ -228,7 +229,7 @@ impl Callers {
         let Facts { principal, agency, agreements, memoranda } = facts;
         // Inside the department no agreement is needed, and none distinguishes functions (R06).
         let agreements = if principal.agreement.is_some() { agreements } else { Vec::new() };
-        let unchanged = self.kept(&principal.agency, &principal.user).filter(|before| before.principal == principal);
+        let unchanged = self.cached(&principal.agency, &principal.user).filter(|before| before.principal == principal);
         let (verdicts, grants) = match unchanged {
             Some(before) => (before.verdicts.clone(), before.grants.clone()),
             None => {
@@ -253,12 +254,12 @@ impl Callers {
             row,
             made_at,
         });
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if kept.len() >= KEPT_MAX && !kept.contains_key(&key) {
-            let next = kept.range(key.clone()..).next().or_else(|| kept.iter().next()).map(|(key, _)| key.clone());
-            next.map(|next| kept.remove(&next));
+        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if cached.len() >= CACHED_MAX && !cached.contains_key(&key) {
+            let next = cached.range(key.clone()..).next().or_else(|| cached.iter().next()).map(|(key, _)| key.clone());
+            next.map(|next| cached.remove(&next));
         }
-        kept.insert(key, known.clone());
+        cached.insert(key, known.clone());
         Ok(known)
     }
 }

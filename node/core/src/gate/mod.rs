@@ -185,7 +185,7 @@ impl Gate {
             Some(key) => (key.system.clone(), key.agency.clone()),
             None => (UserId::new(text(metadata::USER)?)?, AgencyId::new(text(metadata::AGENCY)?)?),
         };
-        let certificate = remote.and_then(|remote| remote.certificate.as_ref()).map(|shown| shown.fingerprint);
+        let certificate = remote.and_then(|remote| remote.certificate.as_ref()).map(|presented| presented.fingerprint);
         let person = Proof::Person { certificate };
         let (user, claimed, proof) = match self.proven(remote, &user, &agency) {
             _ if portal.is_some() => match &key {
@@ -306,10 +306,10 @@ impl Gate {
     /// The account bound to one of the certificate's external names. Names of this cluster identify their holder
     /// directly.
     fn holder(&self, remote: Option<&Remote>) -> Result<Option<UserId>, ApiError> {
-        let shown = remote.and_then(|remote| remote.certificate.as_ref()).filter(|card| self.accepts_card(card));
-        let Some((authority, shown)) = self.authority.as_ref().zip(shown) else { return Ok(None) };
+        let presented = remote.and_then(|remote| remote.certificate.as_ref()).filter(|card| self.accepts_card(card));
+        let Some((authority, presented)) = self.authority.as_ref().zip(presented) else { return Ok(None) };
         let ours = |name: &&String| name.parse::<CertificateName>().is_ok_and(|name| name.cluster == self.cluster);
-        for name in shown.names.iter().filter(|name| !ours(name)) {
+        for name in presented.names.iter().filter(|name| !ours(name)) {
             if let Some(user) = authority.holder(name)? {
                 return Ok(Some(user));
             }
@@ -423,7 +423,8 @@ impl Admitted {
             && let Some(function) = on.function
         {
             if self.on_island && !planted(KnownBug::IslandShowsWhole) {
-                // An island may have missed revocations, so it shows only what every lane sees.
+                // An island may have missed revocations, so it ignores the caller's grants: lookouts on primary are
+                // shown only in the minimal form that needs no grant.
                 let grants = Arc::new(Grants::none(self.caller.user.clone(), self.caller.agency.clone()));
                 self.visibility = Visibility::Gated { grants, function, second: None };
                 return;
@@ -586,7 +587,7 @@ mod tests {
         Gate::new(CLUSTER, NodeId(1), Arc::new(SystemClock), Arc::new(SystemEntropy), None)
     }
 
-    fn shown(names: &[&str]) -> Remote {
+    fn remote_with_names(names: &[&str]) -> Remote {
         let names = names.iter().map(|name| format!("portcullis://cluster/{name}")).collect();
         let (fingerprint, not_after, policies) = ([0; 32], UnixMillis(0), Vec::new());
         let certificate = Certificate { names, fingerprint, not_after, policies };
@@ -596,17 +597,17 @@ mod tests {
     #[test]
     fn a_card_needs_one_of_the_configured_policies_if_any() {
         const PIV: &str = "2.16.840.1.101.3.2.1.3.13";
-        let input = |asked: &[&str]| gate().with_card_policies(asked.iter().map(ToString::to_string).collect());
+        let gate_requiring = |required: &[&str]| gate().with_card_policies(required.iter().map(ToString::to_string).collect());
         let card = |policies: &[&str]| Certificate {
             names: Vec::new(),
             fingerprint: [0; 32],
             not_after: UnixMillis(0),
             policies: policies.iter().map(ToString::to_string).collect(),
         };
-        assert!(input(&[]).accepts_card(&card(&[])));
-        assert!(input(&[PIV, "1.2.3"]).accepts_card(&card(&["1.2.4", PIV])));
+        assert!(gate_requiring(&[]).accepts_card(&card(&[])));
+        assert!(gate_requiring(&[PIV, "1.2.3"]).accepts_card(&card(&["1.2.4", PIV])));
         for policy in [None, Some("2.16.840.1.101.3.2.1.3.1"), Some("2.16.840.1.101.3.2.1.3.13.1")] {
-            assert!(!input(&[PIV]).accepts_card(&card(policy.as_slice())), "{policy:?}");
+            assert!(!gate_requiring(&[PIV]).accepts_card(&card(policy.as_slice())), "{policy:?}");
         }
     }
 
@@ -621,35 +622,35 @@ mod tests {
         ] {
             metadata.insert(key, value.parse().expect("ASCII"));
         }
-        let ask = |remote: Option<&Remote>| {
+        let identify = |remote: Option<&Remote>| {
             let admitted = gate().admit(&metadata, remote).map_err(|error| error.code())?;
             Ok((admitted.caller.user.to_string(), admitted.claimed.map(|user| user.to_string())))
         };
         let other = ClusterId([8; 16]);
-        let as_asked = Ok(("vetting".to_string(), None));
-        assert_eq!(ask(None), as_asked, "a network without certificates");
+        let as_claimed = Ok(("vetting".to_string(), None));
+        assert_eq!(identify(None), as_claimed, "a network without certificates");
         for names in [
             &[format!("{CLUSTER}/user/vetting")][..],
             &[format!("{CLUSTER}/service/OFAC/vetting")],
             &[format!("{CLUSTER}/user/else"), format!("{CLUSTER}/user/vetting")],
         ] {
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            assert_eq!(ask(Some(&shown(&names))), as_asked, "{names:?}");
+            assert_eq!(identify(Some(&remote_with_names(&names))), as_claimed, "{names:?}");
         }
         let name = format!("{CLUSTER}/user/else");
         assert_eq!(
-            ask(Some(&shown(&[&name]))),
+            identify(Some(&remote_with_names(&[&name]))),
             Ok(("else".into(), Some("vetting".into()))),
             "the caller is the certificate's holder"
         );
         let name = format!("{CLUSTER}/service/CBP/vetting");
-        assert_eq!(ask(Some(&shown(&[&name]))), Ok(("vetting".into(), Some("vetting".into()))), "of another agency");
-        let at = gate().admit(&metadata, Some(&shown(&[&format!("{CLUSTER}/terminal/OFAC/2404")]))).expect("admits");
+        assert_eq!(identify(Some(&remote_with_names(&[&name]))), Ok(("vetting".into(), Some("vetting".into()))), "of another agency");
+        let at = gate().admit(&metadata, Some(&remote_with_names(&[&format!("{CLUSTER}/terminal/OFAC/2404")]))).expect("admits");
         assert_eq!((at.caller.user.as_str(), at.at_terminal(), at.certificate()), ("vetting", true, None));
         assert_eq!(at.payload().address.as_deref(), Some("test"), "the caller's address is audited");
         let name = format!("{CLUSTER}/terminal/CBP/2404");
-        assert_eq!(ask(Some(&shown(&[&name]))), Err("not-a-user"), "a terminal of another agency");
-        let portal = gate().admit(&metadata, Some(&shown(&[&format!("{CLUSTER}/portal/main")]))).expect("admits");
+        assert_eq!(identify(Some(&remote_with_names(&[&name]))), Err("not-a-user"), "a terminal of another agency");
+        let portal = gate().admit(&metadata, Some(&remote_with_names(&[&format!("{CLUSTER}/portal/main")]))).expect("admits");
         assert!(portal.is_of_portal_user() && portal.at_terminal() && portal.certificate().is_none());
         for nobody in [
             format!("{CLUSTER}/node/1"),
@@ -657,9 +658,9 @@ mod tests {
             format!("{other}/user/vetting"),
             "nonsense".into(),
         ] {
-            assert_eq!(ask(Some(&shown(&[&nobody]))), Err("not-a-user"), "{nobody}");
+            assert_eq!(identify(Some(&remote_with_names(&[&nobody]))), Err("not-a-user"), "{nobody}");
         }
-        assert_eq!(ask(Some(&shown(&[]))), Err("not-a-user"));
+        assert_eq!(identify(Some(&remote_with_names(&[]))), Err("not-a-user"));
     }
 
     #[test]

@@ -235,8 +235,8 @@ impl Drop for Parked {
 
 impl Admitted {
     /// Names the permit that [`Self::park`] releases.
-    pub fn hold(&mut self, place: &Permit) {
-        self.permit = place.held.as_ref().map_or_else(Weak::new, Arc::downgrade);
+    pub fn hold(&mut self, granted: &Permit) {
+        self.permit = granted.held.as_ref().map_or_else(Weak::new, Arc::downgrade);
     }
 
     /// The priority of the request's permit; the lowest if it has none.

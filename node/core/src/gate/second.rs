@@ -20,7 +20,7 @@ const EVERY: u64 = 256;
 pub struct CrossChecks {
     /// All label decisions, sampled or not.
     decisions: Arc<AtomicU64>,
-    taken: IntCounter,
+    checked: IntCounter,
     differ: IntCounter,
 }
 
@@ -29,7 +29,7 @@ impl CrossChecks {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         Ok(Self {
             decisions: Arc::default(),
-            taken: registry.counter("portcullis_second_looks_total",
+            checked: registry.counter("portcullis_second_looks_total",
                 "Records checked against both labels and access policies.")?,
             differ: registry.counter("portcullis_second_looks_differ_total",
                 "Records on which labels and access policies disagreed; must stay 0.")?,
@@ -42,7 +42,7 @@ impl CrossChecks {
 
     fn compare(&self, bundle: &Bundle, principal: &Principal, request: &Request, visible: bool) {
         let verdict = bundle.decide_record(principal, request);
-        self.taken.inc();
+        self.checked.inc();
         if verdict.allowed != visible || !verdict.errors.is_empty() {
             self.differ.inc();
             let (policies, errors) = (verdict.policies.join(", "), verdict.errors.join(", "));
@@ -129,6 +129,6 @@ mod tests {
             cross_checks.compare(&bundle, &officer(), &reads(owner), visible);
             assert_eq!(cross_checks.differ.get(), differ, "{owner} {visible}");
         }
-        assert_eq!(cross_checks.taken.get(), 4);
+        assert_eq!(cross_checks.checked.get(), 4);
     }
 }

@@ -149,8 +149,10 @@ struct QuotaUsage {
     /// The records shown to the holder's agency, if it has a quota.
     agency_shown: Option<Arc<Shown>>,
     allowance: Allowance,
+    /// The holder's record count, including `ahead`.
     own: u32,
     agency: u32,
+    /// Records that this node has shown to the holder and not yet reported to the directory.
     ahead: u32,
 }
 
@@ -171,11 +173,11 @@ impl<'a> Charged<'a> {
         let vets = admitted.is_low_priority && on.known.principal.holds(Function::BatchVetting, admitted.at);
         let way = if vets { Way::Vetting } else { way };
         let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
-        let own = match planted(KnownBug::BudgetPerNode) {
+        let holder_id = match planted(KnownBug::BudgetPerNode) {
             true => UserId::new(&format!("{user}@{}", admitted.caller.node)).ok()?,
             false => user.clone(),
         };
-        let holder = if is_system { Holder::System((agency.clone(), own)) } else { Holder::Account(own) };
+        let holder = if is_system { Holder::System((agency.clone(), holder_id)) } else { Holder::Account(holder_id) };
         Some(Self { holder, way, user, agency: &on.known.agency })
     }
 
@@ -295,8 +297,8 @@ impl Spending {
             return if is_allowed { Ok(()) } else { Err(self.spent(&usage, now)) };
         }
         let record_count = added.own;
-        let room = allowance.allows(own.saturating_add(record_count), agency.saturating_add(added.agency));
-        let waits = !room || ahead.saturating_add(record_count) > allowance.own / SHOWN_AHEAD_SHARE;
+        let fits = allowance.allows(own.saturating_add(record_count), agency.saturating_add(added.agency));
+        let waits = !fits || ahead.saturating_add(record_count) > allowance.own / SHOWN_AHEAD_SHARE;
         let counted = self.enqueue(charged, added, allowance, event()?, waits)?;
         if !waits {
             return Ok(());
@@ -366,8 +368,8 @@ impl Spending {
         self.0.metrics.refused(Way::Desk);
         let QuotaUsage { shown, allowance, own, .. } = usage;
         let by_agency = *own < allowance.own;
-        let most = if by_agency { allowance.sparing } else { allowance.own };
-        ApiError::BudgetSpent { by_agency, until: shown.frees(most, now) }
+        let limit = if by_agency { allowance.sparing } else { allowance.own };
+        ApiError::BudgetSpent { by_agency, until: shown.frees(limit, now) }
     }
 
     /// Queues a charge for the directory, whose reply arrives on the receiver.
@@ -388,7 +390,7 @@ impl Spending {
             agency: allowance.agency.map(|most| (charged.agency.id.clone(), most)),
             event,
         };
-        let Ok(place) = self.0.queue.try_reserve() else { return Err(ApiError::Overloaded { again: BUSY }) };
+        let Ok(queue_slot) = self.0.queue.try_reserve() else { return Err(ApiError::Overloaded { again: BUSY }) };
         let mut unreported = lock(&self.0.unreported);
         let own = unreported.entry(charged.key()).or_insert_with(|| UnreportedUsage {
             ahead: 0,
@@ -403,7 +405,7 @@ impl Spending {
         };
         drop(unreported);
         self.0.metrics.waiting.inc();
-        place.send(Waiting { told, record_count: added.own, due: Instant::now() + linger, done });
+        queue_slot.send(Waiting { told, record_count: added.own, due: Instant::now() + linger, done });
         Ok(counted)
     }
 
@@ -455,9 +457,9 @@ impl Spending {
 
     /// Reports charges until the node has served its last call, then flushes the queue.
     pub async fn keep(self, mut waiting: mpsc::Receiver<Waiting>, served: CancellationToken) {
-        let mut held: Option<Waiting> = None;
+        let mut next_batch_first: Option<Waiting> = None;
         loop {
-            let first = match held.take() {
+            let first = match next_batch_first.take() {
                 Some(first) => Some(first),
                 None => tokio::select! {
                     biased;
@@ -481,7 +483,7 @@ impl Spending {
                 };
                 let Some(next) = next else { break };
                 if marks + next.told.marks.len() > SHOWN_MARKS_MAX {
-                    held = Some(next);
+                    next_batch_first = Some(next);
                     break;
                 }
                 marks += next.told.marks.len();

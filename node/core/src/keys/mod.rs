@@ -158,7 +158,7 @@ impl Keys {
     pub fn open(&self, scope: Scope, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
         let open = |ring: Arc<Keyring>| match (ring.open(scope, sealed), scope) {
             (Err(error), Scope::Event(id)) => ring.open_renumbered(id, sealed).ok_or(error),
-            (opened, _) => opened,
+            (result, _) => result,
         };
         match (open(self.ring()), scope) {
             (Err(SealError::UnknownKey(_)), _) | (Err(SealError::Broken), Scope::Event(_)) => {
@@ -167,7 +167,7 @@ impl Keys {
                 }
                 open(self.ring())
             }
-            (opened, _) => opened,
+            (result, _) => result,
         }
     }
 
@@ -278,8 +278,8 @@ impl Keys {
         self.load_from_directory()?;
         let (ring, events) = (self.ring(), Bucket::of_event(self.0.clock.now()));
         let rotates = |bucket: &Bucket| {
-            let seals = bucket.set != KeySet::Audit || bucket.expires >= events.expires;
-            set.is_none_or(|set| set == bucket.set) && seals
+            let encrypts_new_data = bucket.set != KeySet::Audit || bucket.expires >= events.expires;
+            set.is_none_or(|set| set == bucket.set) && encrypts_new_data
         };
         let replaced = ring.in_use().filter(|(bucket, _)| rotates(bucket)).count();
         if ring.data_keys() + replaced > DATA_KEYS_MAX * 3 / 4 {
@@ -342,7 +342,7 @@ impl Keys {
     pub async fn keep(self, stopping: CancellationToken) {
         let Some(directory) = &self.0.directory else { return };
         let mut progress = directory.machine().progress();
-        let mut again = RECHECK_PAUSE;
+        let mut retry_pause = RECHECK_PAUSE;
         loop {
             let powers = progress.borrow_and_update().powers;
             let outcome = tokio::select! {
@@ -354,15 +354,15 @@ impl Keys {
             }
             let pause = match outcome {
                 Ok(()) => {
-                    again = RECHECK_PAUSE;
+                    retry_pause = RECHECK_PAUSE;
                     CHECK_INTERVAL
                 }
                 Err(error) => {
-                    if again == CHECK_INTERVAL {
+                    if retry_pause == CHECK_INTERVAL {
                         tracing::error!(%error, "cannot create the data encryption keys for this month and the next");
                     }
-                    let next = (again * 2).min(CHECK_INTERVAL);
-                    std::mem::replace(&mut again, next)
+                    let next = (retry_pause * 2).min(CHECK_INTERVAL);
+                    std::mem::replace(&mut retry_pause, next)
                 }
             };
             tokio::select! {

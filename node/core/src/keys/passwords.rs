@@ -193,31 +193,31 @@ mod tests {
 
     #[tokio::test]
     async fn a_password_is_bound_to_its_user_and_key_and_retries_are_deterministic() {
-        let (own, user) = (passwords(3), UserId::new("officer").expect("code"));
-        let (set, hash) = factors(&own, &user, 1).await;
+        let (service, user) = (passwords(3), UserId::new("officer").expect("code"));
+        let (set, hash) = factors(&service, &user, 1).await;
         assert!(hash.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{hash}");
-        assert_eq!(factors(&own, &user, 1).await.1, hash);
-        assert_ne!(factors(&own, &user, 2).await.1, hash, "another salt");
+        assert_eq!(factors(&service, &user, 1).await.1, hash);
+        assert_ne!(factors(&service, &user, 2).await.1, hash, "another salt");
         let right =
             async |of: &Passwords, user: &UserId, text: &str| of.is_right(user, &typed(text), Some(&set), LONG).await;
-        assert!(right(&own, &user, "teal umbrella quarrels").await.expect("opens"));
-        assert!(!right(&own, &user, "teal umbrella quarrel").await.expect("opens"));
+        assert!(right(&service, &user, "teal umbrella quarrels").await.expect("opens"));
+        assert!(!right(&service, &user, "teal umbrella quarrel").await.expect("opens"));
         let other = UserId::new("other").expect("code");
-        assert!(right(&own, &other, "teal umbrella quarrels").await.is_err(), "the factors are bound to their user");
+        assert!(right(&service, &other, "teal umbrella quarrels").await.is_err(), "the factors are bound to their user");
         // A stolen hash is useless without the key: the same password fails under another key.
         let sealed = passwords(4).seal(Scope::Password(object(&user)), hash.as_bytes()).expect("seals");
         let stolen = Factors { password: sealed, ..set.clone() };
         let tried = passwords(4).is_right(&user, &typed("teal umbrella quarrels"), Some(&stolen), LONG).await;
         assert!(!tried.expect("opens"));
-        let code = own.codes(&user, &set).expect("opens").code(7);
-        assert_eq!(own.new_codes(&user, RequestId([1; 16])).expect("draws").0.code(7), code);
+        let code = service.codes(&user, &set).expect("opens").code(7);
+        assert_eq!(service.new_codes(&user, RequestId([1; 16])).expect("draws").0.code(7), code);
     }
 
     /// The timing of a refusal must not reveal which user names exist.
     #[tokio::test]
     async fn t12_an_account_without_a_password_is_checked_against_a_hash_of_equal_cost() {
-        let (own, user) = (passwords(3), UserId::new("officer").expect("code"));
-        let (set, hash) = factors(&own, &user, 1).await;
+        let (service, user) = (passwords(3), UserId::new("officer").expect("code"));
+        let (set, hash) = factors(&service, &user, 1).await;
         assert!(
             argon2::PasswordHash::new(DUMMY_HASH).is_ok(),
             "the dummy hash must parse, or the check would end early"
@@ -228,14 +228,14 @@ mod tests {
             (parts[..4].to_vec(), parts[4..].iter().map(String::len).collect::<Vec<_>>())
         };
         assert_eq!(cost(DUMMY_HASH), cost(&hash));
-        let held = own.hashing.permits.clone().acquire_owned().await.expect("free");
+        let held = service.hashing.permits.clone().acquire_owned().await.expect("free");
         for factors in [Some(&set), None] {
-            let busy = own.is_right(&user, &typed("wrong"), factors, Duration::from_millis(10)).await;
+            let busy = service.is_right(&user, &typed("wrong"), factors, Duration::from_millis(10)).await;
             assert!(matches!(busy, Err(ApiError::Overloaded { .. })), "each waits for a hashing permit");
         }
         drop(held);
         for factors in [Some(&set), None] {
-            assert!(!own.is_right(&user, &typed("wrong"), factors, LONG).await.expect("hashes"));
+            assert!(!service.is_right(&user, &typed("wrong"), factors, LONG).await.expect("hashes"));
         }
     }
 

@@ -154,12 +154,12 @@ impl Keys {
                 bytes += resealed.sealed.ciphertext.len() + 256;
                 bytes <= COMMAND_BYTES_MAX / 2
             });
-            let (share, others) = rest.split_at(fit.count().max(1));
+            let (batch, others) = rest.split_at(fit.count().max(1));
             rest = others;
-            let command = Command::Reseal(Reseal { bodies: share.to_vec() });
+            let command = Command::Reseal(Reseal { bodies: batch.to_vec() });
             group.propose(&of_the_cluster(command), DEADLINE).await?;
             let resealed = &self.0.metrics.resealed;
-            resealed.with_label_values(&[&group.id().to_string()]).inc_by(share.len() as u64);
+            resealed.with_label_values(&[&group.id().to_string()]).inc_by(batch.len() as u64);
         }
         Ok(())
     }

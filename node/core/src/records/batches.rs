@@ -69,9 +69,9 @@ async fn scatter<T, Q: Query<Output = Vec<T>>>(
         groups.entry(share.id()).or_insert((share, Vec::new())).1.push(at);
     }
     let (mut order, mut calls) = (Vec::new(), Vec::new());
-    for (share, places) in groups.into_values() {
-        calls.push(in_pages(share, places.iter().map(|at| wanted[*at]).collect(), query));
-        order.extend(places);
+    for (share, indexes) in groups.into_values() {
+        calls.push(in_pages(share, indexes.iter().map(|at| wanted[*at]).collect(), query));
+        order.extend(indexes);
     }
     let answers = try_join_all(calls).await?;
     let mut found = Vec::from_iter(order.into_iter().zip(answers.into_iter().flatten()));

@@ -160,15 +160,15 @@ impl ChangeLog<'_> {
     ) -> Result<Page<StoredRecord>> {
         let routing = self.0.routing()?;
         let pages = routing.query_all(&ExistingRecords { dataset, after, limit }).await?;
-        let place = |record: &StoredRecord| (record.header.id.slot(), record.header.id);
+        let sort_key = |record: &StoredRecord| (record.header.id.slot(), record.header.id);
         let (mut rows, mut ends) = (Vec::new(), Vec::new());
         for page in pages {
-            ends.extend(page.rows.last().filter(|_| page.cut).map(place));
+            ends.extend(page.rows.last().filter(|_| page.cut).map(sort_key));
             rows.extend(page.rows);
         }
         let end = ends.into_iter().min();
-        rows.retain(|record| end.is_none_or(|end| place(record) <= end));
-        rows.sort_by_key(place);
+        rows.retain(|record| end.is_none_or(|end| sort_key(record) <= end));
+        rows.sort_by_key(sort_key);
         Ok(Page { rows, cut: end.is_some() })
     }
 }
@@ -311,8 +311,8 @@ mod tests {
             (cursor(1, [2, 9]), Some(Gap::Restored), cursor(1, [2, 7])),
             (cursor(1, [5, 7]), Some(Gap::Restored), cursor(1, [5, 7])),
         ] {
-            let mut own = cursor(0, [5, 7]);
-            assert_eq!((own.skip_gap(&head), own), (gap, after));
+            let mut reader = cursor(0, [5, 7]);
+            assert_eq!((reader.skip_gap(&head), reader), (gap, after));
         }
     }
 }

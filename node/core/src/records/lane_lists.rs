@@ -182,10 +182,10 @@ fn own_part(state: State<'_>, slots: &SlotSet, list: &List, labels: Option<&[Str
         (_, Some(labels)) => listed = with_labels(state, list, labels)?,
         _ if list.is_recent_crossings() => listed = state.recent_crossings(&list.tokens, slots)?.into(),
         _ => {
-            let mut places = timeline(state, list, list.limit.saturating_add(1))?;
-            listed.continues_after = cut(&mut places, list.limit);
-            for place in places {
-                listed.records.extend(state.record(place.dataset, place.id)?);
+            let mut positions = timeline(state, list, list.limit.saturating_add(1))?;
+            listed.continues_after = cut(&mut positions, list.limit);
+            for position in positions {
+                listed.records.extend(state.record(position.dataset, position.id)?);
             }
         }
     }
@@ -211,11 +211,11 @@ pub(crate) fn papers_in(state: State<'_>, list: &List) -> Result<Vec<StoredRecor
 /// The first I-94s of a list. A traveller's other cases have the same tokens, and are skipped without being read.
 fn i94s(state: State<'_>, list: &List, labels: Option<&[String]>) -> Result<Listed> {
     let mut found = Vec::new();
-    for place in timeline(state, list, LIST_LOOKED_AT_MAX)?.into_iter().filter(|it| it.dataset == list.dataset) {
-        let record = state.record(place.dataset, place.id)?;
+    for position in timeline(state, list, LIST_LOOKED_AT_MAX)?.into_iter().filter(|it| it.dataset == list.dataset) {
+        let record = state.record(position.dataset, position.id)?;
         found.extend(record.filter(|it| labels.is_none_or(|labels| has_any(it, labels))));
         if found.len() == list.limit {
-            return Ok(Listed { continues_after: Some(place), ..found.into() });
+            return Ok(Listed { continues_after: Some(position), ..found.into() });
         }
     }
     Ok(found.into())
@@ -225,17 +225,17 @@ fn i94s(state: State<'_>, list: &List, labels: Option<&[String]>) -> Result<List
 fn with_labels(state: State<'_>, list: &List, labels: &[String]) -> Result<Listed> {
     let (mut found, mut rest) = (Vec::new(), list.clone());
     for _ in 0..LIST_LOOKED_AT_MAX.div_ceil(FILTER_STEP) {
-        let places = timeline(state, &rest, FILTER_STEP)?;
-        for place in &places {
-            found.extend(state.record(place.dataset, place.id)?.filter(|it| has_any(it, labels)));
+        let positions = timeline(state, &rest, FILTER_STEP)?;
+        for position in &positions {
+            found.extend(state.record(position.dataset, position.id)?.filter(|it| has_any(it, labels)));
             if found.len() == list.limit.max(FILTERED_MIN) {
-                return Ok(Listed { continues_after: Some(*place), ..found.into() });
+                return Ok(Listed { continues_after: Some(*position), ..found.into() });
             }
         }
-        if places.len() < FILTER_STEP {
+        if positions.len() < FILTER_STEP {
             break;
         }
-        rest.after = places.last().copied();
+        rest.after = positions.last().copied();
     }
     Ok(found.into())
 }
@@ -246,14 +246,14 @@ fn has_any(record: &StoredRecord, labels: &[String]) -> bool {
 }
 
 fn timeline(state: State<'_>, list: &List, limit: usize) -> Result<Vec<Timed>> {
-    let mut places = Vec::new();
+    let mut positions = Vec::new();
     for token in &list.tokens {
-        places.extend(state.timed(*token, list.after, limit)?);
+        positions.extend(state.timed(*token, list.after, limit)?);
     }
-    places.sort_by_key(|place| place.order());
-    places.dedup();
-    places.truncate(limit);
-    Ok(places)
+    positions.sort_by_key(|position| position.order());
+    positions.dedup();
+    positions.truncate(limit);
+    Ok(positions)
 }
 
 /// Keeps the first rows. Returns the last of them if there were more.

@@ -348,18 +348,18 @@ pub fn open_event(
 /// A lookout's life cycle in the API. None for a lookout stored before life cycles existed, so that an old answer can
 /// be rebuilt with the same digest.
 fn life_message(life: &Life) -> Option<v1::Life> {
-    let place = life.primary.as_ref().filter(|_| life.came != Came::Unrecorded)?;
+    let on_primary = life.primary.as_ref().filter(|_| life.came != Came::Unrecorded)?;
     let by_and_when = |stamp: &Option<Stamp>| {
         let by_and_when = stamp.as_ref().map(|stamp| (stamp.by.to_string(), stamp.at.rfc3339()));
         by_and_when.unwrap_or_default()
     };
     let ((approved_by, approved_at), (satisfied_by, satisfied_at)) =
-        (by_and_when(&place.approved), by_and_when(&place.satisfied));
+        (by_and_when(&on_primary.approved), by_and_when(&on_primary.satisfied));
     let (removal_requested_by, removal_requested_at) = by_and_when(&life.removal);
     Some(v1::Life {
-        stage: place.stage.to_string(),
-        since: place.since.rfc3339(),
-        until: place.until.map(|until| until.rfc3339()).unwrap_or_default(),
+        stage: on_primary.stage.to_string(),
+        since: on_primary.since.rfc3339(),
+        until: on_primary.until.map(|until| until.rfc3339()).unwrap_or_default(),
         approved_by,
         approved_at,
         satisfied_by,

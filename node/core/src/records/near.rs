@@ -42,8 +42,8 @@ pub struct Colleagues(Mutex<Option<Arc<Staff>>>);
 
 impl Colleagues {
     fn staff(&self, directory: &Group, now: UnixMillis) -> Result<Arc<Staff>, ApiError> {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(staff) = kept.as_ref().filter(|staff| now.since(staff.read_at) < FRESH_FOR_MS) {
+        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(staff) = cached.as_ref().filter(|staff| now.since(staff.read_at) < FRESH_FOR_MS) {
             return Ok(staff.clone());
         }
         let mut staff = Staff { read_at: now, ..Staff::default() };
@@ -57,7 +57,7 @@ impl Colleagues {
             }
         }
         let staff = Arc::new(staff);
-        *kept = Some(staff.clone());
+        *cached = Some(staff.clone());
         Ok(staff)
     }
 
@@ -144,13 +144,13 @@ impl Circle {
     /// unless a rule needs them.
     pub fn alike(
         &self,
-        asked: &Asked,
-        least: Option<Score>,
+        queried: &Asked,
+        min_score: Option<Score>,
         with_colleagues: bool,
         tables: &Tables,
     ) -> Vec<(usize, Score)> {
         let compared = if with_colleagues { &self.ready[..] } else { &self.ready[..self.others] };
-        least.map(|least| alike(asked, compared, least, tables)).unwrap_or_default()
+        min_score.map(|min_score| alike(queried, compared, min_score, tables)).unwrap_or_default()
     }
 
     fn add(&mut self, tie: Tie, (person, ready): PreparedPerson) {

@@ -32,7 +32,7 @@ const ATTEMPTS: usize = 5;
 
 queries! {
     heavy Mailboxes { owners: Vec<UserId> } -> Vec<Mailbox>
-        = |state, _| owners.iter().map(|owner| state.mailbox(owner)).collect();
+        = |state, _| owners.iter().map(|group_to_notify| state.mailbox(group_to_notify)).collect();
 }
 
 /// A matched lookout and the querying user, whose name does not leave this node.
@@ -99,7 +99,7 @@ impl Notices {
         while let Some(batch) = gather(&mut receiver, LINGER, NOTICES_BATCH_MAX, &served).await {
             let mut of_group: BTreeMap<GroupId, Vec<Met>> = BTreeMap::new();
             for QueuedNotice { by, met } in batch {
-                match owner(&groups, &by, &met) {
+                match group_to_notify(&groups, &by, &met) {
                     Ok(Some(group)) => of_group.entry(group).or_default().push(met),
                     Ok(None) => {}
                     Err(_) => self.lost.inc(),
@@ -118,7 +118,7 @@ impl Notices {
 /// The records group that stores a matched lookout, and so gets the notice. None if no notice is due: the lookout is
 /// gone, or its creator made the query. The creator is still notified of a look-back, the search of earlier history for
 /// a new lookout.
-fn owner(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, GroupError> {
+fn group_to_notify(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, GroupError> {
     let routing = groups.routing()?;
     let share = routing.holder(met.id.slot())?;
     let (group, record) = (share.id(), share.read_watch(|state| state.record(met.dataset, met.id))?);

@@ -110,7 +110,7 @@ queries! {
 }
 
 fn newest_first(lists: Vec<Vec<Timed>>, limit: usize) -> Vec<Timed> {
-    let all: BTreeMap<_, _> = lists.into_iter().flatten().map(|place| (place.order(), place)).collect();
+    let all: BTreeMap<_, _> = lists.into_iter().flatten().map(|position| (position.order(), position)).collect();
     all.into_values().take(limit).collect()
 }
 

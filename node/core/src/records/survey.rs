@@ -91,13 +91,13 @@ pub struct Survey {
 }
 
 /// None if a body cannot be decrypted.
-fn readable<T>(opened: Result<T>) -> Result<Option<T>> {
-    match opened {
+fn readable<T>(decrypted: Result<T>) -> Result<Option<T>> {
+    match decrypted {
         Err(ApiError::Internal(error)) => {
             tracing::error!(%error, "cannot tell whether a record is due");
             Ok(None)
         }
-        opened => opened.map(Some),
+        decrypted => decrypted.map(Some),
     }
 }
 
@@ -113,11 +113,11 @@ impl Survey {
                 assessed.push(None);
                 continue;
             };
-            let (assessment, keeper) = readable(self.assess_alone(row, basis))?.unwrap_or_else(|| {
+            let (assessment, retained_by) = readable(self.assess_alone(row, basis))?.unwrap_or_else(|| {
                 (Assessment { basis, due: self.schedule.due_of(basis, header), status: Status::Unreadable }, None)
             });
             assessed.push(Some(assessment));
-            match keeper {
+            match retained_by {
                 Some(RetainedBy::Flight(flight)) => passengers.push((header.id, flight)),
                 Some(RetainedBy::Matter(token)) => crossings.push((header.id, token)),
                 None => {}
@@ -159,7 +159,7 @@ impl Survey {
             _ => (plain, is_lookout_in_force(header, self.on)),
         };
         let due = self.schedule.due_of(basis, header);
-        let (status, keeper) = match header.kind {
+        let (status, retained_by) = match header.kind {
             _ if due > self.on => (Status::WithinTerm, None),
             _ if row.is_held => (Status::Held, None),
             _ if is_in_force => (Status::InForce, None),
@@ -170,7 +170,7 @@ impl Survey {
                 (Status::Due, encounter.map(|it| RetainedBy::Matter(self.records.case_token(&CaseKey::encounter(it)))))
             }
         };
-        Ok((Assessment { basis, due, status }, keeper))
+        Ok((Assessment { basis, due, status }, retained_by))
     }
 
     /// The crossings whose links or encounter lead to an active matter, or to one that cannot be read.

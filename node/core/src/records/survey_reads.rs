@@ -114,7 +114,7 @@ fn bodies(state: &State<'_>, dataset: Dataset, id: RecordId) -> storage::Result<
 }
 
 /// Repeats a query that uses [`fill`] until every key has its value.
-async fn ask<K: Clone, V, Q>(share: &Share, keys: Vec<K>, query: fn(Vec<K>) -> Q) -> Result<Vec<(K, V)>>
+async fn query_until_complete<K: Clone, V, Q>(share: &Share, keys: Vec<K>, query: fn(Vec<K>) -> Q) -> Result<Vec<(K, V)>>
 where
     Q: Query<Output = Vec<V>>,
 {
@@ -132,7 +132,7 @@ where
 
 impl Survey {
     /// Queries each key in the group that holds its paired record.
-    async fn ask_holders<K: Clone, V, Q>(&self, keys: Vec<(RecordId, K)>, query: fn(Vec<K>) -> Q) -> Result<Vec<(K, V)>>
+    async fn query_holders<K: Clone, V, Q>(&self, keys: Vec<(RecordId, K)>, query: fn(Vec<K>) -> Q) -> Result<Vec<(K, V)>>
     where
         Q: Query<Output = Vec<V>>,
     {
@@ -142,7 +142,7 @@ impl Survey {
             by_group.entry(share.id()).or_insert((share, Vec::new())).1.push(key);
         }
         for (share, keys) in by_group.into_values() {
-            calls.push(ask(share, keys, query));
+            calls.push(query_until_complete(share, keys, query));
         }
         Ok(try_join_all(calls).await?.into_iter().flatten().collect())
     }
@@ -179,12 +179,12 @@ impl Survey {
     /// Up to `limit` rows of the expiry index, in an order that slot moves do not change.
     pub async fn filed(&self, reach: &Reach, after: Option<Filed>, limit: usize) -> Result<FiledPage> {
         let slot = after.map_or(SlotId(0), |after| after.id.slot());
-        let own = SurveyFiled { among: SlotSet::from_iter([slot]), reach: reach.clone(), after, limit };
-        let mut page = self.routing.holder(slot)?.query(&own).await?;
+        let first_slot_query = SurveyFiled { among: SlotSet::from_iter([slot]), reach: reach.clone(), after, limit };
+        let mut page = self.routing.holder(slot)?.query(&first_slot_query).await?;
         if !page.cut {
             let (among, left) =
                 (SlotSet::all().iter().filter(|later| *later > slot).collect(), limit - page.rows.len());
-            let query = SurveyFiled { among, limit: left / self.all_shares()?.len() + 1, ..own };
+            let query = SurveyFiled { among, limit: left / self.all_shares()?.len() + 1, ..first_slot_query };
             let rest = merge(self.routing.query_all(&query).await?, left, |(filed, _)| EXPIRY.key(filed));
             page.rows.extend(rest.rows);
             page.cut = rest.cut;
@@ -194,20 +194,20 @@ impl Survey {
 
     /// Those of these records that exist, in any dataset.
     pub async fn find(&self, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, Surveyed>> {
-        let found = self.ask_holders(distinct(ids), |ids| SurveyRecords { ids }).await?;
+        let found = self.query_holders(distinct(ids), |ids| SurveyRecords { ids }).await?;
         Ok(found.into_iter().filter_map(|(id, found)| Some((id, found?))).collect())
     }
 
     /// The links of records, or the ends of links.
     pub(super) async fn linked(&self, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, Vec<RecordId>>> {
-        Ok(BTreeMap::from_iter(self.ask_holders(distinct(ids), |ids| SurveyLinks { ids }).await?))
+        Ok(BTreeMap::from_iter(self.query_holders(distinct(ids), |ids| SurveyLinks { ids }).await?))
     }
 
     /// For each token, the cases that it finds in all groups.
     pub(super) async fn cases(&self, tokens: Vec<Token>) -> Result<Vec<Vec<RecordId>>> {
         let (mut cases, mut calls) = (vec![Vec::new(); tokens.len()], Vec::new());
         for share in self.all_shares()? {
-            calls.push(ask(share, tokens.clone(), |tokens| SurveyCases { tokens }));
+            calls.push(query_until_complete(share, tokens.clone(), |tokens| SurveyCases { tokens }));
         }
         for of_share in try_join_all(calls).await? {
             cases.iter_mut().zip(of_share).for_each(|(all, (_, found))| all.extend(found));
@@ -218,7 +218,7 @@ impl Survey {
     /// Those pairs of a parent and its dependent whose parent was purged.
     pub(super) async fn orphaned(&self, pairs: Vec<(RecordId, RecordHeader)>) -> Result<BTreeSet<[RecordId; 2]>> {
         let keys = Vec::from_iter(pairs.into_iter().map(|pair| (pair.0, pair)));
-        let found = self.ask_holders(keys, |pairs| SurveyOrphans { pairs }).await?;
+        let found = self.query_holders(keys, |pairs| SurveyOrphans { pairs }).await?;
         Ok(found.into_iter().filter(|it| it.1).map(|((parent, dependent), _)| [parent, dependent.id]).collect())
     }
 

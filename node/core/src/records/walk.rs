@@ -58,9 +58,9 @@ impl Walk {
     }
 
     fn matches_life_cycle(&self, life: &Life) -> bool {
-        let place = life.primary.as_ref();
-        let until = place.and_then(|place| place.until);
-        self.stage.is_none_or(|stage| place.is_some_and(|place| place.stage == stage))
+        let on_primary = life.primary.as_ref();
+        let until = on_primary.and_then(|on_primary| on_primary.until);
+        self.stage.is_none_or(|stage| on_primary.is_some_and(|on_primary| on_primary.stage == stage))
             && self.due_by.is_none_or(|due_by| until.is_some_and(|until| until <= due_by))
             && (!self.proposed_removal || life.proposes_removal())
     }
@@ -94,21 +94,21 @@ impl Walk {
     ) -> storage::Result<(Vec<StoredRecord>, Option<RecordId>)> {
         let Some(ids) = self.ids(state, after, wanted)? else {
             let page = state.records(self.kind.spec().dataset, after, wanted)?;
-            let reached = page.rows.last().map(|record| record.header.id).filter(|_| page.cut);
-            return Ok((page.rows, reached));
+            let continue_after = page.rows.last().map(|record| record.header.id).filter(|_| page.cut);
+            return Ok((page.rows, continue_after));
         };
         let (mut records, mut bytes) = (Vec::new(), 0);
-        let mut reached = ids.last().copied().filter(|_| ids.len() == wanted);
+        let mut continue_after = ids.last().copied().filter(|_| ids.len() == wanted);
         for id in ids {
             let Some(record) = state.record(self.kind.spec().dataset, id)? else { continue };
             bytes += record.sealed.ciphertext.len();
             if bytes > PAGE_BYTES_MAX && !records.is_empty() {
-                reached = records.last().map(|last: &StoredRecord| last.header.id);
+                continue_after = records.last().map(|last: &StoredRecord| last.header.id);
                 break;
             }
             records.push(record);
         }
-        Ok((records, reached))
+        Ok((records, continue_after))
     }
 
     /// A record's position in the list. It does not depend on the group, so paging is unaffected by slot moves.

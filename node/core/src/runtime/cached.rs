@@ -23,15 +23,15 @@ impl<T> Cached<T> {
         group: &Group,
         read: impl FnOnce(State<'_>) -> storage::Result<T>,
     ) -> Result<Arc<T>, GroupError> {
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // Take the position before reading the state, so that the value is at least that new. Read barriers, replies to
         // writes and staleness checks use the same position, so their guarantees hold for the cached value too.
         let applied = group.machine().progress_now().applied;
-        if let Some((_, value)) = kept.as_ref().filter(|(at, _)| *at == applied) {
+        if let Some((_, value)) = cached.as_ref().filter(|(at, _)| *at == applied) {
             return Ok(value.clone());
         }
         let value = Arc::new(group.read(read)?);
-        *kept = Some((applied, value.clone()));
+        *cached = Some((applied, value.clone()));
         Ok(value)
     }
 }

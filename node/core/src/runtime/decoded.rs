@@ -40,12 +40,12 @@ impl<T> Decoded<T> {
         build: impl FnOnce(State<'_>) -> storage::Result<T>,
     ) -> storage::Result<Arc<T>> {
         let row = state.0.get(key)?;
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(built) = kept.as_ref().filter(|built| built.row == row) {
+        let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(built) = cached.as_ref().filter(|built| built.row == row) {
             return Ok(built.value.clone());
         }
         let value = Arc::new(build(state)?);
-        *kept = Some(Built { row, value: value.clone() });
+        *cached = Some(Built { row, value: value.clone() });
         Ok(value)
     }
 }

@@ -62,8 +62,8 @@ fn memory() -> Option<Use> {
         Some(number.parse::<u64>().ok()? * 1024)
     };
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    let own = Path::new(groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default());
-    let files = own.ancestors().map(|group| group.join("memory.max")).chain(["memory/memory.limit_in_bytes".into()]);
+    let own_cgroup = Path::new(groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default());
+    let files = own_cgroup.ancestors().map(|group| group.join("memory.max")).chain(["memory/memory.limit_in_bytes".into()]);
     let limits = files.filter_map(|file| fs::read_to_string(Path::new(CGROUPS).join(file)).ok()?.trim().parse().ok());
     Some(Use {
         used: kibibytes("/proc/self/status", "RssAnon:")?,

@@ -25,8 +25,8 @@ impl Steps {
     }
 
     pub(crate) fn reached(&self, step: Step) {
-        if let Some(tell) = &self.0 {
-            tell(step);
+        if let Some(observer) = &self.0 {
+            observer(step);
         }
     }
 }

@@ -49,10 +49,10 @@ impl Traces {
         let level = if traces.is_some() { LevelFilter::DEBUG } else { LevelFilter::OFF };
         let is_ours =
             move |it: &Metadata<'_>| it.is_span() && it.target().starts_with("portcullis_") && *it.level() <= level;
-        let (turn, chosen) = (AtomicU64::new(0), (traces.map_or(0.0, |traces| traces.share) * u64::MAX as f64) as u64);
+        let (sequence, threshold) = (AtomicU64::new(0), (traces.map_or(0.0, |traces| traces.share) * u64::MAX as f64) as u64);
         let ours = DynFilterFn::new(move |it: &Metadata<'_>, context: &Context<'_, S>| match it.name() {
             _ if !is_ours(it) => false,
-            CALL => turn.fetch_add(STRIDE, Ordering::Relaxed) <= chosen,
+            CALL => sequence.fetch_add(STRIDE, Ordering::Relaxed) <= threshold,
             _ => context.lookup_current().is_some(),
         });
         let ours =

@@ -57,7 +57,7 @@ impl Observer {
         let (term, mut nodes, is_sharded) = (directory.status().term, watched(groups)?, groups.layout()?.is_some());
         let mut probes = Vec::new();
         for (node, found) in &nodes {
-            probes.push(ask(groups, (*node, found.address.clone()), is_sharded));
+            probes.push(probe_node(groups, (*node, found.address.clone()), is_sharded));
         }
         let (replies, mut answers) = (join_all(probes).await, BTreeMap::new());
         (self.reports, self.inventories, self.keepers) = Default::default();
@@ -128,7 +128,7 @@ impl Observer {
 }
 
 /// A node's description, and in a sharded cluster its inventory. None if it is silent or damaged.
-async fn ask(groups: &Groups, peer: (NodeId, String), is_sharded: bool) -> Option<(DescribeReply, Option<Inventory>)> {
+async fn probe_node(groups: &Groups, peer: (NodeId, String), is_sharded: bool) -> Option<(DescribeReply, Option<Inventory>)> {
     let router = groups.router();
     let description = router.describe(&peer.1, PROBE).await.ok()?;
     if description.node != peer.0.0 || !router.is_of_this_cluster(&description) || description.is_damaged {

@@ -36,7 +36,7 @@ impl RetentionWorker {
             self.propose_to_all(Command::RaiseFence(fence)).await?;
             let (routing, mut used) = (self.groups.linearize(DEADLINE).await?, BTreeSet::new());
             for share in Vec::from_iter(routing.shares()) {
-                used.extend(self.rescue(share, keys).await?);
+                used.extend(self.reencrypt_group(share, keys).await?);
             }
             // A group that was added or split off meanwhile may lack the fence.
             self.directory.linearize(DEADLINE).await?;
@@ -55,7 +55,7 @@ impl RetentionWorker {
 
     /// Re-encrypts a group's ciphertexts under these keys, and returns the keys that had any. Fails if a slot moves out
     /// of the group meanwhile.
-    async fn rescue(&self, share: &Share, keys: &[RetiredKey]) -> Result<BTreeSet<u32>> {
+    async fn reencrypt_group(&self, share: &Share, keys: &[RetiredKey]) -> Result<BTreeSet<u32>> {
         let (mut next, mut used) = (Some(Vec::new()), BTreeSet::new());
         while let Some(from) = next {
             let (reader, mut found) = (share.clone(), Vec::new());

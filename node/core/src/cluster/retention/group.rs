@@ -152,9 +152,9 @@ async fn take_records(findings: &mut Findings, share: &Share, filed: &[Filed], r
     let survey = &findings.survey;
     for ((filed, row), assessment) in filed.iter().zip(rows).zip(assessed) {
         let (header, resident) = (&row.record.header, Basis { class: Class::CrossingResident, from: filed.day });
-        let is_long =
+        let has_longer_term =
             assessment.is_some_and(|it| it.status == Status::WithinTerm && it.basis.class == Class::CrossingOther);
-        if is_long && filed.section == Section::Crossing && survey.schedule.due(resident, &header.owner) <= survey.on {
+        if has_longer_term && filed.section == Section::Crossing && survey.schedule.due(resident, &header.owner) <= survey.on {
             refiled.push((header.dataset, header.id, Refile::Lengthen(header.version)));
         }
     }

@@ -61,12 +61,12 @@ impl RetentionWorker {
 
     async fn expire_queue(&self, queue: &Queue, on: Day) -> Result<()> {
         let (heads, kind) = (queue.heads(), queue.kind());
-        let mut kept = self.entries.held(heads).await?;
+        let mut exempt_keys = self.entries.held(heads).await?;
         if let Some(replays) = queue.replays() {
-            kept.extend(self.entries.all(replays, "").await?.into_iter().map(|mark| mark.key));
+            exempt_keys.extend(self.entries.all(replays, "").await?.into_iter().map(|mark| mark.key));
         }
         for head in self.entries.all(heads, "").await? {
-            if head.expires.is_none() && kind.is_due(head.updated, on) && !kept.contains(&head.key) {
+            if head.expires.is_none() && kind.is_due(head.updated, on) && !exempt_keys.contains(&head.key) {
                 if !self.may_expire(kind).await? {
                     break;
                 }

@@ -140,7 +140,7 @@ impl RetentionWorker {
     /// Returns how long to rest.
     async fn step(&self, duty: Duty, memory: &mut Memory) -> Result<Duration> {
         match duty {
-            Duty::Orders(track) => Box::pin(self.direct(track, memory)).await,
+            Duty::Orders(track) => Box::pin(self.coordinate_purge(track, memory)).await,
             Duty::Groups(track) => Box::pin(self.purge_groups(track)).await,
             Duty::Index => Ok(Box::pin(self.index_groups()).await),
             Duty::Keys => Box::pin(self.destroy_pending()).await,
@@ -159,7 +159,7 @@ impl RetentionWorker {
         Ok((purges, keys))
     }
 
-    async fn direct(&self, track: Track, memory: &mut Memory) -> Result<Duration> {
+    async fn coordinate_purge(&self, track: Track, memory: &mut Memory) -> Result<Duration> {
         let (purges, by_groups) = (self.pending()?.0, self.level().has(Feature::PurgesByGroup));
         let running = purges.iter().find(|purge| Track::of(&purge.scope) == track);
         match running {

@@ -39,7 +39,7 @@ pub(super) const DEADLINE: Duration = Duration::from_secs(3);
 const REPLY_DEADLINE: Duration = Duration::from_secs(2);
 /// The source keeps moved rows this long after adoption. A destination replica that lacks them by then is too stale to
 /// answer anyway.
-const KEPT: Duration = Duration::from_secs(6);
+const SOURCE_GRACE_PERIOD: Duration = Duration::from_secs(6);
 /// How many times faster rows are purged than copied.
 const PURGE_FACTOR: u32 = 2;
 /// From this many rows on, slots are not frozen until the destination's index catches up or a time limit passes.
@@ -138,10 +138,10 @@ impl Mover {
         // While a move blocks writes, contact only the groups that the move waits for, so that no other group delays
         // it.
         let awaited = routing.holdings().awaited();
-        let is_heard = |group: GroupId| awaited.is_empty() || awaited.contains(&group);
+        let should_contact = |group: GroupId| awaited.is_empty() || awaited.contains(&group);
         for group in scale
             .added()
-            .filter(|group| routing.share(*group).is_none() && is_heard(*group))
+            .filter(|group| routing.share(*group).is_none() && should_contact(*group))
             .flat_map(|group| groups.get(group))
         {
             if let Err(error) = prepare(directory, group).await {
@@ -154,9 +154,9 @@ impl Mover {
         directory.linearize(DEADLINE).await?;
         let (scale, splitting) = directory.read(|state| Ok((state.scale()?, state.open_split()?)))?;
         let (started, mut silent) = (Instant::now(), BTreeSet::new());
-        let heard = groups.records().filter(|group| is_heard(group.id()));
+        let contacted = groups.records().filter(|group| should_contact(group.id()));
         let probes =
-            join_all(heard.map(async |group| {
+            join_all(contacted.map(async |group| {
                 (group.id(), group.linearize(REPLY_DEADLINE).await.ok().map(|_| started.elapsed()))
             }));
         for (group, round_trip) in probes.await {
@@ -170,15 +170,15 @@ impl Mover {
         let holdings = routing.holdings();
         let is_split = splitting.is_some();
         let unready = splitting.filter(|(split, order)| !split.is_ready && !order.stopped).map(|(_, order)| order);
-        // No task may involve the new group of a split yet.
-        let answering = unready.filter(|order| silent.insert(order.to));
-        let open = tasks(holdings, order, &silent);
-        let dropping = open.iter().filter(|((task, ..), _)| *task == Task::Drop).flat_map(|(_, moves)| moves);
+        // Count the new group of a split as silent until it is ready, so that no task involves it.
+        let reachable_split = unready.filter(|order| silent.insert(order.to));
+        let open_tasks = tasks(holdings, order, &silent);
+        let dropping = open_tasks.iter().filter(|((task, ..), _)| *task == Task::Drop).flat_map(|(_, moves)| moves);
         let since = |key| (key, self.adopted.get(&key).copied().unwrap_or_else(Instant::now));
         self.adopted = dropping.map(|(slot, id)| since((*slot, id.epoch))).collect();
-        for ((task, from, to), mut moves) in open {
+        for ((task, from, to), mut moves) in open_tasks {
             if task == Task::Drop {
-                moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= KEPT));
+                moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= SOURCE_GRACE_PERIOD));
             }
             if let Some(order) = order
                 && !self.backup_allows(holdings, order.to, task, &moves).await?
@@ -191,7 +191,7 @@ impl Mover {
                 return Ok(true);
             }
         }
-        if let Some(order) = answering {
+        if let Some(order) = reachable_split {
             return split::make_ready(&groups, &self.replicas, &mut self.backups, &order).await;
         }
         // A silent group that never had a slot has nothing to report, so it is not waited for.
@@ -234,13 +234,13 @@ impl Mover {
         match task {
             Task::Begin if obstacle(&self.groups, to.id())?.is_some() => return Ok(false),
             Task::Begin => {
-                moves.truncate(self.ask(from, MoveBatch { slots, rows: BATCH_ROWS }).await?);
+                moves.truncate(self.run_query(from, MoveBatch { slots, rows: BATCH_ROWS }).await?);
                 take(from, each(&moves, |id| Step::Begin(id.to))).await?;
             }
             Task::Copy => {
                 // A split begins all its slots at once.
                 if context.is_split {
-                    moves.truncate(self.ask(from, MoveBatch { slots, rows: SPLIT_BATCH_ROWS }).await?);
+                    moves.truncate(self.run_query(from, MoveBatch { slots, rows: SPLIT_BATCH_ROWS }).await?);
                 }
                 if self.copy(context, &moves, false).await?.is_some() {
                     take(from, each(&moves, Step::Freeze)).await?;
@@ -264,7 +264,7 @@ impl Mover {
             Task::Clear => take(to, each(&moves, Step::Clear)).await?,
             Task::Drop => {
                 if !moves.is_empty() {
-                    let drained = self.ask(from, MoveDrained { slots: slots_of(&moves) }).await?;
+                    let drained = self.run_query(from, MoveDrained { slots: slots_of(&moves) }).await?;
                     moves.retain(|(slot, _)| drained.contains(*slot));
                 }
                 if moves.is_empty() {
@@ -280,7 +280,7 @@ impl Mover {
             }
             Task::Purge => {
                 let (pace, begun) = (context.pace(from, PURGE_FACTOR), Instant::now());
-                let steps = self.ask(from, MoveLitter { slots, rows: pace.rows() }).await?;
+                let steps = self.run_query(from, MoveLitter { slots, rows: pace.rows() }).await?;
                 let rows = rows_of(&steps);
                 take(from, steps).await?;
                 context.rest(pace.pause(rows, begun.elapsed())).await?;
@@ -306,12 +306,12 @@ impl Mover {
         }
         while let (Some(owner), Some(destination)) = (pass.query(), pass.query()) {
             let (owner, destination) =
-                try_join(self.ask(context.from, owner), self.ask(context.to, destination)).await?;
+                try_join(self.run_query(context.from, owner), self.run_query(context.to, destination)).await?;
             let mut differing = pass.compare(owner, destination);
             while !differing.is_empty() {
                 let (count, begun) =
                     (differing.len().min(if frozen { PART_ROWS } else { pace.rows() }), Instant::now());
-                let rows = self.ask(context.from, MoveRows { places: differing[..count].to_vec() }).await?;
+                let rows = self.run_query(context.from, MoveRows { places: differing[..count].to_vec() }).await?;
                 let count = count.min(rows.len());
                 let steps = parts::staging(moves, differing.drain(..count).zip(rows));
                 take(context.to, steps).await?;
@@ -351,22 +351,22 @@ impl Mover {
     async fn hand_over(&self, context: &MoveContext<'_>, moves: Moves) -> Result<(), ApiError> {
         let mut pass = Pass::over(slots_of(&moves));
         while let Some(query) = pass.query() {
-            let page = self.ask(context.from, query).await?;
+            let page = self.run_query(context.from, query).await?;
             pass.compare(page, Page { rows: Vec::new(), cut: false });
         }
-        let own = Vec::from_iter(pass.digests.into_values());
-        let step = |((slot, id), own): ((SlotId, MoveId), Hash)| match context.holdings.of(id.to, slot).role {
-            Role::Taker { sealed: Some(sealed), .. } if sealed == own => (slot, Step::HandOver((id, own, sealed))),
+        let source_digests = Vec::from_iter(pass.digests.into_values());
+        let step = |((slot, id), source_digest): ((SlotId, MoveId), Hash)| match context.holdings.of(id.to, slot).role {
+            Role::Taker { sealed: Some(sealed), .. } if sealed == source_digest => (slot, Step::HandOver((id, source_digest, sealed))),
             _ => {
                 tracing::error!(slot = slot.0, ?id, "a slot copy differs from its source; restarting it");
                 (slot, Step::CallOff(id))
             }
         };
-        take(context.from, moves.into_iter().zip(own).map(step).collect()).await
+        take(context.from, moves.into_iter().zip(source_digests).map(step).collect()).await
     }
 
     /// Runs a query on a group. A local read runs on a worker thread, so that it does not block Raft or lane queries.
-    async fn ask<Q: Query>(&self, group: &Group, query: Q) -> Result<Q::Output, ApiError> {
+    async fn run_query<Q: Query>(&self, group: &Group, query: Q) -> Result<Q::Output, ApiError> {
         if group.is_mirror() {
             return Ok(group.query(&query).await?);
         }

@@ -38,11 +38,11 @@ fn missing_from(directory: &Group, group: &Group) -> Result<Option<Missing>, Gro
         let replicas = is_short.then_some(Missing::Replicas);
         return Ok(command.map(Box::new).map(Missing::Command).or(replicas));
     }
-    let (all, own) = (directory.status().addresses, group.status().addresses);
-    let missing = all.iter().find(|(node, _)| !own.contains_key(node));
+    let (cluster_members, group_members) = (directory.status().addresses, group.status().addresses);
+    let missing = cluster_members.iter().find(|(node, _)| !group_members.contains_key(node));
     let missing = missing.map(|(node, address)| Step::AddLearner(*node, address.clone()));
     // A member may have left the cluster while the group was being added.
-    let gone = || own.keys().find(|node| !all.contains_key(node)).copied().map(Step::Remove);
+    let gone = || group_members.keys().find(|node| !cluster_members.contains_key(node)).copied().map(Step::Remove);
     Ok(command.map(Box::new).map(Missing::Command).or_else(|| missing.or_else(gone).map(Missing::Member)))
 }
 

@@ -65,9 +65,9 @@ fn adoptions(state: State<'_>) -> storage::Result<Adoptions> {
     Ok(all)
 }
 
-/// Saves a group's lookout changes in `heir`. `routing` must be read after the group's last slot has left. Returns
+/// Saves a group's lookout changes in `successor`. `routing` must be read after the group's last slot has left. Returns
 /// false if the time ran out; another call continues.
-pub(super) async fn carry(group: &Group, heir: &Group, routing: &Routing, end: Instant) -> Result<bool, ApiError> {
+pub(super) async fn carry(group: &Group, successor: &Group, routing: &Routing, end: Instant) -> Result<bool, ApiError> {
     let (from, mut adopted) = (group.id(), BTreeMap::new());
     for share in routing.shares() {
         let last = share.slots().iter().map(|slot| routing.holdings().held(share.id(), slot).since).max();
@@ -75,11 +75,11 @@ pub(super) async fn carry(group: &Group, heir: &Group, routing: &Routing, end: I
     }
     let save = |changes| {
         let command = CarryChanges { from, adopted: adopted.clone(), changes };
-        propose(heir, Later::CarryChanges(Box::new(command)).into())
+        propose(successor, Later::CarryChanges(Box::new(command)).into())
     };
-    heir.linearize(DEADLINE).await?;
+    successor.linearize(DEADLINE).await?;
     // Repeat the last saved log entry: an earlier call may have saved only some of its changes.
-    let mut after = heir.query(&RemovalSaved { from }).await?.unwrap_or(0).saturating_sub(1);
+    let mut after = successor.query(&RemovalSaved { from }).await?.unwrap_or(0).saturating_sub(1);
     loop {
         let changes = group.query(&RemovalChanges { after }).await?;
         let Some((last, ..)) = changes.last() else { break };

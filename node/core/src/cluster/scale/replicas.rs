@@ -26,7 +26,7 @@ use crate::screening::replica::{Doubt, IndexerSettings, Replica};
 
 /// The pause between attempts to start a replica, and the stagger between a group's founders.
 const PAUSE: Duration = Duration::from_millis(300);
-/// Log entries by which an import may run ahead of an index, and the longest that one of its chunks waits.
+/// Log entries by which an import may run ahead of a search index, and the longest that an import's chunk waits.
 const IMPORT_LEAD: u64 = 16;
 const IMPORT_WAIT_MAX: Duration = Duration::from_secs(2);
 
@@ -181,8 +181,8 @@ impl Starter {
 
     /// Returns false if a removal must wait.
     async fn start_added(&mut self, directory: &Group) -> Result<bool, NodeError> {
-        let unread = |error: GroupError| NodeError::Failed { group: directory.id(), reason: error.to_string() };
-        for (id, founders) in directory.read(|state| state.added()).map_err(unread)? {
+        let read_failed = |error: GroupError| NodeError::Failed { group: directory.id(), reason: error.to_string() };
+        for (id, founders) in directory.read(|state| state.added()).map_err(read_failed)? {
             if self.groups.get(id).is_err() {
                 // Flush, so that the next start finds the group even without a directory quorum.
                 directory.machine().flush().await?;
@@ -190,15 +190,15 @@ impl Starter {
             }
             let group = &self.groups.add(id).await.map_err(NodeError::Groups)?.clone();
             self.start(group)?;
-            let place = founders.keys().position(|founder| *founder == self.groups.router().me());
-            if let Some(place) = place.filter(|_| group.status().voters.is_empty()) {
+            let rank = founders.keys().position(|founder| *founder == self.groups.router().me());
+            if let Some(rank) = rank.filter(|_| group.status().voters.is_empty()) {
                 // Groups begin at different founders, so that leaders are spread.
-                tokio::time::sleep(PAUSE * ((place + usize::from(id.number() as u16)) % founders.len()) as u32).await;
+                tokio::time::sleep(PAUSE * ((rank + usize::from(id.number() as u16)) % founders.len()) as u32).await;
                 Groups::found(group, &founders).await.map_err(NodeError::Groups)?;
             }
         }
         let mut is_done = true;
-        for id in directory.read(|state| state.removed_groups()).map_err(unread)? {
+        for id in directory.read(|state| state.removed_groups()).map_err(read_failed)? {
             if self.still_answers(id) {
                 is_done = false;
             } else {

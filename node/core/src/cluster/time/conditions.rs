@@ -14,13 +14,13 @@ const CONFIRM: &str = "`portcullis cluster time confirm TIME`";
 /// Updates this node's time conditions. Every node reports on its own clock. The directory's leader also reports
 /// suspended expiry, and an audit group's leader reports a log whose time is ahead.
 pub(super) fn report(groups: &Groups) -> Result<(), GroupError> {
-    let (router, own) = (groups.router(), groups.router().guard().reading());
-    router.set_condition("time-differs", difference(own));
+    let (router, own_clock) = (groups.router(), groups.router().guard().reading());
+    router.set_condition("time-differs", difference(own_clock));
     let record = groups.time_record()?.filter(|_| groups.get(GroupId::Directory).is_ok_and(|it| it.leads()));
-    router.set_condition("expiry-held", record.and_then(|record| record.hold(own.time)).map(held));
+    router.set_condition("expiry-held", record.and_then(|record| record.hold(own_clock.time)).map(held));
     let mut ahead = None;
     for log in groups.audit().filter(|log| log.leads()) {
-        ahead = ahead.max(Some(log_time(log)?).filter(|time| time.since(own.time) > SLEW_MAX_MS));
+        ahead = ahead.max(Some(log_time(log)?).filter(|time| time.since(own_clock.time) > SLEW_MAX_MS));
     }
     let condition = ahead.map(|time| Condition {
         severity: State::Warning,

@@ -107,10 +107,10 @@ impl TimeKeeper {
     /// because it is wrong or the node learns of the setting late, a later poll of the voters corrects the time
     /// instead.
     fn follow_setting(&self, record: &TimeRecord) {
-        let own = self.guard().reading();
-        if record.settings > own.settings && own.wall.0.abs_diff(record.set_to.0) <= SET_MIN_MS {
-            self.guard().correct(Correction::Jump(own.wall_ahead_ms()));
-            tracing::warn!(event = "time", from = %own.time, to = %own.wall, "cluster time was set to the wall clock");
+        let own_clock = self.guard().reading();
+        if record.settings > own_clock.settings && own_clock.wall.0.abs_diff(record.set_to.0) <= SET_MIN_MS {
+            self.guard().correct(Correction::Jump(own_clock.wall_ahead_ms()));
+            tracing::warn!(event = "time", from = %own_clock.time, to = %own_clock.wall, "cluster time was set to the wall clock");
         }
         self.guard().note_settings(record.settings);
     }
@@ -133,18 +133,18 @@ impl TimeKeeper {
         if !directory.leads() || !directory.machine().level().has(Feature::GuardedTime) {
             return Ok(());
         }
-        let (record, own) = (self.groups.time_record()?, self.guard().reading());
+        let (record, own_clock) = (self.groups.time_record()?, self.guard().reading());
         let change = |change| of_the_cluster(Later::ChangeTime(change).into());
-        if record.as_ref().is_none_or(|record| record.needs_mark(own.time)) {
-            let mark = ChangeTime::Mark(Mark { since: own.since, now: own.time, settings: own.settings });
+        if record.as_ref().is_none_or(|record| record.needs_mark(own_clock.time)) {
+            let mark = ChangeTime::Mark(Mark { since: own_clock.since, now: own_clock.time, settings: own_clock.settings });
             // Do not forward to another leader: this node's own time must pass the check against its voters.
             let marked = timeout(DEADLINE, directory.propose_here(change(mark))).await;
             marked
                 .map_err(|_| GroupError::Unavailable { group: directory.id(), reason: "it has no quorum".into() })??;
-        } else if record.is_some_and(|it| it.settings == own.settings && it.is_undone_by(own.time, own.wall))
+        } else if record.is_some_and(|it| it.settings == own_clock.settings && it.is_undone_by(own_clock.time, own_clock.wall))
             && self.agreed().await?.is_some_and(|poll| poll.wall_clocks_agree())
         {
-            let terms = [("operation", "set_time_back".to_string()), ("to", own.wall.rfc3339_seconds())];
+            let terms = [("operation", "set_time_back".to_string()), ("to", own_clock.wall.rfc3339_seconds())];
             let (header, payload) = self.event(&terms);
             let recorded = timeout(DEADLINE, self.pipeline.record(header, &payload)).await;
             recorded.map_err(|_| AuditError::Late)??;

@@ -21,8 +21,8 @@ use crate::runtime::error::ApiError;
 impl TimeKeeper {
     /// The time record, if something may still be dated in the future and this node has applied the last time setting.
     fn set_back(&self) -> Result<Option<TimeRecord>> {
-        let own = self.guard().reading();
-        Ok(self.groups.time_record()?.filter(|it| it.settings == own.settings && it.may_be_dated_after(own.time)))
+        let own_clock = self.guard().reading();
+        Ok(self.groups.time_record()?.filter(|it| it.settings == own_clock.settings && it.may_be_dated_after(own_clock.time)))
     }
 
     fn is_ahead(&self, group: &Group) -> Result<bool> {

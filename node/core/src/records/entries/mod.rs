@@ -125,7 +125,7 @@ impl Entries {
         stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
     }
 
-    /// Entries that have not expired, by key. A page holds at most 1 MiB, so it may be cut below the span's limit.
+    /// Entries that have not expired, by key. A page holds at most 1 MiB, so it may end before the span's limit.
     pub async fn list(&self, of: Collection, span: Span<'_>) -> Result<Page<Entry>, ApiError> {
         let (prefix, after) = (span.prefix.to_owned(), span.after.map(str::to_owned));
         let query = EntryList { of, prefix, after, reversed: span.reversed, limit: span.limit, now: self.keys.now() };
